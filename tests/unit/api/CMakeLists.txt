@@ -31,7 +31,7 @@ muster_test(api_tests
     server_watch_test.cpp
     services_handlers_test.cpp
     socket_path_test.cpp
-    talk.cpp
+    test_session.cpp
     time_spec_test.cpp
     trace_handlers_test.cpp
     value_test.cpp

@@ -3,7 +3,7 @@
 
 #include "agent/api/protocol/history.h"
 #include "agent/hooks/invocation.h"
-#include "tests/unit/api/talk.h"
+#include "tests/unit/api/test_session.h"
 
 using namespace muster;
 using namespace muster::api;
@@ -38,17 +38,17 @@ history::Change change_of_kind(Kind kind) {
 }
 
 // Returns the change as a client receives it.
-history::ChangeRecord told(const history::Change& change) {
+history::ChangeRecord round_trip(const history::Change& change) {
     FakeBackend backend;
     history::Page page;
     page.changes = {change};
     page.newest = change.seq;
-    backend.past = page;
-    Talk talk(backend);
-    talk.say(handshake(/*extended=*/true));
-    const auto said = objects_in(talk.say(request("history", 2, HistoryRequest{})));
-    REQUIRE(said.size() == 2);
-    const auto reply = commands::history.decode_reply(said[1]);
+    backend.history_page = page;
+    TestSession conn(backend);
+    conn.send(handshake(/*extended=*/true));
+    const auto output = objects_in(conn.send(request("history", 2, HistoryRequest{})));
+    REQUIRE(output.size() == 2);
+    const auto reply = commands::history.decode_reply(output[1]);
     REQUIRE(reply);
     return reply->changes.at(0);
 }
@@ -60,7 +60,7 @@ TEST_CASE("change_from: every kind of change gives the same hook input after a r
         range(static_cast<unsigned>(Kind::Start), static_cast<unsigned>(history::last_kind) + 1));
     const history::Change change = change_of_kind(static_cast<Kind>(number));
     CAPTURE(history::to_string(change.kind));
-    const std::optional<history::Change> back = history::change_from(told(change));
+    const std::optional<history::Change> back = history::change_from(round_trip(change));
     REQUIRE(back);
     hooks::Spec spec;
     spec.name = "hook";
@@ -81,20 +81,20 @@ TEST_CASE("change_from: every kind of change gives the same hook input after a r
 }
 
 TEST_CASE("change_from: returns nullopt for an unknown event") {
-    history::ChangeRecord words;
-    words.seq = 3;
-    words.event = "member-pondered";
-    CHECK_FALSE(history::change_from(words));
+    history::ChangeRecord record;
+    record.seq = 3;
+    record.event = "member-pondered";
+    CHECK_FALSE(history::change_from(record));
 }
 
 TEST_CASE("change_from: invalid fields get their default values") {
-    history::ChangeRecord words;
-    words.event = "ring-changed";
-    words.from = "asleep";
-    words.addr = "not an address";
-    words.port = 70'000;
-    words.fingerprint = "xyz";
-    const auto change = history::change_from(words);
+    history::ChangeRecord record;
+    record.event = "ring-changed";
+    record.from = "asleep";
+    record.addr = "not an address";
+    record.port = 70'000;
+    record.fingerprint = "xyz";
+    const auto change = history::change_from(record);
     REQUIRE(change);
     CHECK(change->from == MemberState::None);
     CHECK(change->endpoint == Endpoint());

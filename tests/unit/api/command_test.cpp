@@ -5,7 +5,7 @@
 #include "agent/api/protocol/errors.h"
 #include "agent/api/protocol/members.h"
 #include "agent/api/protocol/messaging.h"
-#include "tests/unit/api/talk.h"
+#include "tests/unit/api/test_session.h"
 #include "tests/unit/api/vectors.h"
 
 using namespace muster;
@@ -29,7 +29,7 @@ Result<Request> decode_request(const Command<Request, Reply>& command, const Byt
 // bytes.
 template <class Request, class Reply>
 void check_request(std::string_view id, const Command<Request, Reply>& command) {
-    const CapturedConversation& conversation = captured(id);
+    const CapturedSession& conversation = captured(id);
     CAPTURE(conversation.id);
     const auto header = decode_header(object(conversation.client.at(0)), /*seq_required=*/true);
     REQUIRE(header);
@@ -70,7 +70,7 @@ TEST_CASE("commands: requests from Serf's client decode and re-encode to the sam
 }
 
 TEST_CASE("commands: an auth request has the same bytes as Serf's") {
-    const CapturedConversation& conversation = captured("auth_ok");
+    const CapturedSession& conversation = captured("auth_ok");
     const auto request = decode_request(commands::auth, conversation.client.at(3));
     REQUIRE(request);
     CHECK(request->key == "s3cret");
@@ -129,7 +129,7 @@ TEST_CASE("commands: a handshake can request extended records") {
 TEST_CASE("commands: a command is found only by its exact name") {
     FakeBackend backend;
     const auto is_found = [&](const std::string& name) {
-        const std::string reply = Talk(backend).say(R"({"Command":")" + name + "\"}\n");
+        const std::string reply = TestSession(backend).send(R"({"Command":")" + name + "\"}\n");
         REQUIRE_FALSE(reply.empty());
         return reply.find(errors::unsupported_command) == std::string::npos;
     };

@@ -4,7 +4,7 @@
 #include "agent/api/protocol/errors.h"
 #include "agent/api/protocol/history.h"
 #include "agent/api/protocol/leader.h"
-#include "tests/unit/api/talk.h"
+#include "tests/unit/api/test_session.h"
 
 using namespace muster;
 using namespace muster::api;
@@ -14,9 +14,9 @@ namespace {
 
 // Makes `history` and `leader-hold` fail with errors that have codes.
 void arrange_failures(FakeBackend& backend) {
-    backend.past = Error{"disk I/O error"};
-    backend.led.error = "another client holds it";
-    backend.led.code = ErrorCode::LeadershipHeld;
+    backend.history_page = Error{"disk I/O error"};
+    backend.leader_reply.error = "another client holds it";
+    backend.leader_reply.code = ErrorCode::LeadershipHeld;
 }
 
 }  // namespace
@@ -27,12 +27,12 @@ TEST_CASE("error codes: msgpack has a Code only if the handshake requested it") 
     CAPTURE(requested, extended);
     FakeBackend backend;
     arrange_failures(backend);
-    Talk talk(backend);
-    talk.say(
+    TestSession conn(backend);
+    conn.send(
         request("handshake", 1,
                 HandshakeRequest{.version = 1, .extended = extended, .error_codes = requested}));
     const auto code_of = [&](const std::string& bytes) {
-        const Value header = objects_in(talk.say(bytes)).at(0);
+        const Value header = objects_in(conn.send(bytes)).at(0);
         const Value* code = header.find("Code");
         CHECK(header.map()->size() == (code != nullptr ? 3U : 2U));
         return code != nullptr ? *code->text() : "absent";
@@ -50,18 +50,18 @@ TEST_CASE("error codes: JSON has a Code only after a handshake that requested it
     arrange_failures(backend);
     const std::string read_history = "{\"Command\":\"history\"}\n";
     const std::string hold = "{\"Command\":\"leader-hold\",\"Name\":\"job\"}\n";
-    Talk talk(backend);
-    CHECK_THAT(talk.say(read_history), Contains("disk I/O error") && !Contains("\"Code\""));
+    TestSession conn(backend);
+    CHECK_THAT(conn.send(read_history), Contains("disk I/O error") && !Contains("\"Code\""));
     SECTION("requested") {
-        talk.say("{\"Command\":\"handshake\",\"Version\":1,\"ErrorCodes\":true}\n");
-        CHECK_THAT(talk.say(read_history), Contains(R"(","Code":"history-unreadable"})"));
-        CHECK_THAT(talk.say(hold), Contains(R"(","Code":"leadership-held","ClusterID":)"));
-        CHECK(talk.say("{\"Command\":\"stop\"}\n") == "{\"Seq\":0,\"Error\":\"\"}\n");
+        conn.send("{\"Command\":\"handshake\",\"Version\":1,\"ErrorCodes\":true}\n");
+        CHECK_THAT(conn.send(read_history), Contains(R"(","Code":"history-unreadable"})"));
+        CHECK_THAT(conn.send(hold), Contains(R"(","Code":"leadership-held","ClusterID":)"));
+        CHECK(conn.send("{\"Command\":\"stop\"}\n") == "{\"Seq\":0,\"Error\":\"\"}\n");
     }
     SECTION("not requested") {
-        talk.say("{\"Command\":\"handshake\",\"Version\":1}\n");
-        CHECK_THAT(talk.say(read_history), Contains("disk I/O error") && !Contains("\"Code\""));
-        CHECK_THAT(talk.say(hold), Contains("another client") && !Contains("\"Code\""));
+        conn.send("{\"Command\":\"handshake\",\"Version\":1}\n");
+        CHECK_THAT(conn.send(read_history), Contains("disk I/O error") && !Contains("\"Code\""));
+        CHECK_THAT(conn.send(hold), Contains("another client") && !Contains("\"Code\""));
     }
 }
 

@@ -2,7 +2,7 @@
 #include "agent/api/protocol/errors.h"
 #include "agent/api/protocol/history.h"
 #include "agent/api/protocol/status.h"
-#include "tests/unit/api/talk.h"
+#include "tests/unit/api/test_session.h"
 
 using namespace muster;
 using namespace muster::api;
@@ -40,51 +40,53 @@ history::LiveStatus live_member() {
 }
 
 // Sends the request and returns the reply's header and body.
-std::vector<Value> asked(FakeBackend& backend, const std::string& bytes) {
-    Talk talk(backend);
-    talk.say(handshake(/*extended=*/true));
-    auto said = objects_in(talk.say(bytes));
-    REQUIRE(said.size() == 2);
-    return said;
+std::vector<Value> reply_objects(FakeBackend& backend, const std::string& bytes) {
+    TestSession conn(backend);
+    conn.send(handshake(/*extended=*/true));
+    auto output = objects_in(conn.send(bytes));
+    REQUIRE(output.size() == 2);
+    return output;
 }
 
 }  // namespace
 
 TEST_CASE("explain: the msgpack reply has sentences and evidence") {
     FakeBackend backend;
-    backend.past = two_steps();
-    backend.lives["n3"] = live_member();
-    const auto said = asked(backend, request("explain", 2, ExplainRequest{.member = "n3"}));
-    CHECK(said[0].find("Error")->text()->empty());
-    const auto story = commands::explain.decode_reply(said[1]);
-    REQUIRE(story);
-    CHECK(story->member == "n3");
-    CHECK(story->status == "failed");
-    CHECK(story->since_ns == 0);
-    REQUIRE(story->sentences.size() == 4);
-    CHECK_THAT(story->sentences[1], Contains("it was suspected by n2"));
-    CHECK_THAT(story->sentences[2], Contains("(suspected by n2, not confirmed)"));
-    REQUIRE(story->evidence.size() == 2);
-    CHECK(story->evidence[0].seq == 7);
-    CHECK(story->evidence[1].event == "member-failed");
+    backend.history_page = two_steps();
+    backend.live_statuses["n3"] = live_member();
+    const auto output =
+        reply_objects(backend, request("explain", 2, ExplainRequest{.member = "n3"}));
+    CHECK(output[0].find("Error")->text()->empty());
+    const auto explanation = commands::explain.decode_reply(output[1]);
+    REQUIRE(explanation);
+    CHECK(explanation->member == "n3");
+    CHECK(explanation->status == "failed");
+    CHECK(explanation->since_ns == 0);
+    REQUIRE(explanation->sentences.size() == 4);
+    CHECK_THAT(explanation->sentences[1], Contains("it was suspected by n2"));
+    CHECK_THAT(explanation->sentences[2], Contains("(suspected by n2, not confirmed)"));
+    REQUIRE(explanation->evidence.size() == 2);
+    CHECK(explanation->evidence[0].seq == 7);
+    CHECK(explanation->evidence[1].event == "member-failed");
     CHECK(backend.calls == std::vector<std::string>{"history n3 0"});
 }
 
 TEST_CASE("explain: the JSON reply is one object") {
     FakeBackend backend;
-    backend.past = two_steps();
-    backend.lives["n3"] = live_member();
-    Talk talk(backend);
-    const std::string said = talk.say("{\"Command\":\"explain\",\"Seq\":4,\"Member\":\"n3\"}\n");
-    CHECK_THAT(said, Contains("{\"Seq\":4,\"Error\":\"\",\"Evidence\":[{\"Addr\":\"10.0.0.3\",") &&
-                         Contains("\"Member\":\"n3\",\"Sentences\":[\"n3 (10.0.0.3:7946, "
-                                  "incarnation 0) has been listed as failed since ") &&
-                         Contains("],\"Since\":0,\"Status\":\"failed\"}\n"));
+    backend.history_page = two_steps();
+    backend.live_statuses["n3"] = live_member();
+    TestSession conn(backend);
+    const std::string output = conn.send("{\"Command\":\"explain\",\"Seq\":4,\"Member\":\"n3\"}\n");
+    CHECK_THAT(output,
+               Contains("{\"Seq\":4,\"Error\":\"\",\"Evidence\":[{\"Addr\":\"10.0.0.3\",") &&
+                   Contains("\"Member\":\"n3\",\"Sentences\":[\"n3 (10.0.0.3:7946, "
+                            "incarnation 0) has been listed as failed since ") &&
+                   Contains("],\"Since\":0,\"Status\":\"failed\"}\n"));
 }
 
 TEST_CASE("explain: uses the newest changes of a member with a long history") {
     FakeBackend backend;
-    backend.when_past = [](const history::Query& question) {
+    backend.on_history = [](const history::Query& question) {
         CHECK(question.member == "n3");
         CHECK(question.newest);
         CHECK(question.limit == history::max_explained_changes);
@@ -95,53 +97,57 @@ TEST_CASE("explain: uses the newest changes of a member with a long history") {
         page.next = 1001 + question.limit;
         return page;
     };
-    const auto said = asked(backend, request("explain", 2, ExplainRequest{.member = "n3"}));
-    const auto story = commands::explain.decode_reply(said[1]);
-    REQUIRE(story);
+    const auto output =
+        reply_objects(backend, request("explain", 2, ExplainRequest{.member = "n3"}));
+    const auto explanation = commands::explain.decode_reply(output[1]);
+    REQUIRE(explanation);
     CHECK(backend.calls.size() == 1);
-    CHECK(story->evidence.size() == history::max_evidence);
-    CHECK(story->evidence.back().seq == 1000 + history::max_explained_changes);
+    CHECK(explanation->evidence.size() == history::max_evidence);
+    CHECK(explanation->evidence.back().seq == 1000 + history::max_explained_changes);
 }
 
 TEST_CASE("explain: an unknown or missing member name is an error") {
     FakeBackend backend;
-    const auto said = asked(backend, request("explain", 2, ExplainRequest{.member = "n\x1b"}));
-    CHECK(*said[0].find("Error")->text() ==
+    const auto output =
+        reply_objects(backend, request("explain", 2, ExplainRequest{.member = "n\x1b"}));
+    CHECK(*output[0].find("Error")->text() ==
           "no member 'n\\x1b' in the member list or the history (see `muster members`)");
-    Talk talk(backend);
-    CHECK(talk.say("{\"Command\":\"explain\"}\n") ==
+    TestSession conn(backend);
+    CHECK(conn.send("{\"Command\":\"explain\"}\n") ==
           "{\"Seq\":0,\"Error\":\"explain: field Member is missing\"}\n");
-    CHECK_THAT(talk.say("{\"Command\":\"explain\",\"Member\":7}\n"), Contains("Member"));
+    CHECK_THAT(conn.send("{\"Command\":\"explain\",\"Member\":7}\n"), Contains("Member"));
 }
 
 TEST_CASE("explain: falls back to the current status if the history cannot be read") {
     FakeBackend backend;
-    backend.past = Error{"the journal cannot be opened now"};
-    backend.lives["n3"] = live_member();
-    const auto story = commands::explain.decode_reply(
-        asked(backend, request("explain", 2, ExplainRequest{.member = "n3"}))[1]);
-    REQUIRE(story);
-    CHECK(story->status == "failed");
-    CHECK(story->sentences.back() ==
+    backend.history_page = Error{"the journal cannot be opened now"};
+    backend.live_statuses["n3"] = live_member();
+    const auto explanation = commands::explain.decode_reply(
+        reply_objects(backend, request("explain", 2, ExplainRequest{.member = "n3"}))[1]);
+    REQUIRE(explanation);
+    CHECK(explanation->status == "failed");
+    CHECK(explanation->sentences.back() ==
           "The cause is unknown because the history cannot be read: the journal cannot be opened "
           "now.");
-    Talk talk(backend);
+    TestSession conn(backend);
     CHECK_THAT(
-        talk.say("{\"Command\":\"explain\",\"Member\":\"n4\"}\n"),
+        conn.send("{\"Command\":\"explain\",\"Member\":\"n4\"}\n"),
         Contains("\"Error\":\"the history cannot be read: the journal cannot be opened now\""));
 }
 
 TEST_CASE("doctor: returns findings in both encodings, and allows read-only clients") {
     FakeBackend backend;
-    Access reader = Talk::full_access();
+    Access reader = TestSession::full_access();
     reader.may_change = false;
-    Talk talk(backend, reader);
-    CHECK(talk.say("{\"Command\":\"doctor\"}\n") == "{\"Seq\":0,\"Error\":\"\",\"Findings\":[]}\n");
-    backend.found_wrong = {{"f", "e", "r"}, {"g", "", ""}};
-    CHECK(talk.say("{\"Command\":\"doctor\",\"Seq\":3}\n") ==
+    TestSession conn(backend, reader);
+    CHECK(conn.send("{\"Command\":\"doctor\"}\n") ==
+          "{\"Seq\":0,\"Error\":\"\",\"Findings\":[]}\n");
+    backend.doctor_findings = {{"f", "e", "r"}, {"g", "", ""}};
+    CHECK(conn.send("{\"Command\":\"doctor\",\"Seq\":3}\n") ==
           "{\"Seq\":3,\"Error\":\"\",\"Findings\":[{\"Evidence\":\"e\",\"Finding\":\"f\","
           "\"Remedy\":\"r\"},{\"Evidence\":\"\",\"Finding\":\"g\",\"Remedy\":\"\"}]}\n");
-    const auto reply = commands::doctor.decode_reply(asked(backend, request("doctor", 2))[1]);
+    const auto reply =
+        commands::doctor.decode_reply(reply_objects(backend, request("doctor", 2))[1]);
     REQUIRE(reply);
     const std::vector<Finding>& findings = reply->findings;
     REQUIRE(findings.size() == 2);
@@ -152,35 +158,35 @@ TEST_CASE("doctor: returns findings in both encodings, and allows read-only clie
 
 TEST_CASE("members-missing: is streamed on request, and has its counts in the history") {
     FakeBackend backend;
-    Talk talk(backend);
-    talk.say("{\"Command\":\"stream\",\"Seq\":2,\"Type\":\"members-missing\"}\n");
-    talk.heard();
+    TestSession conn(backend);
+    conn.send("{\"Command\":\"stream\",\"Seq\":2,\"Type\":\"members-missing\"}\n");
+    conn.take_output();
     const events::Reachability missing{.alive = 3, .known = 10};
     const events::Reachability back{.alive = 5, .known = 10};
-    talk.publish(missing, {.wall_ns = 55});
-    talk.publish(back, {.wall_ns = 56});
-    CHECK(talk.heard() ==
+    conn.publish(missing, {.wall_ns = 55});
+    conn.publish(back, {.wall_ns = 56});
+    CHECK(conn.take_output() ==
           "{\"Seq\":2,\"Error\":\"\",\"Alive\":3,\"Event\":\"members-missing\",\"Known\":10,"
           "\"Time\":55}\n");
-    Talk serf(backend);
-    serf.say(handshake());
-    CHECK(*objects_in(serf.say(request("stream", 2, StreamRequest{.type = "members-back"})))
+    TestSession serf(backend);
+    serf.send(handshake());
+    CHECK(*objects_in(serf.send(request("stream", 2, StreamRequest{.type = "members-back"})))
                .at(0)
                .find("Error")
                ->text() == errors::invalid_filter);
-    serf.say(request("stream", 3, StreamRequest{.type = "*"}));
-    serf.heard();
+    serf.send(request("stream", 3, StreamRequest{.type = "*"}));
+    serf.take_output();
     serf.publish(back, {.wall_ns = 56});
-    CHECK(serf.heard().empty());
+    CHECK(serf.take_output().empty());
     history::Change change;
     change.kind = Kind::MembersMissing;
     change.number = 3;
     change.number_before = 10;
     history::Page page;
     page.changes = {change};
-    backend.past = page;
-    const auto past =
-        commands::history.decode_reply(asked(backend, request("history", 2, HistoryRequest{}))[1]);
+    backend.history_page = page;
+    const auto past = commands::history.decode_reply(
+        reply_objects(backend, request("history", 2, HistoryRequest{}))[1]);
     REQUIRE(past);
     CHECK(past->changes.at(0).event == "members-missing");
     CHECK(past->changes.at(0).number == 3);

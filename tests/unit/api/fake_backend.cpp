@@ -16,7 +16,7 @@ void FakeBackend::add(Bytes member, const char* endpoint, cluster::Tags tags) {
     ++view_index;
 }
 
-void FakeBackend::tell(MemberEvent::Kind kind, const FakeMember& member) {
+void FakeBackend::publish_member(MemberEvent::Kind kind, const FakeMember& member) {
     const Bytes tags = *cluster::encode_tags(member.tags);
     MemberEvent event{.kind = kind,
                       .index = ++view_index,
@@ -45,24 +45,24 @@ void FakeBackend::log(LogLevel level, std::int64_t wall_ns, const std::string& t
         subscriber->on_log(level, wall_ns, text);
 }
 
-void FakeBackend::hear(const cluster::IncomingEvent& event) const {
+void FakeBackend::publish(const cluster::IncomingEvent& event) const {
     for (events::Subscriber* subscriber : std::vector(subscribers))
         subscriber->on_event(event);
 }
 
-void FakeBackend::hear(const cluster::IncomingQuery& query) const {
+void FakeBackend::publish(const cluster::IncomingQuery& query) const {
     for (events::Subscriber* subscriber : std::vector(subscribers))
         subscriber->on_event(query);
 }
 
-void FakeBackend::hear(const election::Event& event) const {
+void FakeBackend::publish(const election::Event& event) const {
     for (events::Subscriber* subscriber : std::vector(subscribers))
         subscriber->on_event(event);
 }
 
-void FakeBackend::hear(const events::Reachability& turnout) const {
+void FakeBackend::publish(const events::Reachability& reachability) const {
     for (events::Subscriber* subscriber : std::vector(subscribers))
-        subscriber->on_event(turnout);
+        subscriber->on_event(reachability);
 }
 
 void FakeBackend::answer(std::size_t query, cluster::QueryReply::Kind kind, Bytes from,
@@ -81,8 +81,8 @@ std::uint64_t FakeBackend::index() const {
 }
 
 void FakeBackend::list(std::vector<MemberView>& out) const {
-    if (when_listed)
-        when_listed();
+    if (on_list)
+        on_list();
     encoded_.clear();
     for (const FakeMember& member : table)
         encoded_.push_back(*cluster::encode_tags(member.tags));
@@ -106,8 +106,10 @@ election::LeaderStatus FakeBackend::leader() const {
 void FakeBackend::leader_request(const election::Request& wanted,
                                  std::function<void(const election::Reply&)> done) {
     calls.emplace_back("lead");
-    leads.push_back(wanted);
-    finish([this, done = std::move(done), wanted] { done(when_led ? when_led(wanted) : led); });
+    leader_requests.push_back(wanted);
+    finish([this, done = std::move(done), wanted] {
+        done(on_leader_request ? on_leader_request(wanted) : leader_reply);
+    });
 }
 
 const Bytes& FakeBackend::self() const {
@@ -123,7 +125,7 @@ Stats FakeBackend::stats() const {
 }
 
 std::vector<std::string> FakeBackend::warnings() const {
-    return loud;
+    return warning_texts;
 }
 
 void FakeBackend::join(std::vector<std::string> seeds, bool replay,
@@ -140,7 +142,7 @@ void FakeBackend::leave(bool for_good, std::function<void(std::string)> done) {
 }
 
 std::string FakeBackend::force_leave_refusal(const Bytes& /*member*/) const {
-    return stays;
+    return force_leave_error;
 }
 
 bool FakeBackend::is_held_out(const Bytes& member) const {
@@ -183,8 +185,8 @@ Result<cluster::LamportTime> FakeBackend::query(
     if (!error.empty())
         return Error{error};
     queries.push_back({wanted, std::move(answered)});
-    if (when_asked)
-        when_asked(queries.size() - 1);
+    if (on_query)
+        on_query(queries.size() - 1);
     return ltime;
 }
 
@@ -203,13 +205,13 @@ void FakeBackend::keys(cluster::KeyAction action, const Bytes& key,
 }
 
 std::optional<cluster::Coordinate> FakeBackend::coordinate(const Bytes& member) const {
-    const auto found = places.find(member);
-    return found != places.end() ? std::optional(found->second) : std::nullopt;
+    const auto found = member_coordinates.find(member);
+    return found != member_coordinates.end() ? std::optional(found->second) : std::nullopt;
 }
 
 std::vector<cluster::NamedCoordinate> FakeBackend::coordinates() const {
     std::vector<cluster::NamedCoordinate> known;
-    for (const auto& [member, coordinate] : places)
+    for (const auto& [member, coordinate] : member_coordinates)
         known.push_back({member, coordinate});
     return known;
 }
@@ -217,25 +219,26 @@ std::vector<cluster::NamedCoordinate> FakeBackend::coordinates() const {
 void FakeBackend::changes(const history::Query& question,
                           std::function<void(const Result<history::Page>&)> done) {
     calls.push_back("history " + question.member + " " + std::to_string(question.from));
-    finish(
-        [this, question, done = std::move(done)] { done(when_past ? when_past(question) : past); });
+    finish([this, question, done = std::move(done)] {
+        done(on_history ? on_history(question) : history_page);
+    });
 }
 
 void FakeBackend::members_at(const history::PointInTime& moment,
                              std::function<void(const Result<history::PastSnapshot>&)> done) {
     calls.push_back("members-at " + std::to_string(moment.seq.value_or(0)));
     finish([this, moment, done = std::move(done)] {
-        done(when_past_view ? when_past_view(moment) : past_view);
+        done(on_members_at ? on_members_at(moment) : past_members);
     });
 }
 
 history::LiveStatus FakeBackend::live(const Bytes& member) const {
-    const auto known = lives.find(member);
-    return known != lives.end() ? known->second : history::LiveStatus{};
+    const auto known = live_statuses.find(member);
+    return known != live_statuses.end() ? known->second : history::LiveStatus{};
 }
 
 std::vector<Finding> FakeBackend::findings() const {
-    return found_wrong;
+    return doctor_findings;
 }
 
 const ring::Rings& FakeBackend::rings() const {
@@ -255,7 +258,7 @@ void FakeBackend::submit(RingJob job) {
         job.work(built);
         job.done({});
     };
-    if (answers_at_once)
+    if (replies_at_once)
         return answer();
     pending.emplace_back(answer);
 }
@@ -267,17 +270,17 @@ TimePoint FakeBackend::now() const {
 void FakeBackend::drain(bool on, std::optional<Duration> time,
                         std::function<void(std::string error)> done) {
     calls.emplace_back(on ? "drain on" : "drain off");
-    drain_is = {.active = on, .until = std::nullopt};
+    current_drain = {.active = on, .until = std::nullopt};
     if (on)
-        drain_is.until = time ? now() + *time : never;
+        current_drain.until = time ? now() + *time : never;
     done(error);
 }
 
 DrainState FakeBackend::drain_state() const {
-    return drain_is;
+    return current_drain;
 }
 
-void FakeBackend::write_down(std::uint64_t newest) const {
+void FakeBackend::publish_written(std::uint64_t newest) const {
     for (events::Subscriber* subscriber : std::vector(subscribers))
         subscriber->on_written(newest);
 }
@@ -301,7 +304,7 @@ void FakeBackend::replay_log(events::Subscriber& subscriber) const {
 }
 
 void FakeBackend::finish(std::function<void()> completion) {
-    if (answers_at_once)
+    if (replies_at_once)
         completion();
     else
         pending.push_back(std::move(completion));
@@ -322,7 +325,7 @@ std::vector<hooks::HookStatus> FakeHooks::hook_status() const {
 }
 
 std::string FakeHooks::outbox_error() const {
-    return trouble;
+    return outbox_failure;
 }
 
 void FakeHooks::dead_letters(

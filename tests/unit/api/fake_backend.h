@@ -44,7 +44,7 @@ public:
     std::vector<FakeMember> table;
     std::uint64_t view_index = 1;
     Stats sections;
-    std::vector<std::string> loud;
+    std::vector<std::string> warning_texts;
     Bytes name = "node-a";
     cluster::Tags own_tags;
     struct LogLine {
@@ -53,34 +53,34 @@ public:
         std::string text;
     };
     std::vector<LogLine> kept_log;
-    std::function<void()> when_listed;  // called whenever the members are listed
-    bool answers_at_once = true;        // otherwise the completions wait in `pending`
+    std::function<void()> on_list;  // called whenever the members are listed
+    bool replies_at_once = true;    // otherwise the completions wait in `pending`
     JoinOutcome join_outcome;
     std::string error;               // returned by the other requests
     cluster::LamportTime ltime = 1;  // of the next event or query
     std::optional<Error> refusal;    // returned by respond()
-    std::string stays;               // returned by force_leave_refusal()
+    std::string force_leave_error;   // returned by force_leave_refusal()
     Bytes held_out;                  // the member that is held out
     cluster::KeyReport key_report;
     // If set, simulates the cluster's keyrings and overrides key_report.
     std::function<cluster::KeyReport(cluster::KeyAction, const Bytes& key)> keyrings;
     TimePoint clock{std::chrono::seconds(100)};
-    std::function<void(std::size_t query)> when_asked;  // called when a query is accepted
-    std::map<Bytes, cluster::Coordinate> places;
+    std::function<void(std::size_t query)> on_query;  // called when a query is accepted
+    std::map<Bytes, cluster::Coordinate> member_coordinates;
     election::LeaderStatus leader_view;
-    election::Reply led;  // the reply to leader requests
-    // If set, overrides `led`.
-    std::function<election::Reply(const election::Request&)> when_led;
+    election::Reply leader_reply;  // the reply to leader requests
+    // If set, overrides `leader_reply`.
+    std::function<election::Reply(const election::Request&)> on_leader_request;
 
     ring::Rings ring_views{{}, TimePoint{}};
-    DrainState drain_is;
-    Result<history::Page> past = history::Page{};
-    Result<history::PastSnapshot> past_view = history::PastSnapshot{};
-    std::map<Bytes, history::LiveStatus> lives;  // other names are not members
-    std::vector<Finding> found_wrong;
-    // If set, these override `past` and `past_view`.
-    std::function<Result<history::Page>(const history::Query&)> when_past;
-    std::function<Result<history::PastSnapshot>(const history::PointInTime&)> when_past_view;
+    DrainState current_drain;
+    Result<history::Page> history_page = history::Page{};
+    Result<history::PastSnapshot> past_members = history::PastSnapshot{};
+    std::map<Bytes, history::LiveStatus> live_statuses;  // other names are not members
+    std::vector<Finding> doctor_findings;
+    // If set, these override `history_page` and `past_members`.
+    std::function<Result<history::Page>(const history::Query&)> on_history;
+    std::function<Result<history::PastSnapshot>(const history::PointInTime&)> on_members_at;
 
     FakeHooks fake_hooks;
     FakeServices fake_services;
@@ -95,22 +95,22 @@ public:
     std::deque<std::function<void()>> pending;
     std::vector<std::string> calls;
     std::vector<events::Subscriber*> subscribers;
-    struct AskedQuery {
+    struct RecordedQuery {
         cluster::QueryRequest wanted;
         std::function<void(const cluster::QueryReply&)> answered;
     };
-    std::vector<AskedQuery> queries;
-    std::vector<election::Request> leads;
+    std::vector<RecordedQuery> queries;
+    std::vector<election::Request> leader_requests;
 
     void add(Bytes member, const char* endpoint, cluster::Tags tags = {});
     // Publishes a member event with the member's new state.
-    void tell(MemberEvent::Kind kind, const FakeMember& member);
+    void publish_member(MemberEvent::Kind kind, const FakeMember& member);
     void raise(std::uint64_t index);
     void log(LogLevel level, std::int64_t wall_ns, const std::string& text) const;
-    void hear(const cluster::IncomingEvent& event) const;
-    void hear(const cluster::IncomingQuery& query) const;
-    void hear(const election::Event& event) const;
-    void hear(const events::Reachability& turnout) const;
+    void publish(const cluster::IncomingEvent& event) const;
+    void publish(const cluster::IncomingQuery& query) const;
+    void publish(const election::Event& event) const;
+    void publish(const events::Reachability& reachability) const;
     void answer(std::size_t query, cluster::QueryReply::Kind kind, Bytes from = {},
                 Bytes payload = {});
     void complete_one();
@@ -159,7 +159,7 @@ public:
     void drain(bool on, std::optional<Duration> time,
                std::function<void(std::string error)> done) override;
     DrainState drain_state() const override;
-    void write_down(std::uint64_t newest) const;
+    void publish_written(std::uint64_t newest) const;
     void change_ring(const events::RingChange& change) const;
 
     void subscribe(events::Subscriber& subscriber) override;

@@ -20,7 +20,7 @@ public:
     std::vector<hooks::HookStatus> statuses;
     Result<std::vector<history::DeadLetter>> letters = std::vector<history::DeadLetter>{};
     Result<hooks::HookTest> tested = hooks::HookTest{};
-    std::string trouble;
+    std::string outbox_failure;
     Result<ReloadReply> reloaded = ReloadReply{};
     std::vector<ConfigEntry> entries;
 

@@ -48,7 +48,7 @@ TEST_CASE("Framer: the first byte chooses the framing") {
 }
 
 TEST_CASE("Framer: splits captured sessions correctly when they arrive byte by byte") {
-    for (const CapturedConversation& conversation : captured_conversations()) {
+    for (const CapturedSession& conversation : captured_sessions()) {
         CAPTURE(conversation.id, conversation.version);
         for (const auto* side : {&conversation.client, &conversation.server}) {
             Bytes stream;

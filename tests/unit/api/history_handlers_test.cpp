@@ -2,7 +2,7 @@
 #include <limits>
 
 #include "agent/api/protocol/history.h"
-#include "tests/unit/api/talk.h"
+#include "tests/unit/api/test_session.h"
 
 using namespace muster;
 using namespace muster::api;
@@ -32,7 +32,7 @@ history::Change failure() {
     return change;
 }
 
-history::Change adoption() {
+history::Change ring_change_entry() {
     history::Change change;
     change.seq = 8;
     change.kind = Kind::Ring;
@@ -69,28 +69,28 @@ history::PastSnapshot two_members() {
 
 // Sends the request as an extended client and returns the reply's body.
 Value body_of(FakeBackend& backend, const std::string& asked) {
-    Talk talk(backend);
-    talk.say(handshake(/*extended=*/true));
-    const auto said = objects_in(talk.say(asked));
-    REQUIRE(said.size() == 2);
-    CHECK(said[0].find("Error")->text()->empty());
-    return said[1];
+    TestSession conn(backend);
+    conn.send(handshake(/*extended=*/true));
+    const auto output = objects_in(conn.send(asked));
+    REQUIRE(output.size() == 2);
+    CHECK(output[0].find("Error")->text()->empty());
+    return output[1];
 }
 
-std::string refusal_of(FakeBackend& backend, const std::string& asked) {
-    Talk talk(backend);
-    talk.say(handshake(/*extended=*/true));
-    const auto said = objects_in(talk.say(asked));
-    REQUIRE(said.size() == 2);
-    CHECK_FALSE(talk.link.finished);
-    return std::string(*said[0].find("Error")->text());
+std::string error_from(FakeBackend& backend, const std::string& asked) {
+    TestSession conn(backend);
+    conn.send(handshake(/*extended=*/true));
+    const auto output = objects_in(conn.send(asked));
+    REQUIRE(output.size() == 2);
+    CHECK_FALSE(conn.link.finished);
+    return std::string(*output[0].find("Error")->text());
 }
 
 }  // namespace
 
 TEST_CASE("history: a msgpack change record has all fields") {
     FakeBackend backend;
-    backend.past = page_of({failure(), adoption()});
+    backend.history_page = page_of({failure(), ring_change_entry()});
     const auto reply =
         commands::history.decode_reply(body_of(backend, request("history", 2, HistoryRequest{})));
     REQUIRE(reply);
@@ -126,9 +126,9 @@ TEST_CASE("history: a msgpack change record has all fields") {
 
 TEST_CASE("history: a JSON change record is one object, with null for absent fields") {
     FakeBackend backend;
-    backend.past = page_of({failure(), adoption()});
-    Talk talk(backend);
-    CHECK(talk.say("{\"Command\":\"history\",\"Seq\":4}\n") ==
+    backend.history_page = page_of({failure(), ring_change_entry()});
+    TestSession conn(backend);
+    CHECK(conn.send("{\"Command\":\"history\",\"Seq\":4}\n") ==
           "{\"Seq\":4,\"Error\":\"\",\"Changes\":["
           "{\"Addr\":\"10.0.0.1\",\"By\":\"n2\",\"Cause\":\"accused\",\"Clock\":17,"
           "\"Event\":\"member-failed\",\"Fingerprint\":null,\"FingerprintBefore\":null,"
@@ -171,7 +171,7 @@ TEST_CASE("history: each kind of change has its event name and number") {
     change.kind = kind;
     change.number = 41;
     change.payload = "\xff";
-    backend.past = page_of({change});
+    backend.history_page = page_of({change});
     const auto reply =
         commands::history.decode_reply(body_of(backend, request("history", 2, HistoryRequest{})));
     REQUIRE(reply);
@@ -187,24 +187,24 @@ TEST_CASE("history: JSON adds base64 fields for invalid UTF-8") {
     change.kind = Kind::UserEvent;
     change.subject = Bytes("\xff\0n", 3);
     change.payload = "\xff";
-    backend.past = page_of({change});
-    Talk talk(backend);
-    CHECK_THAT(talk.say("{\"Command\":\"history\"}\n"),
+    backend.history_page = page_of({change});
+    TestSession conn(backend);
+    CHECK_THAT(conn.send("{\"Command\":\"history\"}\n"),
                Contains("\"SubjectBase64\":\"/wBu\"") && Contains("\"PayloadBase64\":\"/w==\""));
 }
 
 TEST_CASE("history: request fields reach the journal query in both encodings") {
     FakeBackend backend;
     std::vector<history::Query> asked;
-    backend.when_past = [&](const history::Query& question) {
+    backend.on_history = [&](const history::Query& question) {
         asked.push_back(question);
         return history::Page{};
     };
     SECTION("all fields") {
         const HistoryRequest wanted{.member = "n1", .from = 4, .since_ns = -5, .limit = 10};
         body_of(backend, request("history", 2, wanted));
-        Talk talk(backend);
-        talk.say(
+        TestSession conn(backend);
+        conn.send(
             "{\"Command\":\"history\",\"Member\":\"n1\",\"From\":4,\"Since\":-5,\"Limit\":10}\n");
         REQUIRE(asked.size() == 2);
         for (const history::Query& question : asked) {
@@ -216,8 +216,8 @@ TEST_CASE("history: request fields reach the journal query in both encodings") {
     }
     SECTION("no fields") {
         body_of(backend, request("history", 2, HistoryRequest{}));
-        Talk talk(backend);
-        CHECK(talk.say("{\"Command\":\"history\"}\n") ==
+        TestSession conn(backend);
+        CHECK(conn.send("{\"Command\":\"history\"}\n") ==
               "{\"Seq\":0,\"Error\":\"\",\"Changes\":[],\"More\":false,\"Newest\":0,\"Next\":1,"
               "\"Oldest\":1}\n");
         REQUIRE(asked.size() == 2);
@@ -229,8 +229,8 @@ TEST_CASE("history: request fields reach the journal query in both encodings") {
         }
     }
     SECTION("a member name that is not UTF-8") {
-        Talk talk(backend);
-        talk.say("{\"Command\":\"history\",\"MemberBase64\":\"/wBu\"}\n");
+        TestSession conn(backend);
+        conn.send("{\"Command\":\"history\",\"MemberBase64\":\"/wBu\"}\n");
         REQUIRE(asked.size() == 1);
         CHECK(asked[0].member == Bytes("\xff\0n", 3));
     }
@@ -246,7 +246,7 @@ TEST_CASE("history: request fields reach the journal query in both encodings") {
 
 TEST_CASE("members-at: returns member records, with the last change number as the index") {
     FakeBackend backend;
-    backend.past_view = two_members();
+    backend.past_members = two_members();
     const auto body = body_of(backend, request("members-at", 2, MembersAtRequest{.seq = 9}));
     const auto reply = commands::members_at.decode_reply(body);
     REQUIRE(reply);
@@ -260,8 +260,8 @@ TEST_CASE("members-at: returns member records, with the last change number as th
     CHECK(reply->members[0].self == false);
     CHECK(reply->members[1].status == "left");
     CHECK(reply->members[1].self == true);
-    Talk talk(backend);
-    CHECK_THAT(talk.say("{\"Command\":\"members-at\",\"Time\":-1}\n"),
+    TestSession conn(backend);
+    CHECK_THAT(conn.send("{\"Command\":\"members-at\",\"Time\":-1}\n"),
                Contains("{\"Seq\":0,\"Error\":\"\",\"Index\":9,\"Members\":[{\"Addr\":"
                         "\"10.0.0.1\",") &&
                    Contains("\"Name\":\"n1\"") && Contains("\"Since\":55"));
@@ -271,13 +271,13 @@ TEST_CASE("members-at: returns member records, with the last change number as th
 TEST_CASE("members-at: passes a change number or a timestamp to the journal") {
     FakeBackend backend;
     std::vector<history::PointInTime> asked;
-    backend.when_past_view = [&](const history::PointInTime& moment) {
+    backend.on_members_at = [&](const history::PointInTime& moment) {
         asked.push_back(moment);
         return history::PastSnapshot{};
     };
-    Talk talk(backend);
-    talk.say("{\"Command\":\"members-at\",\"At\":0}\n");
-    talk.say("{\"Command\":\"members-at\",\"Time\":-7}\n");
+    TestSession conn(backend);
+    conn.send("{\"Command\":\"members-at\",\"At\":0}\n");
+    conn.send("{\"Command\":\"members-at\",\"Time\":-7}\n");
     body_of(backend, request("members-at", 2, MembersAtRequest{.time_ns = 12}));
     REQUIRE(asked.size() == 3);
     CHECK(asked[0].seq == 0U);
@@ -289,7 +289,7 @@ TEST_CASE("members-at: passes a change number or a timestamp to the journal") {
 
 TEST_CASE("history: an invalid JSON request is rejected without reading the journal") {
     FakeBackend backend;
-    Talk talk(backend);
+    TestSession conn(backend);
     const auto [line, words] = GENERATE(table<const char*, const char*>({
         {"{\"Command\":\"history\",\"From\":\"x\"}", "From"},
         {"{\"Command\":\"history\",\"From\":-1}", "From"},
@@ -307,12 +307,13 @@ TEST_CASE("history: an invalid JSON request is rejected without reading the jour
         {"{\"Command\":\"members-at\",\"At\":1,\"Time\":1}", "exactly one of the fields At"},
     }));
     CAPTURE(line);
-    const std::string said = talk.say(std::string(line) + "\n");
-    CHECK_THAT(said, Contains(words));
-    CHECK_THAT(said, !Contains("\"Error\":\"\"") && !Contains("Changes") && !Contains("Members\""));
+    const std::string output = conn.send(std::string(line) + "\n");
+    CHECK_THAT(output, Contains(words));
+    CHECK_THAT(output,
+               !Contains("\"Error\":\"\"") && !Contains("Changes") && !Contains("Members\""));
     CHECK(backend.calls.empty());
-    CHECK_FALSE(talk.link.finished);
-    CHECK_THAT(talk.say("{\"Command\":\"history\"}\n"), Contains("\"Error\":\"\""));
+    CHECK_FALSE(conn.link.finished);
+    CHECK_THAT(conn.send("{\"Command\":\"history\"}\n"), Contains("\"Error\":\"\""));
 }
 
 TEST_CASE("history: an invalid msgpack request is rejected without reading the journal") {
@@ -321,57 +322,58 @@ TEST_CASE("history: an invalid msgpack request is rejected without reading the j
         return request("history", 2) + "\x81" +
                static_cast<char>(0xa0 + std::string_view(key).size()) + key + value;
     };
-    CHECK_THAT(refusal_of(backend, map_of("From", "\xff")), Contains("From"));      // -1
-    CHECK_THAT(refusal_of(backend, map_of("Limit", "\xff")), Contains("Limit"));    // -1
-    CHECK_THAT(refusal_of(backend, map_of("Member", "\x07")), Contains("Member"));  // 7
-    CHECK_THAT(refusal_of(backend, map_of("Since", "\xa1x")), Contains("Since"));   // "x"
+    CHECK_THAT(error_from(backend, map_of("From", "\xff")), Contains("From"));      // -1
+    CHECK_THAT(error_from(backend, map_of("Limit", "\xff")), Contains("Limit"));    // -1
+    CHECK_THAT(error_from(backend, map_of("Member", "\x07")), Contains("Member"));  // 7
+    CHECK_THAT(error_from(backend, map_of("Since", "\xa1x")), Contains("Since"));   // "x"
     CHECK(backend.calls.empty());
 }
 
 TEST_CASE("history: journal errors are returned to the client") {
     FakeBackend backend;
     const std::string words = "there is no change 9 yet: the newest one is 8";
-    backend.past = Error{"the journal cannot be opened now"};
-    backend.past_view = history::PastSnapshot{.seq = 0, .members = {}, .unavailable_reason = words};
-    CHECK(refusal_of(backend, request("history", 2, HistoryRequest{})) ==
+    backend.history_page = Error{"the journal cannot be opened now"};
+    backend.past_members =
+        history::PastSnapshot{.seq = 0, .members = {}, .unavailable_reason = words};
+    CHECK(error_from(backend, request("history", 2, HistoryRequest{})) ==
           "the history cannot be read: the journal cannot be opened now");
-    CHECK(refusal_of(backend, request("members-at", 2, MembersAtRequest{.seq = 9})) == words);
-    Talk talk(backend);
+    CHECK(error_from(backend, request("members-at", 2, MembersAtRequest{.seq = 9})) == words);
+    TestSession conn(backend);
     CHECK(
-        talk.say("{\"Command\":\"history\",\"Seq\":3}\n") ==
+        conn.send("{\"Command\":\"history\",\"Seq\":3}\n") ==
         "{\"Seq\":3,\"Error\":\"the history cannot be read: the journal cannot be opened now\"}\n");
-    CHECK(talk.say("{\"Command\":\"members-at\",\"At\":9}\n") ==
+    CHECK(conn.send("{\"Command\":\"members-at\",\"At\":9}\n") ==
           "{\"Seq\":0,\"Error\":\"" + words + "\"}\n");
-    backend.past_view = Error{"cannot read journal.db: disk I/O error"};
-    CHECK(refusal_of(backend, request("members-at", 2, MembersAtRequest{.seq = 9})) ==
+    backend.past_members = Error{"cannot read journal.db: disk I/O error"};
+    CHECK(error_from(backend, request("members-at", 2, MembersAtRequest{.seq = 9})) ==
           "the history cannot be read: cannot read journal.db: disk I/O error");
 }
 
 TEST_CASE("history: read-only clients are allowed") {
     FakeBackend backend;
-    backend.past_view = two_members();
-    Access reader = Talk::full_access();
+    backend.past_members = two_members();
+    Access reader = TestSession::full_access();
     reader.may_change = false;
     reader.denial = "only root";
-    Talk talk(backend, reader);
-    CHECK_THAT(talk.say("{\"Command\":\"history\"}\n"), Contains("\"Error\":\"\""));
-    CHECK_THAT(talk.say("{\"Command\":\"members-at\",\"At\":9}\n"),
+    TestSession conn(backend, reader);
+    CHECK_THAT(conn.send("{\"Command\":\"history\"}\n"), Contains("\"Error\":\"\""));
+    CHECK_THAT(conn.send("{\"Command\":\"members-at\",\"At\":9}\n"),
                Contains("\"Error\":\"\"") && Contains("\"Index\":9"));
-    CHECK_THAT(talk.say("{\"Command\":\"drain\",\"On\":true}\n"), Contains("only root"));
+    CHECK_THAT(conn.send("{\"Command\":\"drain\",\"On\":true}\n"), Contains("only root"));
 }
 
 TEST_CASE("history: a pending read blocks the next request, and a closed client gets no reply") {
     FakeBackend backend;
-    backend.answers_at_once = false;
-    Talk talk(backend);
-    CHECK(talk.say("{\"Command\":\"history\",\"Seq\":1}\n{\"Command\":\"members-at\",\"Seq\":2,"
-                   "\"At\":0}\n")
+    backend.replies_at_once = false;
+    TestSession conn(backend);
+    CHECK(conn.send("{\"Command\":\"history\",\"Seq\":1}\n{\"Command\":\"members-at\",\"Seq\":2,"
+                    "\"At\":0}\n")
               .empty());
     CHECK(backend.calls == std::vector<std::string>{"history  0"});
     backend.complete_one();
-    CHECK_THAT(talk.heard(), Contains("\"Seq\":1") && !Contains("\"Seq\":2"));
+    CHECK_THAT(conn.take_output(), Contains("\"Seq\":1") && !Contains("\"Seq\":2"));
     CHECK(backend.calls == std::vector<std::string>{"history  0", "members-at 0"});
-    talk.session.reset();
+    conn.session.reset();
     backend.complete_one();
-    CHECK(talk.heard().empty());
+    CHECK(conn.take_output().empty());
 }

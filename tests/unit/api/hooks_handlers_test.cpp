@@ -1,7 +1,7 @@
 // The hook and configuration commands, in both encodings (docs/api.md).
 #include "agent/api/protocol/hooks.h"
 #include "agent/api/protocol/status.h"
-#include "tests/unit/api/talk.h"
+#include "tests/unit/api/test_session.h"
 
 using namespace muster;
 using namespace muster::api;
@@ -65,26 +65,26 @@ void arrange(FakeBackend& agent, const std::vector<std::uint64_t>& dead = {}) {
 }
 
 Value body_of(FakeBackend& backend, const std::string& asked) {
-    Talk talk(backend);
-    talk.say(handshake(/*extended=*/true));
-    const auto said = objects_in(talk.say(asked));
-    REQUIRE(said.size() == 2);
-    CHECK(said[0].find("Error")->text()->empty());
-    return said[1];
+    TestSession conn(backend);
+    conn.send(handshake(/*extended=*/true));
+    const auto output = objects_in(conn.send(asked));
+    REQUIRE(output.size() == 2);
+    CHECK(output[0].find("Error")->text()->empty());
+    return output[1];
 }
 
-std::string refusal_of(FakeBackend& backend, const std::string& asked) {
-    Talk talk(backend);
-    talk.say(handshake(/*extended=*/true));
-    const auto said = objects_in(talk.say(asked));
-    REQUIRE(said.size() == 2);
-    CHECK_FALSE(talk.link.finished);
-    return std::string(*said[0].find("Error")->text());
+std::string error_from(FakeBackend& backend, const std::string& asked) {
+    TestSession conn(backend);
+    conn.send(handshake(/*extended=*/true));
+    const auto output = objects_in(conn.send(asked));
+    REQUIRE(output.size() == 2);
+    CHECK_FALSE(conn.link.finished);
+    return std::string(*output[0].find("Error")->text());
 }
 
 // Returns the response to a JSON line.
 std::string answer(FakeBackend& backend, const std::string& line) {
-    return Talk(backend).say(line + "\n");
+    return TestSession(backend).send(line + "\n");
 }
 
 }  // namespace
@@ -275,7 +275,7 @@ TEST_CASE("reload: returns what changed and what needs a restart, or the error")
           "{\"Seq\":0,\"Error\":\"\",\"Changed\":[\"hook page is new\"],"
           "\"NeedsRestart\":[\"bind\",\"node\"]}\n");
     agent.fake_hooks.reloaded = Error{"m.toml:3: hook page: retries: expected 0 to 100"};
-    CHECK(refusal_of(agent, request("reload", 2)) ==
+    CHECK(error_from(agent, request("reload", 2)) ==
           "m.toml:3: hook page: retries: expected 0 to 100");
 }
 
@@ -298,12 +298,12 @@ TEST_CASE("hook handlers: journal and hook errors are returned to the client") {
     agent.fake_hooks.letters = Error{"cannot read journal.db: disk I/O error"};
     agent.fake_hooks.tested = Error{"the agent is about to end"};
     for (const char* const command : {"hooks-replay", "hooks-drop"})
-        CHECK(refusal_of(agent,
+        CHECK(error_from(agent,
                          request(command, 2, ChangeLettersRequest{.hook = "page", .all = true})) ==
               "cannot read journal.db: disk I/O error");
-    CHECK(refusal_of(agent, request("hooks-dead", 2, DeadLettersRequest{})) ==
+    CHECK(error_from(agent, request("hooks-dead", 2, DeadLettersRequest{})) ==
           "cannot read journal.db: disk I/O error");
-    CHECK(refusal_of(agent, request("hooks-test", 2, HookTestRequest{.hook = "page"})) ==
+    CHECK(error_from(agent, request("hooks-test", 2, HookTestRequest{.hook = "page"})) ==
           "the agent is about to end");
 }
 
@@ -312,7 +312,7 @@ TEST_CASE("hook handlers: a replay or drop that could not be stored fails") {
     arrange(agent, {3});
     agent.fake_hooks.store_error = "cannot write journal.db: disk full";
     for (const char* const command : {"hooks-replay", "hooks-drop"})
-        CHECK(refusal_of(agent,
+        CHECK(error_from(agent,
                          request(command, 2, ChangeLettersRequest{.hook = "page", .all = true})) ==
               "cannot write journal.db: disk full: the change is queued, but would be lost if this "
               "agent restarted");
@@ -321,9 +321,9 @@ TEST_CASE("hook handlers: a replay or drop that could not be stored fails") {
 TEST_CASE("hook handlers: replay and drop fail while the outbox cannot be written") {
     FakeBackend agent;
     arrange(agent, {3});
-    agent.fake_hooks.trouble = "cannot write journal.db: disk full";
+    agent.fake_hooks.outbox_failure = "cannot write journal.db: disk full";
     for (const char* const command : {"hooks-replay", "hooks-drop"})
-        CHECK(refusal_of(agent,
+        CHECK(error_from(agent,
                          request(command, 2, ChangeLettersRequest{.hook = "page", .all = true})) ==
               "cannot write journal.db: disk full");
     CHECK(agent.fake_hooks.calls == std::vector<std::string>{"dead page", "dead page"});
@@ -355,8 +355,8 @@ TEST_CASE("hook handlers: an invalid request is rejected with the reason") {
         {R"("hooks-drop","Hook":"page","Seqs":[)" + long_list + "]",
          "hooks-drop: field Seqs: at most 1000 numbers are allowed in one request, got 1001"},
     }));
-    const std::string said = answer(agent, "{\"Command\":" + std::get<0>(row) + "}");
-    CHECK(said == "{\"Seq\":0,\"Error\":\"" + std::get<1>(row) + "\"}\n");
+    const std::string output = answer(agent, "{\"Command\":" + std::get<0>(row) + "}");
+    CHECK(output == "{\"Seq\":0,\"Error\":\"" + std::get<1>(row) + "\"}\n");
     CHECK(agent.fake_hooks.calls.empty());
 }
 
@@ -366,14 +366,14 @@ TEST_CASE("hook handlers: read-only clients may list, but not test, replay, drop
     Access reader;
     reader.json = true;
     reader.denial = "only root may";
-    Talk talk(agent, reader);
-    CHECK_THAT(talk.say("{\"Command\":\"hooks\"}\n"), Contains("\"Name\":\"page\""));
-    CHECK_THAT(talk.say("{\"Command\":\"hooks-dead\"}\n"), Contains("\"Seq\":3"));
+    TestSession conn(agent, reader);
+    CHECK_THAT(conn.send("{\"Command\":\"hooks\"}\n"), Contains("\"Name\":\"page\""));
+    CHECK_THAT(conn.send("{\"Command\":\"hooks-dead\"}\n"), Contains("\"Seq\":3"));
     agent.fake_hooks.calls.clear();
     for (const char* const asked :
          {R"("hooks-replay","Hook":"page","All":true)", R"("hooks-drop","Hook":"page","All":true)",
           R"("hooks-test","Hook":"page")", R"("reload")"})
-        CHECK(talk.say("{\"Command\":" + std::string(asked) + "}\n") ==
+        CHECK(conn.send("{\"Command\":" + std::string(asked) + "}\n") ==
               "{\"Seq\":0,\"Error\":\"permission denied: only root may\"}\n");
     CHECK(agent.fake_hooks.calls.empty());
 }
@@ -381,11 +381,11 @@ TEST_CASE("hook handlers: read-only clients may list, but not test, replay, drop
 TEST_CASE("hook handlers: a client without extended records can list hooks") {
     FakeBackend agent;
     arrange(agent, {3});
-    Talk talk(agent);
-    talk.say(handshake());
-    const auto said = objects_in(talk.say(request("hooks", 2)));
-    REQUIRE(said.size() == 2);
-    CHECK(commands::hooks.decode_reply(said[1])->hooks.size() == 2);
+    TestSession conn(agent);
+    conn.send(handshake());
+    const auto output = objects_in(conn.send(request("hooks", 2)));
+    REQUIRE(output.size() == 2);
+    CHECK(commands::hooks.decode_reply(output[1])->hooks.size() == 2);
 }
 
 TEST_CASE("config: returns one entry for each effective option") {

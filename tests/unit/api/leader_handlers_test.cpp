@@ -4,7 +4,7 @@
 #include "agent/api/protocol/leader.h"
 #include "agent/api/server/rpc_session.h"
 #include "tests/unit/api/fake_backend.h"
-#include "tests/unit/api/talk.h"
+#include "tests/unit/api/test_session.h"
 
 using namespace muster;
 using namespace muster::api;
@@ -38,8 +38,8 @@ constexpr char nothing[] =
 
 template <class Wanted>
 const Wanted& last(const FakeBackend& backend) {
-    REQUIRE_FALSE(backend.leads.empty());
-    return std::get<Wanted>(backend.leads.back());
+    REQUIRE_FALSE(backend.leader_requests.empty());
+    return std::get<Wanted>(backend.leader_requests.back());
 }
 
 }  // namespace
@@ -47,17 +47,17 @@ const Wanted& last(const FakeBackend& backend) {
 TEST_CASE("leader handlers: the status is returned in both encodings") {
     FakeBackend backend;
     backend.leader_view = led_by_n1();
-    Talk json(backend);
-    CHECK(json.say("{\"Command\":\"leader\"}\n") ==
+    TestSession json(backend);
+    CHECK(json.send("{\"Command\":\"leader\"}\n") ==
           R"({"Seq":0,"Error":"","Addr":"10.0.0.1:7946","AgeMs":3,"ClusterID":"0000000000000abc",)"
           R"("Conflict":[],"Fenced":true,"Leader":"n1","LeaseMs":812,"Mode":"quorum","Needed":2,)"
           R"("Reachable":2,"Reason":"","Self":false,"Target":3,"Term":7,"Version":4,"Voters":[)"
           R"({"ID":"0000000000000001","Name":"n1","Reachable":true},)"
           R"({"ID":null,"Name":"n2","Reachable":false}]})"
           "\n");
-    Talk msgpack(backend);
-    msgpack.say(handshake());
-    const auto answer = objects_in(msgpack.say(request("leader", 2)));
+    TestSession msgpack(backend);
+    msgpack.send(handshake());
+    const auto answer = objects_in(msgpack.send(request("leader", 2)));
     REQUIRE(answer.size() == 2);
     const Result<LeaderReply> read = commands::leader.decode_reply(answer[1]);
     REQUIRE(read);
@@ -79,10 +79,10 @@ TEST_CASE("leader handlers: a status without a leader has the reason and conflic
     other.term = 3;
     other.leader = "m1";
     backend.leader_view.conflict = {other};
-    Talk talk(backend);
-    const std::string said = talk.say("{\"Command\":\"leader\"}\n");
+    TestSession conn(backend);
+    const std::string output = conn.send("{\"Command\":\"leader\"}\n");
     CHECK_THAT(
-        said,
+        output,
         Contains(R"("Leader":null)") && Contains(R"("Term":null)") &&
             Contains(R"("Reason":"1 of 2 voters reachable")") &&
             Contains(R"("Conflict":[{"ClusterID":"0000000000000005","Leader":"m1","Term":3}])"));
@@ -90,12 +90,12 @@ TEST_CASE("leader handlers: a status without a leader has the reason and conflic
 
 TEST_CASE("leader handlers: a holder is identified by its connection and a name") {
     FakeBackend backend;
-    backend.led.term = 7;
-    backend.led.lease_ms = 790;
-    backend.led.full_ms = 800;
-    backend.led.cluster = election::ClusterId{0xabc};
-    Talk talk(backend);
-    CHECK(talk.say("{\"Command\":\"leader-hold\",\"Name\":\"job\",\"Wants\":true}\n") ==
+    backend.leader_reply.term = 7;
+    backend.leader_reply.lease_ms = 790;
+    backend.leader_reply.full_ms = 800;
+    backend.leader_reply.cluster = election::ClusterId{0xabc};
+    TestSession conn(backend);
+    CHECK(conn.send("{\"Command\":\"leader-hold\",\"Name\":\"job\",\"Wants\":true}\n") ==
           R"({"Seq":0,"Error":"","ClusterID":"0000000000000abc","FullMs":800,"GivesUp":false,)"
           R"("Held":false,"ID":null,"LeaseMs":790,"NotLeader":false,"Term":7,"Verdict":"unknown",)"
           R"("WaitsMs":0})"
@@ -103,46 +103,46 @@ TEST_CASE("leader handlers: a holder is identified by its connection and a name"
     const auto first = last<election::Hold>(backend);
     CHECK(first.waits);
     CHECK(first.name == "job");
-    talk.say("{\"Command\":\"leader-hold\",\"Name\":\"job\"}\n");
+    conn.send("{\"Command\":\"leader-hold\",\"Name\":\"job\"}\n");
     CHECK(last<election::Hold>(backend).holder == first.holder);
-    talk.say("{\"Command\":\"leader-hold\",\"Name\":\"other\"}\n");
+    conn.send("{\"Command\":\"leader-hold\",\"Name\":\"other\"}\n");
     CHECK(last<election::Hold>(backend).holder != first.holder);
     // A second connection is a different holder, even with the same name.
-    Talk again(talk, Talk::full_access());
-    again.say("{\"Command\":\"leader-hold\",\"Name\":\"job\"}\n");
+    TestSession again(conn, TestSession::full_access());
+    again.send("{\"Command\":\"leader-hold\",\"Name\":\"job\"}\n");
     CHECK(last<election::Hold>(backend).holder != first.holder);
-    talk.say("{\"Command\":\"leader-release\",\"Name\":\"job\",\"Resign\":true,\"HoldOff\":5}\n");
+    conn.send("{\"Command\":\"leader-release\",\"Name\":\"job\",\"Resign\":true,\"HoldOff\":5}\n");
     CHECK(last<election::Released>(backend).holder == first.holder);
     CHECK(last<election::Released>(backend).resign);
     CHECK(last<election::Released>(backend).hold_off == Duration(5));
-    CHECK_THAT(talk.say("{\"Command\":\"leader-release\",\"Name\":\"job\"}\n"),
+    CHECK_THAT(conn.send("{\"Command\":\"leader-release\",\"Name\":\"job\"}\n"),
                Contains("this client does not hold that name"));
 }
 
 TEST_CASE("leader handlers: each command maps to its election request") {
     FakeBackend backend;
-    Talk talk(backend);
+    TestSession conn(backend);
     const std::string done = std::string(R"({"Seq":0,"Error":"",)") + nothing + "\n";
-    CHECK(talk.say("{\"Command\":\"leader-resign\",\"HoldOff\":1000}\n") == done);
+    CHECK(conn.send("{\"Command\":\"leader-resign\",\"HoldOff\":1000}\n") == done);
     CHECK(last<election::Resign>(backend).target.empty());
     CHECK(last<election::Resign>(backend).hold_off == Duration(1000));
-    CHECK(talk.say("{\"Command\":\"leader-transfer\",\"Node\":\"n2\"}\n") == done);
+    CHECK(conn.send("{\"Command\":\"leader-transfer\",\"Node\":\"n2\"}\n") == done);
     CHECK(last<election::Resign>(backend).target == "n2");
-    CHECK(talk.say("{\"Command\":\"leader-check-token\",\"Term\":9}\n") == done);
+    CHECK(conn.send("{\"Command\":\"leader-check-token\",\"Term\":9}\n") == done);
     CHECK(last<election::CheckToken>(backend).token == 9);
-    CHECK(talk.say("{\"Command\":\"leader-once\",\"Key\":\"k\",\"Expiry\":77}\n") == done);
+    CHECK(conn.send("{\"Command\":\"leader-once\",\"Key\":\"k\",\"Expiry\":77}\n") == done);
     CHECK(last<election::UseOnce>(backend).key == "k");
     CHECK(last<election::UseOnce>(backend).expiry == 77);
-    CHECK(talk.say("{\"Command\":\"leader-reset\",\"Force\":true}\n") == done);
+    CHECK(conn.send("{\"Command\":\"leader-reset\",\"Force\":true}\n") == done);
     CHECK(last<election::Reset>(backend).force);
-    CHECK(talk.say("{\"Command\":\"voters-recover\",\"Nodes\":[\"n1\",\"n2\"]}\n") == done);
+    CHECK(conn.send("{\"Command\":\"voters-recover\",\"Nodes\":[\"n1\",\"n2\"]}\n") == done);
     CHECK(last<election::Recover>(backend).names == std::vector<Bytes>{"n1", "n2"});
     const auto [line, action] = GENERATE(table<const char*, election::ChangeVoters::Action>(
         {{R"("add","Node":"n4")", election::ChangeVoters::Action::Add},
          {R"("remove","Node":"n4")", election::ChangeVoters::Action::Remove},
          {R"("replace","Node":"n4","Old":"n1")", election::ChangeVoters::Action::Replace},
          {R"("target","Node":"n4","Target":5)", election::ChangeVoters::Action::Target}}));
-    CHECK(talk.say(std::string("{\"Command\":\"voters-change\",\"Action\":") + line + "}\n") ==
+    CHECK(conn.send(std::string("{\"Command\":\"voters-change\",\"Action\":") + line + "}\n") ==
           done);
     CHECK(last<election::ChangeVoters>(backend).action == action);
     CHECK(last<election::ChangeVoters>(backend).name == "n4");
@@ -162,55 +162,55 @@ TEST_CASE("leader handlers: an invalid request is rejected without calling the b
         {R"("voters-change","Action":"target","Target":12)", "field Target must be from 1 to 9"},
     }));
     FakeBackend backend;
-    Talk talk(backend);
-    const std::string said = talk.say(std::string("{\"Command\":") + line + "}\n");
-    CHECK_THAT(said, Contains(error));
-    CHECK_THAT(said, Contains("\"Verdict\":\"unknown\""));  // an error reply also has a body
-    CHECK(backend.leads.empty());
+    TestSession conn(backend);
+    const std::string output = conn.send(std::string("{\"Command\":") + line + "}\n");
+    CHECK_THAT(output, Contains(error));
+    CHECK_THAT(output, Contains("\"Verdict\":\"unknown\""));  // an error reply also has a body
+    CHECK(backend.leader_requests.empty());
 }
 
 TEST_CASE("leader handlers: read-only clients may only get the status and check tokens") {
     FakeBackend backend;
-    Access access = Talk::full_access();
+    Access access = TestSession::full_access();
     access.may_change = false;
     access.denial = "only root";
-    Talk talk(backend, access);
-    CHECK_THAT(talk.say("{\"Command\":\"leader\"}\n"), Contains("\"Error\":\"\""));
-    CHECK_THAT(talk.say("{\"Command\":\"leader-check-token\",\"Term\":1}\n"),
+    TestSession conn(backend, access);
+    CHECK_THAT(conn.send("{\"Command\":\"leader\"}\n"), Contains("\"Error\":\"\""));
+    CHECK_THAT(conn.send("{\"Command\":\"leader-check-token\",\"Term\":1}\n"),
                Contains("\"Error\":\"\""));
     for (const char* each : {"leader-hold", "leader-release", "leader-resign", "leader-transfer",
                              "leader-once", "leader-reset", "voters-change", "voters-recover"}) {
-        CHECK_THAT(talk.say(std::string("{\"Command\":\"") + each + "\",\"Name\":\"x\"}\n"),
+        CHECK_THAT(conn.send(std::string("{\"Command\":\"") + each + "\",\"Name\":\"x\"}\n"),
                    Contains("permission denied: only root"));
     }
-    CHECK(backend.leads.size() == 2);
+    CHECK(backend.leader_requests.size() == 2);
 }
 
 TEST_CASE("leader handlers: events are streamed to extended clients whose filter matches") {
     const auto [filter, hears] = GENERATE(table<const char*, bool>(
         {{"*", true}, {"new-leader", true}, {"leader-lost", false}, {"member-join", false}}));
     FakeBackend backend;
-    Talk talk(backend);
-    talk.say(std::string(R"({"Command":"stream","Seq":2,"Type":")") + filter + "\"}\n");
-    talk.heard();
+    TestSession conn(backend);
+    conn.send(std::string(R"({"Command":"stream","Seq":2,"Type":")") + filter + "\"}\n");
+    conn.take_output();
     const election::Event event{election::Event::Kind::NewLeader, election::ClusterId{5}, 8, "n2"};
-    talk.publish(event, {.wall_ns = 1234});
-    CHECK(talk.heard() ==
+    conn.publish(event, {.wall_ns = 1234});
+    CHECK(conn.take_output() ==
           (hears ? "{\"Seq\":2,\"Error\":\"\",\"ClusterID\":\"0000000000000005\",\"Event\":"
                    "\"new-leader\",\"Leader\":\"n2\",\"Term\":8,\"Time\":1234}\n"
                  : ""));
     // Serf's clients do not receive leader events.
-    Talk serf(backend);
-    serf.say(handshake());
-    serf.say(request("stream", 2, StreamRequest{.type = "*"}));
-    serf.heard();
+    TestSession serf(backend);
+    serf.send(handshake());
+    serf.send(request("stream", 2, StreamRequest{.type = "*"}));
+    serf.take_output();
     serf.publish(event, {.wall_ns = 1234});
-    CHECK(serf.heard().empty());
+    CHECK(serf.take_output().empty());
 }
 
 TEST_CASE("leave: passes ForGood to the backend") {
     FakeBackend backend;
-    Talk talk(backend);
-    talk.say("{\"Command\":\"leave\",\"ForGood\":true}\n");
+    TestSession conn(backend);
+    conn.send("{\"Command\":\"leave\",\"ForGood\":true}\n");
     CHECK(backend.calls == std::vector<std::string>{"leave, for good"});
 }

@@ -2,7 +2,7 @@
 
 #include "agent/api/protocol/locks.h"
 #include "tests/unit/api/fake_backend.h"
-#include "tests/unit/api/talk.h"
+#include "tests/unit/api/test_session.h"
 
 using namespace muster;
 using namespace muster::api;
@@ -14,7 +14,7 @@ struct LockClient {
     LockClient() { call("handshake", R"("Version":1,"ErrorCodes":true)"); }
 
     std::string call(const std::string& command, const std::string& fields) {
-        return talk.say(R"({"Command":")" + command + "\"," + fields + "}\n");
+        return conn.send(R"({"Command":")" + command + "\"," + fields + "}\n");
     }
     // Makes the backend reply with this state and reason.
     void script(locks::State state, locks::Reason reason = locks::Reason::None) {
@@ -25,7 +25,7 @@ struct LockClient {
     }
 
     FakeBackend backend;
-    Talk talk{backend};
+    TestSession conn{backend};
     locks::Reply next;
 };
 
@@ -96,9 +96,9 @@ TEST_CASE("lock-hold: a client that disconnects cancels an acquisition, but not 
     FakeBackend backend;
     backend.fake_locks.replies_at_once = false;
     const bool is_renewal = GENERATE(false, true);
-    CHECK(Talk(backend)
-              .say(std::string(R"({"Command":"lock-hold","Name":"a","ID":1,"Wait":true)") +
-                   (is_renewal ? R"(,"Token":5,"ClusterID":"0000000000000abc")" : "") + "}\n")
+    CHECK(TestSession(backend)
+              .send(std::string(R"({"Command":"lock-hold","Name":"a","ID":1,"Wait":true)") +
+                    (is_renewal ? R"(,"Token":5,"ClusterID":"0000000000000abc")" : "") + "}\n")
               .empty());
     CHECK(*backend.fake_locks.cancellations == (is_renewal ? 0U : 1U));
     backend.fake_locks.pending.at(0)({});  // a late reply is dropped
@@ -123,12 +123,12 @@ TEST_CASE("locks: entries are grouped by name, with the smallest limit of the ho
 TEST_CASE_METHOD(LockClient, "stream: lock events are sent only if they are named") {
     const history::LockEvent loss{history::Kind::LockLost, "a", 7, 1, history::lock_expired};
     call("stream", R"("Seq":1,"Type":"*")");
-    talk.heard();  // discards the replies
-    talk.publish(loss);
-    CHECK(talk.heard().empty());
+    conn.take_output();  // discards the replies
+    conn.publish(loss);
+    CHECK(conn.take_output().empty());
     call("stream", R"("Seq":2,"Type":"lock-lost")");
-    talk.publish(loss);
-    CHECK_THAT(talk.heard(),
+    conn.publish(loss);
+    CHECK_THAT(conn.take_output(),
                Contains(R"("Event":"lock-lost","Name":"a","Reason":"expired","Slot":1,)") &&
                    Contains(R"("Token":"7")"));
 }

@@ -3,7 +3,7 @@
 #include <limits>
 
 #include "agent/api/protocol/members.h"
-#include "tests/unit/api/talk.h"
+#include "tests/unit/api/test_session.h"
 
 using namespace muster;
 using namespace muster::api;
@@ -11,22 +11,22 @@ using Catch::Matchers::Contains;
 
 TEST_CASE("force-leave: only Serf's clients may name a live member, unless it is held out") {
     FakeBackend backend;
-    backend.stays = "x is alive";
-    Talk talk(backend);
-    CHECK(talk.say(R"({"Command":"force-leave","Node":"x"})"
-                   "\n") == R"({"Seq":0,"Error":"x is alive"})"
-                            "\n");
+    backend.force_leave_error = "x is alive";
+    TestSession conn(backend);
+    CHECK(conn.send(R"({"Command":"force-leave","Node":"x"})"
+                    "\n") == R"({"Seq":0,"Error":"x is alive"})"
+                             "\n");
     CHECK(backend.calls.empty());
-    Talk serf(backend);
-    serf.say(handshake());
+    TestSession serf(backend);
+    serf.send(handshake());
     const auto answer =
-        objects_in(serf.say(request("force-leave", 2, ForceLeaveRequest{.node = "x"})));
+        objects_in(serf.send(request("force-leave", 2, ForceLeaveRequest{.node = "x"})));
     CHECK(answer.at(0).find("Error")->text()->empty());
     CHECK(backend.calls == std::vector<std::string>{"force-leave x"});
     // Only muster lists a held-out member as failed. A prune would make Serf agents erase it.
     backend.held_out = "x";
     const auto refused = objects_in(
-        serf.say(request("force-leave", 3, ForceLeaveRequest{.node = "x", .prune = true})));
+        serf.send(request("force-leave", 3, ForceLeaveRequest{.node = "x", .prune = true})));
     CHECK(*refused.at(0).find("Error")->text() == "x is alive");
     CHECK(backend.calls.size() == 1);
 }
@@ -34,18 +34,18 @@ TEST_CASE("force-leave: only Serf's clients may name a live member, unless it is
 TEST_CASE("tags: deletions are applied before additions") {
     FakeBackend backend;
     backend.own_tags = {{"a", "1"}, {"b", "2"}, {"c", "3"}};
-    Talk talk(backend);
-    talk.say(handshake());
-    talk.say(
+    TestSession conn(backend);
+    conn.send(handshake());
+    conn.send(
         request("tags", 2, TagsRequest{.set = {{"b", "20"}, {"d", "4"}}, .remove = {"a", "b"}}));
     CHECK(backend.own_tags == cluster::Tags{{"b", "20"}, {"c", "3"}, {"d", "4"}});
 }
 
 TEST_CASE("tags: oversized tags are rejected with the number of excess bytes") {
     FakeBackend backend;
-    Talk talk(backend);
+    TestSession conn(backend);
     const std::string value(520, 'x');
-    CHECK(talk.say("{\"Command\":\"tags\",\"Tags\":{\"big\":\"" + value + "\"}}\n") ==
+    CHECK(conn.send("{\"Command\":\"tags\",\"Tags\":{\"big\":\"" + value + "\"}}\n") ==
           "{\"Seq\":0,\"Error\":\"Encoded length of tags exceeds limit of 512 bytes by 17: shorten "
           "or delete some tags\",\"Index\":1,\"Tags\":{}}\n");
     CHECK(backend.calls.empty());
@@ -55,21 +55,21 @@ TEST_CASE("get-coordinate: returns a member's coordinate if it is known") {
     FakeBackend backend;
     cluster::Coordinate there;
     there.vec[0] = 0.25;
-    backend.places["n1"] = there;
-    Talk talk(backend);
-    CHECK(talk.say("{\"Command\":\"get-coordinate\",\"Node\":\"n1\"}\n") ==
+    backend.member_coordinates["n1"] = there;
+    TestSession conn(backend);
+    CHECK(conn.send("{\"Command\":\"get-coordinate\",\"Node\":\"n1\"}\n") ==
           "{\"Seq\":0,\"Error\":\"\",\"Coord\":{\"Adjustment\":0,\"Error\":1.5,\"Height\":1e-05,"
           "\"Vec\":[0.25,0,0,0,0,0,0,0]},\"Ok\":true}\n");
-    CHECK(talk.say("{\"Command\":\"get-coordinate\",\"Node\":\"n9\"}\n") ==
+    CHECK(conn.send("{\"Command\":\"get-coordinate\",\"Node\":\"n9\"}\n") ==
           "{\"Seq\":0,\"Error\":\"\",\"Coord\":{\"Adjustment\":0,\"Error\":0,\"Height\":0,"
           "\"Vec\":null},\"Ok\":false}\n");
 }
 
 TEST_CASE("coordinates: returns all coordinates and the agent's name") {
     FakeBackend backend;
-    backend.places["n\xff"].vec[0] = 0.25;
-    Talk talk(backend);
-    CHECK(talk.say("{\"Command\":\"coordinates\"}\n") ==
+    backend.member_coordinates["n\xff"].vec[0] = 0.25;
+    TestSession conn(backend);
+    CHECK(conn.send("{\"Command\":\"coordinates\"}\n") ==
           "{\"Seq\":0,\"Error\":\"\",\"Coordinates\":[{\"Adjustment\":0,\"Error\":1.5,"
           "\"Height\":1e-05,\"Name\":\"n\xef\xbf\xbd\",\"NameBase64\":\"bv8=\","
           "\"Vec\":[0.25,0,0,0,0,0,0,0]}],\"Node\":\"node-a\"}\n");
@@ -125,18 +125,18 @@ TEST_CASE("coordinates: decoding rejects a malformed vector") {
 
 TEST_CASE("get-coordinate: the error for a malformed request is followed by a body") {
     FakeBackend backend;
-    Talk talk(backend);
-    talk.say(handshake(/*extended=*/true));
+    TestSession conn(backend);
+    conn.send(handshake(/*extended=*/true));
     const std::string node_is_a_number = "\x81\xa4Node\x07";
-    const auto objects = objects_in(talk.say(request("get-coordinate", 2) + node_is_a_number +
-                                             request("stop", 3, StopRequest{})));
+    const auto objects = objects_in(conn.send(request("get-coordinate", 2) + node_is_a_number +
+                                              request("stop", 3, StopRequest{})));
     REQUIRE(objects.size() == 3);
     CHECK_THAT(*objects[0].find("Error")->text(), Contains("Node"));
     const Result<CoordinateReply> body = commands::get_coordinate.decode_reply(objects[1]);
     REQUIRE(body);
     CHECK_FALSE(body->ok);
     CHECK(objects[2].find("Seq")->uint() == 3U);
-    CHECK_FALSE(talk.link.finished);
+    CHECK_FALSE(conn.link.finished);
 }
 
 TEST_CASE("stats: with serf_stats, only extended clients get more than Serf's sections") {
@@ -147,9 +147,9 @@ TEST_CASE("stats: with serf_stats, only extended clients get more than Serf's se
                         {"runtime", {}}, {"serf", {}},           {"tags", {}}};
     ServerConfig config;
     config.serf_stats = serf_stats;
-    Talk talk(backend, Talk::full_access(), config);
-    talk.say(handshake(extended));
-    const Value body = objects_in(talk.say(request("stats", 2))).at(1);
+    TestSession conn(backend, TestSession::full_access(), config);
+    conn.send(handshake(extended));
+    const Value body = objects_in(conn.send(request("stats", 2))).at(1);
     for (const char* const section : {"agent", "event_handlers", "runtime", "serf", "tags"})
         CHECK(body.find(section) != nullptr);
     CHECK((body.find("loop") != nullptr) == (extended || !serf_stats));

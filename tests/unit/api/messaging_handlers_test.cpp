@@ -5,7 +5,7 @@
 #include "agent/api/protocol/messaging.h"
 #include "agent/api/server/rpc_session.h"
 #include "tests/unit/api/fake_backend.h"
-#include "tests/unit/api/talk.h"
+#include "tests/unit/api/test_session.h"
 
 using namespace muster;
 using namespace muster::api;
@@ -22,7 +22,7 @@ constexpr char query_line[] =
     R"("FilterNodes":["n1"],"FilterTags":{"role":"we."},"RelayFactor":2,"RequestAck":true})"
     "\n";
 
-cluster::IncomingQuery heard_query(cluster::QueryHandle handle) {
+cluster::IncomingQuery incoming_query(cluster::QueryHandle handle) {
     cluster::IncomingQuery query;
     query.handle = handle;
     query.ltime = 12;
@@ -37,13 +37,13 @@ QueryRequest named(const char* name) {
     return {.name = name};
 }
 
-void tell(Talk& talk, const cluster::IncomingEvent& event) {
-    talk.publish(event, {.wall_ns = 1234});
+void publish_user_event(TestSession& conn, const cluster::IncomingEvent& event) {
+    conn.publish(event, {.wall_ns = 1234});
 }
 
-std::uint64_t refused(const Talk& talk, const char* reason) {
-    const auto found = talk.stats.refused.find(reason);
-    return found != talk.stats.refused.end() ? found->second : 0;
+std::uint64_t refused(const TestSession& conn, const char* reason) {
+    const auto found = conn.stats.refused.find(reason);
+    return found != conn.stats.refused.end() ? found->second : 0;
 }
 
 }  // namespace
@@ -53,15 +53,15 @@ std::uint64_t refused(const Talk& talk, const char* reason) {
 TEST_CASE("event: sends the event and returns its Lamport time to extended clients") {
     FakeBackend backend;
     backend.ltime = 17;
-    Talk json(backend);
-    CHECK(json.say("{\"Command\":\"event\",\"Name\":\"deploy\",\"Payload\":\"v1\"}\n") ==
+    TestSession json(backend);
+    CHECK(json.send("{\"Command\":\"event\",\"Name\":\"deploy\",\"Payload\":\"v1\"}\n") ==
           "{\"Seq\":0,\"Error\":\"\",\"LTime\":17}\n");
-    CHECK(json.say("{\"Command\":\"event\",\"Name\":\"d\",\"PayloadBase64\":\"/w==\","
-                   "\"Coalesce\":true}\n") == "{\"Seq\":0,\"Error\":\"\",\"LTime\":17}\n");
+    CHECK(json.send("{\"Command\":\"event\",\"Name\":\"d\",\"PayloadBase64\":\"/w==\","
+                    "\"Coalesce\":true}\n") == "{\"Seq\":0,\"Error\":\"\",\"LTime\":17}\n");
     CHECK(backend.calls == std::vector<std::string>{"event deploy v1", "event d \xff coalesce"});
-    Talk extended(backend);
-    extended.say(handshake(/*extended=*/true));
-    const auto answer = objects_in(extended.say(request("event", 2, EventRequest{.name = "e"})));
+    TestSession extended(backend);
+    extended.send(handshake(/*extended=*/true));
+    const auto answer = objects_in(extended.send(request("event", 2, EventRequest{.name = "e"})));
     REQUIRE(answer.size() == 2);
     CHECK(answer[1].find("LTime")->uint() == 17U);
 }
@@ -69,8 +69,8 @@ TEST_CASE("event: sends the event and returns its Lamport time to extended clien
 TEST_CASE("event: an error reply also has a body") {
     FakeBackend backend;
     backend.error = "user event exceeds configured limit of 512 bytes before encoding";
-    Talk talk(backend);
-    CHECK(talk.say("{\"Command\":\"event\",\"Name\":\"big\"}\n") ==
+    TestSession conn(backend);
+    CHECK(conn.send("{\"Command\":\"event\",\"Name\":\"big\"}\n") ==
           "{\"Seq\":0,\"Error\":\"user event exceeds configured limit of 512 bytes before "
           "encoding\",\"LTime\":0}\n");
 }
@@ -89,14 +89,14 @@ TEST_CASE("stream: sends the user events and queries that match the filter") {
     }));
     CAPTURE(filter);
     FakeBackend backend;
-    Talk talk(backend);
-    talk.say(std::string(R"({"Command":"stream","Seq":3,"Type":")") + filter + "\"}\n");
-    talk.heard();
-    tell(talk, {.ltime = 1, .name = "deploy", .payload = {}, .coalesce = false});
-    tell(talk, {.ltime = 2, .name = "other", .payload = {}, .coalesce = false});
-    talk.publish(heard_query(1));
+    TestSession conn(backend);
+    conn.send(std::string(R"({"Command":"stream","Seq":3,"Type":")") + filter + "\"}\n");
+    conn.take_output();
+    publish_user_event(conn, {.ltime = 1, .name = "deploy", .payload = {}, .coalesce = false});
+    publish_user_event(conn, {.ltime = 2, .name = "other", .payload = {}, .coalesce = false});
+    conn.publish(incoming_query(1));
     std::string names;
-    const std::string lines = talk.heard();
+    const std::string lines = conn.take_output();
     for (const char* name : {"deploy", "other", "load"}) {
         if (lines.find(R"("Name":")" + std::string(name) + "\"") != std::string::npos)
             names += (names.empty() ? "" : " ") + std::string(name);
@@ -106,38 +106,38 @@ TEST_CASE("stream: sends the user events and queries that match the filter") {
 
 TEST_CASE("stream: JSON records of user events and queries have all fields") {
     FakeBackend backend;
-    Talk talk(backend);
-    talk.say(R"({"Command":"stream","Seq":3,"Type":"*"})"
-             "\n");
-    talk.heard();
-    tell(talk, {.ltime = 9, .name = "deploy", .payload = "a\xff", .coalesce = true});
-    CHECK(talk.heard() ==
+    TestSession conn(backend);
+    conn.send(R"({"Command":"stream","Seq":3,"Type":"*"})"
+              "\n");
+    conn.take_output();
+    publish_user_event(conn, {.ltime = 9, .name = "deploy", .payload = "a\xff", .coalesce = true});
+    CHECK(conn.take_output() ==
           "{\"Seq\":3,\"Error\":\"\",\"Coalesce\":true,\"Event\":\"user\",\"LTime\":9,"
           "\"Name\":\"deploy\",\"Payload\":\"a\xef\xbf\xbd\",\"PayloadBase64\":\"Yf8=\","
           "\"Time\":1234}\n");
-    talk.publish(heard_query(1), {.wall_ns = 55, .now = TimePoint(7s) - 22ns});
-    CHECK(talk.heard() ==
+    conn.publish(incoming_query(1), {.wall_ns = 55, .now = TimePoint(7s) - 22ns});
+    CHECK(conn.take_output() ==
           "{\"Seq\":3,\"Error\":\"\",\"Deadline\":77,\"Event\":\"query\",\"ID\":1,\"LTime\":12,"
           "\"Name\":\"load\",\"Payload\":\"15m\",\"Source\":\"n7\",\"Time\":55}\n");
 }
 
 TEST_CASE("stream: a slow client loses events and queries, and receives their count") {
     FakeBackend backend;
-    Talk talk(backend);
-    talk.say(R"({"Command":"stream","Seq":3,"Type":"*"})"
-             "\n");
-    talk.heard();
-    talk.link.full = true;
+    TestSession conn(backend);
+    conn.send(R"({"Command":"stream","Seq":3,"Type":"*"})"
+              "\n");
+    conn.take_output();
+    conn.link.full = true;
     for (int i = 0; i < 3; ++i)
-        tell(talk, {.ltime = 1, .name = "deploy", .payload = {}, .coalesce = false});
-    talk.publish(heard_query(1));
-    CHECK(talk.heard().empty());
-    CHECK(talk.stats.records_dropped == 4);
-    talk.link.full = false;
-    talk.session->resume();
-    CHECK(talk.heard() == "{\"Seq\":3,\"Error\":\"\",\"Event\":\"lost\",\"Lost\":4}\n");
-    talk.publish(heard_query(2));
-    CHECK_THAT(talk.heard(), Contains("\"ID\":1,"));  // the dropped query did not use an ID
+        publish_user_event(conn, {.ltime = 1, .name = "deploy", .payload = {}, .coalesce = false});
+    conn.publish(incoming_query(1));
+    CHECK(conn.take_output().empty());
+    CHECK(conn.stats.records_dropped == 4);
+    conn.link.full = false;
+    conn.session->resume();
+    CHECK(conn.take_output() == "{\"Seq\":3,\"Error\":\"\",\"Event\":\"lost\",\"Lost\":4}\n");
+    conn.publish(incoming_query(2));
+    CHECK_THAT(conn.take_output(), Contains("\"ID\":1,"));  // the dropped query did not use an ID
 }
 
 // ---- outgoing queries ----
@@ -145,12 +145,12 @@ TEST_CASE("stream: a slow client loses events and queries, and receives their co
 TEST_CASE("query: passes on all fields, and sends responses only to the requester") {
     FakeBackend backend;
     backend.ltime = 5;
-    Talk asker(backend);
-    Talk other(backend);
-    other.say(R"({"Command":"stream","Type":"*"})"
-              "\n");
-    other.heard();
-    CHECK(asker.say(query_line) == "{\"Seq\":4,\"Error\":\"\",\"LTime\":5}\n");
+    TestSession asker(backend);
+    TestSession other(backend);
+    other.send(R"({"Command":"stream","Type":"*"})"
+               "\n");
+    other.take_output();
+    CHECK(asker.send(query_line) == "{\"Seq\":4,\"Error\":\"\",\"LTime\":5}\n");
     REQUIRE(backend.queries.size() == 1);
     const cluster::QueryRequest& wanted = backend.queries[0].wanted;
     CHECK(wanted.name == "load");
@@ -161,56 +161,56 @@ TEST_CASE("query: passes on all fields, and sends responses only to the requeste
     CHECK(wanted.wants_acks);
     CHECK(wanted.timeout == 2s);
     CHECK(asker.session->is_subscribed());
-    asker.heard();
+    asker.take_output();
     backend.answer(0, Kind::Ack, "n1");
     backend.answer(0, Kind::Response, "n1", "0.5\n");
     backend.answer(0, Kind::Done);
     CHECK(
-        asker.heard() ==
+        asker.take_output() ==
         "{\"Seq\":4,\"Error\":\"\",\"From\":\"n1\",\"Payload\":null,\"Type\":\"ack\"}\n"
         "{\"Seq\":4,\"Error\":\"\",\"From\":\"n1\",\"Payload\":\"0.5\\n\",\"Type\":\"response\"}\n"
         "{\"Seq\":4,\"Error\":\"\",\"Acks\":1,\"From\":\"\",\"Lost\":0,\"Payload\":null,"
         "\"Responses\":1,\"Type\":\"done\"}\n");
-    CHECK(other.heard().empty());
+    CHECK(other.take_output().empty());
     CHECK_FALSE(asker.session->is_subscribed());
 }
 
 TEST_CASE("query: responses to concurrent queries are kept apart") {
     FakeBackend backend;
-    Talk talk(backend);
-    talk.say(handshake());
-    talk.say(request("query", 5, named("a")));
-    talk.say(request("query", 6, named("b")));
-    talk.heard();
+    TestSession conn(backend);
+    conn.send(handshake());
+    conn.send(request("query", 5, named("a")));
+    conn.send(request("query", 6, named("b")));
+    conn.take_output();
     backend.answer(1, Kind::Response, "n1", "x");
-    CHECK(objects_in(talk.heard()).at(0).find("Seq")->uint() == 6U);
+    CHECK(objects_in(conn.take_output()).at(0).find("Seq")->uint() == 6U);
     backend.answer(0, Kind::Done);
-    CHECK(objects_in(talk.heard()).at(0).find("Seq")->uint() == 5U);
+    CHECK(objects_in(conn.take_output()).at(0).find("Seq")->uint() == 5U);
     backend.answer(0, Kind::Response, "n1", "x");  // ignored after Done
-    CHECK(talk.heard().empty());
+    CHECK(conn.take_output().empty());
     backend.answer(1, Kind::Done);
-    CHECK(objects_in(talk.heard()).at(0).find("Seq")->uint() == 6U);
+    CHECK(objects_in(conn.take_output()).at(0).find("Seq")->uint() == 6U);
 }
 
 TEST_CASE("query: a slow client loses responses, but never the done record") {
     FakeBackend backend;
-    Talk talk(backend);
-    talk.say(query_line);
-    talk.heard();
-    talk.link.full = true;
+    TestSession conn(backend);
+    conn.send(query_line);
+    conn.take_output();
+    conn.link.full = true;
     backend.answer(0, Kind::Ack, "n1");
     backend.answer(0, Kind::Response, "n1", "x");
-    CHECK(talk.heard().empty());
+    CHECK(conn.take_output().empty());
     backend.answer(0, Kind::Done);
-    CHECK_THAT(talk.heard(), Contains("\"Acks\":0,\"From\":\"\",\"Lost\":2,"));
-    CHECK(talk.stats.records_dropped == 2);
+    CHECK_THAT(conn.take_output(), Contains("\"Acks\":0,\"From\":\"\",\"Lost\":2,"));
+    CHECK(conn.stats.records_dropped == 2);
 }
 
 TEST_CASE("query: responses for a disconnected client are discarded") {
     FakeBackend backend;
     {
-        Talk talk(backend);
-        talk.say(query_line);
+        TestSession conn(backend);
+        conn.send(query_line);
         REQUIRE(backend.queries.size() == 1);
     }
     CHECK_NOTHROW(backend.answer(0, Kind::Response, "n1", "x"));
@@ -232,33 +232,33 @@ TEST_CASE("query: an invalid query is rejected before it is sent") {
          "query: field FilterNodes: expected a list, found text"},
     }));
     FakeBackend backend;
-    Talk talk(backend);
-    CHECK(talk.say("{\"Command\":\"query\"," + fields + "}\n") ==
+    TestSession conn(backend);
+    CHECK(conn.send("{\"Command\":\"query\"," + fields + "}\n") ==
           "{\"Seq\":0,\"Error\":\"" + error + "\",\"LTime\":0}\n");
     CHECK(backend.calls.empty());
-    CHECK_FALSE(talk.session->is_subscribed());
+    CHECK_FALSE(conn.session->is_subscribed());
 }
 
 TEST_CASE("query: the internal _serf_ping query is allowed") {
     FakeBackend backend;
-    Talk talk(backend);
-    talk.say("{\"Command\":\"query\",\"Name\":\"_serf_ping\",\"RequestAck\":true}\n");
+    TestSession conn(backend);
+    conn.send("{\"Command\":\"query\",\"Name\":\"_serf_ping\",\"RequestAck\":true}\n");
     CHECK(backend.calls == std::vector<std::string>{"query _serf_ping "});
 }
 
 TEST_CASE("query: the number of running queries per client is limited") {
     FakeBackend backend;
-    Talk talk(backend);
-    talk.say(handshake());
+    TestSession conn(backend);
+    conn.send(handshake());
     for (std::size_t i = 0; i <= max_queries; ++i)
-        talk.say(request("query", 10 + i, named("q")));
-    talk.session->resume();
-    talk.session->resume();
-    talk.session->resume();
+        conn.send(request("query", 10 + i, named("q")));
+    conn.session->resume();
+    conn.session->resume();
+    conn.session->resume();
     CHECK(backend.queries.size() == max_queries);
-    CHECK_THAT(talk.heard(), Contains("Too many queries on this connection"));
+    CHECK_THAT(conn.take_output(), Contains("Too many queries on this connection"));
     backend.answer(0, Kind::Done);
-    talk.say(request("query", 3, named("q")));
+    conn.send(request("query", 3, named("q")));
     CHECK(backend.queries.size() == max_queries + 1);
 }
 
@@ -266,22 +266,22 @@ TEST_CASE("query: the number of running queries per client is limited") {
 
 TEST_CASE("respond: query IDs are local to the connection") {
     FakeBackend backend;
-    Talk talk(backend);
-    talk.say("{\"Command\":\"stream\",\"Seq\":1,\"Type\":\"query\"}\n");
-    talk.say("{\"Command\":\"stream\",\"Seq\":2,\"Type\":\"query:load\"}\n");
-    talk.publish(heard_query(900));
-    CHECK_THAT(talk.heard(), Contains("\"Seq\":1") && Contains("\"ID\":1,") &&
-                                 Contains("\"Seq\":2") && Contains("\"ID\":2,"));
-    talk.publish(heard_query(901));
-    CHECK_THAT(talk.heard(), Contains("\"ID\":3,") && Contains("\"ID\":4,"));
-    CHECK(talk.say("{\"Command\":\"respond\",\"ID\":2,\"Payload\":\"1.5\"}\n") ==
+    TestSession conn(backend);
+    conn.send("{\"Command\":\"stream\",\"Seq\":1,\"Type\":\"query\"}\n");
+    conn.send("{\"Command\":\"stream\",\"Seq\":2,\"Type\":\"query:load\"}\n");
+    conn.publish(incoming_query(900));
+    CHECK_THAT(conn.take_output(), Contains("\"Seq\":1") && Contains("\"ID\":1,") &&
+                                       Contains("\"Seq\":2") && Contains("\"ID\":2,"));
+    conn.publish(incoming_query(901));
+    CHECK_THAT(conn.take_output(), Contains("\"ID\":3,") && Contains("\"ID\":4,"));
+    CHECK(conn.send("{\"Command\":\"respond\",\"ID\":2,\"Payload\":\"1.5\"}\n") ==
           "{\"Seq\":0,\"Error\":\"\"}\n");
-    talk.say("{\"Command\":\"respond\",\"ID\":3,\"PayloadBase64\":\"/w==\"}\n");
+    conn.send("{\"Command\":\"respond\",\"ID\":3,\"PayloadBase64\":\"/w==\"}\n");
     CHECK(backend.calls == std::vector<std::string>{"respond 900 1.5", "respond 901 \xff"});
-    CHECK(talk.say("{\"Command\":\"respond\",\"ID\":5}\n") ==
+    CHECK(conn.send("{\"Command\":\"respond\",\"ID\":5}\n") ==
           "{\"Seq\":0,\"Error\":\"No pending queries matching ID\"}\n");
-    Talk other(backend);
-    CHECK(other.say("{\"Command\":\"respond\",\"ID\":1}\n") ==
+    TestSession other(backend);
+    CHECK(other.send("{\"Command\":\"respond\",\"ID\":1}\n") ==
           "{\"Seq\":0,\"Error\":\"No pending queries matching ID\"}\n");
 }
 
@@ -291,13 +291,13 @@ TEST_CASE("respond: a late response gets a deadline error, or Serf's error for i
         "failed to respond to key query: response is past the deadline";
     backend.refusal = Error{std::string(too_late), ErrorCode::PastDeadline};
     const bool extended = GENERATE(false, true);
-    Talk talk(backend);
-    talk.say(handshake(extended));
-    talk.say(request("stream", 2, StreamRequest{.type = "query"}));
-    talk.publish(heard_query(900));
+    TestSession conn(backend);
+    conn.send(handshake(extended));
+    conn.send(request("stream", 2, StreamRequest{.type = "query"}));
+    conn.publish(incoming_query(900));
     const auto respond = [&] {
         const auto answer =
-            objects_in(talk.say(request("respond", 3, RespondRequest{.id = 1, .payload = "x"})));
+            objects_in(conn.send(request("respond", 3, RespondRequest{.id = 1, .payload = "x"})));
         return *answer.at(0).find("Error")->text();
     };
     CHECK(respond() == (extended ? too_late : errors::no_pending_query));
@@ -307,13 +307,13 @@ TEST_CASE("respond: a late response gets a deadline error, or Serf's error for i
 
 TEST_CASE("respond: the number of unanswered queries per client is limited") {
     FakeBackend backend;
-    Talk talk(backend);
-    talk.say("{\"Command\":\"stream\",\"Type\":\"query\"}\n");
+    TestSession conn(backend);
+    conn.send("{\"Command\":\"stream\",\"Type\":\"query\"}\n");
     for (std::size_t i = 0; i <= PendingQueries::max_kept; ++i)
-        talk.publish(heard_query(i));
-    talk.heard();
-    CHECK_THAT(talk.say("{\"Command\":\"respond\",\"ID\":1}\n"), Contains("No pending queries"));
-    CHECK_THAT(talk.say("{\"Command\":\"respond\",\"ID\":2}\n"), Contains("\"Error\":\"\""));
+        conn.publish(incoming_query(i));
+    conn.take_output();
+    CHECK_THAT(conn.send("{\"Command\":\"respond\",\"ID\":1}\n"), Contains("No pending queries"));
+    CHECK_THAT(conn.send("{\"Command\":\"respond\",\"ID\":2}\n"), Contains("\"Error\":\"\""));
 }
 
 // ---- keys ----
@@ -330,8 +330,8 @@ TEST_CASE("list-keys: returns each member's keys to extended clients") {
     report.key_lists = {{"n1", {"QQ==", "Qg=="}}, {"n\xff", {"QQ=="}}};
     report.silent = {"n3"};
     report.gone = {"n0"};
-    Talk talk(backend);
-    CHECK(talk.say("{\"Command\":\"list-keys\"}\n") ==
+    TestSession conn(backend);
+    CHECK(conn.send("{\"Command\":\"list-keys\"}\n") ==
           "{\"Seq\":0,\"Error\":\"2/3 nodes reported success\",\"Gone\":[\"n0\"],\"KeyLists\":["
           "{\"Keys\":[\"QQ==\",\"Qg==\"],\"Name\":\"n1\"},"
           "{\"Keys\":[\"QQ==\"],\"Name\":\"n\xef\xbf\xbd\",\"NameBase64\":\"bv8=\"}],"
@@ -346,14 +346,14 @@ TEST_CASE("key commands: pass the decoded key to the backend and block later req
         {"remove-key", "keys remove 0123456789abcdef"},
     }));
     FakeBackend backend;
-    backend.answers_at_once = false;
-    Talk talk(backend);
-    CHECK(talk.say("{\"Command\":\"" + command + "\",\"Key\":\"MDEyMzQ1Njc4OWFiY2RlZg==\"}\n" +
-                   "{\"Command\":\"stop\",\"Seq\":9}\n")
+    backend.replies_at_once = false;
+    TestSession conn(backend);
+    CHECK(conn.send("{\"Command\":\"" + command + "\",\"Key\":\"MDEyMzQ1Njc4OWFiY2RlZg==\"}\n" +
+                    "{\"Command\":\"stop\",\"Seq\":9}\n")
               .empty());
     CHECK(backend.calls == std::vector<std::string>{call});
     backend.complete_one();
-    CHECK(talk.heard() ==
+    CHECK(conn.take_output() ==
           "{\"Seq\":0,\"Error\":\"\",\"Gone\":[],\"KeyLists\":[],\"Keys\":null,\"Messages\":{},"
           "\"NumErr\":0,"
           "\"NumNodes\":0,\"NumResp\":0,\"PrimaryKeys\":{},\"Silent\":[]}\n"
@@ -362,10 +362,10 @@ TEST_CASE("key commands: pass the decoded key to the backend and block later req
 
 TEST_CASE("key commands: the report for a disconnected client is discarded") {
     FakeBackend backend;
-    backend.answers_at_once = false;
+    backend.replies_at_once = false;
     {
-        Talk talk(backend);
-        CHECK(talk.say("{\"Command\":\"list-keys\"}\n").empty());
+        TestSession conn(backend);
+        CHECK(conn.send("{\"Command\":\"list-keys\"}\n").empty());
     }
     CHECK_NOTHROW(backend.complete_one());
 }
@@ -377,11 +377,11 @@ TEST_CASE("messaging handlers: read-only clients cannot send messages or access 
         R"({"Command":"use-key","Key":"QQ=="})", R"({"Command":"remove-key","Key":"QQ=="})",
         R"({"Command":"list-keys"})");
     FakeBackend backend;
-    Talk talk(backend, unix_access(/*peer=*/1000, /*owner=*/997, {}));
-    CHECK_THAT(talk.say(line + "\n"), Contains("permission denied: only root and uid 997"));
+    TestSession conn(backend, unix_access(/*peer=*/1000, /*owner=*/997, {}));
+    CHECK_THAT(conn.send(line + "\n"), Contains("permission denied: only root and uid 997"));
     CHECK(backend.calls.empty());
-    CHECK(refused(talk, "permission") == 1);
-    CHECK_THAT(talk.say("{\"Command\":\"get-coordinate\",\"Node\":\"n1\"}\n"),
+    CHECK(refused(conn, "permission") == 1);
+    CHECK_THAT(conn.send("{\"Command\":\"get-coordinate\",\"Node\":\"n1\"}\n"),
                Contains("\"Error\":\"\""));
 }
 
@@ -393,16 +393,16 @@ TEST_CASE("messaging handlers: a wrong field type closes only a Serf client's co
         R"({"Command":"install-key","Key":7})", R"({"Command":"get-coordinate","Node":{}})");
     CAPTURE(line);
     FakeBackend backend;
-    Talk talk(backend);
-    CHECK_THAT(talk.say(line + "\n"), Contains("expected"));
-    CHECK(talk.say("{\"Command\":\"stop\",\"Seq\":2}\n") == "{\"Seq\":2,\"Error\":\"\"}\n");
+    TestSession conn(backend);
+    CHECK_THAT(conn.send(line + "\n"), Contains("expected"));
+    CHECK(conn.send("{\"Command\":\"stop\",\"Seq\":2}\n") == "{\"Seq\":2,\"Error\":\"\"}\n");
     CHECK(backend.calls.empty());
-    Talk serf(backend);
-    serf.say(handshake());
+    TestSession serf(backend);
+    serf.send(handshake());
     std::string bytes = request("query", 2);
     format::MsgpackEncoder encoder(bytes, /*extended=*/false);
     encoder.begin_map(1);
     encoder.uint_field("Name", 1);
-    CHECK(serf.say(bytes).empty());
+    CHECK(serf.send(bytes).empty());
     CHECK(serf.link.finished);
 }

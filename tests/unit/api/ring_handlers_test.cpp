@@ -4,7 +4,7 @@
 #include "agent/api/protocol/ring.h"
 #include "agent/cluster/muster_tag.h"
 #include "agent/ring/status.h"
-#include "tests/unit/api/talk.h"
+#include "tests/unit/api/test_session.h"
 
 using namespace muster;
 using namespace muster::api;
@@ -27,8 +27,8 @@ struct World {
                                          false);
     }
     void use() {
-        std::vector<ring::Change> adoptions;
-        backend.ring_views.tick(TimePoint(1s), adoptions);
+        std::vector<ring::Change> ring_changes;
+        backend.ring_views.tick(TimePoint(1s), ring_changes);
     }
     std::string fingerprint() const {
         return ring::fingerprint_text(backend.ring_views.all().front().in_use()->fingerprint());
@@ -36,13 +36,13 @@ struct World {
     // Sends the request as an extended client and returns the decoded reply.
     template <class Request, class Reply>
     Reply ask(const Command<Request, Reply>& command, const Request& request) {
-        Talk talk(backend);
-        talk.say(handshake(/*extended=*/true));
-        const auto said = objects_in(talk.say(api::request(command.name, 2, request)));
-        REQUIRE(said.size() == 2);
-        INFO(*said[0].find("Error")->text());
-        CHECK(said[0].find("Error")->text()->empty());
-        const Result<Reply> reply = command.decode_reply(said[1]);
+        TestSession conn(backend);
+        conn.send(handshake(/*extended=*/true));
+        const auto output = objects_in(conn.send(api::request(command.name, 2, request)));
+        REQUIRE(output.size() == 2);
+        INFO(*output[0].find("Error")->text());
+        CHECK(output[0].find("Error")->text()->empty());
+        const Result<Reply> reply = command.decode_reply(output[1]);
         INFO((reply ? "" : reply.error().text));
         REQUIRE(reply);
         return *reply;
@@ -83,34 +83,34 @@ TEST_CASE("ring-owners: returns the fingerprint and each key's owners in request
 
 TEST_CASE("ring-owners: only a request with few keys is a quick job") {
     World world;
-    Talk talk(world.backend);
-    talk.say(handshake(true));
-    talk.say(request("ring-owners", 2, RingOwnersRequest{.keys = {"a"}}));
-    talk.say(request("ring-owners", 3,
-                     RingOwnersRequest{.keys = std::vector<Bytes>(5000, "a"), .owners = 3}));
+    TestSession conn(world.backend);
+    conn.send(handshake(true));
+    conn.send(request("ring-owners", 2, RingOwnersRequest{.keys = {"a"}}));
+    conn.send(request("ring-owners", 3,
+                      RingOwnersRequest{.keys = std::vector<Bytes>(5000, "a"), .owners = 3}));
     CHECK(world.backend.calls ==
           std::vector<std::string>{"ask-ring default quick", "ask-ring default"});
 }
 
 TEST_CASE("ring: a pending job blocks the next request") {
     World world;
-    world.backend.answers_at_once = false;
-    Talk talk(world.backend);
-    CHECK(talk.say("{\"Command\":\"ring\",\"Seq\":1}\n{\"Command\":\"drain-status\",\"Seq\":2}\n")
+    world.backend.replies_at_once = false;
+    TestSession conn(world.backend);
+    CHECK(conn.send("{\"Command\":\"ring\",\"Seq\":1}\n{\"Command\":\"drain-status\",\"Seq\":2}\n")
               .empty());
     world.backend.complete_one();
-    CHECK_THAT(talk.link.sent, Contains("\"Seq\":1") && Contains("\"Seq\":2"));
+    CHECK_THAT(conn.link.sent, Contains("\"Seq\":1") && Contains("\"Seq\":2"));
 }
 
 TEST_CASE("ring-owners: JSON accepts binary keys in base64") {
     World world;
-    Talk talk(world.backend);
-    const std::string said =
-        talk.say("{\"Command\":\"ring-owners\",\"KeysBase64\":[\"/wBr\"],\"N\":1}\n");
+    TestSession conn(world.backend);
+    const std::string output =
+        conn.send("{\"Command\":\"ring-owners\",\"KeysBase64\":[\"/wBr\"],\"N\":1}\n");
     const Bytes owner = owners_of(world, Bytes("\xff\0k", 3), 1, false).at(0);
-    CHECK(said == "{\"Seq\":0,\"Error\":\"\",\"Fingerprint\":\"" + world.fingerprint() +
-                      "\",\"Owners\":[[\"" + owner + "\"]],\"Ring\":\"default\"}\n");
-    CHECK_THAT(talk.say("{\"Command\":\"ring-owners\",\"KeysBase64\":[\"?\"]}\n"),
+    CHECK(output == "{\"Seq\":0,\"Error\":\"\",\"Fingerprint\":\"" + world.fingerprint() +
+                        "\",\"Owners\":[[\"" + owner + "\"]],\"Ring\":\"default\"}\n");
+    CHECK_THAT(conn.send("{\"Command\":\"ring-owners\",\"KeysBase64\":[\"?\"]}\n"),
                Contains("'?' is not base64"));
 }
 
@@ -198,8 +198,8 @@ TEST_CASE("ring-diff: compares with a past ring built from the member history") 
     World world({ring::RingSettings{}, web});
     world.put("w1", {{"role", "web"}});
     world.put("w2", {{"role", "web"}});
-    std::vector<ring::Change> adoptions;
-    world.backend.ring_views.tick(TimePoint(60s), adoptions);
+    std::vector<ring::Change> ring_changes;
+    world.backend.ring_views.tick(TimePoint(60s), ring_changes);
     history::PastSnapshot past;
     const auto was = [&](BytesView name, history::MemberState standing, const cluster::Tags& tags) {
         history::MemberEntry entry;
@@ -213,7 +213,7 @@ TEST_CASE("ring-diff: compares with a past ring built from the member history") 
     was("failed", history::MemberState::Failed, {{"role", "web"}});
     was("left", history::MemberState::Left, {{"role", "web"}});
     was("db", history::MemberState::Alive, {{"role", "db"}});
-    world.backend.past_view = past;
+    world.backend.past_members = past;
     const auto moved = world.ask(commands::ring_diff, RingDiffRequest{.ring = "web", .seq = 9});
     CHECK(moved.ring == "web");
     const ring::MemberSet then(
@@ -230,12 +230,12 @@ TEST_CASE("ring-diff: compares with a past ring built from the member history") 
     CHECK(shown.members.size() == 3);
     CHECK_FALSE(shown.since_ns);
     CHECK_FALSE(shown.pending);
-    Talk talk(world.backend);
-    CHECK_THAT(talk.say("{\"Command\":\"ring-diff\",\"Ring\":\"web\",\"Time\":7}\n"),
+    TestSession conn(world.backend);
+    CHECK_THAT(conn.send("{\"Command\":\"ring-diff\",\"Ring\":\"web\",\"Time\":7}\n"),
                Contains("\"Fingerprint\":\"" + std::string(moved.fingerprint) + "\""));
-    world.backend.past_view = history::PastSnapshot{
+    world.backend.past_members = history::PastSnapshot{
         .seq = 0, .members = {}, .unavailable_reason = "change 9 is before what is kept"};
-    CHECK(talk.say("{\"Command\":\"ring-diff\",\"At\":9}\n") ==
+    CHECK(conn.send("{\"Command\":\"ring-diff\",\"At\":9}\n") ==
           "{\"Seq\":0,\"Error\":\"change 9 is before what is kept\"}\n");
 }
 
@@ -273,22 +273,22 @@ TEST_CASE("ring-status: waits only for live members with the muster tag") {
     world.backend.add("serf", "10.0.0.3:7946", {{"role", "web"}});
     world.backend.add("gone", "10.0.0.4:7946", {{"muster", "1"}});
     world.backend.table.back().status = cluster::Status::Failed;
-    Talk talk(world.backend);
-    CHECK(talk.say("{\"Command\":\"ring-status\"}\n").empty());
+    TestSession conn(world.backend);
+    CHECK(conn.send("{\"Command\":\"ring-status\"}\n").empty());
     REQUIRE(world.backend.queries.size() == 1);
     CHECK(world.backend.queries[0].wanted.name == "muster:ring");
     CHECK(world.backend.queries[0].wanted.payload == "default");
     const Bytes same = ring::encode_status(
         ring::make_status_response(TimePoint(100s), world.backend.ring_views, "", {}), 1000);
     world.backend.answer(0, cluster::QueryReply::Kind::Response, "n2", same);
-    CHECK(talk.heard().empty());
+    CHECK(conn.take_output().empty());
     SECTION("all members respond") {
         ring::StatusResponse other;
         other.rings["default"] = {.in_use = 17, .pending = 18, .pending_in = 5ms};
         other.held = {"n3"};
         world.backend.answer(0, cluster::QueryReply::Kind::Response, "n1",
                              ring::encode_status(other, 1000));
-        CHECK(talk.heard() ==
+        CHECK(conn.take_output() ==
               "{\"Seq\":0,\"Error\":\"\",\"Agree\":[\"n2\"],\"Differ\":[{\"Error\":\"\","
               "\"Fingerprint\":\"0000000000000011\",\"Held\":[\"n3\"],\"HeldMore\":0,"
               "\"Name\":\"n1\",\"Pending\":\"0000000000000012\",\"PendingIn\":5000000}],"
@@ -297,60 +297,60 @@ TEST_CASE("ring-status: waits only for live members with the muster tag") {
                   "\",\"Pending\":null,\"PendingIn\":null,\"Ring\":\"default\",\"Silent\":[]}\n");
         // Later query records are discarded.
         world.backend.answer(0, cluster::QueryReply::Kind::Done);
-        CHECK(talk.heard().empty());
+        CHECK(conn.take_output().empty());
     }
     SECTION("a silent member is queried again") {
         world.backend.answer(0, cluster::QueryReply::Kind::Done);
-        CHECK(talk.heard().empty());
+        CHECK(conn.take_output().empty());
         REQUIRE(world.backend.queries.size() == 2);
         CHECK(world.backend.queries[1].wanted.name == "muster:ring");
         CHECK(world.backend.queries[1].wanted.filter_nodes == std::vector<Bytes>{"n1"});
         SECTION("it responds to the retry") {
             world.backend.answer(1, cluster::QueryReply::Kind::Response, "n1", same);
-            CHECK_THAT(talk.heard(),
+            CHECK_THAT(conn.take_output(),
                        Contains("\"Agree\":[\"n1\",\"n2\"]") && Contains("\"Silent\":[]"));
         }
         SECTION("it stays silent") {
             world.backend.answer(1, cluster::QueryReply::Kind::Done);
-            CHECK_THAT(talk.heard(), Contains("\"Agree\":[\"n2\"],\"Differ\":[]") &&
-                                         Contains("\"Silent\":[\"n1\"]"));
+            CHECK_THAT(conn.take_output(), Contains("\"Agree\":[\"n2\"],\"Differ\":[]") &&
+                                               Contains("\"Silent\":[\"n1\"]"));
             CHECK(world.backend.queries.size() == 2);
         }
     }
     SECTION("the retry for a silent member cannot be sent") {
         world.backend.error = "the query is too large";
         world.backend.answer(0, cluster::QueryReply::Kind::Done);
-        CHECK_THAT(talk.heard(),
+        CHECK_THAT(conn.take_output(),
                    Contains("\"Agree\":[\"n2\"],\"Differ\":[]") && Contains("\"Silent\":[\"n1\"]"));
     }
     SECTION("the client has disconnected") {
-        talk.session.reset();
+        conn.session.reset();
         world.backend.answer(0, cluster::QueryReply::Kind::Done);
-        CHECK(talk.heard().empty());
+        CHECK(conn.take_output().empty());
         CHECK(world.backend.queries.size() == 1);
     }
 }
 
 TEST_CASE("drain: calls the backend and returns the new state") {
     World world;
-    Talk talk(world.backend);
-    CHECK(talk.say("{\"Command\":\"drain\",\"On\":true}\n") ==
+    TestSession conn(world.backend);
+    CHECK(conn.send("{\"Command\":\"drain\",\"On\":true}\n") ==
           "{\"Seq\":0,\"Error\":\"\",\"Draining\":true,\"Until\":null}\n");
-    CHECK(talk.say("{\"Command\":\"drain\",\"On\":true,\"For\":60000000000}\n") ==
+    CHECK(conn.send("{\"Command\":\"drain\",\"On\":true,\"For\":60000000000}\n") ==
           "{\"Seq\":0,\"Error\":\"\",\"Draining\":true,\"Until\":160000000000}\n");
-    CHECK(talk.say("{\"Command\":\"drain-status\"}\n") ==
+    CHECK(conn.send("{\"Command\":\"drain-status\"}\n") ==
           "{\"Seq\":0,\"Error\":\"\",\"Draining\":true,\"Until\":160000000000}\n");
     world.backend.error = "cannot write";
-    CHECK(talk.say("{\"Command\":\"drain\",\"On\":false}\n") ==
+    CHECK(conn.send("{\"Command\":\"drain\",\"On\":false}\n") ==
           "{\"Seq\":0,\"Error\":\"cannot write\",\"Draining\":false,\"Until\":null}\n");
     CHECK(world.backend.calls == std::vector<std::string>{"drain on", "drain on", "drain off"});
-    Access reader = Talk::full_access();
+    Access reader = TestSession::full_access();
     reader.may_change = false;
     reader.denial = "only root";
-    Talk other(world.backend, reader);
-    CHECK(other.say("{\"Command\":\"drain\",\"On\":true}\n") ==
+    TestSession other(world.backend, reader);
+    CHECK(other.send("{\"Command\":\"drain\",\"On\":true}\n") ==
           "{\"Seq\":0,\"Error\":\"permission denied: only root\"}\n");
-    CHECK_THAT(other.say("{\"Command\":\"ring\"}\n"), Contains("\"Error\":\"\""));
+    CHECK_THAT(other.send("{\"Command\":\"ring\"}\n"), Contains("\"Error\":\"\""));
 }
 
 TEST_CASE("ring handlers: an invalid request is rejected with the reason") {
@@ -359,7 +359,7 @@ TEST_CASE("ring handlers: an invalid request is rejected with the reason") {
     ring::RingSettings second;
     second.name = "b";
     World world({first, second});
-    Talk talk(world.backend);
+    TestSession conn(world.backend);
     const auto [line, words] = GENERATE(table<const char*, const char*>({
         {"{\"Command\":\"ring\",\"Ring\":\"c\"}",
          "there is no ring 'c' in this agent's configuration (rings: a, b)"},
@@ -380,10 +380,10 @@ TEST_CASE("ring handlers: an invalid request is rejected with the reason") {
         {"{\"Command\":\"drain\",\"On\":true,\"For\":-1}", "expected 0 to 365 days"},
     }));
     CAPTURE(line);
-    CHECK_THAT(talk.say(std::string(line) + "\n"), Contains(words));
-    CHECK_FALSE(talk.link.finished);
+    CHECK_THAT(conn.send(std::string(line) + "\n"), Contains(words));
+    CHECK_FALSE(conn.link.finished);
     // A request without a name selects the first configured ring.
-    CHECK_THAT(talk.say("{\"Command\":\"ring\"}\n"), Contains("\"Ring\":\"a\""));
+    CHECK_THAT(conn.send("{\"Command\":\"ring\"}\n"), Contains("\"Ring\":\"a\""));
 }
 
 TEST_CASE("ring: a ring with too many points is an error") {
@@ -392,22 +392,22 @@ TEST_CASE("ring: a ring with too many points is an error") {
     World world({settings});
     for (int i = 0; i < 600; ++i)
         world.put("m" + std::to_string(i), {});
-    std::vector<ring::Change> adoptions;
-    world.backend.ring_views.tick(TimePoint(1h), adoptions);
-    Talk talk(world.backend);
-    CHECK_THAT(talk.say("{\"Command\":\"ring\"}\n"), Contains("points, more than"));
+    std::vector<ring::Change> ring_changes;
+    world.backend.ring_views.tick(TimePoint(1h), ring_changes);
+    TestSession conn(world.backend);
+    CHECK_THAT(conn.send("{\"Command\":\"ring\"}\n"), Contains("points, more than"));
 }
 
 TEST_CASE("ring-owners: a request whose reply would be too large is rejected early") {
     World world;
     for (int i = 0; i < 100; ++i)
         world.put("m" + std::to_string(i), {});
-    std::vector<ring::Change> adoptions;
-    world.backend.ring_views.tick(TimePoint(1h), adoptions);
-    Talk talk(world.backend);
-    talk.say(handshake(true));
+    std::vector<ring::Change> ring_changes;
+    world.backend.ring_views.tick(TimePoint(1h), ring_changes);
+    TestSession conn(world.backend);
+    conn.send(handshake(true));
     const auto ask = [&](std::size_t keys) {
-        return talk.say(request(
+        return conn.send(request(
             "ring-owners", 2,
             RingOwnersRequest{.keys = std::vector<Bytes>(keys, "a"), .owners = max_owners}));
     };
@@ -420,38 +420,38 @@ TEST_CASE("ring-owners: a request whose reply would be too large is rejected ear
 TEST_CASE("BroadcastQueries: reserves slots for clients with write access") {
     World world;
     world.backend.add("n1", "10.0.0.1:7946", {{"muster", "1"}});
-    Talk talk(world.backend);
-    Access reader = Talk::full_access();
+    TestSession conn(world.backend);
+    Access reader = TestSession::full_access();
     reader.may_change = false;
     const std::string ask = "{\"Command\":\"ring-status\"}\n";
     const auto too_many = Contains("too many ring-status and trace requests are running");
     // A query keeps its slot after its client has gone.
     for (int i = 0; i < BroadcastQueries::max_running_for_readers; ++i)
-        REQUIRE(Talk(talk, reader).say(ask).empty());
-    CHECK_THAT(Talk(talk, reader).say(ask), too_many);
+        REQUIRE(TestSession(conn, reader).send(ask).empty());
+    CHECK_THAT(TestSession(conn, reader).send(ask), too_many);
     for (int i = BroadcastQueries::max_running_for_readers; i < BroadcastQueries::max_running; ++i)
-        REQUIRE(Talk(talk, Talk::full_access()).say(ask).empty());
+        REQUIRE(TestSession(conn, TestSession::full_access()).send(ask).empty());
     CHECK(world.backend.queries.size() == std::size_t{BroadcastQueries::max_running});
-    CHECK_THAT(talk.say(ask), too_many);
+    CHECK_THAT(conn.send(ask), too_many);
     world.backend.queries.pop_back();
-    CHECK(talk.say(ask).empty());
-    CHECK_THAT(Talk(world.backend).say("{\"Command\":\"trace\",\"Timeout\":60000000001}\n"),
+    CHECK(conn.send(ask).empty());
+    CHECK_THAT(TestSession(world.backend).send("{\"Command\":\"trace\",\"Timeout\":60000000001}\n"),
                Contains("from 0 to 1m"));
 }
 
 TEST_CASE("stream: ring changes are computed and sent only if the filter names them") {
     World world;
-    Talk all(world.backend), asks(world.backend), serf(world.backend);
-    all.say("{\"Command\":\"stream\",\"Type\":\"*\"}\n");
+    TestSession all(world.backend), asks(world.backend), serf(world.backend);
+    all.send("{\"Command\":\"stream\",\"Type\":\"*\"}\n");
     CHECK_FALSE(all.session->wants_ring_changes());
-    asks.say("{\"Command\":\"stream\",\"Seq\":3,\"Type\":\"member-join,ring-changed\"}\n");
+    asks.send("{\"Command\":\"stream\",\"Seq\":3,\"Type\":\"member-join,ring-changed\"}\n");
     CHECK(asks.session->wants_ring_changes());
-    serf.say(handshake());
+    serf.send(handshake());
     const auto refused =
-        objects_in(serf.say(request("stream", 2, StreamRequest{.type = "ring-changed"})));
+        objects_in(serf.send(request("stream", 2, StreamRequest{.type = "ring-changed"})));
     CHECK(*refused.at(0).find("Error")->text() == errors::invalid_filter);
-    all.heard();
-    asks.heard();
+    all.take_output();
+    asks.take_output();
     events::RingChange change;
     change.ring = "default";
     change.before = 1;
@@ -460,8 +460,8 @@ TEST_CASE("stream: ring changes are computed and sent only if the filter names t
     change.moved = 0.25;
     all.publish(change, {.wall_ns = 77});
     asks.publish(change, {.wall_ns = 77});
-    CHECK(all.heard().empty());
-    CHECK(asks.heard() ==
+    CHECK(all.take_output().empty());
+    CHECK(asks.take_output() ==
           "{\"Seq\":3,\"Error\":\"\",\"After\":\"0000000000000002\",\"Before\":"
           "\"0000000000000001\",\"Event\":\"ring-changed\",\"Members\":3,\"Moved\":0.25,"
           "\"Ring\":\"default\",\"Time\":77}\n");

@@ -5,7 +5,7 @@
 #include "agent/api/protocol/messaging.h"
 #include "agent/api/server/rpc_session.h"
 #include "tests/unit/api/fake_backend.h"
-#include "tests/unit/api/talk.h"
+#include "tests/unit/api/test_session.h"
 
 using namespace muster;
 using namespace muster::api;
@@ -17,11 +17,11 @@ constexpr const char* token = "s3cret";
 // A client that has completed the handshake and must still authenticate.
 struct Client {
     FakeBackend backend;
-    Talk talk;
+    TestSession conn;
 
-    Client() : talk(backend, access(), config()) { talk.say(handshake()); }
+    Client() : conn(backend, access(), config()) { conn.send(handshake()); }
     static Access access() {
-        Access access = Talk::full_access();
+        Access access = TestSession::full_access();
         access.needs_auth = true;
         return access;
     }
@@ -38,49 +38,49 @@ TEST_CASE("RpcSession: a token must match exactly") {
     const auto given =
         GENERATE(as<std::string>(), "", "s3cre", "s3crets", "S3cret", "s3crets3cret");
     Client client;
-    const auto answer = objects_in(client.talk.say(request("auth", 2, AuthRequest{.key = given})));
+    const auto answer = objects_in(client.conn.send(request("auth", 2, AuthRequest{.key = given})));
     CHECK(*answer.at(0).find("Error")->text() == errors::invalid_auth);
-    CHECK(client.talk.stats.refused.at("invalid-token") == 1);
+    CHECK(client.conn.stats.refused.at("invalid-token") == 1);
 }
 
 TEST_CASE("RpcSession: requests do not restart an unauthenticated client's timeout") {
     Client client;
-    const std::uint64_t wait = client.talk.session->requests();
-    client.talk.say(request("stats", 2));
-    CHECK(client.talk.session->owes_input());
-    CHECK(client.talk.session->requests() == wait);
+    const std::uint64_t wait = client.conn.session->requests();
+    client.conn.send(request("stats", 2));
+    CHECK(client.conn.session->owes_input());
+    CHECK(client.conn.session->requests() == wait);
     // The same holds for more requests than one loop iteration handles.
     std::string many;
     for (std::uint64_t i = 0; i < 100; ++i)
         many += request("auth", 3 + i, AuthRequest{.key = "x"});
-    client.talk.say(many);
-    CHECK(client.talk.session->is_busy());
-    CHECK(client.talk.session->owes_input());
+    client.conn.send(many);
+    CHECK(client.conn.session->is_busy());
+    CHECK(client.conn.session->owes_input());
     for (int turn = 0; turn < 10; ++turn)
-        client.talk.session->resume();
-    client.talk.say(request("auth", 200, AuthRequest{.key = token}));
-    CHECK_FALSE(client.talk.session->owes_input());
+        client.conn.session->resume();
+    client.conn.send(request("auth", 200, AuthRequest{.key = token}));
+    CHECK_FALSE(client.conn.session->owes_input());
 }
 
 TEST_CASE("RpcSession: the request size limit is lower before authentication") {
     const Bytes long_name(std::size_t{64} * 1024, 'x');
     const std::string event = request("event", 3, EventRequest{.name = long_name});
     Client stranger;
-    stranger.talk.say(event.substr(0, event.size() - 1));
-    CHECK(stranger.talk.stats.refused.at("too-large") == 1);
+    stranger.conn.send(event.substr(0, event.size() - 1));
+    CHECK(stranger.conn.stats.refused.at("too-large") == 1);
     Client client;
     const auto answers =
-        objects_in(client.talk.say(request("auth", 2, AuthRequest{.key = token}) + event));
+        objects_in(client.conn.send(request("auth", 2, AuthRequest{.key = token}) + event));
     CHECK(answers.size() == 2);
-    CHECK(client.talk.stats.refused.empty());
+    CHECK(client.conn.stats.refused.empty());
 }
 
 TEST_CASE("RpcSession: accepts only an empty token if none is configured") {
     FakeBackend backend;
-    Talk talk(backend);
-    talk.say(handshake());
+    TestSession conn(backend);
+    conn.send(handshake());
     const auto error = [&](const char* key) {
-        return *objects_in(talk.say(request("auth", 2, AuthRequest{.key = key})))
+        return *objects_in(conn.send(request("auth", 2, AuthRequest{.key = key})))
                     .at(0)
                     .find("Error")
                     ->text();

@@ -4,7 +4,7 @@
 
 #include "agent/api/protocol/members.h"
 #include "tests/unit/api/fake_backend.h"
-#include "tests/unit/api/talk.h"
+#include "tests/unit/api/test_session.h"
 
 using namespace muster;
 using namespace muster::api;
@@ -18,9 +18,9 @@ Access reader_only() {
     return unix_access(/*peer=*/1000, /*owner=*/997, {});
 }
 
-std::uint64_t refused(const Talk& talk, const char* reason) {
-    const auto found = talk.stats.refused.find(reason);
-    return found != talk.stats.refused.end() ? found->second : 0;
+std::uint64_t refused(const TestSession& conn, const char* reason) {
+    const auto found = conn.stats.refused.find(reason);
+    return found != conn.stats.refused.end() ? found->second : 0;
 }
 
 std::string min_index_request(std::uint64_t seq, std::uint64_t index, Duration wait = {}) {
@@ -35,8 +35,8 @@ std::string min_index_request(std::uint64_t seq, std::uint64_t index, Duration w
 TEST_CASE("RpcSession: a JSON line gets a one-line reply without a handshake") {
     FakeBackend backend;
     backend.add("node-a", "10.0.0.1:7946", {{"role", "web"}});
-    Talk talk(backend);
-    CHECK(talk.say("{\"Command\":\"members\",\"Seq\":7}\n") ==
+    TestSession conn(backend);
+    CHECK(conn.send("{\"Command\":\"members\",\"Seq\":7}\n") ==
           "{\"Seq\":7,\"Error\":\"\",\"Index\":2,\"Members\":[{\"Addr\":\"10.0.0.1\","
           "\"DelegateCur\":5,\"DelegateMax\":5,\"DelegateMin\":2,\"Drained\":false,"
           "\"HeldOut\":null,\"Incarnation\":1,"
@@ -49,9 +49,9 @@ TEST_CASE("RpcSession: commands can be sent in JSON") {
     FakeBackend backend;
     backend.join_outcome.joined = 1;
     backend.sections = {{"agent", {{"name", "node-a"}}}};
-    backend.loud = {"beware"};
+    backend.warning_texts = {"beware"};
     backend.own_tags = {{"a", "1"}};
-    Talk talk(backend);
+    TestSession conn(backend);
     const auto [line, answer] = GENERATE(table<std::string, std::string>({
         {R"({"Command":"handshake","Version":1})", R"({"Seq":0,"Error":""})"},
         {R"({"Command":"join","Existing":["h"]})", R"({"Seq":0,"Error":"","Failed":[],"Num":1})"},
@@ -67,12 +67,12 @@ TEST_CASE("RpcSession: commands can be sent in JSON") {
         {R"({"Command":"members-filtered","Name":"none"})",
          R"({"Seq":0,"Error":"","Index":1,"Members":[]})"},
     }));
-    CHECK(talk.say(line + "\n") == answer + "\n");
+    CHECK(conn.send(line + "\n") == answer + "\n");
 }
 
 TEST_CASE("RpcSession: an invalid JSON line gets an error, and the next line is handled") {
     FakeBackend backend;
-    Talk talk(backend);
+    TestSession conn(backend);
     const auto [line, answer] = GENERATE(table<std::string, std::string>({
         {R"({"Command":)", R"({"Seq":0,"Error":"invalid JSON or UTF-8 at byte 13"})"},
         {R"([])", ""},  // the first byte must be a brace
@@ -88,43 +88,43 @@ TEST_CASE("RpcSession: an invalid JSON line gets an error, and the next line is 
     }));
     CAPTURE(line);
     if (answer.empty()) {
-        CHECK(talk.say(line + "\n").empty());
-        CHECK(talk.link.finished);
+        CHECK(conn.send(line + "\n").empty());
+        CHECK(conn.link.finished);
         return;
     }
-    CHECK(talk.say(line + "\n") == answer + "\n");
-    CHECK_FALSE(talk.link.finished);
-    CHECK(talk.say("\n{\"Command\":\"stop\"}\n") == "{\"Seq\":0,\"Error\":\"\"}\n");
+    CHECK(conn.send(line + "\n") == answer + "\n");
+    CHECK_FALSE(conn.link.finished);
+    CHECK(conn.send("\n{\"Command\":\"stop\"}\n") == "{\"Seq\":0,\"Error\":\"\"}\n");
 }
 
 TEST_CASE("RpcSession: an unterminated line is rejected at the size limit") {
     FakeBackend backend;
     ServerConfig config;
     config.limits.request_bytes = 100;
-    Talk talk(backend, Talk::full_access(), config);
-    CHECK(talk.say("{" + std::string(200, ' ')) ==
+    TestSession conn(backend, TestSession::full_access(), config);
+    CHECK(conn.send("{" + std::string(200, ' ')) ==
           "{\"Seq\":0,\"Error\":\"the request is too large\"}\n");
-    CHECK(talk.link.finished);
-    CHECK(refused(talk, "too-large") == 1);
+    CHECK(conn.link.finished);
+    CHECK(refused(conn, "too-large") == 1);
 }
 
 TEST_CASE("RpcSession: JSON is rejected on a connection for Serf's clients") {
     FakeBackend backend;
-    Access access = Talk::full_access();
+    Access access = TestSession::full_access();
     access.json = false;
-    Talk talk(backend, access);
-    CHECK(talk.say("{\"Command\":\"members\"}\n").empty());
-    CHECK(talk.link.finished);
-    CHECK(refused(talk, "not-a-request") == 1);
+    TestSession conn(backend, access);
+    CHECK(conn.send("{\"Command\":\"members\"}\n").empty());
+    CHECK(conn.link.finished);
+    CHECK(refused(conn, "not-a-request") == 1);
 }
 
 // ---- hostile bytes ----
 
 TEST_CASE("RpcSession: malformed input closes the connection and is counted by reason") {
     FakeBackend backend;
-    Talk talk(backend);
-    talk.say(handshake());
-    talk.heard();
+    TestSession conn(backend);
+    conn.send(handshake());
+    conn.take_output();
     const auto [bytes, reason] = GENERATE(table<std::string, const char*>({
         {"\xc1", "undecodable"},
         {"\x81\xa1\x61\xc1", "undecodable"},
@@ -146,10 +146,10 @@ TEST_CASE("RpcSession: malformed input closes the connection and is counted by r
         {"\x93\x01\x02\x03", "undecodable"},  // a list
     }));
     CAPTURE(bytes);
-    CHECK(talk.say(bytes).empty());
-    CHECK(talk.link.finished);
-    CHECK(refused(talk, reason) == 1);
-    CHECK(talk.say(handshake()).empty());  // later input is ignored
+    CHECK(conn.send(bytes).empty());
+    CHECK(conn.link.finished);
+    CHECK(refused(conn, reason) == 1);
+    CHECK(conn.send(handshake()).empty());  // later input is ignored
 }
 
 TEST_CASE("RpcSession: a mistyped body closes a Serf connection, but not an extended one") {
@@ -158,13 +158,13 @@ TEST_CASE("RpcSession: a mistyped body closes a Serf connection, but not an exte
                               "\x81\xa4"
                               "Stop"
                               "\xa1x";
-    Talk serf(backend);
-    serf.say(handshake());
-    CHECK(serf.say(wrong).empty());
+    TestSession serf(backend);
+    serf.send(handshake());
+    CHECK(serf.send(wrong).empty());
     CHECK(serf.link.finished);
-    Talk ours(backend);
-    ours.say(handshake(/*extended=*/true));
-    const std::vector<Value> answer = objects_in(ours.say(wrong));
+    TestSession ours(backend);
+    ours.send(handshake(/*extended=*/true));
+    const std::vector<Value> answer = objects_in(ours.send(wrong));
     CHECK(*answer.at(0).find("Error")->text() ==
           "stop: field Stop: expected a whole number of at least 0, found text");
     CHECK_FALSE(ours.link.finished);
@@ -178,10 +178,10 @@ TEST_CASE("RpcSession: the handshake confirms and enables extended records") {
     backend.add("node-a", "10.0.0.1:7946");
     backend.table[0].suspect = true;
     backend.table[0].incarnation = 9;
-    Talk talk(backend);
-    const std::vector<Value> greeting = objects_in(talk.say(handshake(/*extended=*/true)));
+    TestSession conn(backend);
+    const std::vector<Value> greeting = objects_in(conn.send(handshake(/*extended=*/true)));
     CHECK(*greeting.at(0).find("Extended")->boolean());
-    const std::vector<Value> answer = objects_in(talk.say(request("members", 2)));
+    const std::vector<Value> answer = objects_in(conn.send(request("members", 2)));
     CHECK(answer.at(1).find("Index")->uint() == 2);
     const Value& member = answer.at(1).find("Members")->list()->at(0);
     CHECK(member.find("Incarnation")->uint() == 9);
@@ -195,18 +195,18 @@ TEST_CASE("RpcSession: the fields of every record are sorted bytewise") {
     FakeBackend backend;
     backend.add("node-a", "10.0.0.1:7946");
     backend.join_outcome.failed = {{"h", "no"}};
-    Talk talk(backend);
-    talk.say(handshake(/*extended=*/true));
-    talk.say(request("stream", 2, StreamRequest{.type = "*"}));
-    talk.say(request("monitor", 3, MonitorRequest{.level = "info"}));
-    talk.heard();
-    talk.say(request("members", 4));
-    talk.say(request("join", 5, JoinRequest{.seeds = {"h"}}));
-    talk.say(request("tags", 6, TagsRequest{.set = {{"a", "b"}}}));
+    TestSession conn(backend);
+    conn.send(handshake(/*extended=*/true));
+    conn.send(request("stream", 2, StreamRequest{.type = "*"}));
+    conn.send(request("monitor", 3, MonitorRequest{.level = "info"}));
+    conn.take_output();
+    conn.send(request("members", 4));
+    conn.send(request("join", 5, JoinRequest{.seeds = {"h"}}));
+    conn.send(request("tags", 6, TagsRequest{.set = {{"a", "b"}}}));
     const MemberEvent event = event_of(MemberEvent::Kind::Suspect);
-    talk.publish(event, {.wall_ns = 1});
+    conn.publish(event, {.wall_ns = 1});
     MonitorRecord log({.level = LogLevel::Info, .wall_ns = 1, .text = "t"});
-    talk.session->deliver(log);
+    conn.session->deliver(log);
     const auto check_sorted = [](const auto& self, const Value& value) -> void {
         if (const Value::Map* map = value.map()) {
             for (std::size_t i = 0; i < map->size(); ++i) {
@@ -219,7 +219,7 @@ TEST_CASE("RpcSession: the fields of every record are sorted bytewise") {
                 self(self, element);
         }
     };
-    const std::vector<Value> objects = objects_in(talk.heard());
+    const std::vector<Value> objects = objects_in(conn.take_output());
     CHECK(objects.size() == 10);
     for (const Value& object : objects)
         check_sorted(check_sorted, object);
@@ -230,10 +230,10 @@ TEST_CASE("RpcSession: a suspect matches status alive, and also suspect for exte
     backend.add("node-a", "10.0.0.1:7946");
     backend.table[0].suspect = true;
     const auto count = [&](bool extended, const char* status) {
-        Talk talk(backend);
-        talk.say(handshake(extended));
+        TestSession conn(backend);
+        conn.send(handshake(extended));
         const auto answer =
-            objects_in(talk.say(request("members-filtered", 2, FilterRequest{.status = status})));
+            objects_in(conn.send(request("members-filtered", 2, FilterRequest{.status = status})));
         return answer.at(1).find("Members")->list()->size();
     };
     CHECK(count(false, "alive") == 1);
@@ -257,27 +257,27 @@ TEST_CASE("RpcSession: only root, the daemon's user and listed writers have writ
 
 TEST_CASE("RpcSession: a read-only client's write fails with the permitted users") {
     FakeBackend backend;
-    Talk talk(backend, reader_only());
-    talk.say(handshake());
+    TestSession conn(backend, reader_only());
+    conn.send(handshake());
     for (const std::string& each :
          {request("join", 2, JoinRequest{.seeds = {"h"}}), request("leave", 3),
           request("force-leave", 4, ForceLeaveRequest{.node = "x"}),
           request("tags", 5, TagsRequest{.set = {{"a", "b"}}})}) {
-        const std::vector<Value> answer = objects_in(talk.say(each));
+        const std::vector<Value> answer = objects_in(conn.send(each));
         CHECK_THAT(*answer.at(0).find("Error")->text(),
                    StartsWith("permission denied: only root and uid 997"));
     }
     CHECK(backend.calls.empty());
-    CHECK(refused(talk, "permission") == 4);
-    CHECK(objects_in(talk.say(request("members", 6))).size() == 2);
-    CHECK(objects_in(talk.say(request("stream", 7, StreamRequest{}))).size() == 1);
+    CHECK(refused(conn, "permission") == 4);
+    CHECK(objects_in(conn.send(request("members", 6))).size() == 2);
+    CHECK(objects_in(conn.send(request("stream", 7, StreamRequest{}))).size() == 1);
 }
 
 TEST_CASE("RpcSession: a denied join still has a reply body") {
     FakeBackend backend;
-    Talk talk(backend, reader_only());
-    talk.say(handshake());
-    const auto answer = objects_in(talk.say(request("join", 2, JoinRequest{.seeds = {"h"}})));
+    TestSession conn(backend, reader_only());
+    conn.send(handshake());
+    const auto answer = objects_in(conn.send(request("join", 2, JoinRequest{.seeds = {"h"}})));
     REQUIRE(answer.size() == 2);
     CHECK(answer[1].find("Num")->uint() == 0);
 }
@@ -286,20 +286,20 @@ TEST_CASE("RpcSession: a denied join still has a reply body") {
 
 TEST_CASE("RpcSession: a request that waits for the backend blocks later requests") {
     FakeBackend backend;
-    backend.answers_at_once = false;
+    backend.replies_at_once = false;
     backend.join_outcome.joined = 1;
-    Talk talk(backend);
-    talk.say(handshake());
-    talk.heard();
-    CHECK(talk.say(request("join", 2, JoinRequest{.seeds = {"a"}}) +
-                   request("join", 3, JoinRequest{.seeds = {"b"}}) + request("members", 4))
+    TestSession conn(backend);
+    conn.send(handshake());
+    conn.take_output();
+    CHECK(conn.send(request("join", 2, JoinRequest{.seeds = {"a"}}) +
+                    request("join", 3, JoinRequest{.seeds = {"b"}}) + request("members", 4))
               .empty());
     CHECK(backend.calls == std::vector<std::string>{"join a"});
-    CHECK_FALSE(talk.session->owes_input());
+    CHECK_FALSE(conn.session->owes_input());
     backend.complete_one();
     CHECK(backend.calls == std::vector<std::string>{"join a", "join b"});
     backend.complete_one();
-    const std::vector<Value> answers = objects_in(talk.heard());
+    const std::vector<Value> answers = objects_in(conn.take_output());
     REQUIRE(answers.size() == 6);
     CHECK(answers[0].find("Seq")->uint() == 2);
     CHECK(answers[2].find("Seq")->uint() == 3);
@@ -308,10 +308,10 @@ TEST_CASE("RpcSession: a request that waits for the backend blocks later request
 
 TEST_CASE("RpcSession: a client may disconnect while its request is pending") {
     FakeBackend backend;
-    backend.answers_at_once = false;
+    backend.replies_at_once = false;
     {
-        Talk talk(backend);
-        talk.say(handshake() + request("join", 2, JoinRequest{.seeds = {"a"}}));
+        TestSession conn(backend);
+        conn.send(handshake() + request("join", 2, JoinRequest{.seeds = {"a"}}));
     }
     backend.complete_one();  // must not access the destroyed session
     CHECK(backend.pending.empty());
@@ -320,42 +320,42 @@ TEST_CASE("RpcSession: a client may disconnect while its request is pending") {
 TEST_CASE("RpcSession: the reply carries the backend's error") {
     FakeBackend backend;
     backend.error = "timed out broadcasting node removal";
-    Talk talk(backend);
-    talk.say(handshake());
+    TestSession conn(backend);
+    conn.send(handshake());
     const auto answer =
-        objects_in(talk.say(request("force-leave", 2, ForceLeaveRequest{.node = "x"})));
+        objects_in(conn.send(request("force-leave", 2, ForceLeaveRequest{.node = "x"})));
     CHECK(*answer.at(0).find("Error")->text() == backend.error);
 }
 
 TEST_CASE("RpcSession: handles a limited number of requests per loop iteration") {
     FakeBackend backend;
-    Talk talk(backend);
-    talk.say(handshake());
-    talk.heard();
+    TestSession conn(backend);
+    conn.send(handshake());
+    conn.take_output();
     std::string many;
     for (std::uint64_t seq = 1; seq <= 100; ++seq)
         many += request("stop", seq, StopRequest{});
-    CHECK(objects_in(talk.say(many)).size() == 32);
-    CHECK(talk.link.calls == 1);
-    CHECK_FALSE(talk.session->owes_input());
-    talk.session->resume();
-    talk.session->resume();
-    talk.session->resume();
-    CHECK(objects_in(talk.heard()).size() == 100);
-    CHECK(talk.link.calls == 3);
+    CHECK(objects_in(conn.send(many)).size() == 32);
+    CHECK(conn.link.calls == 1);
+    CHECK_FALSE(conn.session->owes_input());
+    conn.session->resume();
+    conn.session->resume();
+    conn.session->resume();
+    CHECK(objects_in(conn.take_output()).size() == 100);
+    CHECK(conn.link.calls == 3);
 }
 
 TEST_CASE("RpcSession: members-filtered and stats each use a whole loop iteration") {
     const std::string costly =
         GENERATE(request("members-filtered", 2, FilterRequest{.name = "x"}), request("stats", 2));
     FakeBackend backend;
-    Talk talk(backend);
-    talk.say(handshake());
-    talk.heard();
-    CHECK(objects_in(talk.say(costly + costly)).size() == 2);
-    CHECK(talk.link.calls == 1);
-    talk.session->resume();
-    CHECK(objects_in(talk.heard()).size() == 4);
+    TestSession conn(backend);
+    conn.send(handshake());
+    conn.take_output();
+    CHECK(objects_in(conn.send(costly + costly)).size() == 2);
+    CHECK(conn.link.calls == 1);
+    conn.session->resume();
+    CHECK(objects_in(conn.take_output()).size() == 4);
 }
 
 TEST_CASE("RpcSession: a costly filter spans loop iterations and uses its initial view") {
@@ -364,24 +364,24 @@ TEST_CASE("RpcSession: a costly filter spans loop iterations and uses its initia
         backend.add("node-" + std::to_string(i), "10.0.0.1:7946", {{"t", Bytes(300, 'a')}});
     backend.add("other", "10.0.0.1:7946", {{"t", Bytes(300, 'b')}});
     const std::uint64_t index = backend.view_index;
-    Talk talk(backend);
-    talk.say(handshake(/*extended=*/true));
-    talk.heard();
+    TestSession conn(backend);
+    conn.send(handshake(/*extended=*/true));
+    conn.take_output();
     const FilterRequest costly{.name = "node-.*", .tags = {{"t", "(a|b)*a(a|b){60}"}}};
-    CHECK(talk.say(request("members-filtered", 2, costly) + request("stop", 3, StopRequest{}))
+    CHECK(conn.send(request("members-filtered", 2, costly) + request("stop", 3, StopRequest{}))
               .empty());
-    CHECK(talk.session->is_busy());
-    CHECK_FALSE(talk.session->owes_input());
+    CHECK(conn.session->is_busy());
+    CHECK_FALSE(conn.session->owes_input());
     backend.table.clear();
     backend.raise(index + 1);
     unsigned turns = 0;
-    for (; talk.session->is_busy() && turns < 100; ++turns) {
-        CHECK(talk.link.calls == turns + 1);
-        CHECK(talk.heard().empty());
-        talk.session->resume();
+    for (; conn.session->is_busy() && turns < 100; ++turns) {
+        CHECK(conn.link.calls == turns + 1);
+        CHECK(conn.take_output().empty());
+        conn.session->resume();
     }
     CHECK(turns > 1);
-    const std::vector<Value> answers = objects_in(talk.heard());
+    const std::vector<Value> answers = objects_in(conn.take_output());
     REQUIRE(answers.size() == 3);
     CHECK(answers[1].find("Index")->uint() == index);
     CHECK(answers[1].find("Members")->list()->size() == 200);
@@ -391,66 +391,66 @@ TEST_CASE("RpcSession: a costly filter spans loop iterations and uses its initia
 
 TEST_CASE("RpcSession: handles no requests while the client's output is congested") {
     FakeBackend backend;
-    Talk talk(backend);
-    talk.say(handshake());
-    talk.link.full = true;
-    CHECK(talk.say(request("members", 2)).empty());
-    CHECK_FALSE(talk.session->owes_input());
-    CHECK(talk.session->is_busy());
-    talk.link.full = false;
-    talk.heard();
-    talk.session->resume();
-    CHECK(objects_in(talk.heard()).size() == 2);
+    TestSession conn(backend);
+    conn.send(handshake());
+    conn.link.full = true;
+    CHECK(conn.send(request("members", 2)).empty());
+    CHECK_FALSE(conn.session->owes_input());
+    CHECK(conn.session->is_busy());
+    conn.link.full = false;
+    conn.take_output();
+    conn.session->resume();
+    CHECK(objects_in(conn.take_output()).size() == 2);
 }
 
 // ---- reading at an index ----
 
 TEST_CASE("RpcSession: a blocking read waits until the view reaches its index") {
     FakeBackend backend;
-    Talk talk(backend);
-    talk.say(handshake(/*extended=*/true));
-    talk.heard();
-    CHECK(talk.say(min_index_request(2, 5)).empty());
-    CHECK(talk.link.wake == 60s);
-    talk.session->on_view(4);
-    CHECK(talk.heard().empty());
+    TestSession conn(backend);
+    conn.send(handshake(/*extended=*/true));
+    conn.take_output();
+    CHECK(conn.send(min_index_request(2, 5)).empty());
+    CHECK(conn.link.wake == 60s);
+    conn.session->on_view(4);
+    CHECK(conn.take_output().empty());
     backend.view_index = 5;
-    talk.session->on_view(5);
-    const std::vector<Value> answer = objects_in(talk.heard());
+    conn.session->on_view(5);
+    const std::vector<Value> answer = objects_in(conn.take_output());
     CHECK(answer.at(1).find("Index")->uint() == 5);
-    CHECK_FALSE(talk.link.wake);
+    CHECK_FALSE(conn.link.wake);
 }
 
 TEST_CASE("RpcSession: a blocking read returns at once if its index is reached") {
     FakeBackend backend;
     backend.view_index = 5;
-    Talk talk(backend);
-    talk.say(handshake(/*extended=*/true));
-    CHECK(objects_in(talk.say(min_index_request(2, 5))).size() == 2);
+    TestSession conn(backend);
+    conn.send(handshake(/*extended=*/true));
+    CHECK(objects_in(conn.send(min_index_request(2, 5))).size() == 2);
 }
 
 TEST_CASE("RpcSession: a blocking read that times out returns an error and a body") {
     FakeBackend backend;
-    Talk talk(backend);
-    talk.say(handshake(/*extended=*/true));
-    talk.heard();
-    talk.say(min_index_request(2, 50, 3s));
-    CHECK(talk.link.wake == 3s);
-    talk.session->on_timer();
-    const std::vector<Value> answer = objects_in(talk.heard());
+    TestSession conn(backend);
+    conn.send(handshake(/*extended=*/true));
+    conn.take_output();
+    conn.send(min_index_request(2, 50, 3s));
+    CHECK(conn.link.wake == 3s);
+    conn.session->on_timer();
+    const std::vector<Value> answer = objects_in(conn.take_output());
     REQUIRE(answer.size() == 2);
     CHECK(*answer[0].find("Error")->text() ==
           "timed out waiting for index 50; the member list has index 1");
-    talk.session->on_timer();  // a late timer finds no pending read
-    CHECK(talk.heard().empty());
+    conn.session->on_timer();  // a late timer finds no pending read
+    CHECK(conn.take_output().empty());
 }
 
 TEST_CASE("RpcSession: the timeout of a blocking read is capped") {
     FakeBackend backend;
-    Talk talk(backend);
-    talk.say(handshake(/*extended=*/true));
-    talk.say(min_index_request(2, 50, 1000h));
-    CHECK(talk.link.wake == 60s);
+    TestSession conn(backend);
+    conn.send(handshake(/*extended=*/true));
+    conn.send(min_index_request(2, 50, 1000h));
+    CHECK(conn.link.wake == 60s);
 }
 
 // ---- streams ----
@@ -458,31 +458,31 @@ TEST_CASE("RpcSession: the timeout of a blocking read is capped") {
 TEST_CASE("RpcSession: monitor replays buffered log lines, then streams new ones") {
     FakeBackend backend;
     backend.kept_log = {{LogLevel::Info, 0, "old"}, {LogLevel::Err, 0, "bad"}};
-    Talk talk(backend);
-    talk.say(handshake(/*extended=*/true));
-    talk.heard();
+    TestSession conn(backend);
+    conn.send(handshake(/*extended=*/true));
+    conn.take_output();
     const auto answer =
-        objects_in(talk.say(request("monitor", 2, MonitorRequest{.level = "WARN"})));
+        objects_in(conn.send(request("monitor", 2, MonitorRequest{.level = "WARN"})));
     REQUIRE(answer.size() == 3);
     CHECK(*answer[2].find("Log")->text() == "bad");
     CHECK(*answer[2].find("Level")->text() == "err");
-    talk.heard();
+    conn.take_output();
     MonitorRecord quiet({.level = LogLevel::Info, .wall_ns = 0, .text = "quiet"});
-    talk.session->deliver(quiet);
-    CHECK(talk.heard().empty());
+    conn.session->deliver(quiet);
+    CHECK(conn.take_output().empty());
     MonitorRecord loud({.level = LogLevel::Warn, .wall_ns = 0, .text = "loud"});
-    talk.session->deliver(loud);
-    CHECK(objects_in(talk.heard()).size() == 2);
+    conn.session->deliver(loud);
+    CHECK(objects_in(conn.take_output()).size() == 2);
 }
 
 TEST_CASE("RpcSession: log lines for Serf's clients use Serf's format and are escaped") {
     FakeBackend backend;
     backend.kept_log = {{LogLevel::Warn, 0, "a\x1b[2J"}};
-    Talk talk(backend);
-    talk.say(handshake());
-    talk.heard();
+    TestSession conn(backend);
+    conn.send(handshake());
+    conn.take_output();
     const auto answer =
-        objects_in(talk.say(request("monitor", 2, MonitorRequest{.level = "info"})));
+        objects_in(conn.send(request("monitor", 2, MonitorRequest{.level = "info"})));
     const std::string line = *answer.at(2).find("Log")->text();
     CHECK_THAT(line, Contains(" [WARN] a\\x1b[2J"));
     CHECK(line.size() == std::string("2006/01/02 15:04:05 [WARN] a\\x1b[2J").size());
@@ -490,19 +490,19 @@ TEST_CASE("RpcSession: log lines for Serf's clients use Serf's format and are es
 
 TEST_CASE("RpcSession: records that overflow the queue are dropped, counted and reported") {
     FakeBackend backend;
-    Talk talk(backend);
-    talk.say(handshake(/*extended=*/true));
-    talk.say(request("stream", 2, StreamRequest{.type = "*"}));
-    talk.heard();
+    TestSession conn(backend);
+    conn.send(handshake(/*extended=*/true));
+    conn.send(request("stream", 2, StreamRequest{.type = "*"}));
+    conn.take_output();
     const MemberEvent event = event_of(MemberEvent::Kind::Join);
-    talk.link.full = true;
+    conn.link.full = true;
     for (int i = 0; i < 3; ++i)
-        talk.publish(event, {.wall_ns = 1});
-    CHECK(talk.heard().empty());
-    CHECK(talk.stats.records_dropped == 3);
-    talk.link.full = false;
-    talk.session->resume();
-    const std::vector<Value> told = objects_in(talk.heard());
+        conn.publish(event, {.wall_ns = 1});
+    CHECK(conn.take_output().empty());
+    CHECK(conn.stats.records_dropped == 3);
+    conn.link.full = false;
+    conn.session->resume();
+    const std::vector<Value> told = objects_in(conn.take_output());
     REQUIRE(told.size() == 2);
     CHECK(told[0].find("Seq")->uint() == 2);
     CHECK(*told[1].find("Event")->text() == "lost");
@@ -513,26 +513,26 @@ TEST_CASE("RpcSession: Serf's clients do not receive muster's own events") {
     FakeBackend backend;
     const MemberEvent event = event_of(MemberEvent::Kind::Suspect);
     for (const bool extended : {false, true}) {
-        Talk talk(backend);
-        talk.say(handshake(extended));
-        talk.say(request("stream", 2, StreamRequest{.type = ""}));
-        talk.heard();
-        talk.publish(event, {.wall_ns = 1});
-        CHECK(talk.heard().empty() == !extended);
+        TestSession conn(backend);
+        conn.send(handshake(extended));
+        conn.send(request("stream", 2, StreamRequest{.type = ""}));
+        conn.take_output();
+        conn.publish(event, {.wall_ns = 1});
+        CHECK(conn.take_output().empty() == !extended);
     }
 }
 
 TEST_CASE("RpcSession: each matching stream receives a record once") {
     FakeBackend backend;
-    Talk talk(backend);
-    talk.say(handshake());
-    talk.say(request("stream", 2, StreamRequest{.type = "member-join,*"}) +
-             request("stream", 3, StreamRequest{.type = "member-join"}) +
-             request("stream", 4, StreamRequest{.type = "member-failed"}));
-    talk.heard();
+    TestSession conn(backend);
+    conn.send(handshake());
+    conn.send(request("stream", 2, StreamRequest{.type = "member-join,*"}) +
+              request("stream", 3, StreamRequest{.type = "member-join"}) +
+              request("stream", 4, StreamRequest{.type = "member-failed"}));
+    conn.take_output();
     const MemberEvent event = event_of(MemberEvent::Kind::Join);
-    talk.publish(event, {.wall_ns = 1});
-    const std::vector<Value> records = objects_in(talk.heard());
+    conn.publish(event, {.wall_ns = 1});
+    const std::vector<Value> records = objects_in(conn.take_output());
     REQUIRE(records.size() == 4);
     CHECK(records[0].find("Seq")->uint() == 2);
     CHECK(records[2].find("Seq")->uint() == 3);
@@ -540,12 +540,12 @@ TEST_CASE("RpcSession: each matching stream receives a record once") {
 
 TEST_CASE("RpcSession: the number of streams on a connection is limited") {
     FakeBackend backend;
-    Talk talk(backend);
-    talk.say("{\"Command\":\"handshake\",\"Version\":1}\n");
+    TestSession conn(backend);
+    conn.send("{\"Command\":\"handshake\",\"Version\":1}\n");
     std::string last;
     for (int seq = 1; seq <= 65; ++seq) {
-        talk.session->resume();
-        last = talk.say(R"({"Command":"stream","Seq":)" + std::to_string(seq) + "}\n");
+        conn.session->resume();
+        last = conn.send(R"({"Command":"stream","Seq":)" + std::to_string(seq) + "}\n");
     }
     CHECK(last == "{\"Seq\":65,\"Error\":\"Too many streams on this connection\"}\n");
 }

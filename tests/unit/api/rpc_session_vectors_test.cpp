@@ -7,7 +7,7 @@
 
 #include "agent/format/escape.h"
 #include "tests/unit/api/fake_backend.h"
-#include "tests/unit/api/talk.h"
+#include "tests/unit/api/test_session.h"
 #include "tests/unit/api/vectors.h"
 
 using namespace muster;
@@ -40,8 +40,8 @@ std::uint64_t number_of(const Value& record, std::string_view field) {
 
 // Replays one capture. If it starts mid-session, the handshake and any auth are sent first.
 struct Replay {
-    explicit Replay(const CapturedConversation& its_conversation)
-        : conversation(its_conversation), talk(backend, access(), config()) {
+    explicit Replay(const CapturedSession& its_conversation)
+        : conversation(its_conversation), conn(backend, access(), config()) {
         // The agents that the captures were made with.
         backend.add("node-a", "127.0.50.1:7946", {{"dc", "east"}, {"role", "web"}});
         backend.add("node-b", "127.0.50.2:7946", {{"role", "db"}});
@@ -49,15 +49,15 @@ struct Replay {
         const Value first = decoded(conversation.client.front());
         if (text_of(first, "Command") != "handshake" &&
             conversation.id != "command_before_handshake") {
-            talk.say(handshake());
+            conn.send(handshake());
             if (access().needs_auth)
-                talk.say(request("auth", 2, AuthRequest{.key = "s3cret"}));
+                conn.send(request("auth", 2, AuthRequest{.key = "s3cret"}));
         }
-        talk.heard();
+        conn.take_output();
     }
 
     Access access() const {
-        Access access = Talk::full_access();
+        Access access = TestSession::full_access();
         access.needs_auth =
             conversation.id.starts_with("auth_") || conversation.id.starts_with("cli_");
         return access;
@@ -70,16 +70,16 @@ struct Replay {
     Bytes captured_error() const { return text_of(decoded(conversation.server.front()), "Error"); }
     // The body that follows the first reply's header.
     Value captured_body() const { return decoded(conversation.server.at(1)); }
-    void speak() { talk.say(join_all(conversation.client)); }
+    void send_requests() { conn.send(join_all(conversation.client)); }
     void check_bytes() {
-        CHECK(to_hex(talk.heard()) == to_hex(join_all(conversation.server)));
-        CHECK(talk.link.finished == (conversation.server_closed || conversation.id == "cli_leave" ||
+        CHECK(to_hex(conn.take_output()) == to_hex(join_all(conversation.server)));
+        CHECK(conn.link.finished == (conversation.server_closed || conversation.id == "cli_leave" ||
                                      conversation.id == "members_filtered_badre"));
     }
 
-    const CapturedConversation& conversation;
+    const CapturedSession& conversation;
     FakeBackend backend;
-    Talk talk;
+    TestSession conn;
 };
 
 // Returns a value as text. Maps and lists of maps are sorted, because Serf's order is arbitrary.
@@ -113,8 +113,8 @@ std::string canonical(const Value& value) {
     return "nil";
 }
 
-void check_but_for_order(Replay& replay) {
-    const std::vector<Value> found = objects_in(replay.talk.heard());
+void check_ignoring_order(Replay& replay) {
+    const std::vector<Value> found = objects_in(replay.conn.take_output());
     REQUIRE(found.size() == replay.conversation.server.size());
     for (std::size_t i = 0; i < found.size(); ++i)
         CHECK(canonical(found[i]) == canonical(decoded(replay.conversation.server[i])));
@@ -122,31 +122,31 @@ void check_but_for_order(Replay& replay) {
 
 // ---- replay functions ----
 
-void plainly(Replay& replay) {
-    replay.speak();
+void replay_exactly(Replay& replay) {
+    replay.send_requests();
     replay.check_bytes();
 }
 
 // The backend returns the captured error.
 void refused(Replay& replay) {
     replay.backend.error = replay.captured_error();
-    plainly(replay);
+    replay_exactly(replay);
 }
 
 void join(Replay& replay) {
     replay.backend.join_outcome.joined = 2;
-    plainly(replay);
+    replay_exactly(replay);
 }
 
 void join_fail(Replay& replay) {
     const bool is_head = replay.conversation.version == "head";
     replay.backend.join_outcome.failed = {{is_head ? "127.0.50.99:1" : "127.0.50.99",
                                            "dial tcp 127.0.50.99:1: connect: connection refused"}};
-    replay.speak();
+    replay.send_requests();
     Bytes expected = join_all(replay.conversation.server);
     if (is_head)  // this version writes "failed" in lower case
         expected[expected.find("failed to join")] = 'F';
-    CHECK(to_hex(replay.talk.heard()) == to_hex(expected));
+    CHECK(to_hex(replay.conn.take_output()) == to_hex(expected));
 }
 
 void members(Replay& replay) {
@@ -161,8 +161,8 @@ void members(Replay& replay) {
              .endpoint = *Endpoint::from_bytes(text_of(member, "Addr"), 7946),
              .tags = std::move(tags)});
     }
-    replay.speak();
-    check_but_for_order(replay);
+    replay.send_requests();
+    check_ignoring_order(replay);
 }
 
 void cli_auth_members(Replay& replay) {
@@ -170,7 +170,7 @@ void cli_auth_members(Replay& replay) {
     replay.backend.table.clear();
     replay.backend.add(is_head ? "node-e" : "node-d",
                        is_head ? "127.0.50.5:7946" : "127.0.50.4:7946");
-    plainly(replay);
+    replay_exactly(replay);
 }
 
 void stats(Replay& replay) {
@@ -179,8 +179,8 @@ void stats(Replay& replay) {
         for (const Value::Field& value : *section.value.map())
             replay.backend.sections[section.key][value.key] = *value.value.text();
     }
-    replay.speak();
-    check_but_for_order(replay);
+    replay.send_requests();
+    check_ignoring_order(replay);
 }
 
 void coordinate(Replay& replay) {
@@ -193,8 +193,8 @@ void coordinate(Replay& replay) {
     const Value::List& parts = *captured.find("Vec")->list();
     std::transform(parts.begin(), parts.end(), coordinate.vec.begin(),
                    [](const Value& part) { return *part.number(); });
-    replay.backend.places["node-a"] = coordinate;
-    plainly(replay);
+    replay.backend.member_coordinates["node-a"] = coordinate;
+    replay_exactly(replay);
 }
 
 void keys(Replay& replay) {
@@ -210,8 +210,8 @@ void keys(Replay& replay) {
         for (const Value::Field& key : *held)
             report.keys[key.key] = *key.value.uint();
     }
-    replay.speak();
-    check_but_for_order(replay);
+    replay.send_requests();
+    check_ignoring_order(replay);
     REQUIRE(replay.backend.calls.size() == 1);
     // The key has reached the backend as bytes.
     const Bytes base64 = replay.conversation.client.size() > 1
@@ -222,7 +222,7 @@ void keys(Replay& replay) {
 
 // The first object is the reply. The others are the cluster's acks and responses.
 void query(Replay& replay) {
-    replay.speak();
+    replay.send_requests();
     REQUIRE(replay.backend.queries.size() == 1);
     for (const Bytes& object : replay.conversation.server) {
         const Value record = decoded(object);
@@ -236,18 +236,18 @@ void query(Replay& replay) {
             replay.backend.answer(0, Kind::Done);
     }
     replay.check_bytes();
-    CHECK_FALSE(replay.talk.session->is_subscribed());
+    CHECK_FALSE(replay.conn.session->is_subscribed());
 }
 
 void stream_user_event(Replay& replay) {
-    replay.speak();
+    replay.send_requests();
     cluster::IncomingEvent event{.ltime = 1, .name = "e2", .payload = {}, .coalesce = false};
-    replay.talk.publish(event);
+    replay.conn.publish(event);
     replay.check_bytes();
 }
 
 // The record of the captured conversation whose field has this value.
-Value captured_record(const CapturedConversation& conversation, std::string_view field,
+Value captured_record(const CapturedSession& conversation, std::string_view field,
                       const char* value) {
     for (const Bytes& object : conversation.server) {
         Value record = decoded(object);
@@ -269,49 +269,49 @@ std::vector<std::string> sorted_objects(BytesView bytes) {
 // Replays an event and a query from start to finish on one connection. Records are asynchronous.
 // This uses the order of v0.9.4, which differs from head's.
 void stream_user_query_respond_stop(Replay& replay) {
-    const CapturedConversation& conversation = replay.conversation;
-    const auto say = [&](std::size_t first) {
-        replay.talk.say(conversation.client.at(first) + conversation.client.at(first + 1));
+    const CapturedSession& conversation = replay.conversation;
+    const auto send_request = [&](std::size_t first) {
+        replay.conn.send(conversation.client.at(first) + conversation.client.at(first + 1));
     };
-    say(0);
-    say(2);
-    say(4);
+    send_request(0);
+    send_request(2);
+    send_request(4);
     const Value user = captured_record(conversation, "Event", "user");
     const cluster::IncomingEvent event{.ltime = number_of(user, "LTime"),
                                        .name = text_of(user, "Name"),
                                        .payload = text_of(user, "Payload"),
                                        .coalesce = false};
-    replay.talk.publish(event);
+    replay.conn.publish(event);
     const Value asked = captured_record(conversation, "Event", "query");
     cluster::IncomingQuery heard;
     heard.handle = 4711;
     heard.ltime = number_of(asked, "LTime");
     heard.name = text_of(asked, "Name");
     heard.payload = text_of(asked, "Payload");
-    replay.talk.publish(heard);
-    say(6);
+    replay.conn.publish(heard);
+    send_request(6);
     CHECK(replay.backend.calls.back() == "respond 4711 world");
     const Value answer = captured_record(conversation, "Type", "response");
     replay.backend.answer(0, Kind::Response, text_of(answer, "From"), text_of(answer, "Payload"));
     replay.backend.refusal = Error{"failed to respond to key query: response already sent"};
-    say(8);
+    send_request(8);
     replay.backend.answer(0, Kind::Done);
-    say(10);
-    const Bytes found = replay.talk.heard();
+    send_request(10);
+    const Bytes found = replay.conn.take_output();
     if (conversation.version == "v0.9.4")
         CHECK(to_hex(found) == to_hex(join_all(conversation.server)));
     CHECK(sorted_objects(found) == sorted_objects(join_all(conversation.server)));
-    replay.talk.publish(event);
-    CHECK(replay.talk.heard().empty());  // stopped
+    replay.conn.publish(event);
+    CHECK(replay.conn.take_output().empty());  // stopped
 }
 
 // muster sends one record per member change. Serf coalesces changes for a second.
 void stream_member(Replay& replay) {
-    const CapturedConversation& conversation = replay.conversation;
-    replay.talk.say(join_all({conversation.client.begin(), conversation.client.begin() + 4}));
+    const CapturedSession& conversation = replay.conversation;
+    replay.conn.send(join_all({conversation.client.begin(), conversation.client.begin() + 4}));
     const Value update = captured_record(conversation, "Event", "member-update");
     const Value::List& captured = *update.find("Members")->list();
-    const auto tell_all = [&] {
+    const auto publish_all = [&] {
         for (const Value& member : captured) {
             cluster::Tags tags;
             for (const Value::Field& tag : *member.find("Tags")->map())
@@ -322,12 +322,12 @@ void stream_member(Replay& replay) {
             event.tags = *cluster::encode_tags(tags);
             event.versions = swim::Versions{1, 5, 2, 2, 5, 5};
             event.from = event.to = cluster::Status::Alive;
-            replay.talk.publish(event);
+            replay.conn.publish(event);
         }
     };
-    tell_all();
-    replay.talk.say(conversation.client.at(4) + conversation.client.at(5));
-    const Bytes found = replay.talk.heard();
+    publish_all();
+    replay.conn.send(conversation.client.at(4) + conversation.client.at(5));
+    const Bytes found = replay.conn.take_output();
     if (captured.size() == 1) {
         CHECK(to_hex(found) == to_hex(join_all(conversation.server)));
     } else {
@@ -338,8 +338,8 @@ void stream_member(Replay& replay) {
         }
         CHECK(canonical(Value(members)) == canonical(Value(captured)));
     }
-    tell_all();
-    CHECK(replay.talk.heard().empty());  // stopped
+    publish_all();
+    CHECK(replay.conn.take_output().empty());  // stopped
 }
 
 // Converts a Serf log line to a muster log entry.
@@ -353,7 +353,7 @@ FakeBackend::LogLine log_line(const Bytes& line) {
 }
 
 // Serf's log records may span several lines. muster escapes the line breaks.
-Bytes with_printable_logs(const CapturedConversation& conversation) {
+Bytes with_printable_logs(const CapturedSession& conversation) {
     Bytes all;
     for (const Bytes& object : conversation.server) {
         const Bytes line = text_of(decoded(object), "Log");
@@ -374,28 +374,28 @@ void monitor(Replay& replay) {
             replay.backend.kept_log.push_back(log_line(line));
     }
     replay.backend.kept_log.push_back({LogLevel::Info, 0, "too low a level"});
-    replay.speak();
-    CHECK(to_hex(replay.talk.heard()) == to_hex(with_printable_logs(replay.conversation)));
+    replay.send_requests();
+    CHECK(to_hex(replay.conn.take_output()) == to_hex(with_printable_logs(replay.conversation)));
 }
 
 void monitor_twice(Replay& replay) {
-    replay.speak();
+    replay.send_requests();
     for (const Bytes& object : replay.conversation.server) {
         const Bytes line = text_of(decoded(object), "Log");
         if (line.empty())
             continue;
         const FakeBackend::LogLine kept = log_line(line);
         MonitorRecord record({.level = kept.level, .wall_ns = kept.wall_ns, .text = kept.text});
-        replay.talk.session->deliver(record);
+        replay.conn.session->deliver(record);
     }
     replay.check_bytes();
 }
 
 // Serf mistakes the body for another request. muster consumes the body and replies once.
 void auth_required_with_body(Replay& replay) {
-    replay.speak();
+    replay.send_requests();
     const std::vector<Bytes>& server = replay.conversation.server;
-    CHECK(to_hex(replay.talk.heard()) == to_hex(server.at(0) + server.at(1)));
+    CHECK(to_hex(replay.conn.take_output()) == to_hex(server.at(0) + server.at(1)));
     CHECK(replay.backend.calls.empty());
 }
 
@@ -405,54 +405,54 @@ const std::map<std::string, void (*)(Replay&)>& players() {
         {"join_fail", join_fail},
         {"members", members},
         {"members_filtered", members},
-        {"members_filtered_none", plainly},
-        {"members_filtered_badre", plainly},
-        {"event", plainly},
-        {"event_nopayload", plainly},
+        {"members_filtered_none", replay_exactly},
+        {"members_filtered_badre", replay_exactly},
+        {"event", replay_exactly},
+        {"event_nopayload", replay_exactly},
         {"event_toobig", refused},
         {"stats", stats},
         {"get_coordinate", coordinate},
-        {"get_coordinate_unknown", plainly},
-        {"tags", plainly},
-        {"tags_toobig", plainly},
+        {"get_coordinate_unknown", replay_exactly},
+        {"tags", replay_exactly},
+        {"tags_toobig", replay_exactly},
         {"list_keys", keys},
         {"install_key", keys},
         {"install_key_bad", keys},
-        {"install_key_notb64", plainly},
+        {"install_key_notb64", replay_exactly},
         {"use_key", keys},
         {"use_key_unknown", keys},
         {"remove_key_primary", keys},
         {"remove_key", keys},
         {"query", query},
         {"query_default", query},
-        {"query_internal_denied", plainly},
+        {"query_internal_denied", replay_exactly},
         {"query_toobig", refused},
-        {"respond_unknown", plainly},
+        {"respond_unknown", replay_exactly},
         {"stream_user_query_respond_stop", stream_user_query_respond_stop},
-        {"stream_badfilter", plainly},
+        {"stream_badfilter", replay_exactly},
         {"stream_member", stream_member},
         {"monitor", monitor},
-        {"monitor_bad", plainly},
-        {"force_leave_unknown", plainly},
-        {"force_leave_prune_unknown", plainly},
+        {"monitor_bad", replay_exactly},
+        {"force_leave_unknown", replay_exactly},
+        {"force_leave_prune_unknown", replay_exactly},
         {"cli_auth_members", cli_auth_members},
-        {"cli_leave", plainly},
-        {"handshake_ok", plainly},
-        {"handshake_bad_version", plainly},
-        {"handshake_duplicate", plainly},
-        {"command_before_handshake", plainly},
-        {"auth_ok", plainly},
-        {"auth_bad", plainly},
-        {"auth_required_no_body", plainly},
+        {"cli_leave", replay_exactly},
+        {"handshake_ok", replay_exactly},
+        {"handshake_bad_version", replay_exactly},
+        {"handshake_duplicate", replay_exactly},
+        {"command_before_handshake", replay_exactly},
+        {"auth_ok", replay_exactly},
+        {"auth_bad", replay_exactly},
+        {"auth_required_no_body", replay_exactly},
         {"auth_required_with_body", auth_required_with_body},
-        {"unknown_command", plainly},
-        {"stop_unknown", plainly},
-        {"stream_duplicate_seq", plainly},
+        {"unknown_command", replay_exactly},
+        {"stop_unknown", replay_exactly},
+        {"stream_duplicate_seq", replay_exactly},
         {"monitor_twice", monitor_twice},
         {"stream_user_event", stream_user_event},
         {"query_self_ack_done", query},
         {"minimal_query", query},
-        {"join_empty", plainly},
+        {"join_empty", replay_exactly},
     };
     return all;
 }
@@ -460,10 +460,10 @@ const std::map<std::string, void (*)(Replay&)>& players() {
 }  // namespace
 
 TEST_CASE("RpcSession: replies to every captured session with the same bytes as Serf") {
-    const std::size_t count = captured_conversations().size();
+    const std::size_t count = captured_sessions().size();
     REQUIRE(count > players().size());  // some captures differ between the two versions
     const auto index = GENERATE_COPY(range(std::size_t{0}, count));
-    const CapturedConversation& conversation = captured_conversations()[index];
+    const CapturedSession& conversation = captured_sessions()[index];
     CAPTURE(conversation.id, conversation.version);
     const auto player = players().find(conversation.id);
     REQUIRE(player != players().end());
@@ -472,11 +472,11 @@ TEST_CASE("RpcSession: replies to every captured session with the same bytes as 
 }
 
 TEST_CASE("RpcSession: accepts input that arrives byte by byte") {
-    const CapturedConversation& conversation = captured("cli_auth_members");
+    const CapturedSession& conversation = captured("cli_auth_members");
     Replay replay(conversation);
     replay.backend.table.clear();
     replay.backend.add("node-d", "127.0.50.4:7946");
     for (const char c : join_all(conversation.client))
-        replay.talk.say(BytesView(&c, 1));
+        replay.conn.send(BytesView(&c, 1));
     replay.check_bytes();
 }

@@ -7,7 +7,7 @@
 #include <thread>
 
 #include "tests/support/skip.h"
-#include "tests/unit/api/talk.h"
+#include "tests/unit/api/test_session.h"
 #include "tests/unit/api/world.h"
 
 using namespace muster;
@@ -29,7 +29,7 @@ TEST_CASE("Server: garbage closes only its own connection and is counted") {
         CHECK(bad.received.empty());
     }
     CHECK(world.refused("not-a-request") == 4);
-    CHECK(world.ask(good, stop_line) == stop_answer);
+    CHECK(world.ask(good, stop_line) == stop_reply);
 }
 
 TEST_CASE("Server: an incomplete request times out without affecting other clients") {
@@ -41,7 +41,7 @@ TEST_CASE("Server: an incomplete request times out without affecting other clien
                                     "\x82\xa7"
                                     "Comm");
     Peer listener(world.config.path);
-    CHECK(world.ask(listener, R"({"Command":"stream"})") == stop_answer);
+    CHECK(world.ask(listener, R"({"Command":"stream"})") == stop_reply);
     Peer silent(world.config.path);
     if (!beginning.empty())
         silent.send(beginning);
@@ -51,7 +51,7 @@ TEST_CASE("Server: an incomplete request times out without affecting other clien
           std::vector<std::string>{"dropped an API client: it did not finish its request in time"});
     // A client without an incomplete request may stay idle indefinitely.
     CHECK_FALSE(listener.is_closed());
-    CHECK(world.ask(listener, stop_line) == stop_answer);
+    CHECK(world.ask(listener, stop_line) == stop_reply);
 }
 
 TEST_CASE("Server: a header without its body times out") {
@@ -74,11 +74,11 @@ TEST_CASE("Server: drops a client that does not read, and serves others meanwhil
     Peer slow(world.config.path);
     slow.send("{\"Command\":\"members\"}\n");
     Peer good(world.config.path);
-    CHECK(world.ask(good, stop_line) == stop_answer);
+    CHECK(world.ask(good, stop_line) == stop_reply);
     CHECK(world.server->stats().connections == 2);
     world.until([&] { return world.refused("stalled-write") == 1; });
     CHECK(world.server->stats().connections == 1);
-    CHECK(world.ask(good, stop_line) == stop_answer);
+    CHECK(world.ask(good, stop_line) == stop_reply);
 }
 
 TEST_CASE("Server: drops a slow reader only when it stops reading") {
@@ -116,7 +116,7 @@ TEST_CASE("Server: at the memory limit, drops the client with the most unread ou
     CHECK(world.refused("unread") == 3);
     CHECK_THAT(world.notices.front(), EndsWith("it did not read its replies in time"));
     Peer good(world.config.path);
-    CHECK(world.ask(good, stop_line) == stop_answer);
+    CHECK(world.ask(good, stop_line) == stop_reply);
     // A single reply may have any size, even if several clients share it.
     CHECK(world.ask(good, members_line).size() > 1'000'000);
 }
@@ -154,13 +154,13 @@ TEST_CASE("Server: a client may stay idle after it has read a large reply") {
     world.until([&] { return world.refused("stalled-write") >= 1; });
     CHECK(world.refused("stalled-write") == 1);
     CHECK_FALSE(good.is_closed());
-    CHECK(world.ask(good, stop_line) == stop_answer);
+    CHECK(world.ask(good, stop_line) == stop_reply);
 }
 
 TEST_CASE("Server: answers all requests queued behind a slow request and an unread reply") {
     World world;
     world.add_members(2'000);  // fills the socket, but does not congest the session
-    world.backend.answers_at_once = false;
+    world.backend.replies_at_once = false;
     world.start();
     Peer peer(world.config.path);
     peer.send("{\"Command\":\"members\"}\n{\"Command\":\"join\",\"Existing\":[\"a\"]}\n");
@@ -179,7 +179,7 @@ TEST_CASE("Server: answers all requests queued behind a slow request and an unre
         return std::count(peer.received.begin(), peer.received.end(), '\n') == count + 2;
     });
     CHECK(peer.received.size() < world.config.limits.queued_bytes);
-    CHECK_THAT(peer.received, EndsWith(stop_answer));
+    CHECK_THAT(peer.received, EndsWith(stop_reply));
 }
 
 TEST_CASE("Server: never drops the agent's own connections for being slow") {
@@ -194,7 +194,7 @@ TEST_CASE("Server: never drops the agent's own connections for being slow") {
     for (std::size_t i = 0; i < ours.size(); ++i) {
         std::array<int, 2> ends{};
         REQUIRE(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends.data()) == 0);
-        world.server->adopt(ends[0], Talk::full_access());
+        world.server->adopt(ends[0], TestSession::full_access());
         ours[i] = ends[1];
         CHECK(::send(ours[i], beginnings[i].data(), beginnings[i].size(), 0) > 0);
     }
@@ -225,7 +225,7 @@ TEST_CASE("Server: a slow subscriber loses records, receives their count, and co
     const FakeMember member{.name = "x", .endpoint = {}, .tags = {{"t", std::string(300, 'x')}}};
     std::uint64_t told = 0;
     while (world.server->stats().records_dropped < 100) {
-        world.backend.tell(MemberEvent::Kind::Update, member);
+        world.backend.publish_member(MemberEvent::Kind::Update, member);
         ++told;
         world.loop.restart();
         world.loop.poll();
@@ -239,7 +239,7 @@ TEST_CASE("Server: a slow subscriber loses records, receives their count, and co
     const auto lines = std::count(peer.received.begin(), peer.received.end(), '\n');
     CHECK(static_cast<std::uint64_t>(lines) == told - dropped + 1);
     peer.received.clear();
-    world.backend.tell(MemberEvent::Kind::Update, member);
+    world.backend.publish_member(MemberEvent::Kind::Update, member);
     world.until([&] { return peer.has_line(); });
     CHECK_THAT(peer.received, Contains("member-update"));
 }
@@ -262,13 +262,13 @@ TEST_CASE("Server: the number of connections is limited") {
     second.reset();
     world.until([&] { return world.server->stats().connections == 1; });
     Peer fourth(world.config.path);
-    CHECK(world.ask(fourth, stop_line) == stop_answer);
+    CHECK(world.ask(fourth, stop_line) == stop_reply);
 }
 
 TEST_CASE("Server: frees a connection that closes during a request or reply") {
     World world;
     world.add_members(20'000);
-    world.backend.answers_at_once = false;
+    world.backend.replies_at_once = false;
     world.start();
     {
         Peer joining(world.config.path);
@@ -324,7 +324,7 @@ TEST_CASE("Server: another user may read, and a write fails with the permitted u
     REQUIRE(status == 0);
     REQUIRE(size > 0);
     CHECK(std::string(buffer, static_cast<std::size_t>(size)) ==
-          std::string(stop_answer) +
+          std::string(stop_reply) +
               "{\"Seq\":0,\"Error\":\"permission denied: only root, which runs musterd, may use "
               "this command, not uid 65534 (use sudo)\"}\n");
     CHECK(world.backend.calls.empty());

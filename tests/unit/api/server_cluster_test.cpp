@@ -1,7 +1,7 @@
 // Events and queries over real sockets.
 #include <catch2/catch.hpp>
 
-#include "tests/unit/api/talk.h"
+#include "tests/unit/api/test_session.h"
 #include "tests/unit/api/world.h"
 
 using namespace muster;
@@ -29,13 +29,13 @@ TEST_CASE("Server: subscribers receive user events and queries, and only they ma
     world.ask(listener, R"({"Command":"stream","Type":"user:deploy,query"})");
     world.ask(other, stop_line);
     listener.received.clear();
-    world.backend.hear({.ltime = 1, .name = "other", .payload = {}, .coalesce = false});
-    world.backend.hear({.ltime = 2, .name = "deploy", .payload = "v1", .coalesce = false});
+    world.backend.publish({.ltime = 1, .name = "other", .payload = {}, .coalesce = false});
+    world.backend.publish({.ltime = 2, .name = "deploy", .payload = "v1", .coalesce = false});
     cluster::IncomingQuery query;
     query.handle = 77;
     query.name = "load";
     query.deadline = TimePoint(std::chrono::seconds(9));
-    world.backend.hear(query);
+    world.backend.publish(query);
     world.until([&] { return has(listener, R"("Event":"query")"); });
     CHECK_THAT(listener.received, Contains("\"LTime\":2,\"Name\":\"deploy\",\"Payload\":\"v1\"") &&
                                       !Contains("\"Name\":\"other\""));
@@ -77,7 +77,7 @@ TEST_CASE("Server: frees a connection that closes during its query") {
     world.backend.answer(0, Kind::Response, "n1", "x");
     world.backend.answer(0, Kind::Done);
     Peer next(world.config.path);
-    CHECK(world.ask(next, stop_line) == stop_answer);
+    CHECK(world.ask(next, stop_line) == stop_reply);
 }
 
 TEST_CASE("Server: a slow client loses query responses without affecting others") {

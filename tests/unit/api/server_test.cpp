@@ -7,7 +7,7 @@
 #include "agent/api/handlers/all.h"
 #include "agent/api/protocol/errors.h"
 #include "agent/api/protocol/members.h"
-#include "tests/unit/api/talk.h"
+#include "tests/unit/api/test_session.h"
 #include "tests/unit/api/world.h"
 
 using namespace muster;
@@ -40,7 +40,7 @@ TEST_CASE("Server: replaces a stale socket file") {
     }
     world.start();
     Peer peer(world.config.path);
-    CHECK(world.ask(peer, stop_line) == stop_answer);
+    CHECK(world.ask(peer, stop_line) == stop_reply);
 }
 
 TEST_CASE("Server: fails to start on a running daemon's socket, and leaves it intact") {
@@ -55,7 +55,7 @@ TEST_CASE("Server: fails to start on a running daemon's socket, and leaves it in
                              ": another musterd is listening there (stop it, or change --api)");
     second.stop();
     Peer peer(world.config.path);
-    CHECK(world.ask(peer, stop_line) == stop_answer);
+    CHECK(world.ask(peer, stop_line) == stop_reply);
 }
 
 TEST_CASE("Server: an unusable socket path is an error that gives the remedy") {
@@ -149,7 +149,7 @@ TEST_CASE("Server: sends an event only to subscribers") {
     other.received.clear();
     FakeMember member = world.backend.table.front();
     member.status = cluster::Status::Failed;
-    world.backend.tell(MemberEvent::Kind::Failed, member);
+    world.backend.publish_member(MemberEvent::Kind::Failed, member);
     world.until([&] { return listener.has_line(); });
     CHECK_THAT(listener.received,
                StartsWith("{\"Seq\":5,\"Error\":\"\",\"Cause\":{\"By\":\"node-z\","));
@@ -195,7 +195,7 @@ TEST_CASE("Server: a blocking read that times out returns an error") {
 
 TEST_CASE("Server: a half-closed client still receives its replies") {
     World world;
-    world.backend.answers_at_once = false;
+    world.backend.replies_at_once = false;
     world.backend.join_outcome.joined = 1;
     world.start();
     Peer peer(world.config.path);
@@ -231,7 +231,8 @@ TEST_CASE("Server: a half-closed subscriber receives events until it disconnects
         peer.end_sending();
         world.until([&] { return peer.has_line(); });
         peer.received.clear();
-        world.backend.tell(MemberEvent::Kind::Join, {.name = "x", .endpoint = {}, .tags = {}});
+        world.backend.publish_member(MemberEvent::Kind::Join,
+                                     {.name = "x", .endpoint = {}, .tags = {}});
         world.until([&] { return peer.has_line(); });
         CHECK(world.server->stats().connections == 1);
     }
@@ -244,12 +245,12 @@ TEST_CASE("Server: a leave is answered before the connection closes") {
     Peer peer(world.config.path);
     peer.send("{\"Command\":\"leave\"}\n");
     world.until([&] { return peer.is_closed(); });
-    CHECK(peer.received == stop_answer);
+    CHECK(peer.received == stop_reply);
 }
 
 TEST_CASE("Server: flushes queued replies when it stops") {
     World world;
-    world.backend.answers_at_once = false;
+    world.backend.replies_at_once = false;
     world.start();
     Peer peer(world.config.path);
     peer.send("{\"Command\":\"leave\"}\n");
@@ -257,12 +258,12 @@ TEST_CASE("Server: flushes queued replies when it stops") {
     world.backend.complete_one();
     world.server->stop();  // before the next loop iteration
     CHECK(peer.is_closed());
-    CHECK(peer.received == stop_answer);
+    CHECK(peer.received == stop_reply);
 }
 
 TEST_CASE("Server: can be destroyed with open connections and pending requests") {
     World world;
-    world.backend.answers_at_once = false;
+    world.backend.replies_at_once = false;
     world.start();
     Peer waiting(world.config.path);
     Peer half(world.config.path);
@@ -314,7 +315,7 @@ TEST_CASE("Server: TCP requires the token and rejects JSON") {
     CHECK(json.received.empty());
     // The Unix socket needs no token, because its file mode controls access.
     Peer local(world.config.path);
-    CHECK(world.ask(local, stop_line) == stop_answer);
+    CHECK(world.ask(local, stop_line) == stop_reply);
 }
 
 TEST_CASE("Server: rejects a public TCP address without a token, and an address in use") {

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "tests/unit/api/talk.h"
+#include "tests/unit/api/test_session.h"
 #include "tests/unit/api/world.h"
 
 using namespace muster;
@@ -12,13 +12,13 @@ using Catch::Matchers::Contains;
 
 namespace {
 
-constexpr std::uint64_t most = 5000;
+constexpr std::uint64_t change_count = 5000;
 constexpr std::uint64_t page_size = 64;  // of agent/api/handlers/watch.cpp
 
 // A fake journal with `newest` user events.
 struct Journal {
     explicit Journal(World& world) {
-        world.backend.when_past = [this](const history::Query& question) {
+        world.backend.on_history = [this](const history::Query& question) {
             ++pages;
             history::Page page;
             page.journal = "j1";
@@ -35,13 +35,13 @@ struct Journal {
             return page;
         };
     }
-    std::uint64_t newest = most;
+    std::uint64_t newest = change_count;
     std::uint64_t pages = 0;
 };
 
 bool has_all(Peer& peer) {
-    return peer.has_line() &&
-           peer.received.find(R"("Subject":"e)" + std::to_string(most) + "\"") != std::string::npos;
+    return peer.has_line() && peer.received.find(R"("Subject":"e)" + std::to_string(change_count) +
+                                                 "\"") != std::string::npos;
 }
 
 }  // namespace
@@ -55,23 +55,23 @@ TEST_CASE("Server: an unread watch pauses, then delivers every change in order")
     Peer slow(world.config.path);
     slow.send("{\"Command\":\"watch\",\"From\":1}\n");
     Peer good(world.config.path);
-    CHECK(world.ask(good, stop_line) == stop_answer);
+    CHECK(world.ask(good, stop_line) == stop_reply);
     for (int i = 0; i < 100; ++i) {
-        world.backend.write_down(most);
+        world.backend.publish_written(change_count);
         world.loop.restart();
         world.loop.poll();
     }
-    CHECK(journal.pages < most / page_size / 2);
-    CHECK(world.ask(good, stop_line) == stop_answer);
+    CHECK(journal.pages < change_count / page_size / 2);
+    CHECK(world.ask(good, stop_line) == stop_reply);
     world.until([&] { return has_all(slow); });
     CHECK(world.server->stats().records_dropped == 0);
     std::size_t at = 0;
-    for (std::uint64_t seq = 1; seq <= most; ++seq) {
+    for (std::uint64_t seq = 1; seq <= change_count; ++seq) {
         at = slow.received.find(R"("Subject":"e)" + std::to_string(seq) + "\"", at);
         if (at == std::string::npos)
             FAIL("change " << seq << " did not come, or not in its order");
     }
-    CHECK(std::count(slow.received.begin(), slow.received.end(), '\n') == most + 1);
+    CHECK(std::count(slow.received.begin(), slow.received.end(), '\n') == change_count + 1);
 }
 
 TEST_CASE("Server: a half-closed client's watch continues until it disconnects") {
@@ -85,12 +85,12 @@ TEST_CASE("Server: a half-closed client's watch continues until it disconnects")
         peer.end_sending();
         world.until([&] { return peer.has_line(); });
         peer.received.clear();
-        world.backend.write_down(journal.newest = 2);
+        world.backend.publish_written(journal.newest = 2);
         world.until([&] { return peer.has_line(); });
         CHECK_THAT(peer.received, Contains("\"Subject\":\"e2\""));
     }
     world.until([&] { return world.server->stats().connections == 0; });
     const std::uint64_t before = journal.pages;
-    world.backend.write_down(journal.newest = 3);
+    world.backend.publish_written(journal.newest = 3);
     CHECK(journal.pages == before);
 }

@@ -1,7 +1,7 @@
 #include <catch2/catch.hpp>
 
 #include "tests/unit/api/fake_backend.h"
-#include "tests/unit/api/talk.h"
+#include "tests/unit/api/test_session.h"
 
 using namespace muster;
 using namespace muster::api;
@@ -9,9 +9,10 @@ using Catch::Matchers::Contains;
 
 namespace {
 
-std::string json_call(Talk& talk, const std::string& command, const std::string& fields = "") {
-    return talk.say(R"({"Command":")" + command + "\"" + (fields.empty() ? "" : ",") + fields +
-                    "}\n");
+std::string json_call(TestSession& conn, const std::string& command,
+                      const std::string& fields = "") {
+    return conn.send(R"({"Command":")" + command + "\"" + (fields.empty() ? "" : ",") + fields +
+                     "}\n");
 }
 
 }  // namespace
@@ -20,32 +21,32 @@ TEST_CASE("services and pick: replies follow the view's index") {
     FakeBackend backend;
     backend.add("a", "10.0.0.1:7946", {{"svc.web", "80/up"}, {"zone", "x"}});
     backend.add("b", "10.0.0.2:7946", {{"svc.web", "80/down"}});
-    Talk talk(backend);
-    json_call(talk, "handshake", R"("Version":1,"ErrorCodes":true)");
+    TestSession conn(backend);
+    json_call(conn, "handshake", R"("Version":1,"ErrorCodes":true)");
     const std::string first =
         R"("Instances":[{"Addr":"10.0.0.1","Healthy":true,"ID":"","Member":"a","Port":80,)"
         R"("Reason":"","Service":"web","Suspect":false,)";
-    CHECK_THAT(json_call(talk, "services"), Contains(first) && Contains(R"("Reason":"down")"));
+    CHECK_THAT(json_call(conn, "services"), Contains(first) && Contains(R"("Reason":"down")"));
     for (const char* filter : {R"("Healthy":true)", R"("Tags":{"zone":"x"})"})
-        CHECK_THAT(json_call(talk, "services", filter),
+        CHECK_THAT(json_call(conn, "services", filter),
                    Contains(first + R"("Tags":{"zone":"x"},"Weight":1}])"));
-    CHECK_THAT(json_call(talk, "services", R"("Name":"db")"), Contains(R"("Instances":[])"));
-    CHECK_THAT(json_call(talk, "pick", R"("Name":"web")"), Contains(first + R"("Weight":1}])"));
+    CHECK_THAT(json_call(conn, "services", R"("Name":"db")"), Contains(R"("Instances":[])"));
+    CHECK_THAT(json_call(conn, "pick", R"("Name":"web")"), Contains(first + R"("Weight":1}])"));
 
     backend.table.front().status = cluster::Status::Failed;
     ++backend.view_index;
-    CHECK_THAT(json_call(talk, "services"), Contains(R"("Reason":"failed")"));
-    CHECK_THAT(json_call(talk, "pick", R"("Name":"web")"), Contains(R"("Code":"no-instance")"));
+    CHECK_THAT(json_call(conn, "services"), Contains(R"("Reason":"failed")"));
+    CHECK_THAT(json_call(conn, "pick", R"("Name":"web")"), Contains(R"("Code":"no-instance")"));
 }
 
 TEST_CASE("services and pick: V5, an agent that has not joined returns an error") {
     FakeBackend backend;
     backend.fake_services.joined = false;
-    Talk talk(backend);
-    json_call(talk, "handshake", R"("Version":1,"ErrorCodes":true)");
+    TestSession conn(backend);
+    json_call(conn, "handshake", R"("Version":1,"ErrorCodes":true)");
     for (const char* command : {"services", "pick"})
-        CHECK_THAT(json_call(talk, command, R"("Name":"web")"), Contains(R"("Code":"not-joined")"));
-    CHECK_THAT(json_call(talk, "services", R"("Local":true)"), Contains(R"("Error":"")"));
+        CHECK_THAT(json_call(conn, command, R"("Name":"web")"), Contains(R"("Code":"not-joined")"));
+    CHECK_THAT(json_call(conn, "services", R"("Local":true)"), Contains(R"("Error":"")"));
 }
 
 TEST_CASE("service commands: invalid fields are rejected") {
@@ -60,8 +61,8 @@ TEST_CASE("service commands: invalid fields are rejected") {
         {"service-report", R"("Name":"a")", "field Up"},
     }));
     FakeBackend backend;
-    Talk talk(backend);
-    CHECK_THAT(json_call(talk, command, fields), Contains(error));
+    TestSession conn(backend);
+    CHECK_THAT(json_call(conn, command, fields), Contains(error));
     CHECK(backend.fake_services.calls->empty());
 }
 
@@ -69,9 +70,9 @@ TEST_CASE("service-attach and service-report: a reader needs to be the instance'
     FakeBackend backend;
     backend.fake_services.users["web"] = 33;
     {
-        Talk user(backend, unix_access(33, 0, {}));
-        Talk stranger(user, unix_access(34, 0, {}));
-        Talk without_uid(user, Access{.denial = "read-only", .json = true});
+        TestSession user(backend, unix_access(33, 0, {}));
+        TestSession stranger(user, unix_access(34, 0, {}));
+        TestSession without_uid(user, Access{.denial = "read-only", .json = true});
         for (const char* command : {"service-attach", "service-report"}) {
             const std::string web = R"("Name":"web","Up":true)";
             const std::string other = R"("Name":"db","Up":true,"Port":1)";
@@ -88,8 +89,8 @@ TEST_CASE("service-attach and service-report: a reader needs to be the instance'
 TEST_CASE("service-attach: a revoked attachment ends its connection") {
     FakeBackend backend;
     {
-        Talk talk(backend);
-        json_call(talk, "service-attach", R"("Name":"web")");
+        TestSession conn(backend);
+        json_call(conn, "service-attach", R"("Name":"web")");
         REQUIRE(backend.fake_services.revoke);
         backend.fake_services.revoke();
         CHECK(*backend.fake_services.calls == std::vector<std::string>{"attach web", "detach web"});
@@ -100,12 +101,12 @@ TEST_CASE("service-attach: a revoked attachment ends its connection") {
 TEST_CASE("service-detach: ends only the caller's attachments, once and as planned") {
     FakeBackend backend;
     {
-        Talk talk(backend);
-        Talk other(talk, unix_access(34, 0, {}));
-        json_call(talk, "service-attach", R"("Name":"web")");
+        TestSession conn(backend);
+        TestSession other(conn, unix_access(34, 0, {}));
+        json_call(conn, "service-attach", R"("Name":"web")");
         json_call(other, "service-detach", R"("Name":"web")");
         CHECK(backend.fake_services.calls->size() == 1);
-        CHECK_THAT(json_call(talk, "service-detach", R"("Name":"web")"), Contains(R"("Error":"")"));
+        CHECK_THAT(json_call(conn, "service-detach", R"("Name":"web")"), Contains(R"("Error":"")"));
     }
     CHECK(*backend.fake_services.calls == std::vector<std::string>{"attach web", "stop web"});
 }

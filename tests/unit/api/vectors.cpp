@@ -19,11 +19,11 @@ std::vector<Bytes> objects(const Json& list) {
     return bytes;
 }
 
-std::vector<CapturedConversation> load() {
+std::vector<CapturedSession> load() {
     std::ifstream file(muster::test::vectors_file("rpc.json"));
     REQUIRE(file.good());
     const Json vectors = Json::parse(file);
-    std::vector<CapturedConversation> conversations;
+    std::vector<CapturedSession> conversations;
     for (const char* group : {"exchanges", "protocol_cases"}) {
         for (const Json& entry : vectors.at(group)) {
             for (const char* version : {"v0.9.4", "head"}) {
@@ -42,13 +42,13 @@ std::vector<CapturedConversation> load() {
 
 }  // namespace
 
-const std::vector<CapturedConversation>& captured_conversations() {
-    static const std::vector<CapturedConversation> conversations = load();
+const std::vector<CapturedSession>& captured_sessions() {
+    static const std::vector<CapturedSession> conversations = load();
     return conversations;
 }
 
-const CapturedConversation& captured(std::string_view id) {
-    for (const CapturedConversation& conversation : captured_conversations()) {
+const CapturedSession& captured(std::string_view id) {
+    for (const CapturedSession& conversation : captured_sessions()) {
         if (conversation.id == id)
             return conversation;
     }

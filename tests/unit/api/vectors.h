@@ -9,7 +9,7 @@
 
 namespace muster::api {
 
-struct CapturedConversation {
+struct CapturedSession {
     std::string id;
     std::string version;        // the version of Serf that was captured
     std::vector<Bytes> client;  // one msgpack object each
@@ -18,9 +18,9 @@ struct CapturedConversation {
 };
 
 // Returns all captures, including both Serf versions where they differ.
-const std::vector<CapturedConversation>& captured_conversations();
+const std::vector<CapturedSession>& captured_sessions();
 // Returns the capture with this ID. Fails the test if there is none.
-const CapturedConversation& captured(std::string_view id);
+const CapturedSession& captured(std::string_view id);
 
 Bytes from_hex(std::string_view hex);
 std::string to_hex(BytesView bytes);

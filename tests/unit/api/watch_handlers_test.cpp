@@ -2,7 +2,7 @@
 // do not read.
 #include "agent/api/handlers/read_limiter.h"
 #include "agent/api/protocol/watch.h"
-#include "tests/unit/api/talk.h"
+#include "tests/unit/api/test_session.h"
 
 using namespace muster;
 using namespace muster::api;
@@ -19,7 +19,7 @@ constexpr std::uint64_t report_interval = 256;
 constexpr std::uint64_t max_watches = 8;
 
 // A fake journal of user events, in which every tenth change is a member failure.
-struct Kept {
+struct FakeJournal {
     std::uint64_t oldest = 1;
     std::uint64_t newest = 0;
     std::string id = "j1";
@@ -43,24 +43,24 @@ struct Kept {
     }
 };
 
-struct Watched {
-    Watched() {
-        backend.when_past = [this](const history::Query& question) -> Result<history::Page> {
-            if (!trouble.empty())
-                return Error{trouble};
-            return kept.read(question);
+struct WatchFixture {
+    WatchFixture() {
+        backend.on_history = [this](const history::Query& question) -> Result<history::Page> {
+            if (!read_error.empty())
+                return Error{read_error};
+            return fake_journal.read(question);
         };
-        talk.say(handshake(/*extended=*/true));
-        talk.heard();
+        conn.send(handshake(/*extended=*/true));
+        conn.take_output();
     }
     void write(std::uint64_t newest) {
-        kept.newest = newest;
-        talk.session->on_written(newest);
+        fake_journal.newest = newest;
+        conn.session->on_written(newest);
     }
     // Returns a short description of each record received since the last call.
-    std::vector<std::string> heard() {
+    std::vector<std::string> take_output() {
         std::vector<std::string> words;
-        const auto objects = objects_in(talk.heard());
+        const auto objects = objects_in(conn.take_output());
         for (std::size_t i = 0; i + 1 < objects.size(); i += 2) {
             const auto header = decode<ResponseHeader>(objects[i], "reply");
             REQUIRE(header);
@@ -88,26 +88,26 @@ struct Watched {
         return words;
     }
     std::vector<std::string> watch(const WatchRequest& wanted, std::uint64_t seq = 2) {
-        talk.session->receive(request("watch", seq, wanted));
-        return heard();
+        conn.session->receive(request("watch", seq, wanted));
+        return take_output();
     }
 
     FakeBackend backend;
-    Kept kept;
-    std::string trouble;
-    Talk talk{backend};
+    FakeJournal fake_journal;
+    std::string read_error;
+    TestSession conn{backend};
 };
 
-using Words = std::vector<std::string>;
+using Summaries = std::vector<std::string>;
 
-Words numbers(std::uint64_t from, std::uint64_t to) {
-    Words words;
+Summaries numbers(std::uint64_t from, std::uint64_t to) {
+    Summaries words;
     for (std::uint64_t seq = from; seq <= to; ++seq)
         words.push_back(std::to_string(seq));
     return words;
 }
 
-Words operator+(Words a, const Words& b) {
+Summaries operator+(Summaries a, const Summaries& b) {
     a.insert(a.end(), b.begin(), b.end());
     return a;
 }
@@ -115,149 +115,151 @@ Words operator+(Words a, const Words& b) {
 }  // namespace
 
 TEST_CASE("RpcSession: awaits the changes that a watch sends, and the user events of a stream") {
-    Watched watched;
+    WatchFixture fixture;
     const auto awaits = [&](Kind kind, const Bytes& subject) {
         history::Change change;
         change.kind = kind;
         change.subject = subject;
-        return watched.talk.session->awaits(change);
+        return fixture.conn.session->awaits(change);
     };
     CHECK_FALSE(awaits(Kind::UserEvent, "deploy"));
-    watched.watch({.from = {}, .on = "user:deploy"});
+    fixture.watch({.from = {}, .on = "user:deploy"});
     CHECK(awaits(Kind::UserEvent, "deploy"));
     CHECK_FALSE(awaits(Kind::UserEvent, "restart"));
-    watched.talk.say(request("stream", 3, StreamRequest{.type = "user:restart,member-update"}));
+    fixture.conn.send(request("stream", 3, StreamRequest{.type = "user:restart,member-update"}));
     CHECK(awaits(Kind::UserEvent, "restart"));
     CHECK_FALSE(awaits(Kind::MemberUpdate, "web-1"));
 }
 
 TEST_CASE("watch: sends stored changes from the given number, then new ones") {
-    Watched watched;
-    watched.kept.newest = 5;
-    CHECK(watched.watch({.from = 3, .on = {}}) == Words{"j1 from 3", "3", "4", "5"});
-    CHECK(watched.talk.session->is_subscribed());
-    CHECK(watched.heard().empty());
-    watched.write(6);
-    watched.write(8);
-    CHECK(watched.heard() == Words{"6", "7", "8"});
-    watched.write(8);  // a write that stored only hook results
-    CHECK(watched.heard().empty());
+    WatchFixture fixture;
+    fixture.fake_journal.newest = 5;
+    CHECK(fixture.watch({.from = 3, .on = {}}) == Summaries{"j1 from 3", "3", "4", "5"});
+    CHECK(fixture.conn.session->is_subscribed());
+    CHECK(fixture.take_output().empty());
+    fixture.write(6);
+    fixture.write(8);
+    CHECK(fixture.take_output() == Summaries{"6", "7", "8"});
+    fixture.write(8);  // a write that stored only hook results
+    CHECK(fixture.take_output().empty());
 }
 
 TEST_CASE("watch: starts at the end by default, and at the oldest change for From 0") {
-    Watched watched;
-    watched.kept = {.oldest = 4, .newest = 6};
-    CHECK(watched.watch({}) == Words{"j1 from 7"});
-    CHECK(watched.watch({.from = 0, .on = {}}, 3) == Words{"j1 from 4", "4", "5", "6"});
+    WatchFixture fixture;
+    fixture.fake_journal = {.oldest = 4, .newest = 6};
+    CHECK(fixture.watch({}) == Summaries{"j1 from 7"});
+    CHECK(fixture.watch({.from = 0, .on = {}}, 3) == Summaries{"j1 from 4", "4", "5", "6"});
 }
 
 TEST_CASE("watch: sends a history of many pages completely and in order") {
-    Watched watched;
-    watched.kept.newest = 5 * page_size + 3;
-    CHECK(watched.watch({.from = 1, .on = {}}) ==
-          Words{"j1 from 1"} + numbers(1, watched.kept.newest));
+    WatchFixture fixture;
+    fixture.fake_journal.newest = 5 * page_size + 3;
+    CHECK(fixture.watch({.from = 1, .on = {}}) ==
+          Summaries{"j1 from 1"} + numbers(1, fixture.fake_journal.newest));
 }
 
 TEST_CASE("watch: reports trimmed changes as a gap, at the start and later") {
-    Watched watched;
-    watched.kept = {.oldest = 7, .newest = 8};
-    CHECK(watched.watch({.from = 3, .on = {}}) == Words{"j1 from 3", "gap 3-6", "7", "8"});
-    watched.kept.oldest = 20;
-    watched.write(21);
-    CHECK(watched.heard() == Words{"gap 9-19", "20", "21"});
-    watched.kept.oldest = 31;  // no change follows the gap
-    watched.write(30);
-    CHECK(watched.heard() == Words{"gap 22-30"});
-    watched.write(31);
-    CHECK(watched.heard() == Words{"31"});
+    WatchFixture fixture;
+    fixture.fake_journal = {.oldest = 7, .newest = 8};
+    CHECK(fixture.watch({.from = 3, .on = {}}) == Summaries{"j1 from 3", "gap 3-6", "7", "8"});
+    fixture.fake_journal.oldest = 20;
+    fixture.write(21);
+    CHECK(fixture.take_output() == Summaries{"gap 9-19", "20", "21"});
+    fixture.fake_journal.oldest = 31;  // no change follows the gap
+    fixture.write(30);
+    CHECK(fixture.take_output() == Summaries{"gap 22-30"});
+    fixture.write(31);
+    CHECK(fixture.take_output() == Summaries{"31"});
 }
 
 TEST_CASE("watch: the filter applies to changes but not to gaps") {
-    Watched watched;
-    watched.kept = {.oldest = 5, .newest = 25};
-    CHECK(watched.watch({.from = 1, .on = "member-failed, user:e12"}) ==
-          Words{"j1 from 1", "gap 1-4", "10", "12", "20"});
+    WatchFixture fixture;
+    fixture.fake_journal = {.oldest = 5, .newest = 25};
+    CHECK(fixture.watch({.from = 1, .on = "member-failed, user:e12"}) ==
+          Summaries{"j1 from 1", "gap 1-4", "10", "12", "20"});
 }
 
 TEST_CASE("watch: reports its position after many changes that do not match") {
-    Watched watched;
-    watched.watch({.from = 1, .on = "leader-lost"});
-    watched.write(report_interval - 1);
-    CHECK(watched.heard().empty());
-    watched.write(report_interval);
-    CHECK(watched.heard() == Words{"next " + std::to_string(report_interval + 1)});
-    watched.write(report_interval + 1);
-    CHECK(watched.heard().empty());
+    WatchFixture fixture;
+    fixture.watch({.from = 1, .on = "leader-lost"});
+    fixture.write(report_interval - 1);
+    CHECK(fixture.take_output().empty());
+    fixture.write(report_interval);
+    CHECK(fixture.take_output() == Summaries{"next " + std::to_string(report_interval + 1)});
+    fixture.write(report_interval + 1);
+    CHECK(fixture.take_output().empty());
 }
 
 TEST_CASE("watch: ends at its limit with the number to resume from") {
-    Watched watched;
-    watched.kept.newest = 2;
-    CHECK(watched.watch({.from = 1, .on = {}, .limit = 3}) == Words{"j1 from 1", "1", "2"});
-    watched.write(9);
-    CHECK(watched.heard() == Words{"3", "done, next 4"});
-    watched.write(10);
-    CHECK(watched.heard().empty());
-    CHECK_FALSE(watched.talk.session->is_subscribed());
+    WatchFixture fixture;
+    fixture.fake_journal.newest = 2;
+    CHECK(fixture.watch({.from = 1, .on = {}, .limit = 3}) == Summaries{"j1 from 1", "1", "2"});
+    fixture.write(9);
+    CHECK(fixture.take_output() == Summaries{"3", "done, next 4"});
+    fixture.write(10);
+    CHECK(fixture.take_output().empty());
+    CHECK_FALSE(fixture.conn.session->is_subscribed());
     // Its Seq is free again.
-    CHECK(watched.watch({.from = 4, .on = {}, .limit = 1}) ==
-          Words{"j1 from 4", "4", "done, next 5"});
+    CHECK(fixture.watch({.from = 4, .on = {}, .limit = 1}) ==
+          Summaries{"j1 from 4", "4", "done, next 5"});
 }
 
 TEST_CASE("watch: reads and buffers nothing while the client is congested") {
-    Watched watched;
-    watched.kept.newest = 10 * page_size;
-    watched.backend.answers_at_once = false;
-    watched.talk.session->receive(request("watch", 2, WatchRequest{.from = 1, .on = {}}));
-    watched.backend.complete_one();  // the read for the reply
-    watched.backend.complete_one();  // the first page
-    CHECK(watched.heard().size() == 1 + page_size);
-    watched.talk.link.full = true;
-    watched.backend.complete_one();  // this page was already requested
-    CHECK(watched.heard().size() == page_size);
-    CHECK(watched.backend.pending.empty());
-    watched.write(watched.kept.newest + 1000);
-    watched.write(watched.kept.newest + 1000);
-    CHECK(watched.backend.pending.empty());
-    CHECK(watched.talk.link.sent.empty());
-    watched.talk.link.full = false;
-    watched.talk.session->resume();
-    CHECK(watched.backend.pending.size() == 1);
-    watched.backend.complete_one();
-    CHECK(watched.heard().front() == std::to_string(2 * page_size + 1));
+    WatchFixture fixture;
+    fixture.fake_journal.newest = 10 * page_size;
+    fixture.backend.replies_at_once = false;
+    fixture.conn.session->receive(request("watch", 2, WatchRequest{.from = 1, .on = {}}));
+    fixture.backend.complete_one();  // the read for the reply
+    fixture.backend.complete_one();  // the first page
+    CHECK(fixture.take_output().size() == 1 + page_size);
+    fixture.conn.link.full = true;
+    fixture.backend.complete_one();  // this page was already requested
+    CHECK(fixture.take_output().size() == page_size);
+    CHECK(fixture.backend.pending.empty());
+    fixture.write(fixture.fake_journal.newest + 1000);
+    fixture.write(fixture.fake_journal.newest + 1000);
+    CHECK(fixture.backend.pending.empty());
+    CHECK(fixture.conn.link.sent.empty());
+    fixture.conn.link.full = false;
+    fixture.conn.session->resume();
+    CHECK(fixture.backend.pending.size() == 1);
+    fixture.backend.complete_one();
+    CHECK(fixture.take_output().front() == std::to_string(2 * page_size + 1));
 }
 
 TEST_CASE("watch: a change written during a page read is in the next page") {
-    Watched watched;
-    watched.watch({.from = 1, .on = {}});
-    watched.backend.answers_at_once = false;
-    watched.write(1);
-    watched.write(2);
-    REQUIRE(watched.backend.pending.size() == 1);
-    watched.kept.newest = 1;  // the journal's state at the time of the read
-    watched.backend.complete_one();
-    CHECK(watched.heard() == Words{"1"});
-    watched.write(2);
-    watched.backend.complete_one();
-    CHECK(watched.heard() == Words{"2"});
-    CHECK(watched.backend.pending.empty());
+    WatchFixture fixture;
+    fixture.watch({.from = 1, .on = {}});
+    fixture.backend.replies_at_once = false;
+    fixture.write(1);
+    fixture.write(2);
+    REQUIRE(fixture.backend.pending.size() == 1);
+    fixture.fake_journal.newest = 1;  // the journal's state at the time of the read
+    fixture.backend.complete_one();
+    CHECK(fixture.take_output() == Summaries{"1"});
+    fixture.write(2);
+    fixture.backend.complete_one();
+    CHECK(fixture.take_output() == Summaries{"2"});
+    CHECK(fixture.backend.pending.empty());
 }
 
 TEST_CASE("watch: concurrent reads are queued, and none is rejected") {
     FakeBackend backend;
-    Kept kept;
-    backend.when_past = [&](const history::Query& question) { return kept.read(question); };
-    Talk first(backend);
+    FakeJournal fake_journal;
+    backend.on_history = [&](const history::Query& question) {
+        return fake_journal.read(question);
+    };
+    TestSession first(backend);
     std::vector<std::shared_ptr<RpcSession>> all;
     for (int i = 0; i < 10; ++i) {
         all.push_back(std::make_shared<RpcSession>(
             ServerContext{*first.application, first.config, first.stats}, first.link,
-            Talk::full_access()));
+            TestSession::full_access()));
         all.back()->receive("{\"Command\":\"watch\",\"From\":1}\n");
     }
-    first.heard();
-    backend.answers_at_once = false;
-    kept.newest = 1;
+    first.take_output();
+    backend.replies_at_once = false;
+    fake_journal.newest = 1;
     for (const auto& each : all)
         each->on_written(1);
     CHECK(backend.pending.size() == ReadLimiter::max_reads);
@@ -267,93 +269,100 @@ TEST_CASE("watch: concurrent reads are queued, and none is rejected") {
         backend.complete_one();
     CHECK(answered == 10);
     std::size_t lines = 0;
-    for (const char c : first.heard())
+    for (const char c : first.take_output())
         lines += c == '\n' ? 1 : 0;
     CHECK(lines == 9);
 }
 
 TEST_CASE("watch: can be stopped during a page read") {
-    Watched watched;
-    watched.watch({.from = 1, .on = {}});
-    watched.backend.answers_at_once = false;
-    watched.write(3);
-    watched.talk.session->receive(request("stop", 3, StopRequest{.stop = 2}));
-    watched.talk.heard();
-    watched.backend.complete_one();
-    CHECK(watched.heard().empty());
-    CHECK_FALSE(watched.talk.session->is_subscribed());
+    WatchFixture fixture;
+    fixture.watch({.from = 1, .on = {}});
+    fixture.backend.replies_at_once = false;
+    fixture.write(3);
+    fixture.conn.session->receive(request("stop", 3, StopRequest{.stop = 2}));
+    fixture.conn.take_output();
+    fixture.backend.complete_one();
+    CHECK(fixture.take_output().empty());
+    CHECK_FALSE(fixture.conn.session->is_subscribed());
 }
 
 TEST_CASE("watch: ends with an error if the journal is unreadable or replaced") {
-    Watched watched;
-    watched.watch({.from = 1, .on = {}});
-    watched.trouble = "cannot read journal.db: disk I/O error";
-    watched.write(1);
-    CHECK(watched.heard() == Words{"error: cannot read journal.db: disk I/O error"});
-    CHECK_FALSE(watched.talk.session->is_subscribed());
-    CHECK(watched.watch({.from = 1, .on = {}}) ==
-          Words{"error: cannot read journal.db: disk I/O error"});
-    watched.trouble.clear();
-    watched.watch({.from = 2, .on = {}});
-    watched.kept.id = "j2";
-    watched.write(2);
-    const Words words = watched.heard();
+    WatchFixture fixture;
+    fixture.watch({.from = 1, .on = {}});
+    fixture.read_error = "cannot read journal.db: disk I/O error";
+    fixture.write(1);
+    CHECK(fixture.take_output() == Summaries{"error: cannot read journal.db: disk I/O error"});
+    CHECK_FALSE(fixture.conn.session->is_subscribed());
+    CHECK(fixture.watch({.from = 1, .on = {}}) ==
+          Summaries{"error: cannot read journal.db: disk I/O error"});
+    fixture.read_error.clear();
+    fixture.watch({.from = 2, .on = {}});
+    fixture.fake_journal.id = "j2";
+    fixture.write(2);
+    const Summaries words = fixture.take_output();
     REQUIRE(words.size() == 1);
     CHECK_THAT(words[0], StartsWith("error: the journal was replaced"));
 }
 
 TEST_CASE("watch: a position beyond the journal starts at its end") {
-    Watched watched;
-    watched.kept.newest = 5;
-    CHECK(watched.watch({.from = 9, .on = {}}) == Words{"j1 from 6"});
-    watched.write(6);
-    CHECK(watched.heard() == Words{"6"});
+    WatchFixture fixture;
+    fixture.fake_journal.newest = 5;
+    CHECK(fixture.watch({.from = 9, .on = {}}) == Summaries{"j1 from 6"});
+    fixture.write(6);
+    CHECK(fixture.take_output() == Summaries{"6"});
 }
 
 TEST_CASE("watch: an invalid request is rejected with the reason") {
-    Watched watched;
-    CHECK(watched.watch({.from = {}, .on = "member-failed, query:load"}) ==
-          Words{"error: watch: field On: 'query:load' cannot be watched: queries are not recorded "
-                "in the history (use a hook, see muster-hooks(7))"});
-    const Words odd = watched.watch({.from = {}, .on = "member-faild"});
+    WatchFixture fixture;
+    CHECK(fixture.watch({.from = {}, .on = "member-failed, query:load"}) ==
+          Summaries{
+              "error: watch: field On: 'query:load' cannot be watched: queries are not recorded "
+              "in the history (use a hook, see muster-hooks(7))"});
+    const Summaries odd = fixture.watch({.from = {}, .on = "member-faild"});
     REQUIRE(odd.size() == 1);
     CHECK_THAT(odd[0], Contains("did you mean 'member-failed'?"));
-    const Words large = watched.watch({.from = {}, .on = "user:" + Bytes(5000, 'x')});
+    const Summaries large = fixture.watch({.from = {}, .on = "user:" + Bytes(5000, 'x')});
     REQUIRE(large.size() == 1);
     CHECK_THAT(large[0], Contains("the list has 5005 bytes, and the limit is 4096"));
-    CHECK(watched.watch({.from = {}, .on = "*"}) == Words{"j1 from 1"});
-    CHECK(watched.watch({}) == Words{"error: Stream with given sequence exists"});
+    CHECK(fixture.watch({.from = {}, .on = "*"}) == Summaries{"j1 from 1"});
+    CHECK(fixture.watch({}) == Summaries{"error: Stream with given sequence exists"});
     for (std::uint64_t seq = 3; seq < 2 + max_watches; ++seq)
-        CHECK(watched.watch({}, seq) == Words{"j1 from 1"});
-    const Words many = watched.watch({}, 99);
+        CHECK(fixture.watch({}, seq) == Summaries{"j1 from 1"});
+    const Summaries many = fixture.watch({}, 99);
     REQUIRE(many.size() == 1);
     CHECK_THAT(many[0], Contains("which is the limit"));
 }
 
 TEST_CASE("watch: JSON has one line for the reply and for each change or gap") {
     FakeBackend backend;
-    Kept kept{.oldest = 3, .newest = 3};
-    backend.when_past = [&](const history::Query& question) { return kept.read(question); };
-    Talk talk(backend);
-    const std::string said = talk.say("{\"Command\":\"watch\",\"Seq\":4,\"From\":1,\"Limit\":1}\n");
-    CHECK_THAT(said, StartsWith("{\"Seq\":4,\"Error\":\"\",\"From\":1,\"Journal\":\"j1\","
-                                "\"Newest\":3,\"Oldest\":3}\n"
-                                "{\"Seq\":4,\"Error\":\"\",\"Gap\":{\"From\":1,\"To\":2}}\n"
-                                "{\"Seq\":4,\"Error\":\"\",\"Change\":{\"Addr\":\"\",") &&
-                         Contains(",\"Event\":\"user\",") && Contains(",\"Seq\":3,\"Subject\"") &&
-                         EndsWith("{\"Seq\":4,\"Error\":\"\",\"Done\":true,\"Next\":4}\n"));
-    CHECK_THAT(talk.say("{\"Command\":\"watch\",\"From\":\"x\"}\n"),
+    FakeJournal fake_journal{.oldest = 3, .newest = 3};
+    backend.on_history = [&](const history::Query& question) {
+        return fake_journal.read(question);
+    };
+    TestSession conn(backend);
+    const std::string output =
+        conn.send("{\"Command\":\"watch\",\"Seq\":4,\"From\":1,\"Limit\":1}\n");
+    CHECK_THAT(output, StartsWith("{\"Seq\":4,\"Error\":\"\",\"From\":1,\"Journal\":\"j1\","
+                                  "\"Newest\":3,\"Oldest\":3}\n"
+                                  "{\"Seq\":4,\"Error\":\"\",\"Gap\":{\"From\":1,\"To\":2}}\n"
+                                  "{\"Seq\":4,\"Error\":\"\",\"Change\":{\"Addr\":\"\",") &&
+                           Contains(",\"Event\":\"user\",") && Contains(",\"Seq\":3,\"Subject\"") &&
+                           EndsWith("{\"Seq\":4,\"Error\":\"\",\"Done\":true,\"Next\":4}\n"));
+    CHECK_THAT(conn.send("{\"Command\":\"watch\",\"From\":\"x\"}\n"),
                StartsWith("{\"Seq\":0,\"Error\":\"watch: field From"));
 }
 
 TEST_CASE("watch: read-only clients and Serf's clients are allowed") {
     FakeBackend backend;
-    Kept kept{.oldest = 1, .newest = 1};
-    backend.when_past = [&](const history::Query& question) { return kept.read(question); };
-    Talk talk(backend, Access{});
-    talk.say(handshake());
-    const auto said = objects_in(talk.say(request("watch", 2, WatchRequest{.from = 1, .on = {}})));
-    REQUIRE(said.size() == 4);
-    CHECK(commands::watch.decode_reply(said[1])->journal == "j1");
-    CHECK(decode<WatchRecord>(said[3], "record")->change->subject == "e1");
+    FakeJournal fake_journal{.oldest = 1, .newest = 1};
+    backend.on_history = [&](const history::Query& question) {
+        return fake_journal.read(question);
+    };
+    TestSession conn(backend, Access{});
+    conn.send(handshake());
+    const auto output =
+        objects_in(conn.send(request("watch", 2, WatchRequest{.from = 1, .on = {}})));
+    REQUIRE(output.size() == 4);
+    CHECK(commands::watch.decode_reply(output[1])->journal == "j1");
+    CHECK(decode<WatchRecord>(output[3], "record")->change->subject == "e1");
 }

@@ -80,7 +80,7 @@ struct World {
 };
 
 inline constexpr char stop_line[] = R"({"Command":"stop"})";
-inline constexpr char stop_answer[] = "{\"Seq\":0,\"Error\":\"\"}\n";
+inline constexpr char stop_reply[] = "{\"Seq\":0,\"Error\":\"\"}\n";
 inline constexpr char members_line[] = R"({"Command":"members"})";
 
 }  // namespace muster::api

@@ -187,7 +187,7 @@ TEST_CASE("command line: an event keeps its payload, and a dash reads standard i
 
 TEST_CASE("command line: query passes on its options") {
     Agent agent;
-    agent.backend.when_asked = [&](std::size_t query) {
+    agent.backend.on_query = [&](std::size_t query) {
         agent.later([&, query] { agent.backend.answer(query, cluster::QueryReply::Kind::Done); });
     };
     agent.start();

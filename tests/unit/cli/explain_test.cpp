@@ -26,8 +26,8 @@ history::Change failure() {
 void arrange(Agent& agent) {
     history::Page page;
     page.changes = {failure()};
-    agent.backend.past = page;
-    history::LiveStatus& live = agent.backend.lives["n3"];
+    agent.backend.history_page = page;
+    history::LiveStatus& live = agent.backend.live_statuses["n3"];
     live.state = MemberState::Failed;
     live.endpoint = failure().endpoint;
 }

@@ -38,12 +38,12 @@ struct FakeJournal {
 // Records the queries on the server's thread. Read them after the command has returned.
 struct QueryRecorder {
     explicit QueryRecorder(Agent& agent) {
-        agent.backend.when_past = [this](const history::Query& query) {
+        agent.backend.on_history = [this](const history::Query& query) {
             const std::lock_guard lock(mutex);
             queries.push_back(query);
             return answer ? answer(query) : journal.read(query.from);
         };
-        agent.backend.when_past_view = [this](const history::PointInTime& moment) {
+        agent.backend.on_members_at = [this](const history::PointInTime& moment) {
             const std::lock_guard lock(mutex);
             moments.push_back(moment);
             return view;
@@ -177,7 +177,7 @@ TEST_CASE("history --follow: prints each change once, in order, under one header
         if (recorder.queries.size() > 1)
             ++recorder.journal.newest;
         agent.later([&agent] {
-            agent.backend.hear(cluster::IncomingEvent{.ltime = 1, .name = "e", .payload = {}});
+            agent.backend.publish(cluster::IncomingEvent{.ltime = 1, .name = "e", .payload = {}});
         });
         return recorder.journal.read(query.from);
     };

@@ -43,8 +43,8 @@ public:
 
     static constexpr char first[] = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=";
     std::map<Bytes, swim::Keyring> rings;
-    std::set<Bytes> deaf;       // members that do not respond
-    std::set<Bytes> read_only;  // members that cannot write their keyring file
+    std::set<Bytes> unresponsive;  // members that do not respond
+    std::set<Bytes> read_only;     // members that cannot write their keyring file
     std::vector<std::string> actions;
     std::function<void(const std::string& action)> before;
 
@@ -59,7 +59,7 @@ private:
             if (member.status != cluster::Status::Alive)
                 continue;
             ++report.members;
-            if (deaf.contains(member.name)) {
+            if (unresponsive.contains(member.name)) {
                 report.silent.push_back(member.name);
                 continue;
             }
@@ -205,7 +205,7 @@ TEST_CASE("keys: the exit code distinguishes errors from silent members") {
     CHECK(primary.status == ExitStatus::Error);
     CHECK_THAT(primary.output, Contains("n1: Removing the primary key is not allowed"));
     CHECK(primary.errors == "muster: 2/2 nodes reported failure\n");
-    agent.later([&] { keyrings.deaf = {"n2"}; });
+    agent.later([&] { keyrings.unresponsive = {"n2"}; });
     const Outcome silent = muster_at(agent, {"keys", "remove", Keyrings::first});
     CHECK(silent.status == ExitStatus::NotReached);
     CHECK_THAT(silent.output, Contains("no response from n2"));
@@ -221,7 +221,7 @@ TEST_CASE("keys status: succeeds if all members have the same primary key") {
     const Outcome same = muster_at(agent, {"keys", "status"});
     CHECK(same.status == ExitStatus::Done);
     CHECK_THAT(same.output, Contains(fingerprint(Keyrings::first)) && !Contains(Keyrings::first));
-    agent.later([&] { keyrings.deaf = {"n2"}; });
+    agent.later([&] { keyrings.unresponsive = {"n2"}; });
     const Outcome unknown = muster_at(agent, {"keys", "status", "--format", "json"});
     CHECK(unknown.status == ExitStatus::No);
     CHECK_THAT(unknown.output, StartsWith("{\"agree\":false,"));
@@ -320,9 +320,9 @@ TEST_CASE("keys rotate: retries a step that a member missed") {
     int installs = 0;
     keyrings.before = [&](const std::string& action) {
         installs += action == "install" ? 1 : 0;
-        keyrings.deaf.clear();
+        keyrings.unresponsive.clear();
         if (action == "install" && installs < 3)
-            keyrings.deaf = {"n2"};  // the packets were lost
+            keyrings.unresponsive = {"n2"};  // the packets were lost
     };
     agent.start();
     const Outcome outcome = muster_at(agent, {"keys", "rotate", "--format", "json"});

@@ -30,7 +30,7 @@ election::LeaderStatus led_by(const Bytes& name, bool self) {
     return view;
 }
 
-election::LeaderStatus nobody() {
+election::LeaderStatus no_leader_status() {
     election::LeaderStatus view = led_by("", false);
     view.leader.reset();
     view.address.reset();
@@ -62,7 +62,7 @@ TEST_CASE("leader: shows the leader, and exits 4 if there is none") {
           R"({"name":"n1","reachable":true},{"name":"n2","reachable":true},)"
           R"({"name":"n3","reachable":false}],"cluster_id":"0000000000000abc","age_ms":0})"
           "\n");
-    agent.later([&] { agent.backend.leader_view = nobody(); });
+    agent.later([&] { agent.backend.leader_view = no_leader_status(); });
     const Outcome none = muster_at(agent, {"leader"});
     CHECK(none.status == ExitStatus::No);
     CHECK_THAT(none.output, StartsWith("no leader: 1 of 3 voters reachable\n"));
@@ -91,7 +91,7 @@ TEST_CASE("leader: --am-i succeeds only on the leader") {
     CHECK(muster_at(agent, {"leader", "--am-i"}).status == ExitStatus::Done);
     agent.later([&] { agent.backend.leader_view = led_by("n2", false); });
     CHECK(muster_at(agent, {"leader", "--am-i"}).status == ExitStatus::No);
-    agent.later([&] { agent.backend.leader_view = nobody(); });
+    agent.later([&] { agent.backend.leader_view = no_leader_status(); });
     CHECK(muster_at(agent, {"leader", "--am-i"}).status == ExitStatus::No);
 }
 
@@ -112,16 +112,16 @@ TEST_CASE("leader: --am-i rejects an unfenced leader, and names the remedy") {
 
 TEST_CASE("leader: --wait ends when there is a leader or the timeout expires") {
     Agent agent;
-    agent.backend.leader_view = nobody();
+    agent.backend.leader_view = no_leader_status();
     agent.start();
     const Outcome late = muster_at(agent, {"leader", "--wait", "--timeout", "10ms"});
     CHECK(late.status == ExitStatus::NotReached);
     // The leader appears at the second request.
     agent.later([&] {
-        agent.backend.when_led = [&, asked = 0](const election::Request&) mutable {
+        agent.backend.on_leader_request = [&, asked = 0](const election::Request&) mutable {
             if (++asked == 2)
                 agent.backend.leader_view = led_by("n2", false);
-            agent.backend.hear(
+            agent.backend.publish(
                 election::Event{election::Event::Kind::NewLeader, election::ClusterId{5}, 8, "n2"});
             return election::Reply{};
         };
@@ -131,17 +131,17 @@ TEST_CASE("leader: --wait ends when there is a leader or the timeout expires") {
 
 TEST_CASE("leader resign, transfer: end the term, and exit 4 on another host") {
     Agent agent;
-    agent.backend.led.term = 7;
+    agent.backend.leader_reply.term = 7;
     agent.start();
     CHECK(muster_at(agent, {"leader", "resign", "--hold-off", "5s"}).output ==
           "this host resigned as leader; term 7 has ended\n");
-    CHECK(std::get<election::Resign>(agent.backend.leads.back()).hold_off == 5s);
+    CHECK(std::get<election::Resign>(agent.backend.leader_requests.back()).hold_off == 5s);
     CHECK(muster_at(agent, {"leader", "transfer", "n2", "--format", "json"}).output ==
           "{\"term\":7}\n");
-    CHECK(std::get<election::Resign>(agent.backend.leads.back()).target == "n2");
+    CHECK(std::get<election::Resign>(agent.backend.leader_requests.back()).target == "n2");
     agent.later([&] {
-        agent.backend.led.error = "this agent does not lead; n2 leads: ask there";
-        agent.backend.led.not_leader = true;
+        agent.backend.leader_reply.error = "this agent does not lead; n2 leads: ask there";
+        agent.backend.leader_reply.not_leader = true;
     });
     const Outcome refused = muster_at(agent, {"leader", "resign"});
     CHECK(refused.status == ExitStatus::No);
@@ -155,19 +155,19 @@ TEST_CASE("leader check-token: a token is the newest, stale or unconfirmed") {
          {TokenVerdict::Old, ExitStatus::No, "{\"newest\":false,\"term\":8}\n"},
          {TokenVerdict::Unknown, ExitStatus::NotReached, "{\"newest\":null,\"term\":8}\n"}}));
     Agent agent;
-    agent.backend.led.verdict = verdict;
-    agent.backend.led.term = 8;
+    agent.backend.leader_reply.verdict = verdict;
+    agent.backend.leader_reply.term = 8;
     agent.start();
     const Outcome outcome = muster_at(agent, {"leader", "check-token", "8", "--format", "json"});
     CHECK(outcome.status == status);
     CHECK(outcome.output == json);
-    CHECK(std::get<election::CheckToken>(agent.backend.leads.back()).token == 8);
+    CHECK(std::get<election::CheckToken>(agent.backend.leader_requests.back()).token == 8);
 }
 
 TEST_CASE("leader check-token: explains an unconfirmed token") {
     Agent agent;
-    agent.backend.led.verdict = election::TokenVerdict::Unknown;
-    agent.backend.led.term = 8;
+    agent.backend.leader_reply.verdict = election::TokenVerdict::Unknown;
+    agent.backend.leader_reply.term = 8;
     agent.start();
     CHECK(muster_at(agent, {"leader", "check-token", "999"}).output ==
           "token 999 is higher than the newest known term, 8\n");
@@ -191,9 +191,9 @@ TEST_CASE("voters: list, replace, target and recover") {
           R"({"name":"n3","id":"0000000000000003","reachable":false}]})"
           "\n");
     const auto change = [&] {
-        for (std::size_t i = agent.backend.leads.size(); i > 0; --i) {
+        for (std::size_t i = agent.backend.leader_requests.size(); i > 0; --i) {
             if (const auto* found =
-                    std::get_if<election::ChangeVoters>(&agent.backend.leads[i - 1]))
+                    std::get_if<election::ChangeVoters>(&agent.backend.leader_requests[i - 1]))
                 return *found;
         }
         return election::ChangeVoters{};
@@ -206,27 +206,27 @@ TEST_CASE("voters: list, replace, target and recover") {
     CHECK(muster_at(agent, {"voters"}).status == ExitStatus::Usage);
     muster_at(agent, {"voters", "recover", "n1", "n2"});
     const auto recovered = std::find_if(
-        agent.backend.leads.begin(), agent.backend.leads.end(),
+        agent.backend.leader_requests.begin(), agent.backend.leader_requests.end(),
         [](const auto& each) { return std::holds_alternative<election::Recover>(each); });
-    REQUIRE(recovered != agent.backend.leads.end());
+    REQUIRE(recovered != agent.backend.leader_requests.end());
     CHECK(std::get<election::Recover>(*recovered).names == std::vector<Bytes>{"n1", "n2"});
 }
 
 TEST_CASE("leader reset: prints the new id and the waiting time") {
     Agent agent;
-    agent.backend.led.id = election::VoterId{0x2a};
-    agent.backend.led.waits_ms = 820;
+    agent.backend.leader_reply.id = election::VoterId{0x2a};
+    agent.backend.leader_reply.waits_ms = 820;
     agent.start();
     CHECK(muster_at(agent, {"leader", "reset", "--force", "--format", "json"}).output ==
           "{\"id\":\"000000000000002a\",\"waits_ms\":820}\n");
-    CHECK(std::get<election::Reset>(agent.backend.leads.back()).force);
+    CHECK(std::get<election::Reset>(agent.backend.leader_requests.back()).force);
 }
 
 TEST_CASE("run: explains why it did not run, except with --no-wait if another host is leader") {
     Agent agent;
     agent.backend.leader_view = led_by("n2", false);
-    agent.backend.led.error = "n2 leads";
-    agent.backend.led.not_leader = true;
+    agent.backend.leader_reply.error = "n2 leads";
+    agent.backend.leader_reply.not_leader = true;
     agent.start();
     const std::vector<std::string> waits = {"run", "--as-leader", "--wait", "10ms", "--", "true"};
     const std::vector<std::string> cron = {"run", "--as-leader", "--no-wait", "--", "true"};
@@ -237,8 +237,8 @@ TEST_CASE("run: explains why it did not run, except with --no-wait if another ho
     CHECK(elsewhere.status == ExitStatus::No);
     CHECK(elsewhere.errors.empty());
     agent.later([&] {
-        agent.backend.leader_view = nobody();
-        agent.backend.led.error = "nobody leads: 1 of 3 voters reachable";
+        agent.backend.leader_view = no_leader_status();
+        agent.backend.leader_reply.error = "nobody leads: 1 of 3 voters reachable";
     });
     const Outcome nowhere = muster_at(agent, cron);
     CHECK(nowhere.status == ExitStatus::No);
@@ -247,7 +247,7 @@ TEST_CASE("run: explains why it did not run, except with --no-wait if another ho
 
 TEST_CASE("run: keeps waiting across an agent restart, and reports that once") {
     Agent agent;
-    agent.backend.when_led = [&, asked = 0](const election::Request&) mutable {
+    agent.backend.on_leader_request = [&, asked = 0](const election::Request&) mutable {
         if (++asked == 1)
             agent.later([&] { agent.restart(); });
         election::Reply answer;
@@ -272,9 +272,9 @@ TEST_CASE("run: keeps waiting across an agent restart, and reports that once") {
 
 TEST_CASE("run: reports once that another command holds the name") {
     Agent agent;
-    agent.backend.led.error = "\"job\" is held by another command";
-    agent.backend.led.code = ErrorCode::LeadershipHeld;
-    agent.backend.led.held = true;
+    agent.backend.leader_reply.error = "\"job\" is held by another command";
+    agent.backend.leader_reply.code = ErrorCode::LeadershipHeld;
+    agent.backend.leader_reply.held = true;
     agent.start();
     const Outcome late =
         muster_at(agent, {"run", "--as-leader", "--wait", "300ms", "--name", "job", "--", "true"});
@@ -287,9 +287,9 @@ TEST_CASE("run: reports once that another command holds the name") {
 
 TEST_CASE("run: suggests --name only if the default name is in use") {
     Agent agent;
-    agent.backend.led.error = "\"sh\" is held by another command";
-    agent.backend.led.code = ErrorCode::LeadershipHeld;
-    agent.backend.led.held = true;
+    agent.backend.leader_reply.error = "\"sh\" is held by another command";
+    agent.backend.leader_reply.code = ErrorCode::LeadershipHeld;
+    agent.backend.leader_reply.held = true;
     agent.start();
     const Outcome taken = muster_at(agent, {"run", "--as-leader", "--no-wait", "--", "sh", "a.sh"});
     CHECK(taken.errors ==
@@ -297,8 +297,8 @@ TEST_CASE("run: suggests --name only if the default name is in use") {
           "different name)\n");
     // A vanished holder may still act, with the same token that a new name would get.
     agent.later([&] {
-        agent.backend.led.error = "the last holder of \"sh\" vanished";
-        agent.backend.led.code = ErrorCode::Other;
+        agent.backend.leader_reply.error = "the last holder of \"sh\" vanished";
+        agent.backend.leader_reply.code = ErrorCode::Other;
     });
     CHECK(muster_at(agent, {"run", "--as-leader", "--no-wait", "--", "sh", "a.sh"}).errors ==
           "muster: not run: the last holder of \"sh\" vanished\n");
@@ -306,7 +306,7 @@ TEST_CASE("run: suggests --name only if the default name is in use") {
 
 TEST_CASE("run: the command runs even if committing its key outlasts the lease") {
     Agent agent;
-    agent.backend.when_led = [used = false](const election::Request& wanted) mutable {
+    agent.backend.on_leader_request = [used = false](const election::Request& wanted) mutable {
         used = used || std::holds_alternative<election::UseOnce>(wanted);
         election::Reply answer;
         answer.term = 7;
@@ -323,13 +323,14 @@ TEST_CASE("run: the command runs even if committing its key outlasts the lease")
 
 TEST_CASE("run: the command does not run if the term changes while its key is committed") {
     Agent agent;
-    agent.backend.when_led = [term = election::Term{7}](const election::Request& wanted) mutable {
-        election::Reply answer;
-        answer.term = term;
-        answer.full_ms = answer.lease_ms = 60000;
-        term += std::holds_alternative<election::UseOnce>(wanted) ? 1U : 0U;
-        return answer;
-    };
+    agent.backend.on_leader_request =
+        [term = election::Term{7}](const election::Request& wanted) mutable {
+            election::Reply answer;
+            answer.term = term;
+            answer.full_ms = answer.lease_ms = 60000;
+            term += std::holds_alternative<election::UseOnce>(wanted) ? 1U : 0U;
+            return answer;
+        };
     agent.start();
     const Outcome lost = muster_at(
         agent, {"run", "--as-leader", "--no-wait", "--once", "nightly", "--", "/bin/false"});
@@ -341,7 +342,7 @@ TEST_CASE("run: the command does not run if the term changes while its key is co
 
 TEST_CASE("run: --once fails without voters") {
     Agent agent;
-    agent.backend.led.lease_ms = agent.backend.led.full_ms = 2000;  // and no term
+    agent.backend.leader_reply.lease_ms = agent.backend.leader_reply.full_ms = 2000;  // and no term
     agent.start();
     const Outcome unfenced =
         muster_at(agent, {"run", "--as-leader", "--unfenced", "--once", "nightly", "--", "true"});
@@ -352,7 +353,7 @@ TEST_CASE("run: --once fails without voters") {
 TEST_CASE("run: exits 4 for a claimed key, and does not report that its command ran") {
     const bool released_agent = GENERATE(false, true);
     Agent agent;
-    agent.backend.when_led = [released_agent](const election::Request& wanted) {
+    agent.backend.on_leader_request = [released_agent](const election::Request& wanted) {
         election::Reply answer;
         answer.term = 7;
         answer.lease_ms = answer.full_ms = 60000;
@@ -373,7 +374,7 @@ TEST_CASE("run: exits 4 for a claimed key, and does not report that its command 
 
 TEST_CASE("run: exits 1 if the key is refused for any other reason") {
     Agent agent;
-    agent.backend.when_led = [](const election::Request& request) {
+    agent.backend.on_leader_request = [](const election::Request& request) {
         election::Reply reply;
         reply.term = 7;
         reply.lease_ms = reply.full_ms = 60000;
@@ -386,7 +387,7 @@ TEST_CASE("run: exits 1 if the key is refused for any other reason") {
         muster_at(agent, {"run", "--as-leader", "--no-wait", "--once", "nightly", "--", "true"});
     CHECK(refused.status == ExitStatus::Error);
     CHECK(refused.errors == "muster: not run: all slots are in use\n");
-    CHECK(std::get<election::Hold>(agent.backend.leads.front()).one_off);
+    CHECK(std::get<election::Hold>(agent.backend.leader_requests.front()).one_off);
 }
 
 TEST_CASE("run: a program that cannot be started does not use the key") {
@@ -395,8 +396,8 @@ TEST_CASE("run: a program that cannot be started does not use the key") {
                                                                      {"/etc/passwd", 126},
                                                                      {"/tmp", 126}}));
     Agent agent;
-    agent.backend.led.term = 7;
-    agent.backend.led.lease_ms = agent.backend.led.full_ms = 60000;
+    agent.backend.leader_reply.term = 7;
+    agent.backend.leader_reply.lease_ms = agent.backend.leader_reply.full_ms = 60000;
     agent.start();
     const Outcome outcome =
         muster_at(agent, {"run", "--as-leader", "--once", "nightly", "--", program});
@@ -405,14 +406,14 @@ TEST_CASE("run: a program that cannot be started does not use the key") {
                StartsWith("muster: not run (the --once key was not used): cannot run " +
                           std::string(program) + ": "));
     CHECK(std::none_of(
-        agent.backend.leads.begin(), agent.backend.leads.end(),
+        agent.backend.leader_requests.begin(), agent.backend.leader_requests.end(),
         [](const auto& each) { return std::holds_alternative<election::UseOnce>(each); }));
 }
 
 TEST_CASE("run: passes the command's own options through, and applies the defaults") {
     Agent agent;
-    agent.backend.led.term = 7;
-    agent.backend.led.lease_ms = agent.backend.led.full_ms = 60000;
+    agent.backend.leader_reply.term = 7;
+    agent.backend.leader_reply.lease_ms = agent.backend.leader_reply.full_ms = 60000;
     agent.start();
     const Outcome ran =
         muster_at(agent, {"run", "--as-leader", "--once", "nightly", "--", "/bin/sh", "-c",
@@ -420,7 +421,7 @@ TEST_CASE("run: passes the command's own options through, and applies the defaul
                           "-v", "--once="});
     CHECK(ran.status == ExitStatus::Done);
     CHECK(ran.errors.empty());
-    const std::vector<election::Request>& requests = agent.backend.leads;
+    const std::vector<election::Request>& requests = agent.backend.leader_requests;
     REQUIRE(requests.size() >= 4);
     CHECK(std::get<election::Hold>(requests[0]).name == "sh");
     CHECK(std::get<election::UseOnce>(requests[1]).key == "nightly");
@@ -434,8 +435,8 @@ TEST_CASE("run: passes the command's own options through, and applies the defaul
 
 TEST_CASE("run: fails if --grace does not fit into the lease") {
     Agent agent;
-    agent.backend.led.term = 7;
-    agent.backend.led.lease_ms = agent.backend.led.full_ms = 60000;
+    agent.backend.leader_reply.term = 7;
+    agent.backend.leader_reply.lease_ms = agent.backend.leader_reply.full_ms = 60000;
     agent.start();
     const Outcome outcome =
         muster_at(agent, {"run", "--as-leader", "--grace", "50s", "--", "true"});

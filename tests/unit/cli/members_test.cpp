@@ -157,10 +157,10 @@ TEST_CASE("members: an invalid regex fails with the agent's error") {
 
 TEST_CASE("members: --watch prints the list after each change") {
     Agent agent;
-    agent.backend.when_listed = [&] {
+    agent.backend.on_list = [&] {
         agent.later([&] {
             ++agent.backend.table[1].incarnation;
-            agent.backend.tell(MemberEvent::Kind::Update, agent.backend.table[1]);
+            agent.backend.publish_member(MemberEvent::Kind::Update, agent.backend.table[1]);
         });
     };
     agent.start();
@@ -268,7 +268,7 @@ TEST_CASE("rtt: the second member defaults to the agent") {
     cluster::Coordinate here, there;
     here.vec[0] = 0.001;
     there.vec[0] = 0.004;
-    agent.backend.places = {{"n1", here}, {"n2", there}};
+    agent.backend.member_coordinates = {{"n1", here}, {"n2", there}};
     agent.backend.sections = {{"agent", {{"name", "n1"}}}};
     agent.start();
     CHECK(muster_at(agent, {"rtt", "n1", "n2", "--format", "json"}).output ==

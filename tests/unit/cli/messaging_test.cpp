@@ -21,7 +21,7 @@ api::QueryResponse answer(const char* type, const char* from, Bytes payload = {}
 
 // Responds to every query with these records, in order.
 void answer_all(Agent& agent, const std::vector<cluster::QueryReply>& answers) {
-    agent.backend.when_asked = [&agent, answers](std::size_t query) {
+    agent.backend.on_query = [&agent, answers](std::size_t query) {
         agent.later([&agent, answers, query] {
             for (const cluster::QueryReply& answer : answers)
                 agent.backend.answer(query, answer.kind, answer.from, answer.payload);
@@ -134,7 +134,7 @@ TEST_CASE("query: a rejected query is an error") {
 
 TEST_CASE("query: the client may disconnect before the query ends") {
     Agent agent;
-    agent.backend.when_asked = [&](std::size_t) {
+    agent.backend.on_query = [&](std::size_t) {
         agent.later([&] { agent.backend.answer(0, AnswerKind::Ack, "n1"); });
     };
     agent.start();

@@ -16,8 +16,8 @@ void fill(Agent& agent, const std::vector<Bytes>& names) {
     for (const Bytes& name : names)
         agent.backend.ring_views.update_member(TimePoint(1s), name, ring::Eligibility::Eligible, {},
                                                false);
-    std::vector<ring::Change> adoptions;
-    agent.backend.ring_views.tick(TimePoint(1s), adoptions);
+    std::vector<ring::Change> ring_changes;
+    agent.backend.ring_views.tick(TimePoint(1s), ring_changes);
 }
 
 std::string fingerprint(const Agent& agent) {
@@ -97,7 +97,7 @@ TEST_CASE("ring diff, ring show: --at selects a past ring") {
     history::PastSnapshot past;
     past.members["n1"].state = history::MemberState::Alive;
     std::vector<history::PointInTime> asked;
-    agent.backend.when_past_view = [&](const history::PointInTime& moment) {
+    agent.backend.on_members_at = [&](const history::PointInTime& moment) {
         asked.push_back(moment);
         return past;
     };
@@ -129,7 +129,7 @@ TEST_CASE("ring status: the exit code says whether all agents agree") {
         {2, ExitStatus::No, "differs: n1 uses 0000000000000007\n"},
         {0, ExitStatus::No, "no response: n1\n"},
     }));
-    agent.backend.when_asked = [&agent, answers = answers](std::size_t query) {
+    agent.backend.on_query = [&agent, answers = answers](std::size_t query) {
         agent.later([&agent, answers, query] {
             ring::StatusResponse answer =
                 ring::make_status_response(TimePoint(1s), agent.backend.ring_views, "", {});

@@ -168,7 +168,7 @@ TEST_CASE("info: a malformed reply is an error that names the field") {
 TEST_CASE("info: --all adds the sections to the text and leaves the JSON alone") {
     Agent agent;
     agent.backend.sections = {{"agent", {{"name", "n1"}}}, {"members", {{"alive", "2"}}}};
-    agent.backend.loud = {"the clock was set back"};
+    agent.backend.warning_texts = {"the clock was set back"};
     agent.start();
     const std::string summary = muster_at(agent, {"info"}).output;
     CHECK_THAT(summary, StartsWith("node     n1\n") && Contains("\nleader   none") &&
@@ -277,8 +277,8 @@ TEST_CASE("doctor: a healthy agent has no findings") {
 
 TEST_CASE("doctor: prints evidence and remedy, and exits with 4") {
     Agent agent;
-    agent.backend.found_wrong = {{"UDP is \x1b blocked", "nothing came", "open it"},
-                                 {"b", "c", "d"}};
+    agent.backend.doctor_findings = {{"UDP is \x1b blocked", "nothing came", "open it"},
+                                     {"b", "c", "d"}};
     agent.start();
     const Outcome text = muster_at(agent, {"doctor"});
     CHECK(text.status == ExitStatus::No);

@@ -64,7 +64,7 @@ TEST_CASE("Poller: reports a stopped agent and reconnects when it is back") {
 
 TEST_CASE("Poller: fetches the requested explanation, or the reason why there is none") {
     Agent agent;
-    agent.backend.lives["n2"].state = history::MemberState::Failed;
+    agent.backend.live_statuses["n2"].state = history::MemberState::Failed;
     agent.start();
     Poller poller(Target{.sockets = {agent.config.path}, .rpc_addr = {}, .rpc_auth = {}}, {});
     const auto explanation_of = [&](BytesView name) {

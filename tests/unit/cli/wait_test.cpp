@@ -129,12 +129,12 @@ TEST_CASE("wait: --service waits for the agent to join") {
 TEST_CASE("wait: an event triggers another check") {
     Agent agent;
     // The change happens after the first check, so only the stream reports it.
-    agent.backend.when_listed = [&, first = true]() mutable {
+    agent.backend.on_list = [&, first = true]() mutable {
         if (!std::exchange(first, false))
             return;
         agent.later([&] {
             agent.backend.table[1].status = cluster::Status::Failed;
-            agent.backend.tell(MemberEvent::Kind::Failed, agent.backend.table[1]);
+            agent.backend.publish_member(MemberEvent::Kind::Failed, agent.backend.table[1]);
         });
     };
     agent.start();
@@ -156,9 +156,9 @@ TEST_CASE("wait: a timeout reports the unmet condition") {
 TEST_CASE("wait: constant events do not delay the timeout") {
     Agent agent;
     int checks = 0;
-    agent.backend.when_listed = [&] {
+    agent.backend.on_list = [&] {
         if (++checks < 100)
-            agent.backend.tell(MemberEvent::Kind::Update, agent.backend.table[1]);
+            agent.backend.publish_member(MemberEvent::Kind::Update, agent.backend.table[1]);
     };
     agent.start();
     CHECK(muster_at(agent, {"wait", "--members", "3", "--timeout", "0s"}).status ==
@@ -168,7 +168,7 @@ TEST_CASE("wait: constant events do not delay the timeout") {
 
 TEST_CASE("wait: fails if the agent closes the connection") {
     Agent agent;
-    agent.backend.when_listed = [&] { agent.later([&] { agent.stop(); }); };
+    agent.backend.on_list = [&] { agent.later([&] { agent.stop(); }); };
     agent.start();
     const Outcome outcome = muster_at(agent, {"wait", "--members", "9", "--timeout", "1h"});
     CHECK(outcome.status == ExitStatus::Error);

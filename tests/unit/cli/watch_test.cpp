@@ -22,10 +22,10 @@ using Lines = std::vector<std::string>;
 struct Journal {
     explicit Journal(Agent& an_agent) : agent(an_agent) {
         agent.backend.sections = {{"agent", {{"name", "n1"}}}, {"tags", {{"role", "web"}}}};
-        agent.backend.when_past = [this](const history::Query& question) {
+        agent.backend.on_history = [this](const history::Query& question) {
             ++questions;
-            if (at_question)
-                at_question(question);
+            if (on_read)
+                on_read(question);
             return read(question);
         };
     }
@@ -53,7 +53,7 @@ struct Journal {
     std::uint64_t newest = 0;
     std::uint64_t start = 0;
     int questions = 0;
-    std::function<void(const history::Query&)> at_question;
+    std::function<void(const history::Query&)> on_read;
 };
 
 std::string line(std::uint64_t seq) {
@@ -102,7 +102,8 @@ Lines lines_of(const std::string& path) {
 
 // Returns a command that appends the shell expansion of `what` to `record`, and fails for the
 // change numbered `fails_at`.
-Lines noting(const std::string& record, const std::string& what, const std::string& fails_at) {
+Lines recording_command(const std::string& record, const std::string& what,
+                        const std::string& fails_at) {
     return {"--", "/bin/sh", "-c",
             "printf '%s\\n' \"" + what + "\" >> " + record + "; test $MUSTER_SEQ != " + fails_at};
 }
@@ -118,11 +119,11 @@ TEST_CASE("watch: prints all pages from --from, and then new events") {
     Agent agent;
     Journal journal(agent);
     journal.newest = 200;
-    journal.at_question = [&](const history::Query& question) {
+    journal.on_read = [&](const history::Query& question) {
         if (question.from == 201 && journal.newest == 200)
             journal.newest = 201;
         if (question.from > 150)
-            agent.later([&] { agent.backend.write_down(journal.newest = 202); });
+            agent.later([&] { agent.backend.publish_written(journal.newest = 202); });
     };
     agent.start();
     const Outcome watched = until_write(agent, 202, {"watch", "--from", "1"});
@@ -148,7 +149,7 @@ TEST_CASE("watch: resumes after an agent restart without missing or repeating ev
     Journal journal(agent);
     journal.newest = 3;
     std::atomic<bool> restarted = false;
-    journal.at_question = [&](const history::Query&) {
+    journal.on_read = [&](const history::Query&) {
         if (journal.questions == 2)  // the page after the reply
             agent.later([&] {
                 agent.restart();
@@ -190,8 +191,8 @@ TEST_CASE("watch: saves the cursor before the first event") {
     journal.newest = 9;
     agent.start();
     const Folder folder;
-    journal.at_question = [&](const history::Query&) {
-        agent.later([&] { agent.backend.write_down(journal.newest = 10); });
+    journal.on_read = [&](const history::Query&) {
+        agent.later([&] { agent.backend.publish_written(journal.newest = 10); });
     };
     CHECK(until_write(agent, 1, {"watch", "--cursor", folder / "c"}).output == line(10));
     CHECK(**read_cursor(folder / "c") == Cursor{.journal = "j1", .seq = 9});
@@ -221,8 +222,8 @@ TEST_CASE("watch: a cursor beyond the journal's end gives a warning and starts a
     agent.start();
     const Folder folder;
     REQUIRE_FALSE(write_cursor(folder / "c", {.journal = "j1", .seq = 8}));
-    journal.at_question = [&](const history::Query&) {
-        agent.later([&] { agent.backend.write_down(journal.newest = 6); });
+    journal.on_read = [&](const history::Query&) {
+        agent.later([&] { agent.backend.publish_written(journal.newest = 6); });
     };
     const Outcome watched = until_write(agent, 1, {"watch", "--cursor", folder / "c"});
     CHECK(watched.output == line(6));
@@ -242,7 +243,7 @@ TEST_CASE("watch: an invalid or unwritable cursor fails before the command runs"
     CHECK_THAT(odd.errors, Contains("is not a cursor file"));
     const Outcome unwritable =
         muster_at(agent, Lines{"watch", "--from=1", "--cursor", folder / "no/c"} +
-                             noting(folder / "record", "$MUSTER_SEQ", "0"));
+                             recording_command(folder / "record", "$MUSTER_SEQ", "0"));
     CHECK(unwritable.status == ExitStatus::Error);
     CHECK_THAT(unwritable.errors, Contains("cannot write the cursor"));
     CHECK(lines_of(folder / "record").empty());
@@ -260,7 +261,7 @@ TEST_CASE("watch: runs the command with a hook's variables for each event, until
         "$MUSTER_KEY $MUSTER_EVENT $MUSTER_USER_EVENT $MUSTER_ATTEMPT $SERF_EVENT $SERF_SELF_NAME "
         "$SERF_SELF_ROLE $MUSTER_HOOK $MUSTER_QUORUM $OUR_OWN${MUSTER_SECRET-}";
     const Lines asked = Lines{"watch", "--cursor", folder / "deploy", "--from=1", "--retries=0"} +
-                        noting(folder / "record", note, "45");
+                        recording_command(folder / "record", note, "45");
     const Outcome watched = muster_at(agent, asked);
     CHECK(watched.status == ExitStatus::Error);
     CHECK(watched.output.empty());
@@ -292,7 +293,7 @@ TEST_CASE("watch: retries a failed command with the same key") {
     const Outcome watched = muster_at(
         agent,
         Lines{"watch", "--cursor", folder / "c", "--name", "page", "--from=2", "--retries=1"} +
-            noting(folder / "record", "$MUSTER_KEY $MUSTER_ATTEMPT", "2"));
+            recording_command(folder / "record", "$MUSTER_KEY $MUSTER_ATTEMPT", "2"));
     CHECK(watched.status == ExitStatus::Error);
     CHECK_THAT(watched.errors, Contains("(exit code 1); retrying in ") &&
                                    Contains("s (retry 1 of 1)\n") &&
@@ -331,9 +332,9 @@ TEST_CASE("watch: the command gets the member list and a distinct key for a gap"
     const Outcome watched = muster_at(
         agent,
         Lines{"watch", "--from=7", "--retries=0", "--on=user"} +
-            noting(folder / "record",
-                   "$MUSTER_KEY $MUSTER_EVENT ${MUSTER_LOST-} $(cut -f1,3 | tr '\\t\\n' '  ')",
-                   "13"));
+            recording_command(
+                folder / "record",
+                "$MUSTER_KEY $MUSTER_EVENT ${MUSTER_LOST-} $(cut -f1,3 | tr '\\t\\n' '  ')", "13"));
     CHECK(watched.status == ExitStatus::Error);
     CHECK_THAT(
         watched.errors,
@@ -351,11 +352,12 @@ TEST_CASE("watch: a start list includes recorded members that the agent has not 
     recorded.members["n3"].state = history::MemberState::Alive;
     recorded.members["n3"].tags = *cluster::encode_tags({{"role", "cache"}});
     recorded.members["n3"].endpoint = *Endpoint::from_bytes(Bytes{10, 0, 0, 3}, 7946);
-    agent.backend.past_view = recorded;
+    agent.backend.past_members = recorded;
     agent.start();
     const Folder folder;
-    muster_at(agent, Lines{"watch", "--from=4", "--retries=0"} +
-                         noting(folder / "record", "$(cut -f1,3 | tr '\\t\\n' '  ')", "4"));
+    muster_at(agent,
+              Lines{"watch", "--from=4", "--retries=0"} +
+                  recording_command(folder / "record", "$(cut -f1,3 | tr '\\t\\n' '  ')", "4"));
     CHECK(lines_of(folder / "record") == Lines{"n1 web n2 db n3 cache "});
 }
 
@@ -365,9 +367,9 @@ TEST_CASE("watch: the command gets the member list for a start event") {
     journal.newest = journal.start = 4;
     agent.start();
     const Folder folder;
-    (void)muster_at(agent,
-                    Lines{"watch", "--from=4", "--retries=0"} +
-                        noting(folder / "record", "$MUSTER_EVENT $(cut -f1 | tr '\\n' ' ')", "4"));
+    (void)muster_at(agent, Lines{"watch", "--from=4", "--retries=0"} +
+                               recording_command(folder / "record",
+                                                 "$MUSTER_EVENT $(cut -f1 | tr '\\n' ' ')", "4"));
     CHECK(lines_of(folder / "record") == Lines{"start n1 n2 "});
 }
 

@@ -14,10 +14,10 @@ using namespace muster;
 
 TEST_CASE("api::Client: returns the agent's error codes") {
     cli::Agent agent;
-    agent.backend.past = Error{"disk I/O error"};
-    agent.backend.led.error = "another client holds it";
-    agent.backend.led.code = ErrorCode::LeadershipHeld;
-    agent.backend.led.held = true;
+    agent.backend.history_page = Error{"disk I/O error"};
+    agent.backend.leader_reply.error = "another client holds it";
+    agent.backend.leader_reply.code = ErrorCode::LeadershipHeld;
+    agent.backend.leader_reply.held = true;
     agent.start();
     api::Target target;
     target.sockets = {agent.config.path};

@@ -27,7 +27,7 @@ election::Reply refused() {
 template <class Request>
 std::size_t count(const Agent& agent) {
     return static_cast<std::size_t>(std::count_if(
-        agent.backend.leads.begin(), agent.backend.leads.end(),
+        agent.backend.leader_requests.begin(), agent.backend.leader_requests.end(),
         [](const election::Request& each) { return std::holds_alternative<Request>(each); }));
 }
 
@@ -36,7 +36,7 @@ std::size_t count(const Agent& agent) {
 TEST_CASE("client::Leadership: waits for the grant, renews it, and resigns when destroyed") {
     Agent agent;
     int asked = 0;
-    agent.backend.when_led = [&](const election::Request&) {
+    agent.backend.on_leader_request = [&](const election::Request&) {
         return ++asked < 3 ? refused() : granted();
     };
     agent.start();
@@ -50,15 +50,15 @@ TEST_CASE("client::Leadership: waits for the grant, renews it, and resigns when 
         CHECK_FALSE(lead->wait_lost(1s));
     }
     // The server has answered the last request, so its state is safe to read.
-    REQUIRE(std::holds_alternative<election::Released>(agent.backend.leads.back()));
-    CHECK(std::get<election::Released>(agent.backend.leads.back()).resign);
-    CHECK(std::get<election::Hold>(agent.backend.leads.front()).waits);
+    REQUIRE(std::holds_alternative<election::Released>(agent.backend.leader_requests.back()));
+    CHECK(std::get<election::Released>(agent.backend.leader_requests.back()).resign);
+    CHECK(std::get<election::Hold>(agent.backend.leader_requests.front()).waits);
     CHECK(count<election::Hold>(agent) > 3);
 }
 
 TEST_CASE("client::Leadership: is lost on a refusal, a new term or an agent restart") {
     Agent agent;
-    agent.backend.led = granted();
+    agent.backend.leader_reply = granted();
     agent.start();
     const auto lead = Leadership::wait("backup", 20s, {.socket = agent.config.path});
     REQUIRE(lead);
@@ -68,10 +68,10 @@ TEST_CASE("client::Leadership: is lost on a refusal, a new term or an agent rest
         CHECK(lead->left() == 0s);
     };
     SECTION("the renewal is refused") {
-        loses_it([&] { agent.backend.led = refused(); });
+        loses_it([&] { agent.backend.leader_reply = refused(); });
     }
     SECTION("the term changes") {
-        loses_it([&] { agent.backend.led = granted(8); });
+        loses_it([&] { agent.backend.leader_reply = granted(8); });
     }
     SECTION("the agent restarts, so the new connection is a different holder") {
         loses_it([&] { agent.restart(); });
@@ -80,13 +80,13 @@ TEST_CASE("client::Leadership: is lost on a refusal, a new term or an agent rest
 
 TEST_CASE("client::Leadership: returns nothing on timeout, and throws if waiting cannot help") {
     Agent agent;
-    agent.backend.led = refused();
+    agent.backend.leader_reply = refused();
     agent.start();
     const client::Options options{.socket = agent.config.path};
     CHECK_FALSE(Leadership::wait("backup", 0s, options));
     agent.later([&] {
-        agent.backend.led = {};
-        agent.backend.led.error = "there are no voters, so that nothing is promised";
+        agent.backend.leader_reply = {};
+        agent.backend.leader_reply.error = "there are no voters, so that nothing is promised";
     });
     CHECK_THROWS_WITH(Leadership::wait("backup", 20s, options),
                       "there are no voters, so that nothing is promised");
@@ -96,7 +96,7 @@ TEST_CASE("client::Leadership: returns nothing on timeout, and throws if waiting
 
 TEST_CASE("client::Leadership: a zero timeout checks once, and returns if the agent hangs") {
     Agent agent;
-    agent.backend.led = granted();
+    agent.backend.leader_reply = granted();
     agent.start();
     const client::Options options{.socket = agent.config.path, .patience = 60s};
     CHECK(Leadership::wait("backup", 0s, options));

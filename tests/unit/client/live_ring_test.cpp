@@ -12,26 +12,26 @@ namespace {
 
 // Adds ring members at `at`, which must increase with each call. Call in the agent's loop or before
 // it starts.
-void come(Agent& agent, TimePoint at, std::initializer_list<BytesView> names) {
+void add_ring_members(Agent& agent, TimePoint at, std::initializer_list<BytesView> names) {
     for (const BytesView name : names)
         agent.backend.ring_views.update_member(at, name, ring::Eligibility::Eligible, {},
                                                /*drained=*/false);
-    std::vector<ring::Change> adoptions;
-    agent.backend.ring_views.tick(at + 1s, adoptions);
+    std::vector<ring::Change> ring_changes;
+    agent.backend.ring_views.tick(at + 1s, ring_changes);
 }
 
 }  // namespace
 
 TEST_CASE("client::LiveRing: follows the agent's ring across a restart") {
     Agent agent;
-    come(agent, TimePoint(1s), {"n1"});
+    add_ring_members(agent, TimePoint(1s), {"n1"});
     agent.start();
     const LiveRing live("default", {.socket = agent.config.path});
     const Ring first = live.now();
     CHECK(first.owner("user:42") == "n1");
     CHECK(first.is_mine("user:42"));
     agent.later([&] {
-        come(agent, TimePoint(3s), {"n2", "n3"});
+        add_ring_members(agent, TimePoint(3s), {"n2", "n3"});
         agent.restart();
     });
     const std::optional<Ring> second = live.changed(first, 20s);
@@ -46,7 +46,7 @@ TEST_CASE("client::LiveRing: an empty name selects the agent's first ring") {
     ring::RingSettings jobs;
     jobs.name = "jobs";
     agent.backend.ring_views = ring::Rings({jobs}, TimePoint{});
-    come(agent, TimePoint(1s), {"n1"});
+    add_ring_members(agent, TimePoint(1s), {"n1"});
     agent.start();
     CHECK(LiveRing("", {.socket = agent.config.path}).now().owner("user:42") == "n1");
 }

@@ -22,7 +22,7 @@ Bytes bytes_of(const json& said) {
     return bytes;
 }
 
-api::RingExportReply told(const json& vector) {
+api::RingExportReply export_reply(const json& vector) {
     api::RingExportReply ring;
     ring.fingerprint = vector.at("fingerprint");
     ring.algorithm = vector.at("algorithm") == 0 ? "vnodes" : "rendezvous";
@@ -53,7 +53,7 @@ TEST_CASE("copy_ring: owners match the vectors, whether built anew or from a pre
     std::size_t questions = 0;
     for (const json& vector : ring_vectors()) {
         INFO(vector.at("name"));
-        const Result<RingCopy> copy = copy_ring(told(vector), before);
+        const Result<RingCopy> copy = copy_ring(export_reply(vector), before);
         REQUIRE(copy);
         const Ring ring(*copy);
         CHECK(ring.fingerprint() == vector.at("fingerprint").get<std::string>());
@@ -75,14 +75,14 @@ TEST_CASE("copy_ring: owners match the vectors, whether built anew or from a pre
 
 TEST_CASE("copy_ring: the owner count defaults to the ring's replica count") {
     const json vector = ring_vectors().at(0);
-    const Ring ring(*copy_ring(told(vector), nullptr));
+    const Ring ring(*copy_ring(export_reply(vector), nullptr));
     CHECK(ring.owners("user:42") == std::vector<std::string>{"n2", "n3"});
     CHECK(ring.self() == "n1");
     CHECK_FALSE(ring.is_mine("user:42"));
 }
 
 TEST_CASE("copy_ring: fails if it cannot reproduce the agent's ring") {
-    api::RingExportReply ring = told(ring_vectors().at(0));
+    api::RingExportReply ring = export_reply(ring_vectors().at(0));
     ring.algorithm = "jump";
     const Result<RingCopy> copy = copy_ring(ring, nullptr);
     REQUIRE_FALSE(copy);

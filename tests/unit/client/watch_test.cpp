@@ -18,7 +18,7 @@ namespace {
 // A journal of user events, read on the server's thread.
 struct Journal {
     explicit Journal(Agent& agent) {
-        agent.backend.when_past = [this](const history::Query& question) {
+        agent.backend.on_history = [this](const history::Query& question) {
             history::Page page;
             page.journal = id;
             page.newest = newest;

@@ -16,7 +16,7 @@ using Catch::Matchers::EndsWith;
 
 namespace {
 
-MetricsInput some() {
+MetricsInput sample_input() {
     MetricsInput measured;
     measured.stats.index = 41;
     measured.stats.sections = {
@@ -89,7 +89,7 @@ std::vector<std::string> lines(const std::string& text) {
 }  // namespace
 
 TEST_CASE("metrics: the agent's statistics follow Prometheus's conventions") {
-    const std::string text = metrics(some());
+    const std::string text = metrics(sample_input());
     for (const char* const line :
          {R"(muster_build_info{version="0.1.0"} 1)",
           "muster_uptime_seconds 3720",
@@ -151,7 +151,7 @@ TEST_CASE("metrics: the agent's statistics follow Prometheus's conventions") {
 }
 
 TEST_CASE("metrics: the loop lag histogram has the same buckets as LoopLag") {
-    MetricsInput measured = some();
+    MetricsInput measured = sample_input();
     for (const Duration bound : diagnostics::LoopLag::bounds) {
         const auto ms = bound / std::chrono::milliseconds(1);
         measured.stats.sections["loop"]["up_to_" + std::to_string(ms) + "_ms"] = "1";
@@ -169,7 +169,7 @@ TEST_CASE("metrics: the loop lag histogram has the same buckets as LoopLag") {
 TEST_CASE("metrics: each family appears once, with HELP and TYPE before its samples") {
     std::set<std::string> families;
     std::string current;
-    for (const std::string& line : lines(metrics(some()))) {
+    for (const std::string& line : lines(metrics(sample_input()))) {
         std::istringstream in(line);
         std::string mark, what, name;
         if (line.starts_with("# HELP ")) {
@@ -189,7 +189,7 @@ TEST_CASE("metrics: each family appears once, with HELP and TYPE before its samp
 }
 
 TEST_CASE("metrics: voter, hook and state file metrics are omitted when unused") {
-    MetricsInput measured = some();
+    MetricsInput measured = sample_input();
     measured.leader = {};
     measured.leader.mode = "view";
     measured.hooks.clear();

@@ -19,9 +19,9 @@ using namespace muster::http;
 namespace {
 
 // A running server whose API connections are closed, as if the agent had exited.
-class Served {
+class RunningServer {
 public:
-    explicit Served(const std::string& files = {}) {
+    explicit RunningServer(const std::string& files = {}) {
         Server::Descriptors descriptors{};
         for (int& descriptor : descriptors) {
             std::array<int, 2> ends{};
@@ -36,7 +36,7 @@ public:
     }
 
     // Connects and sends the request. Returns the socket, or -1 on failure.
-    int asked(const std::string& request) const {
+    int send_request(const std::string& request) const {
         sockaddr_in address{};
         address.sin_family = AF_INET;
         address.sin_port = htons(server.bound().port());
@@ -54,7 +54,7 @@ public:
 
     // Returns the whole response.
     std::string response(const std::string& method, const std::string& path) const {
-        const int fd = asked(method + " " + path + " HTTP/1.0\r\n\r\n");
+        const int fd = send_request(method + " " + path + " HTTP/1.0\r\n\r\n");
         std::string all;
         std::array<char, 4096> room{};
         for (ssize_t got = 0; (got = ::read(fd, room.data(), room.size())) > 0;)
@@ -63,7 +63,7 @@ public:
         return all;
     }
     // Returns the response's status line.
-    std::string answer(const std::string& method, const std::string& path) const {
+    std::string status_line(const std::string& method, const std::string& path) const {
         const std::string all = response(method, path);
         return all.substr(0, all.find("\r\n"));
     }
@@ -74,34 +74,35 @@ public:
 }  // namespace
 
 TEST_CASE("Server: concurrent clients each receive their own response") {
-    const Served served;
+    const RunningServer running;
     const std::array<std::array<const char*, 3>, 4> wanted{{
         {"GET", "/v1/members", "HTTP/1.0 503 Service Unavailable"},
         {"GET", "/v1/nothing", "HTTP/1.0 404 Not Found"},
         {"POST", "/v1/members", "HTTP/1.0 405 Method Not Allowed"},
         {"HEAD", "/health", "HTTP/1.0 404 Not Found"},
     }};
-    std::array<std::string, 4> said;
+    std::array<std::string, 4> status_lines;
     std::vector<std::thread> clients;
     for (std::size_t i = 0; i < wanted.size(); ++i)
-        clients.emplace_back([&, i] { said[i] = served.answer(wanted[i][0], wanted[i][1]); });
+        clients.emplace_back(
+            [&, i] { status_lines[i] = running.status_line(wanted[i][0], wanted[i][1]); });
     for (std::thread& client : clients)
         client.join();
     for (std::size_t i = 0; i < wanted.size(); ++i)
-        CHECK(said[i] == wanted[i][2]);
+        CHECK(status_lines[i] == wanted[i][2]);
 }
 
 TEST_CASE("Server: stop closes open connections and the listener") {
-    Served served;
-    const int idle = served.asked("GET /v1/mem");
+    RunningServer running;
+    const int idle = running.send_request("GET /v1/mem");
     REQUIRE(idle >= 0);
     // A response to a later client shows that the idle connection was accepted.
-    CHECK(served.answer("GET", "/v1/nothing") == "HTTP/1.0 404 Not Found");
-    served.server.stop();
+    CHECK(running.status_line("GET", "/v1/nothing") == "HTTP/1.0 404 Not Found");
+    running.server.stop();
     char byte = 0;
     CHECK(::read(idle, &byte, 1) <= 0);
     ::close(idle);
-    CHECK(served.asked("GET / HTTP/1.0\r\n\r\n") == -1);
+    CHECK(running.send_request("GET / HTTP/1.0\r\n\r\n") == -1);
 }
 
 TEST_CASE("find_in_archive: finds a file by its whole name, whatever other files contain") {
@@ -117,18 +118,18 @@ TEST_CASE("Server: serves the embedded page unless a directory overrides it") {
     using Catch::Matchers::Contains;
     using Catch::Matchers::EndsWith;
     const std::string index(find_in_archive(embedded_page(), "index.html").value());
-    const Served embedded;
+    const RunningServer embedded;
     CHECK_THAT(embedded.response("GET", "/"),
                Contains("Content-Type: text/html") && EndsWith("\r\n\r\n" + index));
     CHECK_THAT(embedded.response("HEAD", "/"),
                Contains("Content-Length: " + std::to_string(index.size())) && EndsWith("\r\n\r\n"));
     CHECK_THAT(embedded.response("GET", "/absent.js"), Contains("(see /v1/openapi.yaml)"));
-    CHECK_THAT(Served("/no/such/directory").response("GET", "/"),
+    CHECK_THAT(RunningServer("/no/such/directory").response("GET", "/"),
                Contains("404 Not Found") && Contains("the web page is disabled (see http_files)"));
 }
 
 TEST_CASE("Server: a failed start closes the API connections") {
-    const Served first;
+    const RunningServer first;
     Server::Descriptors descriptors{};
     for (int& descriptor : descriptors) {
         descriptor = ::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);

@@ -10,7 +10,7 @@ using namespace std::chrono_literals;
 namespace {
 
 // A clock source that returns scripted readings in order.
-class Script final : public os::ClockSource {
+class FakeClockSource final : public os::ClockSource {
 public:
     Duration read(clockid_t clock) override {
         std::deque<Duration>& answers = answers_[clock];
@@ -21,7 +21,7 @@ public:
         return answer;
     }
     // Sets a clock's readings. The last one repeats indefinitely.
-    void say(clockid_t clock, std::deque<Duration> answers) {
+    void set_readings(clockid_t clock, std::deque<Duration> answers) {
         answers_[clock] = std::move(answers);
     }
 
@@ -32,42 +32,42 @@ private:
 }  // namespace
 
 TEST_CASE("Clock: now() is the raw clock plus the time spent suspended") {
-    Script kernel;
-    kernel.say(CLOCK_MONOTONIC, {100s});
-    kernel.say(CLOCK_BOOTTIME, {160s});
-    kernel.say(CLOCK_MONOTONIC_RAW, {99s});
+    FakeClockSource kernel;
+    kernel.set_readings(CLOCK_MONOTONIC, {100s});
+    kernel.set_readings(CLOCK_BOOTTIME, {160s});
+    kernel.set_readings(CLOCK_MONOTONIC_RAW, {99s});
     os::Clock clock(kernel);
     CHECK(clock.now() == TimePoint(159s));
 }
 
 TEST_CASE("Clock: advances during a suspend, although the raw clock does not") {
-    Script kernel;
-    kernel.say(CLOCK_MONOTONIC, {100s});
-    kernel.say(CLOCK_BOOTTIME, {100s});
-    kernel.say(CLOCK_MONOTONIC_RAW, {100s});
+    FakeClockSource kernel;
+    kernel.set_readings(CLOCK_MONOTONIC, {100s});
+    kernel.set_readings(CLOCK_BOOTTIME, {100s});
+    kernel.set_readings(CLOCK_MONOTONIC_RAW, {100s});
     os::Clock clock(kernel);
     const TimePoint before = clock.now();
-    kernel.say(CLOCK_BOOTTIME, {130s});
+    kernel.set_readings(CLOCK_BOOTTIME, {130s});
     CHECK(clock.now() - before == 30s);
 }
 
 TEST_CASE("Clock: is not affected by slewing of the monotonic and boot clocks") {
-    Script kernel;
-    kernel.say(CLOCK_MONOTONIC, {100s});
-    kernel.say(CLOCK_BOOTTIME, {100s});
-    kernel.say(CLOCK_MONOTONIC_RAW, {100s});
+    FakeClockSource kernel;
+    kernel.set_readings(CLOCK_MONOTONIC, {100s});
+    kernel.set_readings(CLOCK_BOOTTIME, {100s});
+    kernel.set_readings(CLOCK_MONOTONIC_RAW, {100s});
     os::Clock clock(kernel);
     const TimePoint before = clock.now();
-    kernel.say(CLOCK_MONOTONIC, {110s});
-    kernel.say(CLOCK_BOOTTIME, {110s});
+    kernel.set_readings(CLOCK_MONOTONIC, {110s});
+    kernel.set_readings(CLOCK_BOOTTIME, {110s});
     CHECK(clock.now() == before);
 }
 
 TEST_CASE("Clock: never goes backwards") {
-    Script kernel;
-    kernel.say(CLOCK_MONOTONIC, {100s});
-    kernel.say(CLOCK_BOOTTIME, {100s});
-    kernel.say(CLOCK_MONOTONIC_RAW, {100s, 99s, 101s});
+    FakeClockSource kernel;
+    kernel.set_readings(CLOCK_MONOTONIC, {100s});
+    kernel.set_readings(CLOCK_BOOTTIME, {100s});
+    kernel.set_readings(CLOCK_MONOTONIC_RAW, {100s, 99s, 101s});
     os::Clock clock(kernel);
     CHECK(clock.now() == TimePoint(100s));
     CHECK(clock.now() == TimePoint(100s));
@@ -75,18 +75,18 @@ TEST_CASE("Clock: never goes backwards") {
 }
 
 TEST_CASE("Clock: retries an interrupted reading") {
-    Script kernel;
+    FakeClockSource kernel;
     // The first two monotonic readings are 50 ms apart, and boot time advances between them. The
     // next two are 2 us apart.
-    kernel.say(CLOCK_MONOTONIC, {100s, 100s + 50ms, 100s + 60ms, 100s + 60ms + 2us});
-    kernel.say(CLOCK_BOOTTIME, {100s + 49ms, 100s + 60ms + 1us});
-    kernel.say(CLOCK_MONOTONIC_RAW, {200s});
+    kernel.set_readings(CLOCK_MONOTONIC, {100s, 100s + 50ms, 100s + 60ms, 100s + 60ms + 2us});
+    kernel.set_readings(CLOCK_BOOTTIME, {100s + 49ms, 100s + 60ms + 1us});
+    kernel.set_readings(CLOCK_MONOTONIC_RAW, {200s});
     os::Clock clock(kernel);
     CHECK(clock.now() == TimePoint(200s));
 }
 
 TEST_CASE("Clock: uses the best reading if every attempt is interrupted") {
-    Script kernel;
+    FakeClockSource kernel;
     std::deque<Duration> monotonic;
     std::deque<Duration> boot;
     for (int i = 0; i < 16; ++i) {
@@ -94,29 +94,30 @@ TEST_CASE("Clock: uses the best reading if every attempt is interrupted") {
         monotonic.emplace_back(1s * i + (i == 5 ? 2ms : 100ms));
         boot.emplace_back(1s * i + (i == 5 ? 1ms : 90ms) + 7s);
     }
-    kernel.say(CLOCK_MONOTONIC, monotonic);
-    kernel.say(CLOCK_BOOTTIME, boot);
-    kernel.say(CLOCK_MONOTONIC_RAW, {10s});
+    kernel.set_readings(CLOCK_MONOTONIC, monotonic);
+    kernel.set_readings(CLOCK_BOOTTIME, boot);
+    kernel.set_readings(CLOCK_MONOTONIC_RAW, {10s});
     os::Clock clock(kernel);
     CHECK(clock.now() == TimePoint(17s));
 }
 
 TEST_CASE("Clock: wall() converts a time point relative to the current wall time") {
-    Script kernel;
-    kernel.say(CLOCK_MONOTONIC, {100s});
-    kernel.say(CLOCK_BOOTTIME, {100s});
-    kernel.say(CLOCK_MONOTONIC_RAW, {100s});
-    kernel.say(CLOCK_REALTIME, {1'000'000s});
+    FakeClockSource kernel;
+    kernel.set_readings(CLOCK_MONOTONIC, {100s});
+    kernel.set_readings(CLOCK_BOOTTIME, {100s});
+    kernel.set_readings(CLOCK_MONOTONIC_RAW, {100s});
+    kernel.set_readings(CLOCK_REALTIME, {1'000'000s});
     os::Clock clock(kernel);
     CHECK(clock.wall(TimePoint(90s)) == std::chrono::nanoseconds(999'990s).count());
     CHECK(clock.wall(TimePoint(101s)) == std::chrono::nanoseconds(1'000'001s).count());
 }
 
 TEST_CASE("Clock: stable_wall() ignores slewing, but follows a step of the wall clock") {
-    Script kernel;
+    FakeClockSource kernel;
     for (const clockid_t each : {CLOCK_MONOTONIC, CLOCK_BOOTTIME, CLOCK_MONOTONIC_RAW})
-        kernel.say(each, {100s});
-    kernel.say(CLOCK_REALTIME, {1000s, 1000s + 3ms, 1000s + 999ms, 1000s + 1s, 1000s + 1500ms});
+        kernel.set_readings(each, {100s});
+    kernel.set_readings(CLOCK_REALTIME,
+                        {1000s, 1000s + 3ms, 1000s + 999ms, 1000s + 1s, 1000s + 1500ms});
     os::Clock clock(kernel);
     const std::int64_t first = std::chrono::nanoseconds(990s).count();
     for (int i = 0; i < 3; ++i)

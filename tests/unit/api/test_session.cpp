@@ -1,4 +1,4 @@
-#include "tests/unit/api/talk.h"
+#include "tests/unit/api/test_session.h"
 
 #include "agent/api/handlers/all.h"
 
@@ -38,38 +38,38 @@ void RecordingSink::cancel_wake() {
     wake.reset();
 }
 
-Talk::~Talk() = default;
+TestSession::~TestSession() = default;
 
-Talk::Talk(FakeBackend& backend, Access access, ServerConfig its_config)
+TestSession::TestSession(FakeBackend& backend, Access access, ServerConfig its_config)
     : config(std::move(its_config)),
       application(std::make_shared<Application>(make_application(backend.interfaces))),
       session(std::make_shared<RpcSession>(ServerContext{*application, config, stats}, link,
                                            std::move(access))) {}
 
-Talk::Talk(const Talk& first, Access access)
+TestSession::TestSession(const TestSession& first, Access access)
     : config(first.config),
       application(first.application),
       session(std::make_shared<RpcSession>(ServerContext{*application, config, stats}, link,
                                            std::move(access))) {}
 
-Access Talk::full_access() {
+Access TestSession::full_access() {
     Access access;
     access.may_change = true;
     access.json = true;
     return access;
 }
 
-std::string Talk::say(BytesView bytes) {
+std::string TestSession::send(BytesView bytes) {
     const std::size_t before = link.sent.size();
     session->receive(bytes);
     return link.sent.substr(before);
 }
 
-std::string Talk::heard() {
+std::string TestSession::take_output() {
     return std::exchange(link.sent, {});
 }
 
-void Talk::publish(const events::Event& event, const EventRecord::Context& context) const {
+void TestSession::publish(const events::Event& event, const EventRecord::Context& context) const {
     EventRecord record(event, context);
     session->deliver(record);
 }

@@ -1,4 +1,4 @@
-// Talk runs one RpcSession over a sink that records what a client would have received.
+// TestSession runs one RpcSession over a sink that records what a client would have received.
 #pragma once
 
 #include <catch2/catch.hpp>
@@ -32,21 +32,21 @@ public:
     std::optional<Duration> wake;
 };
 
-struct Talk {
-    ~Talk();
-    Talk(const Talk&) = delete;
-    Talk& operator=(const Talk&) = delete;
-    explicit Talk(FakeBackend& backend, Access access = full_access(),
-                  ServerConfig its_config = {});
+struct TestSession {
+    ~TestSession();
+    TestSession(const TestSession&) = delete;
+    TestSession& operator=(const TestSession&) = delete;
+    explicit TestSession(FakeBackend& backend, Access access = full_access(),
+                         ServerConfig its_config = {});
     // Makes a second client of the same server.
-    Talk(const Talk& first, Access access);
+    TestSession(const TestSession& first, Access access);
 
     static Access full_access();
 
     // Sends these bytes and returns the server's response to them.
-    std::string say(BytesView bytes);
+    std::string send(BytesView bytes);
     // Returns everything that the server has sent since the last call.
-    std::string heard();
+    std::string take_output();
     // Delivers an event to the session's streams, as the server does.
     void publish(const events::Event& event, const EventRecord::Context& context = {}) const;
 
