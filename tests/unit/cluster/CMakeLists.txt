@@ -30,9 +30,9 @@ muster_test(cluster_tests
     requests_test.cpp
     seed_schedule_test.cpp
     seen_events_test.cpp
-    strangers_test.cpp
     tags_test.cpp
     trace_test.cpp
+    untrusted_input_test.cpp
     user_event_test.cpp
     user_events_test.cpp
     vectors.cpp

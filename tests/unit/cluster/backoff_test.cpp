@@ -8,7 +8,7 @@ using namespace muster;
 using namespace muster::cluster;
 using namespace muster::cluster::test;
 
-TEST_CASE("the interval doubles with the tries and grows with the members alive, up to its limit") {
+TEST_CASE("retry_interval: doubles per attempt and scales with live members, up to the maximum") {
     const auto [tries, alive, interval] = GENERATE(table<unsigned, std::size_t, Duration>({
         {0, 0, 2s},
         {0, 1, 2s},
@@ -29,7 +29,7 @@ TEST_CASE("the interval doubles with the tries and grows with the members alive,
     CHECK(retry_interval({.first = 2s, .max = 1h}, tries, alive) == interval);
 }
 
-TEST_CASE("an interval is shortened by chance, by less than half, or to any part of it") {
+TEST_CASE("apply_jitter: half and full jitter shorten the interval within their ranges") {
     CHECK(apply_jitter(1h, 0) == 1h);
     CHECK(apply_jitter(65536s, 32768) == 32768s);
     CHECK(apply_jitter(2s, 65535) > 0s);

@@ -10,7 +10,7 @@ namespace {
 constexpr TimePoint start{1000s};
 }
 
-TEST_CASE("who hears of nobody sends, again at each interval") {
+TEST_CASE("Beacon: sends every interval if it receives no beacon") {
     Beacon beacon("n1", 30s);
     beacon.start(start);
     const TimePoint first = beacon.next_deadline();
@@ -23,14 +23,14 @@ TEST_CASE("who hears of nobody sends, again at each interval") {
     CHECK_FALSE(beacon.due());
 }
 
-TEST_CASE("who sends none still knows how far behind it is") {
+TEST_CASE("Beacon: tracks when the next beacon is due even if sending is disabled") {
     Beacon beacon("n1", 0s);
     beacon.start(start);
     CHECK(beacon.next_deadline() == never);
     beacon.receive(start, 7, "n2", 30s);
     CHECK(beacon.next_deadline() == never);
     CHECK(beacon.due() == start + 30s);
-    // Copies, and what is older, are no news.
+    // Duplicate and older beacons are ignored.
     beacon.receive(start + 5s, 7, "n2", 30s);
     beacon.receive(start + 5s, 6, "n2", 30s);
     CHECK(beacon.due() == start + 30s);
@@ -38,7 +38,7 @@ TEST_CASE("who sends none still knows how far behind it is") {
     CHECK(beacon.due() == start + 61s);
 }
 
-TEST_CASE("our own counts when others pass it on to us, and we go on sending") {
+TEST_CASE("Beacon: its own beacon counts when gossiped back, and sending continues") {
     Beacon beacon("n1", 30s);
     beacon.start(start);
     const TimePoint first = beacon.next_deadline();
@@ -48,7 +48,7 @@ TEST_CASE("our own counts when others pass it on to us, and we go on sending") {
     CHECK(beacon.next_deadline() == first + 30s);
 }
 
-TEST_CASE("of two that began at once the first by name goes on") {
+TEST_CASE("Beacon: the lowest name wins between simultaneous senders") {
     Beacon first("n1", 30s);
     Beacon second("n2", 30s);
     for (Beacon* each : {&first, &second}) {
@@ -61,7 +61,7 @@ TEST_CASE("of two that began at once the first by name goes on") {
     CHECK(second.next_deadline() >= start + 91s + 67s);
 }
 
-TEST_CASE("one that gossip missed is no reason to send") {
+TEST_CASE("Beacon: one missed beacon does not trigger sending") {
     Beacon beacon("n1", 30s);
     beacon.start(start);
     beacon.receive(start, 1, "n2", 30s);
@@ -70,7 +70,7 @@ TEST_CASE("one that gossip missed is no reason to send") {
     CHECK(beacon.next_deadline() >= start + 61s + 67s);
 }
 
-TEST_CASE("a follower waits for longer than a slower sender, and for no claim beyond reason") {
+TEST_CASE("Beacon: a follower uses the sender's interval, clamped to the valid range") {
     Beacon beacon("n1", 30s);
     beacon.start(start);
     beacon.receive(start, 1, "n2", 5min);

@@ -1,4 +1,4 @@
-// Members held out, as the whole Serf layer reports them (docs/internals/detection.md, "Held out").
+// Tests how Cluster reports held-out members (docs/internals/detection.md, "Held out").
 #include <catch2/catch.hpp>
 
 #include "agent/cluster/hold_notice.h"
@@ -10,7 +10,7 @@ namespace {
 
 using Kind = swim::WireEvent::Kind;
 
-swim::WireEvent risen(Kind kind, BytesView name, std::uint32_t incarnation) {
+swim::WireEvent with_incarnation(Kind kind, BytesView name, std::uint32_t incarnation) {
     swim::WireEvent event = wire(kind, name);
     event.incarnation = incarnation;
     return event;
@@ -23,21 +23,21 @@ const Member& member(const Agent& agent, BytesView name) {
 }
 
 // An agent that has seen "n" fail and return twice.
-struct Held : Agent {
-    Held() {
+struct HeldMemberFixture : Agent {
+    HeldMemberFixture() {
         see(Kind::Join, "n", 2);
         see(Kind::Leave, "n", 2);
         see(Kind::Join, "n", 2);
         pass(5s);
         see(Kind::Leave, "n", 2);
         pass(5s);
-        see(risen(Kind::Join, "n", 2), 2);
+        see(with_incarnation(Kind::Join, "n", 2), 2);
     }
 };
 
 TEST_CASE("Cluster: a member that fails twice is reported as failed until its hold expires") {
-    Held agent;
-    CHECK(words(agent.out.events).empty());
+    HeldMemberFixture agent;
+    CHECK(summarize(agent.out.events).empty());
     CHECK(member(agent, "n").held);
     CHECK(reported_status(member(agent, "n")) == Status::Failed);
     CHECK(member(agent, "n").status == Status::Alive);
@@ -45,45 +45,45 @@ TEST_CASE("Cluster: a member that fails twice is reported as failed until its ho
     CHECK(agent.cluster.members().count_reported(Status::Failed) == 1);
     CHECK(agent.cluster.members().count_reported(Status::Alive) == 1);
     agent.pass(Config{}.hold_time - 1ns);
-    CHECK(words(agent.out.events).empty());
+    CHECK(summarize(agent.out.events).empty());
     agent.pass(1ns);
-    CHECK(words(agent.out.events) == Words{"member-join:n:alive"});
+    CHECK(summarize(agent.out.events) == Strings{"member-join:n:alive"});
     CHECK(agent.out.events[0].from == Status::Failed);
     CHECK(member(agent, "n").since == agent.now);
     CHECK_FALSE(member(agent, "n").held);
     agent.cluster.members().check();
 }
 
-TEST_CASE("any suspicion, and any rise, starts the time again; none of it is told") {
-    Held agent;
+TEST_CASE("Cluster: a suspicion and its refutation restart a hold without events") {
+    HeldMemberFixture agent;
     agent.pass(9s);
     agent.see(Kind::Suspect, "n", 2);
-    CHECK(words(agent.out.events).empty());
+    CHECK(summarize(agent.out.events).empty());
     agent.pass(1h);
-    CHECK(words(agent.out.events).empty());
+    CHECK(summarize(agent.out.events).empty());
     CHECK(agent.cluster.flap_damper().release_time("n") == never);
-    agent.see(risen(Kind::Cleared, "n", 3), 2);
-    CHECK(words(agent.out.events).empty());
+    agent.see(with_incarnation(Kind::Cleared, "n", 3), 2);
+    CHECK(summarize(agent.out.events).empty());
     agent.pass(Config{}.hold_time - 1ns);
     CHECK(member(agent, "n").held);
     agent.pass(1ns);
-    CHECK(words(agent.out.events) == Words{"member-join:n:alive"});
+    CHECK(summarize(agent.out.events) == Strings{"member-join:n:alive"});
 }
 
-TEST_CASE("one that fails while it is held was failed all the time") {
-    Held agent;
+TEST_CASE("Cluster: a member that fails during a hold keeps its earlier failure time") {
+    HeldMemberFixture agent;
     const TimePoint failed_at = agent.now - 5s;
     agent.see(Kind::Leave, "n", 2);
-    CHECK(words(agent.out.events).empty());
+    CHECK(summarize(agent.out.events).empty());
     CHECK(member(agent, "n").status == Status::Failed);
     CHECK(member(agent, "n").since == failed_at);
     CHECK(agent.cluster.reconnect_list().contains("n"));
     agent.pass(1min);
-    CHECK(words(agent.out.events).empty());
+    CHECK(summarize(agent.out.events).empty());
     agent.cluster.members().check();
 }
 
-TEST_CASE("one that is half broken is failed though the wire has it alive, until it is well") {
+TEST_CASE("Cluster: a degraded member is reported as failed until it recovers") {
     Agent agent;
     for (std::uint8_t host = 2; host < 8; ++host) {
         agent.see(Kind::Join, "n" + std::to_string(host), host);
@@ -92,80 +92,81 @@ TEST_CASE("one that is half broken is failed though the wire has it alive, until
     record.degraded = true;
     const auto refute = [&](std::uint32_t incarnation) {
         agent.out.clear();
-        agent.cluster.wire_event(agent.now, risen(Kind::Cleared, "n2", incarnation), record,
-                                 agent.out);
+        agent.cluster.wire_event(agent.now, with_incarnation(Kind::Cleared, "n2", incarnation),
+                                 record, agent.out);
     };
     agent.see(Kind::Suspect, "n2", 2);
     refute(2);
-    CHECK(words(agent.out.events) == Words{"member-cleared:n2:alive", "member-failed:n2:failed"});
+    CHECK(summarize(agent.out.events) ==
+          Strings{"member-cleared:n2:alive", "member-failed:n2:failed"});
     CHECK(agent.out.events[1].cause.kind == swim::CauseKind::Relapsing);
     CHECK(reported_status(member(agent, "n2")) == Status::Failed);
     CHECK(member(agent, "n2").status == Status::Alive);
     agent.pass(1s);
     agent.see(Kind::Suspect, "n2", 2);
     refute(3);
-    CHECK(words(agent.out.events).empty());
+    CHECK(summarize(agent.out.events).empty());
     agent.pass(Config{}.hold_time - 1ns);
-    CHECK(words(agent.out.events).empty());
+    CHECK(summarize(agent.out.events).empty());
     agent.pass(1ns);
-    CHECK(words(agent.out.events) == Words{"member-join:n2:alive"});
+    CHECK(summarize(agent.out.events) == Strings{"member-join:n2:alive"});
     agent.cluster.members().check();
 }
 
-TEST_CASE("one that leaves while it is held has left") {
-    Held agent;
-    agent.hear(Leave{20, "n", false});
-    CHECK(words(agent.out.events).empty());
+TEST_CASE("Cluster: a member that leaves during a hold is reported as left") {
+    HeldMemberFixture agent;
+    agent.receive(Leave{20, "n", false});
+    CHECK(summarize(agent.out.events).empty());
     CHECK(reported_status(member(agent, "n")) == Status::Failed);
     CHECK(agent.cluster.members().count_reported(Status::Failed) == 1);
     CHECK(agent.cluster.members().count_reported(Status::Leaving) == 0);
     CHECK(agent.cluster.members().count_reported(Status::Alive) == 1);
     agent.see(Kind::Leave, "n", 2);
-    CHECK(words(agent.out.events) == Words{"member-leave:n:left"});
+    CHECK(summarize(agent.out.events) == Strings{"member-leave:n:left"});
     CHECK(agent.out.events[0].from == Status::Failed);
     CHECK_FALSE(agent.cluster.flap_damper().held("n"));
     agent.cluster.members().check();
 }
 
-TEST_CASE("a join intent that marks a new life ends a hold, before or after the return") {
-    SECTION("after") {
-        Held agent;
-        agent.hear(Join{20, "n"});
-        CHECK(words(agent.out.events) == Words{"member-join:n:alive"});
+TEST_CASE("Cluster: a join intent from a restart ends a hold") {
+    SECTION("the intent arrives after the member returns") {
+        HeldMemberFixture agent;
+        agent.receive(Join{20, "n"});
+        CHECK(summarize(agent.out.events) == Strings{"member-join:n:alive"});
         CHECK_FALSE(member(agent, "n").held);
     }
-    SECTION("before") {
-        Held agent;
+    SECTION("the intent arrives before the member returns") {
+        HeldMemberFixture agent;
         agent.see(Kind::Leave, "n", 2);
-        agent.hear(Join{20, "n"});
-        agent.see(risen(Kind::Join, "n", 2), 2);
-        CHECK(words(agent.out.events) == Words{"member-join:n:alive"});
+        agent.receive(Join{20, "n"});
+        agent.see(with_incarnation(Kind::Join, "n", 2), 2);
+        CHECK(summarize(agent.out.events) == Strings{"member-join:n:alive"});
     }
 }
 
-TEST_CASE("a join intent that we missed, and have after the failure, is no new life") {
+TEST_CASE("Cluster: a delayed join intent from before the failure does not end a hold") {
     const bool before_return = GENERATE(true, false);
     Agent agent;
     agent.see(Kind::Join, "n", 2);
     agent.see(Kind::Leave, "n", 2);
     agent.see(Kind::Join, "n", 2);
     agent.see(Kind::Join, "m", 3);
-    agent.hear(Join{20, "m"});  // "n" had sent its own, 19, before that
+    agent.receive(Join{20, "m"});  // "n" sent its intent earlier, at time 19
     agent.see(Kind::Leave, "n", 2);
     if (before_return) {
-        agent.hear(Join{19, "n"});
+        agent.receive(Join{19, "n"});
     }
-    agent.see(risen(Kind::Join, "n", 2), 2);
+    agent.see(with_incarnation(Kind::Join, "n", 2), 2);
     if (!before_return) {
-        agent.hear(Join{19, "n"});
+        agent.receive(Join{19, "n"});
     }
     CHECK(member(agent, "n").held);
-    agent.hear(Join{21, "n"});
-    CHECK(words(agent.out.events) == Words{"member-join:n:alive"});
+    agent.receive(Join{21, "n"});
+    CHECK(summarize(agent.out.events) == Strings{"member-join:n:alive"});
 }
 
-TEST_CASE("what we tell others does not say that we hold somebody, but to one that joins") {
-    Held agent;
+TEST_CASE("Cluster: sends its holds only to joining members") {
+    HeldMemberFixture agent;
     Bytes plain, joining;
     agent.cluster.user_state(plain);
     agent.cluster.user_state(joining, agent.now);
@@ -180,7 +181,7 @@ TEST_CASE("what we tell others does not say that we hold somebody, but to one th
     CHECK(to_newcomer->held[0].name == "n");
     CHECK(to_newcomer->held[0].remaining == Config{}.hold_time);
     CHECK(plain.find("MusterHeld") == Bytes::npos);
-    // Between the keys that stand beside it in the alphabet.
+    // The keys stay in alphabetical order.
     CHECK(joining.find("LeftMembers") < joining.find("MusterHeld"));
     CHECK(joining.find("MusterHeld") < joining.find("QueryLTime"));
     agent.pass(1min);
@@ -189,7 +190,7 @@ TEST_CASE("what we tell others does not say that we hold somebody, but to one th
     CHECK(later.find("MusterHeld") == Bytes::npos);
 }
 
-TEST_CASE("in our own join we hold whom our partner holds, unless we know better") {
+TEST_CASE("Cluster: imports the peer's holds on unknown members when joining") {
     PushPull state;
     state.held = {{"n", 7s}, {"known", 7s}, {"self", 7s}};
     const Bytes bytes = encoded(state);
@@ -197,59 +198,59 @@ TEST_CASE("in our own join we hold whom our partner holds, unless we know better
     agent.see(Kind::Join, "known", 3);
     agent.cluster.import_holds(agent.now, bytes);
     agent.see(Kind::Join, "n", 2);
-    CHECK(words(agent.out.events).empty());
+    CHECK(summarize(agent.out.events).empty());
     CHECK(reported_status(member(agent, "n")) == Status::Failed);
     CHECK_FALSE(member(agent, "known").held);
     CHECK_FALSE(member(agent, "self").held);
     agent.pass(7s);
-    CHECK(words(agent.out.events) == Words{"member-join:n:alive"});
-    // Not from anybody else's exchange, and not from bytes that are none.
+    CHECK(summarize(agent.out.events) == Strings{"member-join:n:alive"});
+    // Holds are not imported from an ordinary push/pull or from malformed bytes.
     Agent other;
     other.merge(state);
     other.cluster.import_holds(other.now, "\x02 garbage");
     other.see(Kind::Join, "n", 2);
-    CHECK(words(other.out.events) == Words{"member-join:n:alive"});
+    CHECK(summarize(other.out.events) == Strings{"member-join:n:alive"});
 }
 
-TEST_CASE("a new life that our partner has not heard of ends the hold that it told us of") {
+TEST_CASE("Cluster: a restart that the peer has not seen ends an imported hold") {
     PushPull state;
-    state.ltime = 9;  // it has heard of others' since
+    state.ltime = 9;  // the peer has since seen other members' intents
     state.status_ltimes = {{"n", 3}};
     state.held = {{"n", 7s}};
     Agent agent;
     agent.cluster.import_holds(agent.now, encoded(state));
     agent.see(Kind::Join, "n", 2);
-    agent.hear(Join{3, "n"});
+    agent.receive(Join{3, "n"});
     CHECK(member(agent, "n").held);
-    agent.hear(Join{5, "n"});
+    agent.receive(Join{5, "n"});
     CHECK_FALSE(member(agent, "n").held);
-    CHECK(words(agent.out.events) == Words{"member-join:n:alive"});
+    CHECK(summarize(agent.out.events) == Strings{"member-join:n:alive"});
 }
 
-TEST_CASE("one that had left and is back, held by our partner, is told of as failed") {
+TEST_CASE("Cluster: a left member that returns under an imported hold is reported as failed") {
     PushPull state;
     state.ltime = 9;
     state.status_ltimes = {{"n", 8}};  // its join after that leave
     state.held = {{"n", 7s}};
     Agent agent;
     agent.see(Kind::Join, "n", 2);
-    agent.hear(Leave{7, "n", false});
+    agent.receive(Leave{7, "n", false});
     agent.see(Kind::Leave, "n");
     REQUIRE(agent.status("n") == Status::Left);
     agent.cluster.import_holds(agent.now, encoded(state));
     agent.see(Kind::Join, "n", 2);
-    CHECK(words(agent.out.events) == Words{"member-failed:n:failed"});
+    CHECK(summarize(agent.out.events) == Strings{"member-failed:n:failed"});
     CHECK(agent.out.events[0].from == Status::Left);
     CHECK(member(agent, "n").held);
     CHECK(member(agent, "n").reported_since == agent.now);
     agent.cluster.members().check();
     agent.pass(7s);
-    CHECK(words(agent.out.events) == Words{"member-join:n:alive"});
+    CHECK(summarize(agent.out.events) == Strings{"member-join:n:alive"});
     agent.cluster.members().check();
 }
 
-TEST_CASE("one that is pruned while it is held is forgotten, and its hold with it") {
-    Held agent;
+TEST_CASE("Cluster: pruning a held member removes its hold") {
+    HeldMemberFixture agent;
     agent.force_leave(1, "n", /*prune=*/true);
     agent.pass(1min);
     CHECK(agent.cluster.members().find("n") == nullptr);

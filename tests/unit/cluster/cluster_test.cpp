@@ -23,57 +23,57 @@ PushPull decoded_state(const Agent& agent, Bytes& bytes) {
 
 // ---- intents by gossip ----
 
-TEST_CASE("news is passed on as it came, and only once") {
+TEST_CASE("Cluster: a new intent is rebroadcast once, unchanged") {
     Agent agent;
     agent.see(Kind::Join, "n");
     const Bytes message = encoded(Leave{7, "n", false}) + "trailing";
-    agent.hear_bytes(message);
+    agent.receive_bytes(message);
     REQUIRE(agent.out.broadcasts.size() == 1);
     CHECK(agent.out.broadcasts[0].message == message);
     CHECK(agent.out.broadcasts[0].tier == Tier::Intent);
     CHECK(agent.out.broadcasts[0].id == no_broadcast);
     CHECK(agent.status("n") == Status::Leaving);
-    agent.hear_bytes(message);
+    agent.receive_bytes(message);
     CHECK(agent.out.broadcasts.empty());
 
-    agent.hear(Join{9, "stranger"});
+    agent.receive(Join{9, "stranger"});
     CHECK(agent.out.broadcasts.size() == 1);
-    agent.hear(Join{9, "stranger"});
+    agent.receive(Join{9, "stranger"});
     CHECK(agent.out.broadcasts.empty());
 }
 
-TEST_CASE("the clock is moved by every intent, also by one that is ignored") {
+TEST_CASE("Cluster: every intent advances the clock, even an ignored one") {
     Agent agent;
     agent.see(Kind::Join, "n");
-    agent.hear(Join{7, "n"});
+    agent.receive(Join{7, "n"});
     CHECK(agent.cluster.member_time() == 8);
-    agent.hear(Join{6, "n"});
+    agent.receive(Join{6, "n"});
     CHECK(agent.cluster.member_time() == 8);
-    agent.hear(Join{8, "stranger"});
+    agent.receive(Join{8, "stranger"});
     CHECK(agent.cluster.member_time() == 9);
-    agent.hear(Leave{9, "self", false});
-    CHECK(agent.cluster.member_time() == 11);  // our answer used up one more
+    agent.receive(Leave{9, "self", false});
+    CHECK(agent.cluster.member_time() == 11);  // the refutation also advanced the clock
 }
 
-TEST_CASE("who leaves after saying so has left, who does not say so has failed") {
+TEST_CASE("Cluster: a departure is a leave after a leave intent, and otherwise a failure") {
     Agent agent;
     agent.see(Kind::Join, "polite");
     agent.see(Kind::Join, "dead");
-    agent.hear(Leave{7, "polite", false});
+    agent.receive(Leave{7, "polite", false});
     agent.see(Kind::Leave, "polite");
-    CHECK(words(agent.out.events) == Words{"member-leave:polite:left"});
+    CHECK(summarize(agent.out.events) == Strings{"member-leave:polite:left"});
     agent.see(Kind::Leave, "dead");
-    CHECK(words(agent.out.events) == Words{"member-failed:dead:failed"});
+    CHECK(summarize(agent.out.events) == Strings{"member-failed:dead:failed"});
     agent.cluster.members().check();
 }
 
-TEST_CASE("an old leave about ourselves is not answered, a new one each time") {
+TEST_CASE("Cluster: refutes each new leave intent about itself, but no stale one") {
     Agent agent;
-    agent.hear(Leave{5, "self", false});
+    agent.receive(Leave{5, "self", false});
     CHECK(agent.out.broadcasts.size() == 1);
-    agent.hear(Leave{5, "self", false});
+    agent.receive(Leave{5, "self", false});
     CHECK(agent.out.broadcasts.empty());
-    agent.hear(Leave{100, "self", true});
+    agent.receive(Leave{100, "self", true});
     REQUIRE(agent.out.broadcasts.size() == 1);
     const auto join = decode_join(agent.out.broadcasts[0].message);
     REQUIRE(join);
@@ -84,7 +84,7 @@ TEST_CASE("an old leave about ourselves is not answered, a new one each time") {
 
 // ---- bad messages ----
 
-TEST_CASE("a bad message changes nothing and is reported by its kind") {
+TEST_CASE("Cluster: an invalid message is rejected with a reason and has no effect") {
     const auto [bytes, fault] = GENERATE(table<Bytes, swim::RejectReason>({
         {Bytes("\x00", 1), swim::RejectReason::Body},
         {Bytes("\x00\x05", 2), swim::RejectReason::Body},
@@ -102,7 +102,7 @@ TEST_CASE("a bad message changes nothing and is reported by its kind") {
     agent.see(Kind::Join, "n");
     const std::uint64_t index = agent.cluster.members().index();
     const LamportTime time = agent.cluster.member_time();
-    agent.hear_bytes(bytes);
+    agent.receive_bytes(bytes);
     REQUIRE(agent.out.rejected.size() == 1);
     CHECK(agent.out.rejected[0].reason == fault);
     CHECK_FALSE(agent.out.rejected[0].detail.empty());
@@ -112,9 +112,9 @@ TEST_CASE("a bad message changes nothing and is reported by its kind") {
     CHECK(agent.cluster.member_time() == time);
 }
 
-TEST_CASE("an empty message is ignored, and so is an empty state") {
+TEST_CASE("Cluster: ignores an empty message and an empty state") {
     Agent agent;
-    agent.hear_bytes("");
+    agent.receive_bytes("");
     CHECK(agent.out.rejected.empty());
     agent.cluster.merge_user_state(agent.now, "", false, agent.out);
     CHECK(agent.out.rejected.empty());
@@ -122,13 +122,13 @@ TEST_CASE("an empty message is ignored, and so is an empty state") {
     CHECK(agent.out.rejected.size() == 1);
 }
 
-TEST_CASE("a flood of names is bounded, and what does not fit is not passed on") {
+TEST_CASE("Cluster: bounds intents about unknown members and does not rebroadcast the excess") {
     Config config;
     config.max_intents_size = 10000;
     Agent agent(config);
     std::size_t passed_on = 0;
     for (int i = 0; i < 1000; ++i) {
-        agent.hear(Join{5, "stranger" + std::to_string(i)});
+        agent.receive(Join{5, "stranger" + std::to_string(i)});
         passed_on += agent.out.broadcasts.size();
     }
     CHECK(agent.cluster.recent_intents().size() <= 10000);
@@ -139,11 +139,11 @@ TEST_CASE("a flood of names is bounded, and what does not fit is not passed on")
 
 // ---- push/pull ----
 
-TEST_CASE("our state holds every member's time, who has left, and an empty ring of events") {
+TEST_CASE("Cluster: the push/pull state has status times, left members and the event buffer") {
     Agent agent;
     agent.see(Kind::Join, "a");
     agent.see(Kind::Join, "b");
-    agent.hear(Leave{7, "b", false});
+    agent.receive(Leave{7, "b", false});
     agent.see(Kind::Leave, "b");
     Bytes bytes;
     const PushPull state = decoded_state(agent, bytes);
@@ -158,46 +158,46 @@ TEST_CASE("our state holds every member's time, who has left, and an empty ring 
     CHECK(state.status_ltimes[1].ltime == 7);
 }
 
-TEST_CASE("two agents that exchange states agree on who has left, and broadcast nothing") {
+TEST_CASE("Cluster: a push/pull propagates a leave without a broadcast") {
     Agent one;
     Agent two;
     for (Agent* agent : {&one, &two}) {
         agent->see(Kind::Join, "n");
     }
-    one.hear(Leave{7, "n", false});
+    one.receive(Leave{7, "n", false});
     one.see(Kind::Leave, "n");
     two.see(Kind::Leave, "n");
     CHECK(two.status("n") == Status::Failed);
     Bytes bytes;
     two.merge(decoded_state(one, bytes));
-    CHECK(words(two.out.events) == Words{"member-leave:n:left"});
+    CHECK(summarize(two.out.events) == Strings{"member-leave:n:left"});
     CHECK(two.out.broadcasts.empty());
     CHECK(two.cluster.members().find("n")->status_ltime == 7);
     CHECK(two.cluster.member_time() == 9);
 }
 
-TEST_CASE("who hears of a leave by an exchange still hears the prune that follows it") {
+TEST_CASE("Cluster: a prune applies after a leave that was learned by push/pull") {
     Agent one;
     Agent two;
     for (Agent* agent : {&one, &two}) {
         agent->see(Kind::Join, "n");
         agent->see(Kind::Leave, "n");
     }
-    one.hear(Leave{7, "n", false});
+    one.receive(Leave{7, "n", false});
     Bytes bytes;
     two.merge(decoded_state(one, bytes));
     CHECK(two.status("n") == Status::Left);
-    two.hear(Leave{8, "n", true});
+    two.receive(Leave{8, "n", true});
     CHECK(two.cluster.members().find("n") == nullptr);
 }
 
-TEST_CASE("exchanges with whom agrees that a member left do not outrun the prune that follows") {
+TEST_CASE("Cluster: repeated push/pulls do not advance a leave's time past a later prune") {
     Agent one;
     Agent two;
     for (Agent* agent : {&one, &two}) {
         agent->see(Kind::Join, "n");
         agent->see(Kind::Leave, "n");
-        agent->hear(Leave{7, "n", false});
+        agent->receive(Leave{7, "n", false});
         CHECK(agent->status("n") == Status::Left);
     }
     for (int i = 0; i < 3; ++i) {
@@ -206,11 +206,11 @@ TEST_CASE("exchanges with whom agrees that a member left do not outrun the prune
         one.merge(decoded_state(two, bytes));
     }
     CHECK(two.cluster.members().find("n")->status_ltime == 7);
-    two.hear(Leave{8, "n", true});
+    two.receive(Leave{8, "n", true});
     CHECK(two.cluster.members().find("n") == nullptr);
 }
 
-TEST_CASE("a peer that holds us for left is told otherwise") {
+TEST_CASE("Cluster: refutes a push/pull state that lists it as left") {
     Agent agent;
     PushPull state;
     state.ltime = 20;
@@ -222,56 +222,56 @@ TEST_CASE("a peer that holds us for left is told otherwise") {
     CHECK(agent.status("self") == Status::Alive);
 }
 
-TEST_CASE("a peer that has heard of a leave of ours before us is told otherwise, once") {
+TEST_CASE("Cluster: refutes a newer status time for itself once") {
     Agent agent;
     PushPull state;
     state.ltime = 16;
     state.status_ltimes = {{"self", 15}};
-    SECTION("by an exchange, before the leave itself comes") {
+    SECTION("a push/pull arrives before the leave intent") {
         agent.merge(state);
         REQUIRE(agent.out.broadcasts.size() == 1);
         CHECK(decode_join(agent.out.broadcasts[0].message)->ltime > 15);
         agent.merge(state);
         CHECK(agent.out.broadcasts.empty());
-        agent.hear(Leave{15, "self", false});
+        agent.receive(Leave{15, "self", false});
         CHECK(agent.out.broadcasts.empty());
     }
-    SECTION("not in our own join, which is announced anyway") {
+    SECTION("no refutation is needed during this node's own join") {
         agent.merge(state, /*join_of_ours=*/true);
         CHECK(agent.out.broadcasts.empty());
     }
     CHECK(agent.status("self") == Status::Alive);
 }
 
-TEST_CASE("who is here does not leave by the word of one who missed that it returned") {
+TEST_CASE("Cluster: a stale leave in a push/pull does not affect a member that rejoined") {
     Agent agent;
-    PushPull state;  // it left at 5 and joined again at 6: the sender has heard of both
+    PushPull state;  // the sender saw the leave intent at 5 and the join intent at 6
     state.ltime = 7;
     state.status_ltimes = {{"n", 6}};
     state.left_members = {"n"};
-    SECTION("though it left before") {
+    SECTION("this node saw the member leave") {
         agent.see(Kind::Join, "n");
-        agent.hear(Leave{5, "n", false});
+        agent.receive(Leave{5, "n", false});
         agent.see(Kind::Leave, "n");
         agent.see(Kind::Join, "n");
         REQUIRE(agent.status("n") == Status::Alive);
     }
-    SECTION("though nothing was known of it") {
+    SECTION("this node did not know the member") {
         agent.merge(state);
         agent.see(Kind::Join, "n");
         REQUIRE(agent.status("n") == Status::Alive);
     }
     agent.merge(state);
     CHECK(agent.status("n") == Status::Alive);
-    agent.hear(Join{6, "n"});
+    agent.receive(Join{6, "n"});
     agent.merge(state);
     CHECK(agent.status("n") == Status::Alive);
 }
 
-TEST_CASE("who failed has left by the word of one who knows it, whose time is that of its join") {
+TEST_CASE("Cluster: a push/pull marks a failed member as left even at its join's status time") {
     Agent agent;
     agent.see(Kind::Join, "n");
-    agent.hear(Join{6, "n"});
+    agent.receive(Join{6, "n"});
     agent.see(Kind::Leave, "n");
     REQUIRE(agent.status("n") == Status::Failed);
     PushPull state;
@@ -282,7 +282,7 @@ TEST_CASE("who failed has left by the word of one who knows it, whose time is th
     CHECK(agent.status("n") == Status::Left);
 }
 
-TEST_CASE("times that nothing can follow are left out of a merge") {
+TEST_CASE("Cluster: a merge ignores Lamport times at the maximum") {
     Agent agent;
     agent.see(Kind::Join, "n");
     PushPull state;
@@ -301,7 +301,7 @@ TEST_CASE("times that nothing can follow are left out of a merge") {
 
 // ---- conflicts ----
 
-TEST_CASE("a conflict is reported with both addresses, and changes nothing") {
+TEST_CASE("Cluster: a name conflict is reported with both addresses and emits no event") {
     Agent agent;
     agent.see(Kind::Join, "n", 4);
     swim::WireEvent conflict = wire(Kind::Conflict, "n");
@@ -316,12 +316,12 @@ TEST_CASE("a conflict is reported with both addresses, and changes nothing") {
 
 // ---- retries ----
 
-TEST_CASE("who fails is tried again until it is back, who leaves is not") {
+TEST_CASE("Cluster: reconnects to failed members until they return, but not to left members") {
     Agent agent;
     agent.see(Kind::Join, "failed", 4);
     agent.see(Kind::Join, "left");
     agent.see(Kind::Join, "left on the wire");
-    agent.hear(Leave{7, "left", false});
+    agent.receive(Leave{7, "left", false});
     agent.see(Kind::Leave, "left");
     swim::WireEvent left = wire(Kind::Leave, "left on the wire");
     left.to = swim::State::Left;
@@ -345,22 +345,22 @@ TEST_CASE("who fails is tried again until it is back, who leaves is not") {
     CHECK_FALSE(agent.out.attempt);
 }
 
-TEST_CASE("a failed member is tried even after it is no longer reported") {
+TEST_CASE("Cluster: keeps reconnecting to a failed member after it is reaped") {
     Agent agent;
     agent.see(Kind::Join, "n");
     agent.see(Kind::Leave, "n");
     agent.pass(4s);
     agent.pass(24h + 15s);
-    CHECK(words(agent.out.events) == Words{"member-reap:n:failed"});
+    CHECK(summarize(agent.out.events) == Strings{"member-reap:n:failed"});
     agent.pass(1h);
     REQUIRE(agent.out.attempt);
     CHECK(agent.out.attempt->name == "n");
 
-    SECTION("until an intent says that it has left") {
-        agent.hear(Leave{7, "n", false});
+    SECTION("until a leave intent arrives") {
+        agent.receive(Leave{7, "n", false});
         CHECK(agent.cluster.reconnect_list().size() == 0);
     }
-    SECTION("until it is forgotten") {
+    SECTION("until forget_after expires") {
         for (int hours = 0; hours < 24 * 30; ++hours) {
             agent.pass(1h);
         }
@@ -368,17 +368,17 @@ TEST_CASE("a failed member is tried even after it is no longer reported") {
     }
 }
 
-TEST_CASE("a failed member that is said to have left is not tried any more") {
+TEST_CASE("Cluster: a leave intent stops reconnects to a failed member") {
     Agent agent;
     agent.see(Kind::Join, "n");
     agent.see(Kind::Leave, "n");
-    agent.hear(Leave{7, "n", GENERATE(false, true)});
+    agent.receive(Leave{7, "n", GENERATE(false, true)});
     CHECK(agent.cluster.reconnect_list().size() == 0);
 }
 
 // ---- seeds ----
 
-TEST_CASE("the seeds are asked for at the start, while alone, and while somebody is missing") {
+TEST_CASE("Cluster: resolves seeds at startup, while alone and while a member is missing") {
     Agent agent({}, /*has_seeds=*/true);
     Output started;
     Cluster fresh(Config{}, "self", /*has_seeds=*/true, Random(1));
@@ -399,7 +399,7 @@ TEST_CASE("the seeds are asked for at the start, while alone, and while somebody
     CHECK_FALSE(agent.out.resolve_seeds);
 }
 
-TEST_CASE("without seeds none are asked for") {
+TEST_CASE("Cluster: does not resolve seeds if none are configured") {
     Cluster cluster(Config{}, "self", /*has_seeds=*/false, Random(1));
     Output out;
     cluster.start(at(0s), out);
@@ -410,7 +410,7 @@ TEST_CASE("without seeds none are asked for") {
 
 // ---- time ----
 
-TEST_CASE("a tick that is early or repeated is harmless, and deadlines always move on") {
+TEST_CASE("Cluster: an early tick has no effect, and a due tick advances the deadline") {
     Agent agent({}, /*has_seeds=*/true);
     agent.see(Kind::Join, "n");
     agent.see(Kind::Leave, "n");

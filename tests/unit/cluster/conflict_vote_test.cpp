@@ -26,9 +26,9 @@ Bytes unknown() {
 
 }  // namespace
 
-TEST_CASE("we stay with the majority of those who answer, and only with it") {
+TEST_CASE("ConflictVote: keeping the name requires a majority of any responses") {
     using Row = std::tuple<int, int, int, bool>;
-    // ours, the other's, not known: lost?
+    // votes for this node, the other, unknown; lost
     const auto [ours, other, nobodys, lost] = GENERATE(table<int, int, int, bool>({
         Row{0, 0, 0, false},
         Row{1, 0, 0, false},
@@ -55,13 +55,13 @@ TEST_CASE("we stay with the majority of those who answer, and only with it") {
     CHECK(vote.matching == static_cast<std::size_t>(ours));
 }
 
-TEST_CASE("another port is another holder") {
+TEST_CASE("ConflictVote: a different port is a vote against this node") {
     ConflictVote vote{endpoint(1), endpoint(2)};
     vote.add_response(held_at(endpoint(1).with_port(1)));
     CHECK(vote.lost());
 }
 
-TEST_CASE("what cannot be read, and what speaks of an earlier life, counts for nobody") {
+TEST_CASE("ConflictVote: ignores malformed responses and failed or left records") {
     ConflictVote vote{endpoint(1), endpoint(2)};
     vote.add_response("");
     vote.add_response("\x06");

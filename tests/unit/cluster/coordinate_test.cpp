@@ -1,4 +1,4 @@
-// Coordinates against what the reference computes: tests/vectors/serf.json, key coordinates. It was
+// Compares coordinates with Serf's results (tests/vectors/serf.json, key coordinates). Those were
 // computed without fused multiply-add, so a relative tolerance of 1e-9 is allowed.
 #include "agent/cluster/coordinates/coordinate.h"
 
@@ -55,7 +55,7 @@ void check_close(const Coordinate& ours, const Coordinate& theirs) {
 
 }  // namespace
 
-TEST_CASE("the distance of two coordinates is the reference's") {
+TEST_CASE("Coordinate: distance matches Serf") {
     const auto& cases = vectors()["coordinates"]["distance"];
     REQUIRE(cases.size() == 8);
     for (const auto& c : cases) {
@@ -65,7 +65,7 @@ TEST_CASE("the distance of two coordinates is the reference's") {
     }
 }
 
-TEST_CASE("a push moves a coordinate as the reference's") {
+TEST_CASE("Coordinate: applying a force matches Serf") {
     const auto& cases = vectors()["coordinates"]["apply_force"];
     REQUIRE(cases.size() == 4);
     for (const auto& c : cases) {
@@ -76,7 +76,7 @@ TEST_CASE("a push moves a coordinate as the reference's") {
     }
 }
 
-TEST_CASE("a sequence of round trips moves our coordinate as the reference's") {
+TEST_CASE("Vivaldi: each step of an update sequence matches Serf") {
     const auto& sequence = vectors()["coordinates"]["update_sequence"];
     Vivaldi vivaldi(Random(1), coordinate(sequence["start"]));
     REQUIRE(sequence["steps"].size() > 5);
@@ -88,7 +88,7 @@ TEST_CASE("a sequence of round trips moves our coordinate as the reference's") {
     }
 }
 
-TEST_CASE("forty-five round trips end where the reference ends") {
+TEST_CASE("Vivaldi: the result of 45 updates matches Serf") {
     const auto& run = vectors()["coordinates"]["update_long"];
     Vivaldi vivaldi(Random(1), coordinate(run["start"]));
     for (int i = 0; i < 45; ++i) {
@@ -99,7 +99,7 @@ TEST_CASE("forty-five round trips end where the reference ends") {
     check_close(vivaldi.own(), coordinate(run["coord_after"]));
 }
 
-TEST_CASE("unusable coordinates and times are refused and change nothing") {
+TEST_CASE("Vivaldi: invalid coordinates and round trips are rejected without effect") {
     using namespace std::chrono_literals;
     Vivaldi vivaldi(Random(1));
     const Coordinate before = vivaldi.own();
@@ -116,7 +116,7 @@ TEST_CASE("unusable coordinates and times are refused and change nothing") {
     CHECK(vivaldi.observe("p", {}, 0ns));
 }
 
-TEST_CASE("an ack's payload is the reference's, in both directions") {
+TEST_CASE("Coordinate: ack payloads encode and decode as in Serf") {
     std::size_t seen = 0;
     for (const auto& message : vectors()["messages"]) {
         if (message.value("type", "") != "ack-payload") {
@@ -150,7 +150,7 @@ TEST_CASE("an ack's payload is the reference's, in both directions") {
     CHECK(seen >= 2);
 }
 
-TEST_CASE("a payload of another version or of other dimensions is nothing") {
+TEST_CASE("Coordinate: a payload with the wrong version or dimensions is rejected") {
     Bytes payload;
     encode_ack_payload({}, payload);
     Bytes other_version = payload;

@@ -20,7 +20,7 @@ Bytes payload_of(const Coordinate& coordinate) {
 
 }  // namespace
 
-TEST_CASE("a round trip moves our coordinate, and tells where the peer stands") {
+TEST_CASE("Coordinates: a round trip updates the local coordinate and stores the peer's") {
     Coordinates coordinates("self", Random(1));
     CHECK(coordinates.find("self") == Coordinate{});
     CHECK_FALSE(coordinates.find("n2"));
@@ -38,7 +38,7 @@ TEST_CASE("a round trip moves our coordinate, and tells where the peer stands") 
     CHECK(coordinates.size() == 1);
 }
 
-TEST_CASE("what cannot be used changes nothing") {
+TEST_CASE("Coordinates: an invalid observation has no effect") {
     Coordinate infinite;
     infinite.vec[3] = std::numeric_limits<double>::infinity();
     const auto [payload, round_trip, readable] = GENERATE_COPY(table<Bytes, Duration, bool>({
@@ -56,7 +56,7 @@ TEST_CASE("what cannot be used changes nothing") {
     CHECK(coordinates.size() == 0);
 }
 
-TEST_CASE("a member that is forgotten stands nowhere") {
+TEST_CASE("Coordinates: forget removes a member's coordinate") {
     Coordinates coordinates("self", Random(1));
     coordinates.observe("n2", payload_of({}), 9s);
     coordinates.forget("n2");
@@ -66,7 +66,7 @@ TEST_CASE("a member that is forgotten stands nowhere") {
     CHECK(coordinates.size() == 0);
 }
 
-TEST_CASE("all coordinates are told by name, ours in its place") {
+TEST_CASE("Coordinates: lists all coordinates sorted by name, including the local one") {
     const auto own_name = GENERATE(as<Bytes>(), "a", "n2", "z");
     Coordinates coordinates(own_name, Random(1));
     for (const char* peer : {"n3", "n1"})

@@ -13,281 +13,281 @@ using namespace muster::cluster::test;
 
 namespace {
 
-constexpr std::size_t crowd = 50;
+constexpr std::size_t cluster_size = 50;
 constexpr Duration first_hold = 10s;
 
-// Holds with the words of a test.
-struct Watched {
+// Wraps a FlapDamper and checks its invariants.
+struct DamperFixture {
     void fail(Duration when, BytesView name, LamportTime ltime = 5) {
-        holds.failed(at(when), name, ltime, circumstances);
+        damper.failed(at(when), name, ltime, circumstances);
     }
     // The member fails and returns at once. Returns true if it is then held.
     bool flap(Duration when, BytesView name, LamportTime ltime = 5) {
         fail(when, name);
-        return back(when, name, ltime);
+        return rejoin(when, name, ltime);
     }
     void hold(Duration when, BytesView name) {
         REQUIRE_FALSE(flap(when, name));
         REQUIRE(flap(when, name));
     }
-    bool back(Duration when, BytesView name, LamportTime ltime = 5, bool rose = true) {
-        const bool held = holds.returned(at(when), name, {ltime, rose});
-        holds.check();
+    bool rejoin(Duration when, BytesView name, LamportTime ltime = 5, bool rose = true) {
+        const bool held = damper.returned(at(when), name, {ltime, rose});
+        damper.check();
         return held;
     }
     std::vector<Bytes> pass(Duration when) {
         std::vector<Bytes> released;
-        holds.tick(at(when), released);
-        holds.check();
+        damper.tick(at(when), released);
+        damper.check();
         return released;
     }
-    // Held until a nanosecond before that time, and not longer.
+    // Checks that the member is released exactly at `when`.
     void check_released_at(Duration when, const Bytes& name) {
-        CHECK(holds.remaining(at(when - 1s), name) == Duration(1s));
+        CHECK(damper.remaining(at(when - 1s), name) == Duration(1s));
         CHECK(pass(when - 1ns).empty());
-        CHECK(holds.held(name));
+        CHECK(damper.held(name));
         CHECK(pass(when) == std::vector<Bytes>{name});
-        CHECK_FALSE(holds.held(name));
+        CHECK_FALSE(damper.held(name));
     }
 
-    FlapDamper holds{first_hold};
-    Circumstances circumstances{.members = crowd};
+    FlapDamper damper{first_hold};
+    Circumstances circumstances{.members = cluster_size};
 };
 
 }  // namespace
 
 TEST_CASE("FlapDamper: only a failure on probation is held") {
     const bool on_probation = GENERATE(true, false);
-    Watched watched;
-    CHECK_FALSE(watched.flap(100s, "b"));
+    DamperFixture fixture;
+    CHECK_FALSE(fixture.flap(100s, "b"));
     const Duration second = 100s + min_probation - (on_probation ? 1s : 0s);
-    CHECK(watched.pass(second).empty());
-    CHECK(watched.holds.recoveries() == (on_probation ? 0 : 1));
-    CHECK(watched.flap(second, "b") == on_probation);
+    CHECK(fixture.pass(second).empty());
+    CHECK(fixture.damper.recoveries() == (on_probation ? 0 : 1));
+    CHECK(fixture.flap(second, "b") == on_probation);
 }
 
 TEST_CASE("FlapDamper: a hold outlasts the time between failures, up to 50 s") {
     const auto [uptime, hold] =
         GENERATE(table<Duration, Duration>({{1s, first_hold}, {25s, 25s}, {70s, 50s}}));
-    Watched watched;
+    DamperFixture fixture;
     Duration now = 0s;
-    REQUIRE_FALSE(watched.flap(now, "b"));
+    REQUIRE_FALSE(fixture.flap(now, "b"));
     for (int i = 0; i < 20; ++i) {
-        watched.holds.suspected("b");
+        fixture.damper.suspected("b");
         now += uptime;
-        REQUIRE(watched.flap(now, "b"));
+        REQUIRE(fixture.flap(now, "b"));
     }
-    watched.check_released_at(now + hold, "b");
-    CHECK(watched.holds.next_deadline() == never);
+    fixture.check_released_at(now + hold, "b");
+    CHECK(fixture.damper.next_deadline() == never);
 }
 
 TEST_CASE("FlapDamper: failures of a fifth of the members, and at least two, do not count") {
     const auto [members, failing, held] = GENERATE(table<std::size_t, int, bool>(
         {{3, 1, true}, {3, 2, false}, {10, 2, false}, {50, 9, true}, {50, 10, false}}));
-    Watched watched;
-    watched.circumstances.members = members;
+    DamperFixture fixture;
+    fixture.circumstances.members = members;
     for (const Duration start : {0s, 30s}) {
         for (int i = 0; i < failing; ++i) {
-            watched.fail(start + 1s * i, std::to_string(i));
+            fixture.fail(start + 1s * i, std::to_string(i));
         }
         for (int i = 0; i < failing; ++i) {
-            CHECK(watched.back(start + 20s, std::to_string(i)) == (held && start > 0s));
+            CHECK(fixture.rejoin(start + 20s, std::to_string(i)) == (held && start > 0s));
         }
     }
 }
 
 TEST_CASE("FlapDamper: a member that failed long ago does not excuse another") {
-    Watched watched;
-    watched.circumstances.members = 4;
-    watched.fail(0s, "dead");
-    watched.hold(2min, "b");
+    DamperFixture fixture;
+    fixture.circumstances.members = 4;
+    fixture.fail(0s, "dead");
+    fixture.hold(2min, "b");
 }
 
 TEST_CASE("FlapDamper: an impaired observer holds no member") {
-    Watched watched;
-    watched.circumstances.observer_impaired = true;
+    DamperFixture fixture;
+    fixture.circumstances.observer_impaired = true;
     for (int i = 0; i < 10; ++i) {
-        CHECK_FALSE(watched.flap(1s * i, "b"));
+        CHECK_FALSE(fixture.flap(1s * i, "b"));
     }
-    CHECK_FALSE(watched.holds.hold_degraded(at(10s), "b", 5, watched.circumstances));
+    CHECK_FALSE(fixture.damper.hold_degraded(at(10s), "b", 5, fixture.circumstances));
 }
 
 TEST_CASE("FlapDamper: a release that overtakes the member's return ends the hold") {
-    Watched watched;
-    watched.hold(0s, "b");
-    watched.fail(1s, "b");
-    CHECK_FALSE(watched.holds.release("b"));
-    CHECK_FALSE(watched.back(2s, "b"));
+    DamperFixture fixture;
+    fixture.hold(0s, "b");
+    fixture.fail(1s, "b");
+    CHECK_FALSE(fixture.damper.release("b"));
+    CHECK_FALSE(fixture.rejoin(2s, "b"));
 }
 
-TEST_CASE("who never failed here is never held") {
-    Watched watched;
-    CHECK_FALSE(watched.back(1s, "b"));
-    watched.holds.suspected("b");
-    watched.holds.incarnation_rose(at(2s), "b", /*tags_changed=*/false, crowd);
-    CHECK_FALSE(watched.back(3s, "b"));
-    watched.fail(3s, "b");
-    watched.holds.forget("b");  // it has left, after all
-    CHECK_FALSE(watched.back(4s, "b"));
-    CHECK_FALSE(watched.holds.held("b"));
+TEST_CASE("FlapDamper: a member with no recorded failure is never held") {
+    DamperFixture fixture;
+    CHECK_FALSE(fixture.rejoin(1s, "b"));
+    fixture.damper.suspected("b");
+    fixture.damper.incarnation_rose(at(2s), "b", /*tags_changed=*/false, cluster_size);
+    CHECK_FALSE(fixture.rejoin(3s, "b"));
+    fixture.fail(3s, "b");
+    fixture.damper.forget("b");  // the member turns out to have left
+    CHECK_FALSE(fixture.rejoin(4s, "b"));
+    CHECK_FALSE(fixture.damper.held("b"));
 }
 
 TEST_CASE("FlapDamper: a suspicion stops the timer, and a refutation restarts it") {
-    Watched watched;
-    watched.hold(100s, "b");
+    DamperFixture fixture;
+    fixture.hold(100s, "b");
     SECTION("after a suspicion") {
-        watched.holds.suspected("b");
-        CHECK(watched.holds.next_deadline() == never);
-        CHECK(watched.holds.remaining(at(105s), "b") == Duration(10s));
-        CHECK(watched.pass(200s).empty());
-        watched.holds.incarnation_rose(at(200s), "b", /*tags_changed=*/GENERATE(false, true),
-                                       crowd);
-        watched.check_released_at(210s, "b");
+        fixture.damper.suspected("b");
+        CHECK(fixture.damper.next_deadline() == never);
+        CHECK(fixture.damper.remaining(at(105s), "b") == Duration(10s));
+        CHECK(fixture.pass(200s).empty());
+        fixture.damper.incarnation_rose(at(200s), "b", /*tags_changed=*/GENERATE(false, true),
+                                        cluster_size);
+        fixture.check_released_at(210s, "b");
     }
     SECTION("without a suspicion") {
-        watched.holds.incarnation_rose(at(109s), "b", /*tags_changed=*/false, crowd);
-        watched.check_released_at(119s, "b");
+        fixture.damper.incarnation_rose(at(109s), "b", /*tags_changed=*/false, cluster_size);
+        fixture.check_released_at(119s, "b");
     }
     SECTION("after another failure") {
-        watched.fail(105s, "b");
-        CHECK_FALSE(watched.holds.held("b"));
-        CHECK(watched.holds.next_deadline() == never);
-        REQUIRE(watched.back(130s, "b"));
-        watched.check_released_at(140s, "b");
+        fixture.fail(105s, "b");
+        CHECK_FALSE(fixture.damper.held("b"));
+        CHECK(fixture.damper.next_deadline() == never);
+        REQUIRE(fixture.rejoin(130s, "b"));
+        fixture.check_released_at(140s, "b");
     }
 }
 
-TEST_CASE("a new life is not held, but for the fourth in ten minutes") {
-    Watched watched;
+TEST_CASE("FlapDamper: a restart is held only if it is the fourth in ten minutes") {
+    DamperFixture fixture;
     for (const LamportTime life : {6U, 7U, 8U}) {
-        CHECK_FALSE(watched.flap(Duration(1min) * life, "b", life));
+        CHECK_FALSE(fixture.flap(Duration(1min) * life, "b", life));
     }
-    watched.fail(14min, "b", 8);
-    // The wire knows of it before its join intent is heard: held, until that is.
-    SECTION("the fourth") {
-        REQUIRE(watched.back(15min, "b", 8));
-        CHECK_FALSE(watched.holds.joined(at(15min), "b", 9));
-        CHECK(watched.holds.held("b"));
-        CHECK_FALSE(watched.holds.joined(at(15min), "b", 10));
-        CHECK_FALSE(watched.pass(20min).empty());
+    fixture.fail(14min, "b", 8);
+    // SWIM reports the return before the join intent arrives. The member is held in between.
+    SECTION("the fourth restart stays held") {
+        REQUIRE(fixture.rejoin(15min, "b", 8));
+        CHECK_FALSE(fixture.damper.joined(at(15min), "b", 9));
+        CHECK(fixture.damper.held("b"));
+        CHECK_FALSE(fixture.damper.joined(at(15min), "b", 10));
+        CHECK_FALSE(fixture.pass(20min).empty());
     }
-    SECTION("when the first three are long ago") {
-        REQUIRE(watched.back(16min - 1s, "b", 8));
-        CHECK(watched.holds.joined(at(16min), "b", 9));
-        CHECK_FALSE(watched.holds.held("b"));
-        CHECK(watched.holds.next_deadline() == never);
+    SECTION("restarts older than ten minutes do not count") {
+        REQUIRE(fixture.rejoin(16min - 1s, "b", 8));
+        CHECK(fixture.damper.joined(at(16min), "b", 9));
+        CHECK_FALSE(fixture.damper.held("b"));
+        CHECK(fixture.damper.next_deadline() == never);
     }
-    SECTION("another address is one, whatever it says") {
-        CHECK_FALSE(watched.holds.returned(at(16min), "b", {7, true, /*moved=*/true}));
-        watched.fail(16min, "b", 8);
-        CHECK_FALSE(watched.holds.returned(at(17min), "b", {7, true, /*moved=*/true}));
-        watched.fail(16min, "b", 8);
-        CHECK_FALSE(watched.holds.returned(at(18min), "b", {7, true, /*moved=*/true}));
-        watched.fail(16min, "b", 8);
-        CHECK(watched.holds.returned(at(19min), "b", {7, true, /*moved=*/true}));
+    SECTION("an address change counts as a restart regardless of the intent") {
+        CHECK_FALSE(fixture.damper.returned(at(16min), "b", {7, true, /*moved=*/true}));
+        fixture.fail(16min, "b", 8);
+        CHECK_FALSE(fixture.damper.returned(at(17min), "b", {7, true, /*moved=*/true}));
+        fixture.fail(16min, "b", 8);
+        CHECK_FALSE(fixture.damper.returned(at(18min), "b", {7, true, /*moved=*/true}));
+        fixture.fail(16min, "b", 8);
+        CHECK(fixture.damper.returned(at(19min), "b", {7, true, /*moved=*/true}));
     }
-    SECTION("an intent that is not newer is no new life") {
-        REQUIRE(watched.back(16min - 1s, "b", 7));
-        CHECK_FALSE(watched.holds.joined(at(16min), "b", 8));
-        CHECK(watched.holds.held("b"));
+    SECTION("a stale intent is not a restart") {
+        REQUIRE(fixture.rejoin(16min - 1s, "b", 7));
+        CHECK_FALSE(fixture.damper.joined(at(16min), "b", 8));
+        CHECK(fixture.damper.held("b"));
     }
 }
 
-TEST_CASE("a fifth of the members is never held for being half broken") {
-    FlapDamper holds{first_hold};
+TEST_CASE("FlapDamper: holds fewer than a fifth of the members as degraded") {
+    FlapDamper damper{first_hold};
     for (int i = 0; i < 9; ++i) {
-        CHECK(holds.hold_degraded(at(0s), "n" + std::to_string(i), 5, {crowd}));
+        CHECK(damper.hold_degraded(at(0s), "n" + std::to_string(i), 5, {cluster_size}));
     }
-    CHECK_FALSE(holds.hold_degraded(at(0s), "n3", 5, {crowd}));  // it is already
-    CHECK_FALSE(holds.hold_degraded(at(0s), "n9", 5, {crowd}));
-    CHECK_FALSE(holds.held("n9"));
+    CHECK_FALSE(damper.hold_degraded(at(0s), "n3", 5, {cluster_size}));  // already held
+    CHECK_FALSE(damper.hold_degraded(at(0s), "n9", 5, {cluster_size}));
+    CHECK_FALSE(damper.held("n9"));
     std::vector<Bytes> released;
-    holds.tick(at(first_hold), released);
+    damper.tick(at(first_hold), released);
     CHECK(released.size() == 9);
-    CHECK(holds.hold_degraded(at(first_hold), "n9", 5, {crowd}));
-    holds.check();
+    CHECK(damper.hold_degraded(at(first_hold), "n9", 5, {cluster_size}));
+    damper.check();
 }
 
-TEST_CASE("where half of the members must refute again and again, it is the network") {
+TEST_CASE("FlapDamper: blames the network if half of the members keep refuting") {
     const int restless = GENERATE(24, 25);  // of fifty
     const bool network = restless == 25;
-    Watched watched;
+    DamperFixture fixture;
     const auto all_refute = [&](Duration when) {
         for (int i = 0; i < restless; ++i) {
-            watched.holds.incarnation_rose(at(when), "n" + std::to_string(i),
-                                           /*tags_changed=*/false, crowd);
+            fixture.damper.incarnation_rose(at(when), "n" + std::to_string(i),
+                                            /*tags_changed=*/false, cluster_size);
         }
     };
-    REQUIRE(watched.holds.hold_degraded(at(1s), "n3", 5, {crowd}));
+    REQUIRE(fixture.damper.hold_degraded(at(1s), "n3", 5, {cluster_size}));
     for (const Duration when : {2s, 3s, 4s, 5s}) {
         all_refute(when);
     }
-    // What it refutes does not prolong its hold, and nobody is held for refuting.
-    CHECK(watched.holds.remaining(at(5s), "n3") == (network ? first_hold - 4s : first_hold));
-    CHECK(watched.holds.hold_degraded(at(6s), "n9", 5, {crowd}) == !network);
-    watched.holds.check();
-    // The minute before counts, and no other.
-    CHECK(watched.holds.hold_degraded(at(119s), "n8", 5, {crowd}) == !network);
-    CHECK(watched.holds.hold_degraded(at(120s), "n7", 5, {crowd}));
-    watched.holds.check();
+    // If the network is at fault, refutations neither extend a hold nor start one.
+    CHECK(fixture.damper.remaining(at(5s), "n3") == (network ? first_hold - 4s : first_hold));
+    CHECK(fixture.damper.hold_degraded(at(6s), "n9", 5, {cluster_size}) == !network);
+    fixture.damper.check();
+    // Refutations count until the end of the following minute.
+    CHECK(fixture.damper.hold_degraded(at(119s), "n8", 5, {cluster_size}) == !network);
+    CHECK(fixture.damper.hold_degraded(at(120s), "n7", 5, {cluster_size}));
+    fixture.damper.check();
 }
 
-TEST_CASE("holds that we are told of in our own join begin when their member appears") {
-    Watched watched;
-    watched.holds.import_hold(at(0s), "b", 7s, 5);
-    CHECK_FALSE(watched.holds.held("b"));
-    SECTION("soon") {
-        REQUIRE(watched.back(1s, "b"));
-        watched.check_released_at(8s, "b");
+TEST_CASE("FlapDamper: an imported hold starts when its member appears") {
+    DamperFixture fixture;
+    fixture.damper.import_hold(at(0s), "b", 7s, 5);
+    CHECK_FALSE(fixture.damper.held("b"));
+    SECTION("the member appears soon") {
+        REQUIRE(fixture.rejoin(1s, "b"));
+        fixture.check_released_at(8s, "b");
     }
-    SECTION("with a new life") {
-        CHECK_FALSE(watched.back(1s, "b", 6));
+    SECTION("the member has restarted") {
+        CHECK_FALSE(fixture.rejoin(1s, "b", 6));
     }
-    SECTION("too late") {
-        CHECK_FALSE(watched.back(601s, "b"));
+    SECTION("the member appears too late") {
+        CHECK_FALSE(fixture.rejoin(601s, "b"));
     }
-    SECTION("only once") {
-        REQUIRE(watched.back(1s, "b"));
-        watched.pass(8s);
-        CHECK_FALSE(watched.back(9s, "b"));
+    SECTION("the hold applies only once") {
+        REQUIRE(fixture.rejoin(1s, "b"));
+        fixture.pass(8s);
+        CHECK_FALSE(fixture.rejoin(9s, "b"));
     }
-    SECTION("and never for longer than ten minutes") {
-        watched.holds.import_hold(at(0s), "b", 100h, 5);
-        REQUIRE(watched.back(1s, "b"));
-        watched.check_released_at(601s, "b");
+    SECTION("the hold is capped at ten minutes") {
+        fixture.damper.import_hold(at(0s), "b", 100h, 5);
+        REQUIRE(fixture.rejoin(1s, "b"));
+        fixture.check_released_at(601s, "b");
     }
-    SECTION("no time at all is no hold") {
-        watched.holds.import_hold(at(0s), "b", -1s, 5);
-        CHECK_FALSE(watched.back(1s, "b"));
+    SECTION("a negative duration is ignored") {
+        fixture.damper.import_hold(at(0s), "b", -1s, 5);
+        CHECK_FALSE(fixture.rejoin(1s, "b"));
     }
 }
 
-TEST_CASE("what does not count any more is forgotten") {
-    Watched watched;
-    watched.holds.incarnation_rose(at(0s), "restless", /*tags_changed=*/false, crowd);
-    watched.holds.incarnation_rose(at(0s), "other tags", /*tags_changed=*/true, crowd);
-    watched.holds.import_hold(at(0s), "expected", 5s, 1);
-    watched.fail(0s, "failed");
-    watched.hold(0s, "held");
-    CHECK(watched.holds.record_count() == 4);
-    watched.pass(10s);
-    watched.holds.sweep(at(59s));
-    CHECK(watched.holds.record_count() == 3);
-    watched.holds.sweep(at(10min - 1ns));
-    CHECK(watched.holds.record_count() == 2);
-    watched.holds.sweep(at(10min + 1ns));
-    CHECK(watched.holds.record_count() == 1);  // the failed one, until it is reaped
-    watched.holds.forget("failed");
-    CHECK(watched.holds.record_count() == 0);
+TEST_CASE("FlapDamper: sweep removes expired records") {
+    DamperFixture fixture;
+    fixture.damper.incarnation_rose(at(0s), "restless", /*tags_changed=*/false, cluster_size);
+    fixture.damper.incarnation_rose(at(0s), "other tags", /*tags_changed=*/true, cluster_size);
+    fixture.damper.import_hold(at(0s), "expected", 5s, 1);
+    fixture.fail(0s, "failed");
+    fixture.hold(0s, "held");
+    CHECK(fixture.damper.record_count() == 4);
+    fixture.pass(10s);
+    fixture.damper.sweep(at(59s));
+    CHECK(fixture.damper.record_count() == 3);
+    fixture.damper.sweep(at(10min - 1ns));
+    CHECK(fixture.damper.record_count() == 2);
+    fixture.damper.sweep(at(10min + 1ns));
+    CHECK(fixture.damper.record_count() == 1);  // the failed one, until it is reaped
+    fixture.damper.forget("failed");
+    CHECK(fixture.damper.record_count() == 0);
 }
 
-TEST_CASE("holds go over the wire as names and milliseconds") {
-    Watched watched;
-    watched.hold(0s, "b");
-    watched.hold(1s, "a");
-    watched.holds.suspected("a");
+TEST_CASE("FlapDamper: holds are encoded as names and milliseconds") {
+    DamperFixture fixture;
+    fixture.hold(0s, "b");
+    fixture.hold(1s, "a");
+    fixture.damper.suspected("a");
     Bytes bytes;
-    write_held(watched.holds.export_holds(at(2500us)), bytes);
+    write_held(fixture.damper.export_holds(at(2500us)), bytes);
     CHECK(bytes == from_hex("82a161cd2710a162cd270e"));
 
     swim::Scratch scratch;
@@ -302,7 +302,7 @@ TEST_CASE("holds go over the wire as names and milliseconds") {
     CHECK(held[1].remaining == 9998ms);
 }
 
-TEST_CASE("a map of holds that is none is refused, and no hold is longer than ten minutes") {
+TEST_CASE("read_held: rejects a malformed map and caps holds at ten minutes") {
     struct Case {
         Bytes bytes;
         bool read;
@@ -327,11 +327,11 @@ TEST_CASE("a map of holds that is none is refused, and no hold is longer than te
     }
 }
 
-TEST_CASE("holds keep their invariants under anything that happens") {
+TEST_CASE("FlapDamper: invariants hold under random operations") {
     const auto seed = GENERATE(range(1U, 21U));
     CAPTURE(seed);
     Random random(seed);
-    FlapDamper holds{first_hold};
+    FlapDamper damper{first_hold};
     Duration now{};
     std::vector<Bytes> released;
     for (int step = 0; step < 600; ++step) {
@@ -339,37 +339,37 @@ TEST_CASE("holds keep their invariants under anything that happens") {
         const Bytes name = "n" + std::to_string(random.below(std::uint64_t{8}));
         switch (random.below(std::uint64_t{8})) {
             case 0:
-                holds.failed(at(now), name, random.below(std::uint64_t{20}), {crowd});
+                damper.failed(at(now), name, random.below(std::uint64_t{20}), {cluster_size});
                 break;
             case 1:
             case 2:
-                holds.returned(at(now), name,
-                               {random.below(std::uint64_t{20}), random.chance(0.5)});
+                damper.returned(at(now), name,
+                                {random.below(std::uint64_t{20}), random.chance(0.5)});
                 break;
             case 3:
-                holds.incarnation_rose(at(now), name, random.chance(0.3), crowd);
+                damper.incarnation_rose(at(now), name, random.chance(0.3), cluster_size);
                 break;
             case 4:
-                holds.suspected(name);
+                damper.suspected(name);
                 break;
             case 5:
-                holds.joined(at(now), name, random.below(std::uint64_t{30}));
+                damper.joined(at(now), name, random.below(std::uint64_t{30}));
                 break;
             case 6:
-                holds.import_hold(at(now), name, 9s, 3);
+                damper.import_hold(at(now), name, 9s, 3);
                 break;
             default:
-                random.chance(0.2) ? holds.forget(name) : holds.sweep(at(now));
+                random.chance(0.2) ? damper.forget(name) : damper.sweep(at(now));
                 break;
         }
-        holds.check();
+        damper.check();
         released.clear();
-        holds.tick(at(now), released);
-        holds.check();
+        damper.tick(at(now), released);
+        damper.check();
         for (const Bytes& each : released) {
-            CHECK_FALSE(holds.held(each));
+            CHECK_FALSE(damper.held(each));
         }
-        for (const FlapDamper::Hold& hold : holds.list(at(now))) {
+        for (const FlapDamper::Hold& hold : damper.list(at(now))) {
             CHECK(hold.remaining <= max_hold_time);
             CHECK(hold.remaining > Duration::zero());
         }

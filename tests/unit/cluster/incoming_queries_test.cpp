@@ -18,7 +18,7 @@ IncomingQueryState until(Duration deadline) {
 
 }  // namespace
 
-TEST_CASE("a query is kept until its deadline, and its handle is used once") {
+TEST_CASE("IncomingQueries: keeps a query until its deadline and never reuses its handle") {
     IncomingQueries heard(8);
     const QueryHandle first = heard.add(until(2s));
     const QueryHandle second = heard.add(until(1s));
@@ -33,7 +33,7 @@ TEST_CASE("a query is kept until its deadline, and its handle is used once") {
     CHECK(heard.add(until(3s)) > second);
 }
 
-TEST_CASE("a flood of patient queries pushes itself out, and not the others") {
+TEST_CASE("IncomingQueries: a flood of long-lived queries does not evict short-lived ones") {
     IncomingQueries heard(3);
     const QueryHandle honest = heard.add(until(3s));
     for (int i = 0; i < 1000; ++i) {

@@ -22,7 +22,7 @@ Intent timed(Intent intent, LamportTime ltime) {
 
 }  // namespace
 
-TEST_CASE("a Lamport clock never goes back, and ends instead of starting over") {
+TEST_CASE("LamportClock: never decreases, and saturates at the maximum") {
     LamportClock clock;
     CHECK(clock.increment() == 1);
     clock.witness(5);
@@ -36,7 +36,7 @@ TEST_CASE("a Lamport clock never goes back, and ends instead of starting over") 
     CHECK(clock.increment() == max_lamport_time);
 }
 
-TEST_CASE("what a newer intent does depends on the member's status alone") {
+TEST_CASE("evaluate_intent: a newer intent's effect depends only on the member's status") {
     // 36 of these cases are golden vectors as well: vectors_test.cpp.
     const auto [intent, before, verdict] = GENERATE(table<Intent, Status, Verdict>({
         {join, Status::None, {true, Status::None, true, false}},
@@ -58,7 +58,7 @@ TEST_CASE("what a newer intent does depends on the member's status alone") {
     CHECK(evaluate_intent(before, 10, intent) == verdict);
 }
 
-TEST_CASE("an intent that is not newer than the status does nothing") {
+TEST_CASE("evaluate_intent: a stale intent has no effect") {
     const Status status =
         GENERATE(Status::None, Status::Alive, Status::Leaving, Status::Left, Status::Failed);
     const Intent intent = GENERATE(join, leave, prune);
@@ -67,7 +67,7 @@ TEST_CASE("an intent that is not newer than the status does nothing") {
           Verdict{false, status, false, false});
 }
 
-TEST_CASE("an intent about an unknown name is news once, and again only with a later time") {
+TEST_CASE("RecentIntents: accepts another intent for a name only with a later time") {
     RecentIntents intents(1U << 20U);
     CHECK(intents.add(at(0s), "n", timed(join, 5)));
     CHECK_FALSE(intents.add(at(1s), "n", timed(join, 5)));
@@ -81,7 +81,7 @@ TEST_CASE("an intent about an unknown name is news once, and again only with a l
     CHECK(intents.count() == 1);
 }
 
-TEST_CASE("an intent is kept until it has been silent for the timeout") {
+TEST_CASE("RecentIntents: an intent expires unless it is renewed within the timeout") {
     RecentIntents intents(1U << 20U);
     intents.add(at(0s), "old", timed(join, 1));
     intents.add(at(0s), "renewed", timed(join, 1));
@@ -96,7 +96,7 @@ TEST_CASE("an intent is kept until it has been silent for the timeout") {
     CHECK(intents.size() == 0);
 }
 
-TEST_CASE("a flood of names stays within the bound, and drops nothing that was there") {
+TEST_CASE("RecentIntents: stays bounded in a flood without evicting existing entries") {
     constexpr std::size_t bound = 100000;
     RecentIntents intents(bound);
     REQUIRE(intents.add(at(0s), "first", timed(leave, 1)));
@@ -108,7 +108,7 @@ TEST_CASE("a flood of names stays within the bound, and drops nothing that was t
     CHECK(intents.size() <= bound);
     CHECK(refused > 9000);
     CHECK(intents.find("first") != nullptr);
-    // What is known can still be superseded.
+    // An existing entry can still be superseded.
     CHECK(intents.add(at(2s), "first", timed(join, 2)));
     CHECK_FALSE(intents.add(at(2s), Bytes(2 * bound, 'x'), timed(join, 1)));
 }

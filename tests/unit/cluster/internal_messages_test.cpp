@@ -1,4 +1,4 @@
-// The payloads of Serf's own queries and answers against the reference's bytes.
+// Compares the payloads of internal queries and responses with Serf's bytes.
 #include "agent/cluster/wire/internal_messages.h"
 
 #include <catch2/catch.hpp>
@@ -62,7 +62,7 @@ void check_key_response(const json& said, const Bytes& bytes) {
 
 }  // namespace
 
-TEST_CASE("answers about names, and about keys, are the reference's, byte for byte") {
+TEST_CASE("Internal messages: conflict and key payloads match Serf byte for byte") {
     std::size_t checked = 0;
     for (const json& vector : vectors().at("messages")) {
         const auto type = vector.at("type").get<std::string>();
@@ -87,7 +87,7 @@ TEST_CASE("answers about names, and about keys, are the reference's, byte for by
     CHECK(checked == 8);
 }
 
-TEST_CASE("a payload that is cut off anywhere is refused, and its error names it") {
+TEST_CASE("Internal messages: a truncated payload is rejected, and the error names its type") {
     for (const json& vector : vectors().at("messages")) {
         const auto type = vector.at("type").get<std::string>();
         const Bytes bytes = from_hex(vector.at("hex"));
@@ -109,7 +109,7 @@ TEST_CASE("a payload that is cut off anywhere is refused, and its error names it
     }
 }
 
-TEST_CASE("impossible values are refused") {
+TEST_CASE("Internal messages: out-of-range values are rejected") {
     CHECK_FALSE(decode_conflict_response("\x06\x81\xa6Status\x05"));
     CHECK_FALSE(decode_conflict_response("\x06\x81\xa4Port\xce\x00\x01\x00\x00"));
     CHECK_FALSE(decode_key_response("\x08\x81\xa4Keys\xdd\xff\xff\xff\xff"));

@@ -11,15 +11,15 @@ using namespace muster::cluster::test;
 
 using Kind = swim::WireEvent::Kind;
 
-TEST_CASE("of queries that are hidden, those known by name are heard, and others by the mark") {
+TEST_CASE("Internal queries: known names are delivered, and others depend on the muster tag") {
     const auto [name, filter, mark, heard] =
         GENERATE(table<BytesView, std::pair<Bytes, Bytes>, Bytes, bool>({
             {trace_query, known_query_filter(), "1", true},
             {trace_query, known_query_filter(), "1d", true},
-            {"muster:later", known_query_filter(), "1", false},  // as we are to a later release
+            {"muster:later", known_query_filter(), "1", false},  // from a newer release
             {"muster:later", all_musterds_filter(), "1", true},
-            {"muster:later", all_musterds_filter(), "", false},  // as an agent of Serf has it
-            {beacon_query, known_query_filter(), "1", false},    // it is no question
+            {"muster:later", all_musterds_filter(), "", false},  // as on a Serf agent
+            {beacon_query, known_query_filter(), "1", false},    // needs no response
         }));
     CAPTURE(name, filter.second, mark);
     Agent agent;
@@ -39,7 +39,7 @@ TEST_CASE("of queries that are hidden, those known by name are heard, and others
     query.source = "n2";
     query.timeout = std::chrono::seconds(5);
     agent.from = endpoint(2);
-    agent.hear(query);
+    agent.receive(query);
     CHECK(agent.out.broadcasts.size() == 1);
     CHECK(agent.out.queries.size() == (heard ? 1 : 0));
     CHECK(agent.out.directs.size() == (heard ? 1 : 0));  // the ack
@@ -48,25 +48,25 @@ TEST_CASE("of queries that are hidden, those known by name are heard, and others
     }
 }
 
-TEST_CASE("a beacon moves the clock, and is not worth a write to the disk") {
+TEST_CASE("Internal queries: a beacon advances the query clock but not the saved clock") {
     Agent agent;
     const Endpoint source = endpoint(2);
-    const auto hear = [&](BytesView name, LamportTime ltime) {
+    const auto receive = [&](BytesView name, LamportTime ltime) {
         Query query;
         query.ip = source.ip();
         query.port = 7946;
         query.ltime = ltime;
         query.name = name;
-        agent.hear(query);
+        agent.receive(query);
         return agent.cluster.clocks().query;
     };
-    CHECK(hear("load", 5) == 5);
-    CHECK(hear(beacon_query, 9) == 5);
+    CHECK(receive("load", 5) == 5);
+    CHECK(receive(beacon_query, 9) == 5);
     CHECK(agent.cluster.query_time() == 10);
-    // One that comes late counts for itself.
-    CHECK(hear("load", 7) == 7);
-    CHECK(hear(beacon_query, 10) == 7);
-    // What others have beyond that is not known to be of beacons.
+    // An ordinary query that arrives late advances the saved clock to its own time.
+    CHECK(receive("load", 7) == 7);
+    CHECK(receive(beacon_query, 10) == 7);
+    // A peer's clock beyond the last beacon may be due to ordinary queries, so it is saved.
     PushPull state;
     state.query_ltime = 11;
     agent.merge(state);

@@ -21,7 +21,7 @@ Bytes answer(bool done, const std::string& message, const std::vector<std::strin
 
 }  // namespace
 
-TEST_CASE("a key query has its name, and only its name is one") {
+TEST_CASE("key_action: maps exactly the key query names to their actions") {
     for (const KeyAction action :
          {KeyAction::Install, KeyAction::Use, KeyAction::Remove, KeyAction::List}) {
         CHECK(key_action(query_name(action)) == action);
@@ -31,7 +31,7 @@ TEST_CASE("a key query has its name, and only its name is one") {
     CHECK_FALSE(key_action("_serf_list-key"));
 }
 
-TEST_CASE("a key of a wrong size is refused before anybody is asked") {
+TEST_CASE("validate_key: rejects a key of the wrong size") {
     for (const std::size_t size : {16U, 24U, 32U}) {
         CHECK_FALSE(validate_key(KeyAction::Install, Bytes(size, 'k')));
     }
@@ -43,12 +43,12 @@ TEST_CASE("a key of a wrong size is refused before anybody is asked") {
     CHECK(validate_key(KeyAction::List, "k"));
 }
 
-TEST_CASE("a round is complete when everybody who was alive has answered") {
+TEST_CASE("KeyRounds: a round completes when all initially live members have responded") {
     KeyRounds rounds;
     rounds.add(5, 77, {"a", "b", "c"});
     CHECK_FALSE(rounds.add_response(4, "a", answer(true, "")));
     CHECK_FALSE(rounds.add_response(5, "a", answer(true, "")));
-    // Somebody who joined or is leaving does not stand in for one who was alive.
+    // A response from a new or leaving member does not replace an expected one.
     CHECK_FALSE(rounds.add_response(5, "x", answer(true, "")));
     CHECK_FALSE(rounds.add_response(5, "b", answer(true, "already there")));
     CHECK(rounds.add_response(5, "c", answer(true, "")));
@@ -62,7 +62,7 @@ TEST_CASE("a round is complete when everybody who was alive has answered") {
     CHECK(report.silent.empty());
 }
 
-TEST_CASE("who is silent is named, in the reference's words for the whole") {
+TEST_CASE("KeyRounds: reports silent members, with Serf's error text") {
     KeyRounds rounds;
     rounds.add(5, 77, {"a", "b", "c"});
     rounds.add_response(5, "a", answer(true, ""));
@@ -71,7 +71,7 @@ TEST_CASE("who is silent is named, in the reference's words for the whole") {
     CHECK(report.silent == std::vector<Bytes>{"b", "c"});
 }
 
-TEST_CASE("a failure anywhere is the outcome, and every member's words are kept") {
+TEST_CASE("KeyRounds: any failure fails the round, and each member's message is kept") {
     KeyRounds rounds;
     rounds.add(5, 77, {"a", "b", "c", "d"});
     rounds.add_response(5, "a", answer(true, ""));
@@ -86,7 +86,7 @@ TEST_CASE("a failure anywhere is the outcome, and every member's words are kept"
     CHECK(report.messages.at("d").find("Failed to decode key query response: ") == 0);
 }
 
-TEST_CASE("keys are tallied, and the primary ones") {
+TEST_CASE("KeyRounds: counts installed and primary keys") {
     KeyRounds rounds;
     rounds.add(5, 77, {"a", "b"});
     rounds.add_response(5, "a", answer(true, "", {"K1", "K2"}));
@@ -97,7 +97,7 @@ TEST_CASE("keys are tallied, and the primary ones") {
     CHECK(report.key_lists.at("a") == std::vector<std::string>{"K1", "K2"});
 }
 
-TEST_CASE("a list that does not fit is cut as by the reference") {
+TEST_CASE("fit_key_response: truncates an oversized key list as Serf does") {
     const json& vector = vectors().at("key_list_truncation");
     const std::size_t limit = vector.at("limit");
     for (const json& row : vector.at("rows")) {
@@ -122,7 +122,7 @@ TEST_CASE("a list that does not fit is cut as by the reference") {
     }
 }
 
-TEST_CASE("an error that does not fit is cut, and still one") {
+TEST_CASE("fit_key_response: a truncated error is still an error") {
     const auto fits = [](BytesView payload) { return payload.size() <= 100; };
     const Bytes payload = fit_key_response({false, std::string(5000, 'e'), {}}, false, 100, fits);
     const auto response = decode_key_response(payload);

@@ -16,7 +16,7 @@ using Ring = LamportBuffer<Happened>;
 
 }  // namespace
 
-TEST_CASE("what is news, known and too old is the reference's") {
+TEST_CASE("LamportBuffer: classifies new, duplicate and old items as Serf does") {
     const auto& vector = vectors().at("user_events").at("sequence");
     Ring ring(vector.at("buffer"));
     LamportClock clock;
@@ -32,7 +32,7 @@ TEST_CASE("what is news, known and too old is the reference's") {
     }
 }
 
-TEST_CASE("what happened before the given time is too old") {
+TEST_CASE("LamportBuffer: rejects items older than the ignore_before time") {
     const auto& vector = vectors().at("user_events").at("min_time");
     Ring ring(512);
     ring.ignore_before(vector.at("event_min_time"));
@@ -48,7 +48,7 @@ TEST_CASE("what happened before the given time is too old") {
     }
 }
 
-TEST_CASE("a flood of large items stays bounded, and leaves room again when its time is over") {
+TEST_CASE("LamportBuffer: bounds the total size and frees space when a slot is reused") {
     struct Size {
         std::size_t operator()(const Bytes& item) const { return item.size(); }
     };
@@ -58,12 +58,12 @@ TEST_CASE("a flood of large items stays bounded, and leaves room again when its 
     CHECK(ring.insert(3, 2, Bytes(41, 'b')) == Verdict::Duplicate);
     CHECK(ring.insert(3, 2, Bytes(40, 'c')) == Verdict::New);
     CHECK(ring.insert(4, 3, "d") == Verdict::Duplicate);
-    // The place of time 1 is taken over.
+    // Time 5 reuses the slot of time 1.
     CHECK(ring.insert(6, 5, Bytes(60, 'e')) == Verdict::New);
     CHECK(ring.insert(6, 3, "d") == Verdict::Duplicate);
 }
 
-TEST_CASE("a flood at one time stays bounded") {
+TEST_CASE("LamportBuffer: bounds the number of items per Lamport time") {
     Ring ring(4);
     std::size_t news = 0;
     for (int i = 0; i < 5000; ++i) {

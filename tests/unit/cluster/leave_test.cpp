@@ -12,7 +12,7 @@ using Phase = GracefulLeave::Phase;
 
 namespace {
 
-// Deadlines are bracketed: nothing happens a nanosecond before, everything at them.
+// Checks that the phase changes exactly at the deadline, and not a nanosecond earlier.
 void check_deadline(GracefulLeave& leave, TimePoint deadline, Phase before, Phase then) {
     CHECK(leave.next_deadline() == deadline);
     leave.tick(deadline - 1ns);
@@ -23,7 +23,7 @@ void check_deadline(GracefulLeave& leave, TimePoint deadline, Phase before, Phas
 
 }  // namespace
 
-TEST_CASE("a graceful leave tells the others, leaves the wire, lingers, and has left") {
+TEST_CASE("GracefulLeave: broadcasts the intent, leaves SWIM, lingers and completes") {
     GracefulLeave leave(Config{});
     CHECK(leave.phase() == Phase::Running);
     CHECK(leave.next_deadline() == never);
@@ -39,7 +39,7 @@ TEST_CASE("a graceful leave tells the others, leaves the wire, lingers, and has 
     CHECK(leave.next_deadline() == never);
 }
 
-TEST_CASE("a graceful leave of which nobody takes notice goes on, and ends in bounded time") {
+TEST_CASE("GracefulLeave: completes in bounded time if nothing is transmitted") {
     GracefulLeave leave(Config{});
     leave.start(at(0s), BroadcastId{7});
     check_deadline(leave, at(5s), Phase::Broadcasting, Phase::LeavingWire);
@@ -47,7 +47,7 @@ TEST_CASE("a graceful leave of which nobody takes notice goes on, and ends in bo
     check_deadline(leave, at(10200ms), Phase::Lingering, Phase::Left);
 }
 
-TEST_CASE("who is alone leaves without telling and without lingering") {
+TEST_CASE("GracefulLeave: a lone member neither broadcasts nor lingers") {
     GracefulLeave leave(Config{});
     leave.start(at(0s), std::nullopt);
     CHECK(leave.phase() == Phase::LeavingWire);
@@ -55,7 +55,7 @@ TEST_CASE("who is alone leaves without telling and without lingering") {
     CHECK(leave.phase() == Phase::Left);
 }
 
-TEST_CASE("news out of order do not move a leave") {
+TEST_CASE("GracefulLeave: ignores out-of-order notifications") {
     GracefulLeave leave(Config{});
     leave.wire_left(at(0s));
     leave.transmitted(at(0s), no_broadcast);
@@ -75,7 +75,7 @@ TEST_CASE("news out of order do not move a leave") {
     CHECK(leave.phase() == Phase::Left);
 }
 
-TEST_CASE("each forced leave ends once: with its broadcast, or at its deadline with an error") {
+TEST_CASE("ForcedLeaves: each request completes once, on transmission or with a timeout") {
     ForcedLeaves forced;
     std::vector<RequestDone> done;
     CHECK(forced.next_deadline() == never);

@@ -1,4 +1,4 @@
-// The member table against a naive one, under random commands.
+// Compares the member table with a naive model under random operations.
 #include <catch2/catch.hpp>
 #include <map>
 #include <optional>
@@ -19,7 +19,7 @@ constexpr Duration failed_for = 40s;
 constexpr Duration left_for = 70s;
 constexpr Duration prune_delay = 6s;
 
-// Serf's table as its rules read, without an index, an agenda or a count.
+// A direct implementation of Serf's rules, without indexes, deadline queues or counters.
 class Model {
 public:
     struct Entry {
@@ -35,7 +35,7 @@ public:
         entry.status = "alive";
         entry.suspect = false;
         entry.prune.reset();
-        say("member-join", name);
+        emit("member-join", name);
     }
     void leave(TimePoint now, BytesView name) {
         const auto found = entries.find(name);
@@ -46,16 +46,16 @@ public:
         if (found->second.status == "leaving") {
             found->second.status = "left";
             found->second.gone = now;
-            say("member-leave", name);
+            emit("member-leave", name);
         } else if (found->second.status == "alive") {
             found->second.status = "failed";
             found->second.gone = now;
-            say("member-failed", name);
+            emit("member-failed", name);
         }
     }
     void update(BytesView name) {
         if (entries.count(name) > 0) {
-            say("member-update", name);
+            emit("member-update", name);
         }
     }
     void suspect(BytesView name, bool suspect) {
@@ -63,7 +63,7 @@ public:
         if (found != entries.end() &&
             (found->second.status == "alive" || found->second.status == "leaving")) {
             found->second.suspect = suspect;
-            say(suspect ? "member-suspect" : "member-cleared", name);
+            emit(suspect ? "member-suspect" : "member-cleared", name);
         }
     }
     void intent(TimePoint now, BytesView name, const Intent& intent) {
@@ -83,7 +83,7 @@ public:
             entry.status = "leaving";
         } else if (entry.status == "failed") {
             entry.status = "left";
-            say("member-leave", name);
+            emit("member-leave", name);
         }
         if (intent.prune && entry.status == "leaving") {
             entry.prune = now + prune_delay;
@@ -108,27 +108,27 @@ public:
     }
 
     std::map<Bytes, Entry, std::less<>> entries;
-    std::vector<std::string> said;
+    std::vector<std::string> emitted;
 
 private:
-    void say(const char* kind, BytesView name) {
-        said.push_back(std::string(kind) + ":" + Bytes(name) + ":" +
-                       entries.find(name)->second.status);
+    void emit(const char* kind, BytesView name) {
+        emitted.push_back(std::string(kind) + ":" + Bytes(name) + ":" +
+                          entries.find(name)->second.status);
     }
     void erase(BytesView name) {
-        say("member-reap", name);
+        emit("member-reap", name);
         entries.erase(Bytes(name));
     }
 };
 
 void compare(const Members& members, Model& model, Members::Events& events) {
-    // Those whose time comes at one moment may go in any order.
-    std::vector<std::string> said = words(events);
-    std::sort(said.begin(), said.end());
-    std::sort(model.said.begin(), model.said.end());
-    REQUIRE(said == model.said);
+    // Simultaneous events may be emitted in any order.
+    std::vector<std::string> emitted = summarize(events);
+    std::sort(emitted.begin(), emitted.end());
+    std::sort(model.emitted.begin(), model.emitted.end());
+    REQUIRE(emitted == model.emitted);
     events.clear();
-    model.said.clear();
+    model.emitted.clear();
 
     REQUIRE(members.table().size() == model.entries.size());
     std::map<std::string, std::size_t> counts;
@@ -148,7 +148,7 @@ void compare(const Members& members, Model& model, Members::Events& events) {
 
 }  // namespace
 
-TEST_CASE("the member table is Serf's, whatever happens to it") {
+TEST_CASE("Members: matches a model of Serf's table under random operations") {
     const std::uint64_t seed = GENERATE(range<std::uint64_t>(1, 21));
     INFO("seed " << seed);
     Random random(seed);

@@ -31,7 +31,7 @@ struct Fixture {
 
 }  // namespace
 
-TEST_CASE("an event says everything about the change that it reports") {
+TEST_CASE("Members: an event carries every detail of the change") {
     Fixture f;
     swim::WireEvent joined = wire(Kind::Join, "n");
     joined.incarnation = 7;
@@ -53,7 +53,7 @@ TEST_CASE("an event says everything about the change that it reports") {
     CHECK(f.member("n").since == at(1s));
 }
 
-TEST_CASE("a suspicion is a flag beside the status, and ends with it") {
+TEST_CASE("Members: suspicion is a separate flag, cleared by a refutation or a failure") {
     Fixture f;
     f.join(at(0s), "n");
     f.members.suspected(wire(Kind::Suspect, "n"), f.events);
@@ -65,16 +65,16 @@ TEST_CASE("a suspicion is a flag beside the status, and ends with it") {
     f.members.suspected(wire(Kind::Suspect, "n"), f.events);
     f.fail(at(9s), "n");
     CHECK_FALSE(f.member("n").suspect);
-    CHECK(words(f.events) == Words{"member-join:n:alive", "member-suspect:n:alive",
-                                   "member-cleared:n:alive", "member-suspect:n:alive",
-                                   "member-failed:n:failed"});
+    CHECK(summarize(f.events) == Strings{"member-join:n:alive", "member-suspect:n:alive",
+                                         "member-cleared:n:alive", "member-suspect:n:alive",
+                                         "member-failed:n:failed"});
     f.members.suspected(wire(Kind::Suspect, "n"), f.events);
     CHECK_FALSE(f.member("n").suspect);
     CHECK(f.events.size() == 5);
     f.members.check();
 }
 
-TEST_CASE("reports about members that are not known change nothing") {
+TEST_CASE("Members: ignores SWIM events about unknown members") {
     Fixture f;
     f.fail(at(0s), "n");
     f.members.updated(wire(Kind::Update, "n"), record(), f.events);
@@ -84,7 +84,7 @@ TEST_CASE("reports about members that are not known change nothing") {
     CHECK(f.members.index() == 0);
 }
 
-TEST_CASE("an update takes over address, tags and versions, and leaves the status alone") {
+TEST_CASE("Members: an update changes the address and tags but not the status") {
     Fixture f;
     f.join(at(0s), "n");
     f.intent(at(1s), "n", Intent::Kind::Leave, 5);
@@ -96,7 +96,7 @@ TEST_CASE("an update takes over address, tags and versions, and leaves the statu
     CHECK(f.member("n").since == at(1s));
 }
 
-TEST_CASE("the index rises with every change, also with those that are no event") {
+TEST_CASE("Members: every change increments the index, even without an event") {
     Fixture f;
     f.join(at(0s), "n");
     CHECK(f.members.index() == 1);
@@ -111,7 +111,7 @@ TEST_CASE("the index rises with every change, also with those that are no event"
     CHECK(f.events.back().index == 4);
 }
 
-TEST_CASE("an incarnation that rises without an event is reported, and no event") {
+TEST_CASE("Members: a refreshed incarnation is recorded without an event") {
     Fixture f;
     f.join(at(0s), "n");
     swim::WireEvent risen = wire(Kind::Refreshed, "n");
@@ -125,7 +125,7 @@ TEST_CASE("an incarnation that rises without an event is reported, and no event"
     CHECK(f.events.size() == 1);
 }
 
-TEST_CASE("failed members are reaped after their time, left ones after theirs, others never") {
+TEST_CASE("Members: reaps only failed and left members, each after its own timeout") {
     Fixture f;
     for (const char* name : {"alive", "leaving", "left", "failed"}) {
         f.join(at(0s), name);
@@ -139,17 +139,17 @@ TEST_CASE("failed members are reaped after their time, left ones after theirs, o
     f.members.reap(at(10s) + 2h, 2h, 3h, f.events);
     CHECK(f.events.empty());
     f.members.reap(at(10s) + 2h + 1ns, 2h, 3h, f.events);
-    CHECK(words(f.events) == Words{"member-reap:failed:failed"});
+    CHECK(summarize(f.events) == Strings{"member-reap:failed:failed"});
     CHECK(f.events[0].to == Status::None);
     CHECK(f.events[0].cause.kind == swim::CauseKind::Reaped);
     f.members.reap(at(10s) + 3h + 1ns, 2h, 3h, f.events);
-    CHECK(words(f.events) == Words{"member-reap:failed:failed", "member-reap:left:left"});
+    CHECK(summarize(f.events) == Strings{"member-reap:failed:failed", "member-reap:left:left"});
     f.members.reap(at(1000h), 2h, 3h, f.events);
     CHECK(f.members.table().size() == 2);
     f.members.check();
 }
 
-TEST_CASE("a failed member that is forced to leave keeps the time of its failure") {
+TEST_CASE("Members: after a forced leave, the reap timeout still runs from the failure") {
     Fixture f;
     f.join(at(0s), "n");
     f.fail(at(10s), "n");
@@ -160,7 +160,7 @@ TEST_CASE("a failed member that is forced to leave keeps the time of its failure
     CHECK(f.members.find("n") == nullptr);
 }
 
-TEST_CASE("a member that returns has no departure any more") {
+TEST_CASE("Members: rejoining resets the reap timeout") {
     Fixture f;
     f.join(at(0s), "n");
     f.fail(at(10s), "n");
@@ -174,7 +174,7 @@ TEST_CASE("a member that returns has no departure any more") {
     f.members.check();
 }
 
-TEST_CASE("a prune of a leaving member waits, and is called off if the member stays") {
+TEST_CASE("Members: pruning a leaving member is delayed, and cancelled if it rejoins") {
     Fixture f;
     f.join(at(0s), "n");
     f.intent(at(0s), "n", Intent::Kind::Leave, 5, /*prune=*/true);
@@ -182,24 +182,24 @@ TEST_CASE("a prune of a leaving member waits, and is called off if the member st
     f.members.prune(at(6s) - 1ns, f.events);
     CHECK(f.member("n").status == Status::Leaving);
 
-    SECTION("it stays silent") {
+    SECTION("the member does not respond") {
         f.members.prune(at(6s), f.events);
-        CHECK(words(f.events) == Words{"member-join:n:alive", "member-reap:n:leaving"});
+        CHECK(summarize(f.events) == Strings{"member-join:n:alive", "member-reap:n:leaving"});
         CHECK(f.members.table().empty());
     }
-    SECTION("it says that it stays") {
+    SECTION("the member refutes the leave") {
         f.intent(at(5s), "n", Intent::Kind::Join, 6);
         f.members.prune(at(24h), f.events);
         CHECK(f.member("n").status == Status::Alive);
     }
-    SECTION("it goes before") {
+    SECTION("the member leaves before the prune") {
         f.fail(at(5s), "n");
         CHECK(f.member("n").status == Status::Left);
         f.members.prune(at(6s), f.events);
-        CHECK(words(f.events) ==
-              Words{"member-join:n:alive", "member-leave:n:left", "member-reap:n:left"});
+        CHECK(summarize(f.events) ==
+              Strings{"member-join:n:alive", "member-leave:n:left", "member-reap:n:left"});
     }
-    SECTION("it goes and comes back before") {
+    SECTION("the member leaves and rejoins before the prune") {
         f.fail(at(4s), "n");
         f.join(at(5s), "n");
         f.members.prune(at(24h), f.events);
@@ -209,7 +209,7 @@ TEST_CASE("a prune of a leaving member waits, and is called off if the member st
     CHECK(f.members.next_prune() == never);
 }
 
-TEST_CASE("a full table gives up who departed first, and never who is on the wire") {
+TEST_CASE("Members: a full table evicts the earliest departure but never a live member") {
     Fixture f;
     f.members = Members(3);
     f.join(at(0s), "a");
@@ -219,7 +219,7 @@ TEST_CASE("a full table gives up who departed first, and never who is on the wir
     f.fail(at(1s), "b");
     f.events.clear();
     f.join(at(3s), "d");
-    CHECK(words(f.events) == Words{"member-reap:b:failed", "member-join:d:alive"});
+    CHECK(summarize(f.events) == Strings{"member-reap:b:failed", "member-join:d:alive"});
     f.join(at(3s), "e");
     f.join(at(3s), "f");
     CHECK(f.members.find("a") == nullptr);

@@ -34,7 +34,7 @@ void check_slot(const PushPull::Slot& slot, const json& decoded) {
     }
 }
 
-// The vectors write a ring in three ways: whole, by its used slots, or in words when it is empty.
+// The vectors give an event buffer in full, as its used slots, or as "N nils" if it is empty.
 void check_ring(const PushPull& state, const json& ring) {
     if (ring.is_string()) {
         CHECK(ring == std::to_string(state.slots) + " nils");
@@ -85,7 +85,7 @@ void check_vector(const Result<Message>& message, const Bytes& bytes, const json
     }
 }
 
-// True if the vector is of a message that is decoded here.
+// Checks a leave, join or push/pull vector. Returns false for any other type.
 bool check_vector(const json& vector) {
     const std::string type = vector.at("type");
     const Bytes bytes = from_hex(vector.at("hex"));
@@ -115,7 +115,7 @@ bool decodes(BytesView message) {
     }
 }
 
-// One field of a record with this encoded value, as a whole message.
+// Returns a complete message whose only field has this encoded value.
 Bytes with_field(const std::string& field, BytesView value) {
     Bytes body;
     if (field == "B") {
@@ -162,8 +162,7 @@ PushPull sample_state() {
 
 }  // namespace
 
-TEST_CASE(
-    "every golden leave, join and push/pull decodes to its meaning, and encodes to its bytes") {
+TEST_CASE("Serf messages: leave, join and push/pull match the golden vectors") {
     std::size_t checked = 0;
     for (const char* group : {"messages", "live_messages"}) {
         for (const json& vector : vectors().at(group)) {
@@ -173,8 +172,8 @@ TEST_CASE(
     CHECK(checked == 26);
 }
 
-TEST_CASE("a field is read in every form that a reference version accepts, and in no other") {
-    // Accepted by the reference, but written by nobody: a list from a map, a string from an array.
+TEST_CASE("Serf messages: accepts the field encodings that Serf accepts") {
+    // Serf accepts a map as a list and an array as a string, but no encoder writes these.
     const std::set<std::string> not_taken = {"L map", "S array"};
     std::size_t checked = 0;
     for (const json& vector : vectors().at("decoder_acceptance").at("cases")) {
@@ -193,7 +192,7 @@ TEST_CASE("a field is read in every form that a reference version accepts, and i
     CHECK(checked == 46);
 }
 
-TEST_CASE("a record is read with unknown, doubled and missing fields, but not as an array") {
+TEST_CASE("Serf messages: a record may have unknown, repeated or missing fields, but is a map") {
     // The name in a leave with this body; "refused" if it does not decode.
     const auto name_in = [](const std::string& hex) {
         const Bytes message = from_hex("00" + hex);
@@ -211,7 +210,7 @@ TEST_CASE("a record is read with unknown, doubled and missing fields, but not as
     CHECK(name_in("82a3585858d40107" + node_a) == "a");
     CHECK(name_in("81d9044e6f6465a161") == "a");
     CHECK(name_in("81c4044e6f6465a161") == "a");
-    CHECK(name_in("81a46e6f6465a161").empty());  // a key in lower case is another one
+    CHECK(name_in("81a46e6f6465a161").empty());  // keys are case-sensitive
     CHECK(name_in("81" + node_a + "ffff") == "a");
 
     CHECK(name_in("9301a161c2") == "refused");
@@ -220,7 +219,7 @@ TEST_CASE("a record is read with unknown, doubled and missing fields, but not as
     CHECK(name_in("81a44e6f6465a261") == "refused");
 }
 
-TEST_CASE("a message that is cut off anywhere is refused, and nothing beyond its end is read") {
+TEST_CASE("Serf messages: a truncated message is rejected without reading past its end") {
     const std::vector<Bytes> messages = {encoded(Leave{300, "node-a", true}),
                                          encoded(Join{70000, "node-a"}), encoded(sample_state())};
     for (const Bytes& message : messages) {
@@ -235,7 +234,7 @@ TEST_CASE("a message that is cut off anywhere is refused, and nothing beyond its
     }
 }
 
-TEST_CASE("an error names the message, the field, what was expected and what was found") {
+TEST_CASE("Serf messages: an error names the message, field, and expected and found values") {
     using Catch::Matchers::EndsWith;
     using Catch::Matchers::StartsWith;
     const std::string leave = decode_leave(from_hex("0081a54c54696d65a178")).error().text;
@@ -251,7 +250,7 @@ TEST_CASE("an error names the message, the field, what was expected and what was
         "push/pull message, field LeftMembers: expected at most 262144 entries, found 4294967295");
 }
 
-TEST_CASE("a count that promises more than the limit is refused before anything is kept") {
+TEST_CASE("Serf messages: a count over the limit is rejected") {
     swim::Scratch scratch;
     const Bytes slots =
         "\x02\x81\xa6"
@@ -273,7 +272,7 @@ TEST_CASE("a count that promises more than the limit is refused before anything 
     CHECK_FALSE(decode_push_pull(events, scratch));
 }
 
-TEST_CASE("of a name's status times in one state the last one counts") {
+TEST_CASE("Serf messages: the last of a member's duplicate status times wins") {
     swim::Scratch scratch;
     const auto state = decode_push_pull(
         "\x02\x81\xacStatusLTimes\x84\xa1"
@@ -290,7 +289,7 @@ TEST_CASE("of a name's status times in one state the last one counts") {
     CHECK(state->status_ltimes[1].ltime == 3);
 }
 
-TEST_CASE("any push/pull state survives its own encoding") {
+TEST_CASE("Serf messages: random push/pull states round-trip") {
     const std::uint64_t seed = GENERATE(range<std::uint64_t>(1, 50));
     INFO("seed " << seed);
     Random random(seed);

@@ -5,7 +5,7 @@
 using namespace muster;
 using namespace muster::cluster;
 
-TEST_CASE("the mark says who is a musterd, and who of them is drained") {
+TEST_CASE("MusterTag: identifies musterd agents and whether they are drained") {
     struct Given {
         const char* text;
         bool marked, drained;
@@ -15,7 +15,7 @@ TEST_CASE("the mark says who is a musterd, and who of them is drained") {
         {"1d", true, true},
         {"1v01234567c89abcdefn3p100", true, false},
         {"1v01234567c89abcdefn3p100d", true, true},
-        // A priority is decimal: the `d` of a hexadecimal digit is none of ours.
+        // The priority is decimal. A hexadecimal digit `d` is not the drained flag.
         {"1v01234567c89abcded", true, false},
         {"1v01234567c89abcdedn3pd", true, false},
         {"1x", true, false},
@@ -30,12 +30,12 @@ TEST_CASE("the mark says who is a musterd, and who of them is drained") {
     CHECK(is_drained(tags) == given.drained);
 }
 
-TEST_CASE("an agent of Serf has no mark, and is never drained") {
+TEST_CASE("MusterTag: a Serf agent has no muster tag and is never drained") {
     CHECK_FALSE(has_muster_tag({{"role", "muster"}}));
     CHECK_FALSE(is_drained({{"role", "1d"}}));
 }
 
-TEST_CASE("a mark is read as it was written") {
+TEST_CASE("MusterTag: round-trips through the metadata") {
     const Bytes mark = GENERATE(Bytes("1"), Bytes("1v01234567c89abcdefn3p0"));
     for (const bool drained : {false, true}) {
         const auto meta = encode_local_meta({{"role", "web"}}, mark, drained);
@@ -47,7 +47,7 @@ TEST_CASE("a mark is read as it was written") {
     }
 }
 
-TEST_CASE("tags that fit beside the mark fit beside that of a drained agent") {
+TEST_CASE("MusterTag: draining does not change which tags fit") {
     std::size_t most = 0;
     for (std::size_t size = 480; size < 512; ++size) {
         const Tags tags{{"t", Bytes(size, 'x')}};

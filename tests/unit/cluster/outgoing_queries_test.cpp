@@ -23,7 +23,7 @@ Judged take(OutgoingQueries& open, Duration when, LamportTime ltime, std::uint32
 
 }  // namespace
 
-TEST_CASE("an answer counts for the query of its time and id, once for each member") {
+TEST_CASE("OutgoingQueries: matches responses by time and ID, once per member") {
     OutgoingQueries open(8);
     open.add(query(5, 50, 10s));
     open.add(query(6, 60, 10s, /*acks=*/false));
@@ -39,7 +39,7 @@ TEST_CASE("an answer counts for the query of its time and id, once for each memb
     CHECK(open.match(at(1s), {0, "d", 50, 5, BytesView()}).query->request == 7);
 }
 
-TEST_CASE("a query ends at its deadline, and takes nothing from then on") {
+TEST_CASE("OutgoingQueries: a query expires at its deadline and accepts no later response") {
     OutgoingQueries open(8);
     open.add(query(5, 50, 10s));
     open.add(query(6, 60, 4s));
@@ -56,7 +56,7 @@ TEST_CASE("a query ends at its deadline, and takes nothing from then on") {
     CHECK(open.size() == 0);
 }
 
-TEST_CASE("invented names do not make a query grow without bound") {
+TEST_CASE("OutgoingQueries: bounds the number of responders per query") {
     OutgoingQueries open(1);
     CHECK_FALSE(open.full());
     open.add(query(5, 50, 10s));

@@ -23,7 +23,7 @@ double apart(const std::optional<PlanePoint>& a, const std::optional<PlanePoint>
 
 }  // namespace
 
-TEST_CASE("members that lie on a plane in space keep their distances on the map") {
+TEST_CASE("project_to_plane: preserves the distances between coplanar members") {
     // A square of 10 ms, tilted, in three of the dimensions; its sides are equal.
     const double half = 0.005;
     const double part = half * std::sqrt(0.5);
@@ -36,7 +36,7 @@ TEST_CASE("members that lie on a plane in space keep their distances on the map"
     CHECK(apart(places[0], places[2]) == Approx(0.01 * std::sqrt(2.0)));
 }
 
-TEST_CASE("the longest way is across, the next one down, and the middle is at nought") {
+TEST_CASE("project_to_plane: centres the points and puts the widest spread on the x axis") {
     const auto places = project_to_plane({at("a", {0, 0, 0.03}), at("b", {0, 0, -0.03}),
                                           at("c", {0.01, 0, 0}), at("d", {-0.01, 0, 0})});
     CHECK(places[0]->x == Approx(0.03));
@@ -45,14 +45,14 @@ TEST_CASE("the longest way is across, the next one down, and the middle is at no
     CHECK(std::abs(places[2]->y) == Approx(0.01));
 }
 
-TEST_CASE("a map of one, of none, and of those who are at one place is no accident") {
+TEST_CASE("project_to_plane: handles no members, one member and coincident members") {
     CHECK(project_to_plane({}).empty());
     CHECK(project_to_plane({at("a", {1, 2, 3})})[0]->x == Approx(0).margin(1e-9));
     const auto places = project_to_plane({at("a", {}), at("b", {})});
     CHECK(apart(places[0], places[1]) == 0);
 }
 
-TEST_CASE("a coordinate that is nonsense has no place, and moves no other") {
+TEST_CASE("project_to_plane: omits an invalid coordinate without moving the others") {
     const std::vector<NamedCoordinate> sound{at("a", {0.01}), at("b", {-0.01})};
     const auto before = project_to_plane(sound);
     for (const double nonsense : {1e300, -11.0, std::numeric_limits<double>::infinity(),

@@ -1,4 +1,4 @@
-// Queries through the whole Serf layer: asked, heard, answered, collected.
+// Tests sending, receiving and responding to queries through Cluster.
 #include "agent/cluster/queries/queries.h"
 
 #include <catch2/catch.hpp>
@@ -17,12 +17,12 @@ using Kind = swim::WireEvent::Kind;
 
 namespace {
 
-const Endpoint asker_at = endpoint(77);
+const Endpoint origin_address = endpoint(77);
 
-Query asked_by_another(LamportTime ltime, std::uint32_t id, std::uint32_t flags = 0) {
+Query remote_query(LamportTime ltime, std::uint32_t id, std::uint32_t flags = 0) {
     Query query;
-    query.ip = asker_at.ip();
-    query.port = asker_at.port();
+    query.ip = origin_address.ip();
+    query.port = origin_address.port();
     query.flags = flags;
     query.id = id;
     query.ltime = ltime;
@@ -33,7 +33,7 @@ Query asked_by_another(LamportTime ltime, std::uint32_t id, std::uint32_t flags 
     return query;
 }
 
-// "self" at .1 with these tags, and "n2" to "n<count>" at .2 and so on.
+// Returns an agent "self" at 10.0.0.1 that knows "n2" to "n<count>" at 10.0.0.2 and up.
 Agent with_others(std::uint8_t count, Config config = {}) {
     Agent agent(config);
     for (std::uint8_t i = 2; i <= count; ++i) {
@@ -49,8 +49,8 @@ QueryRequest request(const Bytes& name, bool acks = false) {
     return wanted;
 }
 
-// Asks, and answers the query as it was broadcast. The bytes live in the agent's output.
-Query ask(Agent& agent, const QueryRequest& wanted, RequestId id = 7) {
+// Sends a query and returns it as broadcast. The result points into the agent's output.
+Query send_query(Agent& agent, const QueryRequest& wanted, RequestId id = 7) {
     static swim::Scratch scratch;
     agent.out.clear();
     const auto refused = agent.cluster.query(agent.now, id, wanted, agent.out);
@@ -59,9 +59,9 @@ Query ask(Agent& agent, const QueryRequest& wanted, RequestId id = 7) {
     return *decode_query(agent.out.broadcasts[0].message, scratch);
 }
 
-// "ack n2", "response n2 payload", "done" of each answer, and the request.
-Words answers(const Output& out) {
-    Words all;
+// Formats each reply as "ack n2", "response n2 payload" or "done", and checks its request ID.
+Strings replies_of(const Output& out) {
+    Strings all;
     for (const QueryReply& answer : out.replies) {
         CHECK(answer.request == 7);
         all.push_back(answer.kind == QueryReply::Kind::Done ? "done"
@@ -82,7 +82,7 @@ Bytes response(const Query& query, BytesView from, BytesView payload, std::uint3
 
 }  // namespace
 
-TEST_CASE("the default timeout is the reference's") {
+TEST_CASE("Queries: the default timeout matches Serf") {
     const json& vector = vectors().at("query_timeout");
     for (const json& row : vector.at("rows")) {
         INFO(row);
@@ -92,7 +92,7 @@ TEST_CASE("the default timeout is the reference's") {
     }
 }
 
-TEST_CASE("queries are told and passed on as by the reference") {
+TEST_CASE("Queries: delivery and rebroadcast match Serf") {
     const json& vector = vectors().at("queries");
     Agent agent;
     Tags tags;
@@ -103,7 +103,7 @@ TEST_CASE("queries are told and passed on as by the reference") {
                              {endpoint(1), *encode_tags(tags), {}}, agent.out);
     for (const json& step : vector.at("steps")) {
         INFO(step);
-        Query query = asked_by_another(step.at("ltime"), step.at("id"), step.at("flags"));
+        Query query = remote_query(step.at("ltime"), step.at("id"), step.at("flags"));
         query.name = "q";
         std::vector<Bytes> filters;
         if (!step.at("filters").is_null()) {
@@ -113,25 +113,25 @@ TEST_CASE("queries are told and passed on as by the reference") {
         }
         query.filters.assign(filters.begin(), filters.end());
         const Bytes message = encoded(query);
-        agent.hear_bytes(message);
-        Words told;
+        agent.receive_bytes(message);
+        Strings told;
         for (const IncomingQuery& heard : agent.out.queries) {
             told.push_back("query:" + heard.name + ":" + std::to_string(heard.ltime));
         }
-        CHECK(told == step.at("delivered").get<Words>());
+        CHECK(told == step.at("delivered").get<Strings>());
         CHECK(agent.out.broadcasts.size() == (step.at("rebroadcast").get<bool>() ? 1 : 0));
         CHECK(agent.cluster.query_time() == step.at("query_clock_after"));
     }
 }
 
-// ---- asking ----
+// ---- sending ----
 
-TEST_CASE("a query of ours is stamped, told here, and sent to everybody") {
+TEST_CASE("Queries: a local query is timestamped, delivered locally and broadcast") {
     Agent agent = with_others(3);
     QueryRequest wanted = request("load", /*acks=*/true);
     wanted.payload = "now";
     wanted.relay_factor = 2;
-    const Query query = ask(agent, wanted);
+    const Query query = send_query(agent, wanted);
     CHECK(query.ltime == 1);
     CHECK(query.name == "load");
     CHECK(query.payload == BytesView("now"));
@@ -147,16 +147,16 @@ TEST_CASE("a query of ours is stamped, told here, and sent to everybody") {
     REQUIRE(agent.out.done.size() == 1);
     CHECK(agent.out.done[0].request == 7);
     CHECK(agent.out.done[0].ltime == 1);
-    // We hear it ourselves, and our own ack takes no packet.
-    CHECK(answers(agent.out) == Words{"ack self"});
+    // The query is delivered locally, and the local ack needs no packet.
+    CHECK(replies_of(agent.out) == Strings{"ack self"});
     CHECK(agent.out.directs.empty());
     REQUIRE(agent.out.queries.size() == 1);
     CHECK(agent.out.queries[0].deadline == agent.now + 3200ms);
 }
 
-TEST_CASE("answers are collected once for each member, and the end is told once") {
+TEST_CASE("Queries: reports each member's response once, and completion once") {
     Agent agent = with_others(3);
-    const Query query = ask(agent, request("load", /*acks=*/true));
+    const Query query = send_query(agent, request("load", /*acks=*/true));
     const QueryHandle own = agent.out.queries.at(0).handle;
     const Bytes ack = response(query, "n2", "", response_is_ack);
     const Bytes yes = response(query, "n2", "yes");
@@ -168,40 +168,40 @@ TEST_CASE("answers are collected once for each member, and the end is told once"
     }
     CHECK_FALSE(agent.cluster.respond(agent.now, own, "mine", agent.out));
     CHECK(agent.out.directs.empty());
-    CHECK(answers(agent.out) == Words{"ack n2", "response n2 yes", "response self mine"});
+    CHECK(replies_of(agent.out) == Strings{"ack n2", "response n2 yes", "response self mine"});
     agent.pass(3200ms - 1ns);
-    CHECK(answers(agent.out).empty());
+    CHECK(replies_of(agent.out).empty());
     agent.pass(1ns);
-    CHECK(answers(agent.out) == Words{"done"});
-    agent.hear_bytes(response(query, "n3", "late"));
+    CHECK(replies_of(agent.out) == Strings{"done"});
+    agent.receive_bytes(response(query, "n3", "late"));
     CHECK(agent.out.replies.empty());
     agent.pass(1h);
     CHECK(agent.out.replies.empty());
 }
 
-TEST_CASE("an ack that was not asked for is no answer") {
+TEST_CASE("Queries: an unrequested ack is ignored") {
     Agent agent = with_others(3);
-    const Query query = ask(agent, request("load"));
+    const Query query = send_query(agent, request("load"));
     CHECK(agent.out.replies.empty());
-    agent.hear_bytes(response(query, "n2", "", response_is_ack));
+    agent.receive_bytes(response(query, "n2", "", response_is_ack));
     CHECK(agent.out.replies.empty());
 }
 
-TEST_CASE("a query that does not match ourselves is sent, and not told here") {
+TEST_CASE("Queries: a query that filters out its sender is broadcast but not delivered locally") {
     Agent agent = with_others(3);
     QueryRequest wanted = request("load", /*acks=*/true);
     wanted.filter_nodes = {"n2"};
     wanted.timeout = 700ms;
-    const Query query = ask(agent, wanted);
+    const Query query = send_query(agent, wanted);
     CHECK(query.timeout == 700ms);
     CHECK(query.filters.size() == 1);
     CHECK(agent.out.queries.empty());
     CHECK(agent.out.replies.empty());
     agent.pass(700ms);
-    CHECK(answers(agent.out) == Words{"done"});
+    CHECK(replies_of(agent.out) == Strings{"done"});
 }
 
-TEST_CASE("what cannot be asked is refused, and nothing has happened") {
+TEST_CASE("Queries: a query that exceeds a limit is rejected without side effects") {
     Config config;
     config.max_queries = 2;
     Agent agent = with_others(3, config);
@@ -221,42 +221,42 @@ TEST_CASE("what cannot be asked is refused, and nothing has happened") {
     patient.timeout = 25h;
     CHECK(refusal(patient) == "query timeout must be between 0 and 24 hours");
     CHECK(agent.cluster.query_time() == 1);
-    ask(agent, request("load"));
-    ask(agent, request("load"));
+    send_query(agent, request("load"));
+    send_query(agent, request("load"));
     CHECK(refusal(request("load")) ==
           "cannot send the query: this agent has reached its limit of 2 open queries (see "
           "max_queries)");
     agent.pass(4s);
-    ask(agent, request("load"));
+    send_query(agent, request("load"));
     PushPull state;
     state.query_ltime = max_lamport_time - 1;
     agent.merge(state, /*join_of_ours=*/true);
-    agent.hear(asked_by_another(max_lamport_time - 1, 1));
+    agent.receive(remote_query(max_lamport_time - 1, 1));
     agent.pass(4s);
     CHECK(refusal(request("load")) ==
           "cannot send the query: the cluster's query clock has reached its maximum");
 }
 
-TEST_CASE("a query whose encoding just fits is sent") {
+TEST_CASE("Queries: a query exactly at the size limit is sent") {
     Agent agent = with_others(3);
     QueryRequest wanted = request("load");
-    ask(agent, wanted);
-    // Longer payloads have a head of three bytes instead of the nil's one.
+    send_query(agent, wanted);
+    // A long payload has a three-byte header, whereas nil takes one byte.
     const std::size_t around = agent.out.broadcasts[0].message.size() + 2;
     wanted.payload = Bytes(1024 - around, 'x');
-    ask(agent, wanted);
+    send_query(agent, wanted);
     CHECK(agent.out.broadcasts[0].message.size() == 1024);
     wanted.payload.push_back('x');
     CHECK(agent.cluster.query(agent.now, 7, wanted, agent.out));
 }
 
-// ---- answering ----
+// ---- responding ----
 
-TEST_CASE("another's query is acked at once, told, and answered once, in time") {
+TEST_CASE("Queries: a peer's query is acked, delivered, and takes one response by its deadline") {
     Agent agent = with_others(3);
-    agent.hear(asked_by_another(9, 90, query_wants_ack));
+    agent.receive(remote_query(9, 90, query_wants_ack));
     REQUIRE(agent.out.directs.size() == 1);
-    CHECK(agent.out.directs[0].to == asker_at);
+    CHECK(agent.out.directs[0].to == origin_address);
     CHECK(agent.out.directs[0].message ==
           encoded(QueryResponse{response_is_ack, "self", 90, 9, std::nullopt}));
     REQUIRE(agent.out.queries.size() == 1);
@@ -287,16 +287,16 @@ TEST_CASE("another's query is acked at once, told, and answered once, in time") 
           "response is past the deadline");
 }
 
-TEST_CASE("a query's timeout is cut to what can be reckoned with") {
+TEST_CASE("Queries: a received timeout is clamped to between 0 and 24 hours") {
     const auto [given, until] = GENERATE(table<Duration, Duration>({
         {Duration::max(), 24h},
         {Duration::min(), 0s},
         {1s, 1s},
     }));
     Agent agent = with_others(3);
-    Query query = asked_by_another(9, 90);
+    Query query = remote_query(9, 90);
     Bytes message = encoded(query);
-    // The writer knows no negative numbers.
+    // The encoder cannot write negative numbers, so patch the bytes.
     query.timeout = Duration(0x1122334455667788);
     message = encoded(query);
     const std::size_t place = message.find("\x11\x22\x33\x44");
@@ -306,33 +306,33 @@ TEST_CASE("a query's timeout is cut to what can be reckoned with") {
         message[place + i] =
             static_cast<char>(static_cast<std::uint64_t>(given.count()) >> (56 - 8 * i));
     }
-    agent.hear_bytes(message);
+    agent.receive_bytes(message);
     REQUIRE(agent.out.queries.size() == 1);
     CHECK(agent.out.queries[0].deadline == agent.now + until);
 }
 
-TEST_CASE("copies of an answer go by way of others, marked with where they go") {
+TEST_CASE("Queries: response copies are relayed through peers with their destination") {
     Agent agent = with_others(5);
-    Query query = asked_by_another(9, 90, query_wants_ack);
+    Query query = remote_query(9, 90, query_wants_ack);
     query.relay_factor = 2;
-    agent.hear(query);
+    agent.receive(query);
     REQUIRE(agent.out.directs.size() == 3);
-    CHECK(agent.out.directs[0].to == asker_at);
+    CHECK(agent.out.directs[0].to == origin_address);
     const Bytes ack = agent.out.directs[0].message;
-    const Bytes relayed = encoded(Relay{asker_at.ip(), asker_at.port(), "asker", ack});
+    const Bytes relayed = encoded(Relay{origin_address.ip(), origin_address.port(), "asker", ack});
     for (const std::size_t i : {1U, 2U}) {
         CHECK(agent.out.directs[i].message == relayed);
-        CHECK(agent.out.directs[i].to != asker_at);
+        CHECK(agent.out.directs[i].to != origin_address);
         CHECK(agent.out.directs[i].to != endpoint(1));
     }
     CHECK(agent.out.directs[1].to != agent.out.directs[2].to);
 }
 
-TEST_CASE("copies that are too large are not sent; the answer is") {
+TEST_CASE("Queries: a response that is too large to relay is still sent directly") {
     Agent agent = with_others(5);
-    Query query = asked_by_another(9, 90);
+    Query query = remote_query(9, 90);
     query.relay_factor = 2;
-    agent.hear(query);
+    agent.receive(query);
     const QueryHandle handle = agent.out.queries.at(0).handle;
     agent.out.clear();
     CHECK_FALSE(agent.cluster.respond(agent.now, handle, Bytes(960, 'x'), agent.out));
@@ -344,57 +344,57 @@ TEST_CASE("copies that are too large are not sent; the answer is") {
         "bytes");
 }
 
-TEST_CASE("a copy for another is carried on, untouched; one for nobody is refused") {
+TEST_CASE("Queries: a relay message is forwarded unchanged unless its destination is invalid") {
     Agent agent = with_others(3);
     const Bytes inner = encoded(QueryResponse{0, "n2", 90, 9, "0.3"}) + "trailing";
-    agent.hear(Relay{asker_at.ip(), asker_at.port(), "asker", inner});
+    agent.receive(Relay{origin_address.ip(), origin_address.port(), "asker", inner});
     REQUIRE(agent.out.directs.size() == 1);
-    CHECK(agent.out.directs[0].to == asker_at);
+    CHECK(agent.out.directs[0].to == origin_address);
     CHECK(agent.out.directs[0].message == inner);
-    agent.hear(Relay{asker_at.ip(), 0, "asker", inner});
+    agent.receive(Relay{origin_address.ip(), 0, "asker", inner});
     CHECK(agent.out.directs.empty());
     CHECK(agent.out.rejected.size() == 1);
 }
 
-TEST_CASE("a query from nowhere is passed on, and not for us") {
+TEST_CASE("Queries: a query with an invalid source address is rebroadcast but not delivered") {
     Agent agent = with_others(3);
-    Query query = asked_by_another(9, 90, query_wants_ack);
+    Query query = remote_query(9, 90, query_wants_ack);
     query.ip = "abc";
-    agent.hear(query);
+    agent.receive(query);
     CHECK(agent.out.broadcasts.size() == 1);
     CHECK(agent.out.queries.empty());
     CHECK(agent.out.directs.empty());
 }
 
-TEST_CASE("who uses our name is not taken for ourselves") {
+TEST_CASE("Queries: a remote query with this node's name is not treated as local") {
     Agent agent = with_others(3);
-    Query query = asked_by_another(9, 90, query_wants_ack);
+    Query query = remote_query(9, 90, query_wants_ack);
     query.source = "self";
-    agent.hear(query);
+    agent.receive(query);
     CHECK(agent.out.directs.size() == 1);
     CHECK(agent.out.replies.empty());
 }
 
 // ---- internal queries ----
 
-TEST_CASE("a reserved query is acked, and never told to programs") {
+TEST_CASE("Queries: a query with a reserved name is acked but not delivered to clients") {
     const auto name = GENERATE(as<Bytes>(), "_serf_ping", "_serf_invented", "_serf_");
     Agent agent = with_others(3);
-    Query query = asked_by_another(9, 90, query_wants_ack);
+    Query query = remote_query(9, 90, query_wants_ack);
     query.name = name;
-    agent.hear(query);
+    agent.receive(query);
     CHECK(agent.out.directs.size() == 1);
     CHECK(agent.out.broadcasts.size() == 1);
     CHECK(agent.out.queries.empty());
     CHECK(agent.out.key_requests.empty());
 }
 
-TEST_CASE("whoever asks whose a name is gets our record of it") {
+TEST_CASE("Queries: a conflict query returns the local record of the member") {
     Agent agent = with_others(3);
-    Query query = asked_by_another(9, 90);
+    Query query = remote_query(9, 90);
     query.name = "_serf_conflict";
     query.payload = "n2";
-    agent.hear(query);
+    agent.receive(query);
     REQUIRE(agent.out.directs.size() == 1);
     swim::Scratch scratch;
     const auto answer = decode_query_response(agent.out.directs[0].message, scratch);
@@ -407,31 +407,31 @@ TEST_CASE("whoever asks whose a name is gets our record of it") {
 
     query.id = 91;
     query.payload = "stranger";
-    agent.hear(query);
+    agent.receive(query);
     REQUIRE(agent.out.directs.size() == 1);
     CHECK(agent.out.directs[0].message ==
           encoded(QueryResponse{0, "self", 91, 9, BytesView("\x06\xc0")}));
     query.id = 92;
     query.payload = "self";
-    agent.hear(query);
+    agent.receive(query);
     CHECK(agent.out.directs.empty());
 }
 
-TEST_CASE("a key query becomes a request, and its outcome an answer") {
+TEST_CASE("Queries: a key query produces a key request, whose result is sent as the response") {
     Agent agent = with_others(3);
     Bytes payload;
     encode_key_request(Bytes(32, 'k'), payload);
-    Query query = asked_by_another(9, 90);
+    Query query = remote_query(9, 90);
     query.name = "_serf_install-key";
     query.payload = payload;
-    agent.hear(query);
+    agent.receive(query);
     CHECK(agent.out.directs.empty());
     REQUIRE(agent.out.key_requests.size() == 1);
     const KeyRequest wanted = agent.out.key_requests[0];
     CHECK(wanted.action == KeyAction::Install);
     CHECK(wanted.key == Bytes(32, 'k'));
     agent.out.clear();
-    // It is not a program's to answer.
+    // A client cannot respond to a key query.
     CHECK(agent.cluster.respond(agent.now, wanted.handle, "x", agent.out));
     for (int i = 0; i < 2; ++i) {
         agent.cluster.respond_to_key_query(agent.now, wanted.handle, {true, "", {}}, agent.out);
@@ -442,14 +442,14 @@ TEST_CASE("a key query becomes a request, and its outcome an answer") {
     CHECK(agent.out.directs[0].message == encoded(QueryResponse{0, "self", 90, 9, said}));
 }
 
-TEST_CASE("a key query that would crash the reference is answered with an error") {
+TEST_CASE("Queries: a key query that would crash Serf gets an error response") {
     const auto payload = GENERATE(Payload(), Payload(BytesView("")), Payload(BytesView("\x07")),
                                   Payload(BytesView("\x07\x91")));
     Agent agent = with_others(3);
-    Query query = asked_by_another(9, 90);
+    Query query = remote_query(9, 90);
     query.name = "_serf_use-key";
     query.payload = payload;
-    agent.hear(query);
+    agent.receive(query);
     CHECK(agent.out.key_requests.empty());
     CHECK(agent.out.broadcasts.empty() == payload.value_or(BytesView()).empty());
     REQUIRE(agent.out.directs.size() == 1);
@@ -461,23 +461,22 @@ TEST_CASE("a key query that would crash the reference is answered with an error"
     CHECK(response->message.find("key request message") == 0);
 }
 
-TEST_CASE(
-    "an empty filter, which would crash the reference, matches nobody, and is not passed on") {
+TEST_CASE("Queries: an empty filter, which crashes Serf, prevents delivery and rebroadcast") {
     Agent agent = with_others(3);
-    Query query = asked_by_another(9, 90);
+    Query query = remote_query(9, 90);
     query.filters = {""};
-    agent.hear(query);
+    agent.receive(query);
     CHECK(agent.out.queries.empty());
     CHECK(agent.out.broadcasts.empty());
 }
 
 TEST_CASE("Queries: a filter that cannot be evaluated is counted and logged") {
     Agent agent = with_others(3);
-    Query query = asked_by_another(9, 90);
+    Query query = remote_query(9, 90);
     Bytes filter;
     encode(TagFilter{"role", "("}, filter);
     query.filters = {filter};
-    agent.hear(query);
+    agent.receive(query);
     CHECK(agent.out.queries.empty());
     REQUIRE(agent.out.rejected.size() == 1);
     CHECK(agent.out.rejected[0].reason == swim::RejectReason::Filter);
@@ -486,9 +485,9 @@ TEST_CASE("Queries: a filter that cannot be evaluated is counted and logged") {
                Catch::Contains("the regex for tag 'role', '(', is not valid"));
 }
 
-// ---- the keys of all ----
+// ---- cluster-wide key operations ----
 
-TEST_CASE("a change of keys ends when everybody has answered, ourselves included") {
+TEST_CASE("Queries: a key operation completes when all members, including this one, respond") {
     Agent agent = with_others(2);
     agent.out.clear();
     REQUIRE_FALSE(agent.cluster.keys(agent.now, 7, KeyAction::Install, Bytes(16, 'k'), agent.out));
@@ -503,7 +502,7 @@ TEST_CASE("a change of keys ends when everybody has answered, ourselves included
     const QueryHandle own = agent.out.key_requests[0].handle;
     Bytes good;
     encode_key_response({true, "", {}}, false, good);
-    agent.hear_bytes(response(query, "n2", good));
+    agent.receive_bytes(response(query, "n2", good));
     CHECK(agent.out.key_reports.empty());
     agent.cluster.respond_to_key_query(agent.now, own, {true, "", {}}, agent.out);
     REQUIRE(agent.out.key_reports.size() == 1);
@@ -515,7 +514,7 @@ TEST_CASE("a change of keys ends when everybody has answered, ourselves included
     CHECK(agent.out.replies.empty());
 }
 
-TEST_CASE("a change of keys that somebody does not answer ends with its time") {
+TEST_CASE("Queries: a key operation times out if a member does not respond") {
     Agent agent = with_others(3);
     agent.out.clear();
     REQUIRE_FALSE(agent.cluster.keys(agent.now, 7, KeyAction::List, "", agent.out));
@@ -530,17 +529,17 @@ TEST_CASE("a change of keys that somebody does not answer ends with its time") {
           "key size must be 16, 24 or 32 bytes");
 }
 
-// ---- our name ----
+// ---- name conflicts ----
 
 namespace {
 
-swim::WireEvent claim(BytesView name, std::uint8_t host) {
+swim::WireEvent conflict_event(BytesView name, std::uint8_t host) {
     swim::WireEvent event = wire(Kind::Conflict, name);
     event.other = endpoint(host);
     return event;
 }
 
-Query disputed(const Agent& agent, swim::Scratch& scratch) {
+Query conflict_query_of(const Agent& agent, swim::Scratch& scratch) {
     REQUIRE(agent.out.broadcasts.size() == 1);
     Query query = *decode_query(agent.out.broadcasts[0].message, scratch);
     CHECK(query.name == "_serf_conflict");
@@ -558,25 +557,25 @@ Bytes record_at(std::uint8_t host) {
 
 }  // namespace
 
-TEST_CASE("a disputed name is kept or lost as the others say") {
+TEST_CASE("Name conflict: the peers' votes decide whether the name is kept") {
     const auto [first, second, lost] = GENERATE(table<std::uint8_t, std::uint8_t, bool>({
         {std::uint8_t{1}, std::uint8_t{1}, false},
         {std::uint8_t{1}, std::uint8_t{9}, true},
         {std::uint8_t{9}, std::uint8_t{9}, true},
     }));
     Agent agent = with_others(3);
-    agent.see(claim("self", 9));
+    agent.see(conflict_event("self", 9));
     CHECK(agent.out.conflicts.size() == 1);
     swim::Scratch scratch;
     const Bytes message = agent.out.broadcasts.at(0).message;
-    const Query query = disputed(agent, scratch);
+    const Query query = conflict_query_of(agent, scratch);
     const Bytes answer2 = response(query, "n2", record_at(first));
     const Bytes answer3 = response(query, "n3", record_at(second));
-    // One dispute at a time.
-    agent.see(claim("self", 9));
+    // Only one vote runs at a time.
+    agent.see(conflict_event("self", 9));
     CHECK(agent.out.broadcasts.empty());
-    agent.hear_bytes(answer2);
-    agent.hear_bytes(answer3);
+    agent.receive_bytes(answer2);
+    agent.receive_bytes(answer3);
     CHECK_FALSE(agent.cluster.ping_acked("self"));  // the other host is alive
     agent.pass(3200ms);
     CHECK(agent.out.name_lost == lost);
@@ -588,14 +587,14 @@ TEST_CASE("a disputed name is kept or lost as the others say") {
           std::string::npos);
     CHECK(said.find("--node") != std::string::npos);
     CHECK(agent.out.replies.empty());
-    // The next claim is looked into again.
-    agent.see(claim("self", 9));
+    // A later conflict starts a new vote.
+    agent.see(conflict_event("self", 9));
     CHECK(agent.out.broadcasts.size() == 1);
 }
 
-TEST_CASE("with nobody to ask, a disputed name is kept") {
+TEST_CASE("Name conflict: the name is kept if there are no peers to vote") {
     Agent agent;
-    agent.see(claim("self", 9));
+    agent.see(conflict_event("self", 9));
     agent.pass(3200ms);
     CHECK_FALSE(agent.out.name_lost);
     REQUIRE(agent.out.notices.size() == 1);
@@ -603,16 +602,16 @@ TEST_CASE("with nobody to ask, a disputed name is kept") {
           std::string::npos);
 }
 
-TEST_CASE("another's disputed name, our own former address, or a switched-off rule start nothing") {
+TEST_CASE("Name conflict: no vote starts for a peer's name, a previous address, or if disabled") {
     Config config;
     config.name_conflict_resolution = GENERATE(true, false);
     Agent agent = with_others(3, config);
-    agent.see(claim("n2", 9));
+    agent.see(conflict_event("n2", 9));
     CHECK(agent.out.conflicts.size() == 1);
     CHECK(agent.out.broadcasts.empty());
     agent.see(wire(Kind::Update, "self"), 5);
-    agent.see(claim("self", 1));
+    agent.see(conflict_event("self", 1));
     CHECK(agent.out.broadcasts.empty());
-    agent.see(claim("self", 9));
+    agent.see(conflict_event("self", 9));
     CHECK(agent.out.broadcasts.size() == (config.name_conflict_resolution ? 1 : 0));
 }

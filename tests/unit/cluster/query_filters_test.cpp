@@ -28,7 +28,7 @@ bool matches(const QueryRequest& wanted, BytesView name, const Tags& tags) {
 
 }  // namespace
 
-TEST_CASE("filters are judged as by the reference") {
+TEST_CASE("filters_match: gives the same results as Serf") {
     const json& vector = vectors().at("queries");
     const Bytes name = vector.at("local_node");
     Tags tags;
@@ -51,7 +51,7 @@ TEST_CASE("filters are judged as by the reference") {
     CHECK(checked == 10);
 }
 
-TEST_CASE("what is asked for is met by those who are meant, and by no other") {
+TEST_CASE("filters_match: a member must satisfy all node and tag filters") {
     const auto wanted = [](std::vector<Bytes> nodes, std::vector<std::pair<Bytes, Bytes>> tags) {
         QueryRequest request;
         request.filter_nodes = std::move(nodes);
@@ -67,7 +67,7 @@ TEST_CASE("what is asked for is met by those who are meant, and by no other") {
     CHECK(matches(wanted({}, {{"absent", "^$"}}), "a", web));
 }
 
-TEST_CASE("filters are written as by the reference: nodes first, then tags") {
+TEST_CASE("encode_filters: writes node filters before tag filters, as Serf does") {
     QueryRequest request;
     request.filter_nodes = {"self"};
     request.filter_tags = {{"role", "w.b"}};
@@ -77,7 +77,7 @@ TEST_CASE("filters are written as by the reference: nodes first, then tags") {
                                          from_hex("0182a445787072a3772e62a3546167a4726f6c65")});
 }
 
-TEST_CASE("an expression that nobody could match is refused before it is asked") {
+TEST_CASE("encode_filters: rejects an invalid or oversized regex") {
     using Row = std::tuple<Bytes, const char*>;
     const auto [expression, why] = GENERATE(table<Bytes, const char*>({
         Row{"(", "the regex for tag 'role', '(', is not valid: missing ): ("},
@@ -92,7 +92,7 @@ TEST_CASE("an expression that nobody could match is refused before it is asked")
     CHECK(filters.error().text.find(why) != std::string::npos);
 }
 
-TEST_CASE("more expressions than a query may cost are for nobody") {
+TEST_CASE("Query filters: more than 16 tag filters are rejected and match no member") {
     QueryRequest request;
     request.filter_tags.assign(17, {"role", "web"});
     CHECK(encode_filters(request).error().text == "a query can filter on at most 16 tags, got 17");
@@ -105,7 +105,7 @@ TEST_CASE("more expressions than a query may cost are for nobody") {
     CHECK_FALSE(matches(filters, "a", web));
 }
 
-TEST_CASE("an expression that is slow elsewhere takes no time here") {
+TEST_CASE("Regex: matches without catastrophic backtracking") {
     const auto expression = format::Regex::compile("(a*)*b");
     REQUIRE(expression);
     CHECK_FALSE(expression->matches(Bytes(100000, 'a')));

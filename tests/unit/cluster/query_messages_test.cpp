@@ -1,4 +1,4 @@
-// Events, queries and their answers against the reference's bytes, in both directions.
+// Compares the encoding and decoding of events, queries and responses with Serf's bytes.
 #include "agent/cluster/wire/query_messages.h"
 
 #include <catch2/catch.hpp>
@@ -115,13 +115,13 @@ void check_filter(const json& said, const Bytes& bytes) {
 
 }  // namespace
 
-TEST_CASE("events, queries, responses, relays and filters are the reference's, byte for byte") {
+TEST_CASE("Query messages: events, queries, responses, relays and filters match Serf's bytes") {
     std::size_t seen = 0;
     for (const json& vector : vectors().at("messages")) {
         const auto type = vector.at("type").get<std::string>();
         INFO(vector.at("id"));
         ++seen;
-        // Two forms where the reference's versions differ: the older one's is ours.
+        // A vector has two forms where Serf's versions differ. muster writes the older one.
         for (const char* form : {"hex", "hex_head"}) {
             if (!vector.contains(form)) {
                 continue;
@@ -148,7 +148,7 @@ TEST_CASE("events, queries, responses, relays and filters are the reference's, b
     CHECK(seen >= 25);
 }
 
-TEST_CASE("a message that is cut off anywhere is refused, and its error names it") {
+TEST_CASE("Query messages: a truncated message is rejected, and the error names its type") {
     for (const json& vector : vectors().at("messages")) {
         const auto type = vector.at("type").get<std::string>();
         const Bytes bytes = from_hex(vector.at("hex"));
@@ -172,7 +172,7 @@ TEST_CASE("a message that is cut off anywhere is refused, and its error names it
     }
 }
 
-TEST_CASE("an empty filter and one of an unknown kind ask for nothing that can be met") {
+TEST_CASE("decode_filter: an empty, unknown or malformed filter decodes to neither kind") {
     for (const Bytes& bytes : {Bytes(), Bytes("\x07\x90"), Bytes("\x01\x90")}) {
         const Filter filter = decode_filter(bytes);
         CHECK_FALSE(filter.node);

@@ -28,7 +28,7 @@ Members cluster_of(std::uint8_t count, std::uint8_t protocol_max = 5) {
 
 }  // namespace
 
-TEST_CASE("relays are distinct, and none is ourselves") {
+TEST_CASE("choose_relays: returns distinct members other than this node") {
     const Members members = cluster_of(5);
     Random random(1);
     for (std::size_t count = 1; count <= 5; ++count) {
@@ -40,7 +40,7 @@ TEST_CASE("relays are distinct, and none is ourselves") {
     }
 }
 
-TEST_CASE("with fewer members than copies and one more, nothing is relayed") {
+TEST_CASE("choose_relays: returns none if there are fewer peers than copies") {
     const Members members = cluster_of(3);
     Random random(1);
     CHECK(choose_relays(members, "self", 3, random).size() == 3);
@@ -49,7 +49,7 @@ TEST_CASE("with fewer members than copies and one more, nothing is relayed") {
     CHECK(choose_relays(members, "self", 0, random).empty());
 }
 
-TEST_CASE("who does not know relays, or is not alive, is none; but counts as a member") {
+TEST_CASE("choose_relays: skips failed and old-protocol members but counts them as peers") {
     Random random(1);
     CHECK(choose_relays(cluster_of(3, 4), "self", 2, random).empty());
     Members members = cluster_of(3);
@@ -58,7 +58,7 @@ TEST_CASE("who does not know relays, or is not alive, is none; but counts as a m
     CHECK(choose_relays(members, "self", 3, random).size() == 2);
 }
 
-TEST_CASE("every member gets its turn") {
+TEST_CASE("choose_relays: chooses uniformly") {
     const Members members = cluster_of(8);
     const auto seed = GENERATE(std::uint64_t{1}, std::uint64_t{2});
     CAPTURE(seed);
@@ -76,7 +76,7 @@ TEST_CASE("every member gets its turn") {
     }
 }
 
-TEST_CASE("what is carried goes on as it came; what cannot go anywhere does not") {
+TEST_CASE("unwrap_relay: returns the inner message unchanged unless it is undeliverable") {
     const Endpoint where = endpoint(9);
     const auto direct = unwrap_relay({where.ip(), where.port(), "n9", "\x05inner"});
     REQUIRE(direct);

@@ -19,8 +19,8 @@ Agent with_peer() {
     return agent;
 }
 
-// Our own death on the wire, as swim reports it after a leave.
-void die_on_the_wire(Agent& agent) {
+// Delivers the event that SWIM emits for this node's own leave.
+void report_own_leave(Agent& agent) {
     swim::WireEvent left = wire(Kind::Leave, "self");
     left.to = swim::State::Left;
     agent.see(left);
@@ -30,7 +30,7 @@ void die_on_the_wire(Agent& agent) {
 
 // ---- joining ----
 
-TEST_CASE("a join is announced with the clock's time, which is used up by it") {
+TEST_CASE("Join: broadcasts an intent at the current time and increments the clock") {
     Agent agent = with_peer();
     agent.out.clear();
     agent.cluster.joined(agent.now, /*announce=*/true, agent.out);
@@ -40,7 +40,7 @@ TEST_CASE("a join is announced with the clock's time, which is used up by it") {
     CHECK(agent.cluster.members().find("self")->status_ltime == 1);
 }
 
-TEST_CASE("an automatic rejoin marks no new life") {
+TEST_CASE("Join: an automatic rejoin broadcasts no intent") {
     Agent agent = with_peer();
     agent.out.clear();
     agent.cluster.joined(agent.now, /*announce=*/false, agent.out);
@@ -48,7 +48,7 @@ TEST_CASE("an automatic rejoin marks no new life") {
     CHECK(agent.cluster.member_time() == 1);
 }
 
-TEST_CASE("who leaves or has left does not join") {
+TEST_CASE("Join: is rejected during and after a leave") {
     Agent agent = with_peer();
     CHECK(agent.cluster.join_error().empty());
     agent.leave(1);
@@ -60,7 +60,7 @@ TEST_CASE("who leaves or has left does not join") {
 
 // ---- leaving ----
 
-TEST_CASE("a graceful leave is told, carried out on the wire, and complete a second later") {
+TEST_CASE("Leave: broadcasts the intent, leaves SWIM and completes after lingering") {
     Agent agent = with_peer();
     agent.leave(7);
     CHECK(agent.status("self") == Status::Leaving);
@@ -73,8 +73,8 @@ TEST_CASE("a graceful leave is told, carried out on the wire, and complete a sec
     agent.out.clear();
     agent.cluster.transmitted(agent.now, told, agent.out);
     CHECK(agent.out.leave_wire);
-    die_on_the_wire(agent);
-    CHECK(words(agent.out.events) == Words{"member-leave:self:left"});
+    report_own_leave(agent);
+    CHECK(summarize(agent.out.events) == Strings{"member-leave:self:left"});
     agent.cluster.wire_left(agent.now, agent.out);
     CHECK(agent.cluster.phase() == Phase::Lingering);
     agent.pass(200ms - 1ns);
@@ -89,7 +89,7 @@ TEST_CASE("a graceful leave is told, carried out on the wire, and complete a sec
     CHECK(agent.out.done.empty());
 }
 
-TEST_CASE("a leave that nobody carries ends all the same") {
+TEST_CASE("Leave: completes even if its broadcasts are never transmitted") {
     Agent agent = with_peer();
     agent.leave(7);
     agent.pass(5s);
@@ -105,18 +105,18 @@ TEST_CASE("a leave that nobody carries ends all the same") {
     CHECK(agent.out.done.size() == 1);
 }
 
-TEST_CASE("who is alone has left at once") {
+TEST_CASE("Leave: a lone member leaves at once") {
     Agent agent;
     agent.leave(7);
     CHECK(agent.out.broadcasts.empty());
     CHECK(agent.out.leave_wire);
-    die_on_the_wire(agent);
+    report_own_leave(agent);
     agent.cluster.wire_left(agent.now, agent.out);
     CHECK(agent.out.left);
     CHECK(agent.out.done.size() == 1);
 }
 
-TEST_CASE("a second leave is refused while the first goes on, and done when it is done") {
+TEST_CASE("Leave: a second request fails during the first and succeeds after it") {
     Agent agent = with_peer();
     agent.leave(7);
     agent.leave(8);
@@ -134,12 +134,12 @@ TEST_CASE("a second leave is refused while the first goes on, and done when it i
     CHECK_FALSE(agent.out.left);
 }
 
-TEST_CASE("who leaves contradicts nobody who says so, and looks for nobody") {
+TEST_CASE("Leave: a leaving member neither refutes leave intents nor reconnects") {
     Agent agent = with_peer();
     agent.see(Kind::Join, "m");
     agent.see(Kind::Leave, "m");
     agent.leave(7);
-    agent.hear(Leave{50, "self", true});
+    agent.receive(Leave{50, "self", true});
     CHECK(agent.status("self") == Status::Leaving);
     REQUIRE(agent.out.broadcasts.size() == 1);
     CHECK(agent.out.broadcasts[0].message == encoded(Leave{50, "self", true}));
@@ -151,20 +151,19 @@ TEST_CASE("who leaves contradicts nobody who says so, and looks for nobody") {
 
 // ---- forcing others to leave ----
 
-TEST_CASE(
-    "a failed member that is forced to leave has left, here at once and elsewhere by gossip") {
+TEST_CASE("Force leave: marks a failed member as left and broadcasts the intent") {
     Agent agent = with_peer();
     agent.see(Kind::Join, "m");
     agent.see(Kind::Leave, "m");
     agent.force_leave(7, "m");
-    CHECK(words(agent.out.events) == Words{"member-leave:m:left"});
+    CHECK(summarize(agent.out.events) == Strings{"member-leave:m:left"});
     CHECK(agent.out.done.empty());
     REQUIRE(agent.out.broadcasts.size() == 1);
     CHECK(agent.out.broadcasts[0].message == encoded(Leave{1, "m", false}));
     CHECK(agent.cluster.member_time() == 2);
     CHECK(agent.cluster.reconnect_list().size() == 0);
 
-    SECTION("done when it was transmitted") {
+    SECTION("succeeds once the intent is transmitted") {
         const BroadcastId id = agent.out.broadcasts[0].id;
         agent.out.clear();
         agent.cluster.transmitted(agent.now, id, agent.out);
@@ -172,7 +171,7 @@ TEST_CASE(
         CHECK(agent.out.done[0].request == 7);
         CHECK(agent.out.done[0].error.empty());
     }
-    SECTION("an error when it was not") {
+    SECTION("times out if the intent is not transmitted") {
         agent.pass(5s - 1ns);
         CHECK(agent.out.done.empty());
         agent.pass(1ns);
@@ -181,20 +180,20 @@ TEST_CASE(
     }
 }
 
-TEST_CASE("with nobody else alive a forced leave is done at once") {
+TEST_CASE("Force leave: completes at once if no peer is alive") {
     Agent agent = with_peer();
     agent.see(Kind::Leave, "n");
     agent.force_leave(7, "n", /*prune=*/true);
-    CHECK(words(agent.out.events) == Words{"member-leave:n:left", "member-reap:n:left"});
+    CHECK(summarize(agent.out.events) == Strings{"member-leave:n:left", "member-reap:n:left"});
     CHECK(agent.out.broadcasts.empty());
     REQUIRE(agent.out.done.size() == 1);
     CHECK(agent.out.done[0].error.empty());
 }
 
-TEST_CASE("a prune is later than what exchanges have made of the member's time elsewhere") {
+TEST_CASE("Force leave: a prune's time allows for increments by push/pulls between peers") {
     Agent agent = with_peer();
     agent.see(Kind::Join, "gone");
-    agent.hear(Leave{20, "gone", false});
+    agent.receive(Leave{20, "gone", false});
     agent.see(Kind::Leave, "gone");
     agent.out.clear();
     agent.force_leave(7, "gone", /*prune=*/true);
@@ -203,7 +202,7 @@ TEST_CASE("a prune is later than what exchanges have made of the member's time e
     CHECK(agent.cluster.member_time() > 20 + 60);
 }
 
-TEST_CASE("a name that nobody knows can be forced to leave") {
+TEST_CASE("Force leave: accepts an unknown name") {
     Agent agent = with_peer();
     agent.force_leave(7, "stranger", /*prune=*/true);
     REQUIRE(agent.out.broadcasts.size() == 1);
@@ -211,28 +210,28 @@ TEST_CASE("a name that nobody knows can be forced to leave") {
     CHECK(agent.cluster.recent_intents().find("stranger") != nullptr);
 }
 
-TEST_CASE("the only other member is told of its forced leave, so that it can object") {
+TEST_CASE("Force leave: is broadcast even if the target is the only peer, so it can refute") {
     Agent agent = with_peer();
     agent.force_leave(7, "n", /*prune=*/true);
     CHECK(agent.status("n") == Status::Leaving);
     CHECK(agent.out.broadcasts.size() == 1);
-    agent.hear(Join{67, "n"});
+    agent.receive(Join{67, "n"});
     CHECK(agent.status("n") == Status::Alive);
     agent.pass(1h);
     CHECK(agent.status("n") == Status::Alive);
 }
 
-TEST_CASE("a pruned member that does not object is erased when it had time to") {
+TEST_CASE("Force leave: a pruned member is removed if it does not refute in time") {
     Agent agent = with_peer();
     agent.force_leave(7, "n", /*prune=*/true);
     agent.pass(5200ms - 1ns);
     CHECK(agent.status("n") == Status::Leaving);
     agent.pass(1ns);
-    CHECK(words(agent.out.events) == Words{"member-reap:n:leaving"});
+    CHECK(summarize(agent.out.events) == Strings{"member-reap:n:leaving"});
     CHECK(agent.cluster.members().find("n") == nullptr);
 }
 
-TEST_CASE("nobody forces themselves to leave, or a member without a name") {
+TEST_CASE("Force leave: rejects this node's name and an empty name") {
     Agent agent = with_peer();
     agent.force_leave(7, "self");
     REQUIRE(agent.out.done.size() == 1);

@@ -10,7 +10,7 @@ using namespace muster::cluster::test;
 
 namespace {
 
-// When the seeds are looked up in `duration`, from now on.
+// Returns the times of the seed lookups during the next `duration`.
 std::vector<TimePoint> lookups(SeedSchedule& seeds, TimePoint now, Duration duration) {
     std::vector<TimePoint> all;
     const TimePoint end = now + duration;
@@ -32,7 +32,7 @@ SeedSchedule started(TimePoint now) {
 
 }  // namespace
 
-TEST_CASE("an agent without seeds, or not started, never looks any up") {
+TEST_CASE("SeedSchedule: schedules no lookup until it is started") {
     SeedSchedule seeds(Config{}, Random(3));
     CHECK(seeds.next_deadline() == never);
     CHECK_FALSE(seeds.tick(at(1h)));
@@ -58,7 +58,7 @@ TEST_CASE("SeedSchedule: an agent that has lost a large cluster backs off at onc
     }
 }
 
-TEST_CASE("before the first join two alive are enough, afterwards nobody may be missing") {
+TEST_CASE("SeedSchedule: missing members trigger lookups only after the first join") {
     SeedSchedule seeds = started(at(0s));
     REQUIRE(seeds.tick(at(0s)));
     seeds.set_counts(at(1s), /*alive=*/2, /*missing=*/0);
@@ -69,12 +69,12 @@ TEST_CASE("before the first join two alive are enough, afterwards nobody may be 
     CHECK(seeds.next_deadline() < at(8s));
     seeds.set_counts(at(4s), /*alive=*/5, /*missing=*/0);
     CHECK(seeds.next_deadline() == never);
-    // All others have left on purpose: there is nobody to look for.
+    // All peers left gracefully, so none is missing.
     seeds.set_counts(at(5s), /*alive=*/1, /*missing=*/0);
     CHECK(seeds.next_deadline() == never);
 }
 
-TEST_CASE("a seed that was silent is tried until it answers, though nobody is missing") {
+TEST_CASE("SeedSchedule: retries an unreachable seed even if no member is missing") {
     SeedSchedule seeds = started(at(0s));
     REQUIRE(seeds.tick(at(0s)));
     seeds.joined(at(1s));
@@ -83,12 +83,12 @@ TEST_CASE("a seed that was silent is tried until it answers, though nobody is mi
     CHECK(seeds.next_deadline() < at(17s));
     CHECK(lookups(seeds, at(10s), 1h).size() >= 40);
     seeds.tried(at(1h), /*any_unreachable=*/true);
-    CHECK(seeds.next_deadline() > at(1h) + 30s);  // the rate does not start over
+    CHECK(seeds.next_deadline() > at(1h) + 30s);  // the backoff is not reset
     seeds.tried(at(1h), /*any_unreachable=*/false);
     CHECK(seeds.next_deadline() == never);
 }
 
-TEST_CASE("one failure does not send a thousand agents to their seeds at once") {
+TEST_CASE("SeedSchedule: one failure in a large cluster causes no thundering herd") {
     SeedSchedule seeds = started(at(0s));
     REQUIRE(seeds.tick(at(0s)));
     seeds.set_counts(at(1s), 1000, 0);
@@ -101,7 +101,7 @@ TEST_CASE("one failure does not send a thousand agents to their seeds at once") 
     CHECK(all.size() <= 202);
 }
 
-TEST_CASE("each time that members go missing the rate starts over") {
+TEST_CASE("SeedSchedule: the backoff resets each time members go missing") {
     SeedSchedule seeds = started(at(0s));
     seeds.joined(at(0s));
     seeds.set_counts(at(0s), 2, 1);

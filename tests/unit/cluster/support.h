@@ -1,4 +1,4 @@
-// The words that the tests of the Serf layer share: moments, members' events on the wire, messages.
+// Shared helpers for the Serf layer's tests: timestamps, SWIM events and messages.
 #pragma once
 
 #include <string>
@@ -47,7 +47,7 @@ Bytes encoded(const Message& message) {
 
 // "member-join:n:alive": kind, name, and the status afterwards (before, for a reaped one), as the
 // vectors write it.
-inline std::string words(const MemberEvent& event) {
+inline std::string summarize(const MemberEvent& event) {
     static constexpr const char* kinds[] = {"member-join",   "member-leave", "member-failed",
                                             "member-update", "member-reap",  "member-suspect",
                                             "member-cleared"};
@@ -56,18 +56,18 @@ inline std::string words(const MemberEvent& event) {
            to_string(reaped ? event.from : event.to);
 }
 
-inline std::vector<std::string> words(const std::vector<MemberEvent>& events) {
+inline std::vector<std::string> summarize(const std::vector<MemberEvent>& events) {
     std::vector<std::string> all;
     all.reserve(events.size());
     for (const MemberEvent& event : events) {
-        all.push_back(words(event));
+        all.push_back(summarize(event));
     }
     return all;
 }
 
-using Words = std::vector<std::string>;
+using Strings = std::vector<std::string>;
 
-// A cluster layer named "self", alive, with what it last answered in `out`.
+// A live Cluster named "self". `out` holds the output of the last call.
 struct Agent {
     explicit Agent(Config given = {}, bool has_seeds = false)
         : config(given), cluster(given, "self", has_seeds, Random(1)) {
@@ -83,10 +83,10 @@ struct Agent {
         cluster.wire_event(now, event, record(host), out);
     }
     template <class Message>
-    void hear(const Message& message) {
-        hear_bytes(encoded(message));
+    void receive(const Message& message) {
+        receive_bytes(encoded(message));
     }
-    void hear_bytes(BytesView bytes) {
+    void receive_bytes(BytesView bytes) {
         out.clear();
         cluster.user_message(now, from, bytes, out);
     }
@@ -102,7 +102,7 @@ struct Agent {
         out.clear();
         cluster.force_leave(now, request, name, prune, out);
     }
-    // Lets time pass, ticking at each deadline, so that nothing comes late. Keeps all answers.
+    // Advances time, ticking at each deadline. The output of all ticks accumulates in `out`.
     void pass(Duration duration) {
         out.clear();
         const TimePoint end = now + duration;
@@ -121,7 +121,7 @@ struct Agent {
     Config config;
     Cluster cluster;
     TimePoint now = at(1h);
-    Endpoint from;  // whose packets come
+    Endpoint from;  // the source address of incoming messages
     Output out;
 };
 

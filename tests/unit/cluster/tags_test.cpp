@@ -17,7 +17,7 @@ Tags tags_of(const json& value) {
 
 }  // namespace
 
-TEST_CASE("every golden metadata decodes to its tags, and tags encode to it") {
+TEST_CASE("Tags: encoding and decoding match the golden vectors") {
     std::size_t checked = 0;
     for (const json& vector : vectors().at("messages")) {
         if (vector.at("group") != "meta") {
@@ -27,7 +27,7 @@ TEST_CASE("every golden metadata decodes to its tags, and tags encode to it") {
         const Bytes meta = from_hex(vector.at("hex"));
         const json& decoded = vector.at("decoded");
         CHECK(decode_tags(meta) == tags_of(decoded.at("decodes_to")));
-        // Protocol 2, which carries the role only, is understood and not spoken.
+        // Protocol 2 carries only the role. muster reads it but does not write it.
         if (decoded.value("protocol", 2) >= 3 && vector.at("encode_exact")) {
             CHECK(*encode_tags(tags_of(decoded.at("tags"))) == meta);
         }
@@ -43,7 +43,7 @@ TEST_CASE("every golden metadata decodes to its tags, and tags encode to it") {
     CHECK(checked == 13);
 }
 
-TEST_CASE("tags are read in every form that a reference version accepts") {
+TEST_CASE("Tags: accepts the encodings that Serf accepts") {
     const auto tags = [](const std::string& hex) { return decode_tags(from_hex("ff" + hex)); };
     const Tags a_b = {{"a", "b"}};
     CHECK(tags("81a161a162") == a_b);
@@ -58,7 +58,7 @@ TEST_CASE("tags are read in every form that a reference version accepts") {
     CHECK(tags("8105a162").empty());
 }
 
-TEST_CASE("tags that were cut off are kept as far as they can be read") {
+TEST_CASE("Tags: truncated metadata yields the complete entries") {
     const Bytes meta = *encode_tags({{"dc", "east"}, {"role", "web"}, {"zone", "b"}});
     for (std::size_t size = 1; size <= meta.size(); ++size) {
         const std::vector<char> cut(meta.begin(), meta.begin() + static_cast<std::ptrdiff_t>(size));
@@ -68,7 +68,7 @@ TEST_CASE("tags that were cut off are kept as far as they can be read") {
     }
 }
 
-TEST_CASE("tags fit up to the limit, and an error says by how much they do not") {
+TEST_CASE("Tags: fit up to the size limit, and the error reports the excess") {
     // 0xff, the map's byte, the key "k", and three bytes before the value.
     const auto value_of = [](std::size_t size) { return Tags{{"k", Bytes(size - 7, 'v')}}; };
     CHECK(encode_tags(value_of(512))->size() == 512);
@@ -78,7 +78,7 @@ TEST_CASE("tags fit up to the limit, and an error says by how much they do not")
           "Encoded length of tags exceeds limit of 512 bytes by 1: shorten or delete some tags");
 }
 
-TEST_CASE("keys and values are bytes, not text") {
+TEST_CASE("Tags: keys and values may contain arbitrary bytes") {
     const Tags tags = {{Bytes("k\0\xfe", 3), Bytes("\0\xff\x80", 3)}, {"", ""}};
     CHECK(decode_tags(*encode_tags(tags)) == tags);
 }

@@ -9,9 +9,9 @@ using namespace muster::cluster;
 
 namespace {
 
-// Composed of a name and a payload of so many bytes; the error, or "".
-std::string refusal(std::size_t name, std::size_t payload, std::size_t limit,
-                    LamportTime ltime = 1) {
+// Encodes an event with a name and payload of the given sizes. Returns the error, or "".
+std::string encode_failure(std::size_t name, std::size_t payload, std::size_t limit,
+                           LamportTime ltime = 1) {
     const Bytes name_bytes(name, 'n');
     const Bytes payload_bytes(payload, 'p');
     const auto message = encode_user_event({true, ltime, name_bytes, payload_bytes}, limit);
@@ -20,7 +20,7 @@ std::string refusal(std::size_t name, std::size_t payload, std::size_t limit,
 
 }  // namespace
 
-TEST_CASE("an event is held to its limits before and after encoding, in the reference's words") {
+TEST_CASE("encode_user_event: checks the size before and after encoding, with Serf's errors") {
     using Row = std::tuple<std::size_t, std::size_t, std::size_t, const char*>;
     const auto [name, payload, limit,
                 said] = GENERATE(table<std::size_t, std::size_t, std::size_t, const char*>({
@@ -37,12 +37,12 @@ TEST_CASE("an event is held to its limits before and after encoding, in the refe
             "encoded user event exceeds reasonable limit of 9216 bytes after encoding"},
     }));
     CAPTURE(name, payload, limit);
-    CHECK(refusal(name, payload, limit) == said);
+    CHECK(encode_failure(name, payload, limit) == said);
 }
 
-TEST_CASE("the practical maximum shrinks as the time grows") {
-    CHECK(refusal(4, 478, 512, 127).empty());
-    CHECK_FALSE(refusal(4, 478, 512, 128).empty());
-    CHECK(refusal(4, 470, 512, max_lamport_time).empty());
-    CHECK_FALSE(refusal(4, 471, 512, max_lamport_time).empty());
+TEST_CASE("encode_user_event: the maximum payload shrinks as the Lamport time grows") {
+    CHECK(encode_failure(4, 478, 512, 127).empty());
+    CHECK_FALSE(encode_failure(4, 478, 512, 128).empty());
+    CHECK(encode_failure(4, 470, 512, max_lamport_time).empty());
+    CHECK_FALSE(encode_failure(4, 471, 512, max_lamport_time).empty());
 }

@@ -1,4 +1,4 @@
-// User events through the whole Serf layer: heard, told, passed on, sent.
+// Tests receiving, delivering, rebroadcasting and sending user events through Cluster.
 #include <catch2/catch.hpp>
 
 #include "agent/cluster/wire/query_messages.h"
@@ -18,15 +18,15 @@ Config at_once() {
 }
 
 // "user:name:ltime", as the vectors write it.
-Words told(const Output& out) {
-    Words all;
+Strings delivered_events(const Output& out) {
+    Strings all;
     for (const IncomingEvent& event : out.user_events) {
         all.push_back("user:" + event.name + ":" + std::to_string(event.ltime));
     }
     return all;
 }
 
-// Another's state in a push/pull with one event.
+// Returns a peer's push/pull state with one event.
 PushPull state_with(LamportTime ltime, BytesView name, BytesView payload = "") {
     PushPull state;
     state.slots = 512;
@@ -37,7 +37,7 @@ PushPull state_with(LamportTime ltime, BytesView name, BytesView payload = "") {
 
 }  // namespace
 
-TEST_CASE("user events are told and passed on as by the reference") {
+TEST_CASE("User events: delivery and rebroadcast match Serf") {
     const auto& vector = vectors().at("user_events").at("sequence");
     Config config = at_once();
     config.event_buffer = vector.at("buffer");
@@ -46,14 +46,14 @@ TEST_CASE("user events are told and passed on as by the reference") {
         INFO(step);
         const Bytes name = step.at("name");
         const Bytes payload = step.at("payload");
-        agent.hear(UserEvent{false, step.at("ltime"), name, payload});
-        CHECK(told(agent.out) == step.at("delivered").get<Words>());
+        agent.receive(UserEvent{false, step.at("ltime"), name, payload});
+        CHECK(delivered_events(agent.out) == step.at("delivered").get<Strings>());
         CHECK(agent.out.broadcasts.size() == (step.at("rebroadcast").get<bool>() ? 1 : 0));
         CHECK(agent.cluster.event_time() == step.at("event_clock_after"));
     }
 }
 
-TEST_CASE("events before the least time that is wanted are not told") {
+TEST_CASE("User events: events before the minimum time are not delivered") {
     const auto& vector = vectors().at("user_events").at("min_time");
     Agent agent(at_once());
     PushPull state;
@@ -61,16 +61,16 @@ TEST_CASE("events before the least time that is wanted are not told") {
     agent.merge(state, /*join_of_ours=*/true);
     for (const auto& step : vector.at("steps")) {
         INFO(step);
-        agent.hear(UserEvent{false, step.at("ltime"), "a", {}});
-        CHECK(told(agent.out) == step.at("delivered").get<Words>());
+        agent.receive(UserEvent{false, step.at("ltime"), "a", {}});
+        CHECK(delivered_events(agent.out) == step.at("delivered").get<Strings>());
         CHECK(agent.out.broadcasts.size() == (step.at("rebroadcast").get<bool>() ? 1 : 0));
     }
 }
 
-TEST_CASE("an event is told with its payload, and passed on byte for byte") {
+TEST_CASE("User events: an event is delivered with its payload and rebroadcast unchanged") {
     Agent agent(at_once());
     const Bytes message = encoded(UserEvent{true, 7, "deploy", "v1"}) + "trailing";
-    agent.hear_bytes(message);
+    agent.receive_bytes(message);
     REQUIRE(agent.out.user_events.size() == 1);
     CHECK(agent.out.user_events[0].ltime == 7);
     CHECK(agent.out.user_events[0].name == "deploy");
@@ -81,37 +81,37 @@ TEST_CASE("an event is told with its payload, and passed on byte for byte") {
     CHECK(agent.out.broadcasts[0].tier == Tier::Event);
 }
 
-TEST_CASE("an absent and an empty payload are the same event") {
+TEST_CASE("User events: an absent and an empty payload are the same event") {
     Agent agent(at_once());
-    agent.hear(UserEvent{false, 7, "deploy", std::nullopt});
-    agent.hear(UserEvent{false, 7, "deploy", ""});
+    agent.receive(UserEvent{false, 7, "deploy", std::nullopt});
+    agent.receive(UserEvent{false, 7, "deploy", ""});
     CHECK(agent.out.user_events.empty());
 }
 
-TEST_CASE("an event of an exchange is told, once, and not passed on") {
+TEST_CASE("User events: an event from a push/pull is delivered once and not rebroadcast") {
     Agent agent(at_once());
     agent.merge(state_with(7, "deploy", "v1"));
-    CHECK(told(agent.out) == Words{"user:deploy:7"});
+    CHECK(delivered_events(agent.out) == Strings{"user:deploy:7"});
     CHECK(agent.out.broadcasts.empty());
     agent.merge(state_with(7, "deploy", "v1"));
-    CHECK(told(agent.out).empty());
-    agent.hear(UserEvent{true, 7, "deploy", "v1"});
-    CHECK(told(agent.out).empty());
+    CHECK(delivered_events(agent.out).empty());
+    agent.receive(UserEvent{true, 7, "deploy", "v1"});
+    CHECK(delivered_events(agent.out).empty());
     CHECK(agent.out.broadcasts.empty());
 }
 
-TEST_CASE("what happened before our own join is not told") {
+TEST_CASE("User events: events that predate the join are not delivered") {
     Agent agent(at_once());
     agent.merge(state_with(7, "deploy"), /*join_of_ours=*/true);
-    CHECK(told(agent.out).empty());
+    CHECK(delivered_events(agent.out).empty());
 }
 
-TEST_CASE("an event of ours is stamped, told here, and sent to everybody") {
+TEST_CASE("User events: a local event is timestamped, delivered locally and broadcast") {
     Agent agent(at_once());
-    agent.hear(UserEvent{false, 41, "before", {}});
+    agent.receive(UserEvent{false, 41, "before", {}});
     agent.out.clear();
     REQUIRE_FALSE(agent.cluster.user_event(agent.now, 9, "deploy", "v1", true, agent.out));
-    CHECK(told(agent.out) == Words{"user:deploy:42"});
+    CHECK(delivered_events(agent.out) == Strings{"user:deploy:42"});
     REQUIRE(agent.out.broadcasts.size() == 1);
     CHECK(agent.out.broadcasts[0].message == encoded(UserEvent{true, 42, "deploy", "v1"}));
     CHECK(agent.out.broadcasts[0].tier == Tier::Event);
@@ -121,11 +121,11 @@ TEST_CASE("an event of ours is stamped, told here, and sent to everybody") {
     CHECK(agent.out.done[0].error.empty());
     CHECK(agent.cluster.event_time() == 43);
     // It comes back by gossip.
-    agent.hear(UserEvent{true, 42, "deploy", "v1"});
-    CHECK(told(agent.out).empty());
+    agent.receive(UserEvent{true, 42, "deploy", "v1"});
+    CHECK(delivered_events(agent.out).empty());
 }
 
-TEST_CASE("an event of ours that is too large changes nothing") {
+TEST_CASE("User events: an oversized local event is rejected without side effects") {
     Agent agent(at_once());
     agent.out.clear();
     const auto refused =
@@ -137,25 +137,25 @@ TEST_CASE("an event of ours that is too large changes nothing") {
     CHECK(agent.cluster.event_time() == 1);
 }
 
-TEST_CASE("a clock that somebody has driven to its end sends no more events") {
+TEST_CASE("User events: sending fails once the clock reaches its maximum") {
     Agent agent(at_once());
     PushPull state;
     state.event_ltime = max_lamport_time - 1;
     agent.merge(state, /*join_of_ours=*/true);
-    agent.hear(UserEvent{false, max_lamport_time - 1, "far", {}});
+    agent.receive(UserEvent{false, max_lamport_time - 1, "far", {}});
     const auto refused = agent.cluster.user_event(agent.now, 9, "deploy", "", false, agent.out);
     REQUIRE(refused);
     CHECK(refused->text ==
           "cannot send the user event: the cluster's event clock has reached its maximum");
 }
 
-TEST_CASE("a burst of events that may be coalesced is told as its last one") {
+TEST_CASE("User events: a coalesced burst delivers only its last event") {
     Agent agent;
-    agent.hear(UserEvent{true, 1, "deploy", "v1"});
+    agent.receive(UserEvent{true, 1, "deploy", "v1"});
     CHECK(agent.out.user_events.empty());
     CHECK(agent.out.broadcasts.size() == 1);
-    agent.hear(UserEvent{true, 2, "deploy", "v2"});
+    agent.receive(UserEvent{true, 2, "deploy", "v2"});
     CHECK(agent.out.broadcasts.size() == 1);
     agent.pass(1s);
-    CHECK(told(agent.out) == Words{"user:deploy:2"});
+    CHECK(delivered_events(agent.out) == Strings{"user:deploy:2"});
 }

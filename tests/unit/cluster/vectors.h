@@ -12,10 +12,10 @@ const nlohmann::json& vectors();
 
 Bytes from_hex(const std::string& hex);
 
-// Integers above 2^53 are decimal strings there.
+// Reads an integer. The vectors store those above 2^53 as decimal strings.
 std::uint64_t number(const nlohmann::json& value);
 
-// null and {"hex": "..."}.
+// Reads bytes from null or {"hex": "..."}.
 Bytes byte_string(const nlohmann::json& value);
 
 }  // namespace muster::cluster::test

@@ -38,7 +38,7 @@ Members table_with(const std::string& status) {
 }
 
 void check_after(const Members& members, const Members::Events& events, const json& row) {
-    CHECK(words(events) == row.at("events").get<Words>());
+    CHECK(summarize(events) == row.at("events").get<Strings>());
     CHECK(members.count(Status::Failed) == row.at("failed_list"));
     CHECK(members.count(Status::Left) == row.at("left_list"));
     const Member* member = members.find("n");
@@ -53,7 +53,7 @@ void check_after(const Members& members, const Members::Events& events, const js
 
 }  // namespace
 
-TEST_CASE("a Lamport clock goes as the reference's") {
+TEST_CASE("Serf vectors: the Lamport clock matches") {
     const json& vector = vectors().at("lamport");
     LamportClock clock;
     CHECK(clock.time() == vector.at("initial"));
@@ -67,7 +67,7 @@ TEST_CASE("a Lamport clock goes as the reference's") {
     }
 }
 
-TEST_CASE("an intent about a known member has the reference's effect, in all 36 combinations") {
+TEST_CASE("Serf vectors: intents about a known member match in all 36 combinations") {
     const json& rows = intents().at("intent_known_member");
     CHECK(rows.size() == 36);
     for (const json& row : rows) {
@@ -79,7 +79,7 @@ TEST_CASE("an intent about a known member has the reference's effect, in all 36 
         const Intent intent = intent_of(row.at("intent"), row.at("ltime"));
         clock.witness(intent.ltime);
         const Verdict verdict = members.apply(at(1s), "n", intent, 6s, events);
-        // The reference waits with a prune of a leaving member; so do we, but without blocking.
+        // Like Serf, muster delays the prune of a leaving member, but it does not block.
         members.prune(at(7s), events);
         CHECK(clock.time() == row.at("member_clock_after"));
         CHECK(verdict.rebroadcast == row.at("rebroadcast"));
@@ -88,7 +88,7 @@ TEST_CASE("an intent about a known member has the reference's effect, in all 36 
     }
 }
 
-TEST_CASE("a report of the wire about a known member has the reference's effect") {
+TEST_CASE("Serf vectors: SWIM events about a known member have the same effect") {
     for (const json& row : intents().at("memberlist_callback_known_member")) {
         INFO(row);
         Members members = table_with(row.at("initial_status"));
@@ -105,7 +105,7 @@ TEST_CASE("a report of the wire about a known member has the reference's effect"
     }
 }
 
-TEST_CASE("intents about an unknown name are buffered as by the reference") {
+TEST_CASE("Serf vectors: intents about an unknown member are buffered the same way") {
     RecentIntents recent(1U << 20U);
     for (const json& step : intents().at("recent_intent_sequence")) {
         INFO(step);
@@ -117,17 +117,17 @@ TEST_CASE("intents about an unknown name are buffered as by the reference") {
     }
 }
 
-TEST_CASE("a new member begins with the intent that was heard before it") {
+TEST_CASE("Serf vectors: a buffered intent applies when its member joins") {
     for (const json& row : intents().at("memberlist_join_of_new_node")) {
         INFO(row);
         Agent agent;
         if (row.at("buffered") == "join") {
-            agent.hear(Join{row.at("buffered_ltime"), "u"});
+            agent.receive(Join{row.at("buffered_ltime"), "u"});
         } else if (row.at("buffered") == "leave") {
-            agent.hear(Leave{row.at("buffered_ltime"), "u", false});
+            agent.receive(Leave{row.at("buffered_ltime"), "u", false});
         }
         agent.see(Kind::Join, "u");
-        CHECK(words(agent.out.events) == row.at("events").get<Words>());
+        CHECK(summarize(agent.out.events) == row.at("events").get<Strings>());
         CHECK(to_string(agent.status("u")) == row.at("status_after"));
         CHECK(agent.cluster.members().find("u")->status_ltime == row.at("status_ltime_after"));
         CHECK((agent.cluster.recent_intents().find("u") != nullptr) ==
@@ -135,11 +135,11 @@ TEST_CASE("a new member begins with the intent that was heard before it") {
     }
 }
 
-TEST_CASE("who is said to leave, and does not, answers with a newer join") {
+TEST_CASE("Serf vectors: a leave intent about this node is refuted with a newer join") {
     const json& vector = intents().at("leave_intent_about_self");
     Agent agent;
-    agent.hear(Join{vector.at("initial_status_ltime"), "self"});
-    agent.hear(Leave{vector.at("leave_ltime"), "self", false});
+    agent.receive(Join{vector.at("initial_status_ltime"), "self"});
+    agent.receive(Leave{vector.at("leave_ltime"), "self", false});
     REQUIRE(agent.out.broadcasts.size() == 1);
     CHECK(agent.out.broadcasts[0].message == from_hex(vector.at("queued_broadcasts_hex")[0]));
     CHECK(agent.cluster.member_time() == vector.at("member_clock_after"));
@@ -147,13 +147,13 @@ TEST_CASE("who is said to leave, and does not, answers with a newer join") {
     CHECK(agent.cluster.members().find("self")->status_ltime == vector.at("status_ltime_after"));
 }
 
-TEST_CASE("a push/pull state is merged as by the reference") {
+TEST_CASE("Serf vectors: a push/pull state is merged the same way") {
     const json& vector = vectors().at("push_pull_merge").at("plain");
     Agent agent;
     agent.see(Kind::Join, "a");
     agent.see(Kind::Join, "f");
-    agent.hear(Join{5, "a"});
-    agent.hear(Join{5, "f"});
+    agent.receive(Join{5, "a"});
+    agent.receive(Join{5, "f"});
     agent.see(Kind::Leave, "f");
     agent.out.clear();
 
@@ -165,7 +165,7 @@ TEST_CASE("a push/pull state is merged as by the reference") {
     CHECK(agent.cluster.query_time() == vector.at("query_clock_after"));
     for (const char* name : {"a", "f"}) {
         CHECK(to_string(agent.status(name)) == vector.at(name).at("status"));
-        // Of who has left, the reference's is one more: past the time of a prune.
+        // Serf's status time for a left member is one higher, which would mask a prune.
         const bool left =
             agent.status(name) == Status::Leaving || agent.status(name) == Status::Left;
         CHECK(agent.cluster.members().find(name)->status_ltime + (left ? 1 : 0) ==
@@ -175,8 +175,8 @@ TEST_CASE("a push/pull state is merged as by the reference") {
     REQUIRE(buffered != nullptr);
     CHECK(buffered->ltime == vector.at("buffered_u").at("ltime"));
     CHECK(buffered->kind == Intent::Kind::Join);
-    // Its user event is for a later issue.
-    CHECK(words(agent.out.events) == Words{vector.at("events")[0].get<std::string>()});
+    // Only the member event is compared here, not the vector's user event.
+    CHECK(summarize(agent.out.events) == Strings{vector.at("events")[0].get<std::string>()});
     CHECK(agent.out.broadcasts.empty());
 
     const json& join = vectors().at("push_pull_merge").at("join_ignoring_old_events");

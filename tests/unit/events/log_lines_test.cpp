@@ -25,7 +25,7 @@ MemberEvent event(Kind kind, Status from, Status to, swim::Cause cause = {}) {
 
 }  // namespace
 
-TEST_CASE("each change of a member is one sentence with its reason") {
+TEST_CASE("describe: each member event is one sentence with its cause") {
     struct Row {
         MemberEvent event;
         const char* text;
@@ -72,7 +72,7 @@ TEST_CASE("each change of a member is one sentence with its reason") {
     CHECK(events::describe(row.event, "n1") == row.text);
 }
 
-TEST_CASE("a name that could be taken for other words stands between quotes") {
+TEST_CASE("quote_name: quotes a name that would be ambiguous in a log line") {
     CHECK(events::quote_name("n2") == "n2");
     CHECK(events::quote_name("web-1.example.com") == "web-1.example.com");
     CHECK(events::quote_name("") == "''");
@@ -90,7 +90,7 @@ TEST_CASE("describe: an update says how the tags changed") {
           "member n2 was drained; changed tags: role=db (was web)");
 }
 
-TEST_CASE("a conflict names both addresses and what to do") {
+TEST_CASE("describe: a name conflict gives both addresses and the fix") {
     NameConflict conflict{"n1", *Endpoint::parse("10.0.0.1:7946", 0),
                           *Endpoint::parse("10.0.0.9:7946", 0)};
     CHECK(events::describe(conflict, "n1") ==
@@ -101,7 +101,7 @@ TEST_CASE("a conflict names both addresses and what to do") {
           "second (rename it with --node, or wait if it replaces the first)");
 }
 
-TEST_CASE("the fields of a change are its member, from where to where, and the leader's term") {
+TEST_CASE("log_fields_of: returns the member, the old and new state, and the leader's term") {
     history::Change change;
     change.kind = history::Kind::MemberFailed;
     change.subject = "n2";

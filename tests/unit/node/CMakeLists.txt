@@ -1,6 +1,6 @@
 muster_test(node_tests
     allocation_test.cpp
-    draining_test.cpp
+    drain_timer_test.cpp
     leader_requests_test.cpp
     snapshot_test.cpp
     node_test.cpp

@@ -1,5 +1,4 @@
-// The steady state allocates nothing: a ping, an ack, and a compound of gossip that is known
-// already.
+// Tests that pings, acks and already known gossip cause no allocations in the steady state.
 #include <algorithm>
 #include <catch2/catch.hpp>
 
@@ -21,7 +20,7 @@ const Bytes vsn{"\x01\x05\x02\x02\x05\x05", 6};
 
 }  // namespace
 
-TEST_CASE("handling a ping, an ack and known gossip allocates nothing once warm") {
+TEST_CASE("Node: handling a ping, an ack and known gossip allocates nothing once warm") {
     NodeConfig config;
     config.swim.name = "a-member-with-a-name-of-usual-length";
     config.swim.advertise = endpoint(1);
@@ -57,7 +56,7 @@ TEST_CASE("handling a ping, an ack and known gossip allocates nothing once warm"
         }
     };
     round();
-    // What the five joins left in the queue goes out first.
+    // Drain the broadcasts that the five joins queued.
     for (int i = 0; i < 400; ++i) {
         now += 50ms;
         node.recycle(node.tick(now));
@@ -71,7 +70,7 @@ TEST_CASE("handling a ping, an ack and known gossip allocates nothing once warm"
     CHECK(node.member_count() == 6);
 }
 
-TEST_CASE("probing a member, and moving after its ack with a coordinate, allocates nothing") {
+TEST_CASE("Node: probing and updating the coordinate allocates nothing") {
     NodeConfig config;
     config.swim.name = "a-member-with-a-name-of-usual-length";
     config.swim.advertise = endpoint(1);
@@ -89,7 +88,7 @@ TEST_CASE("probing a member, and moving after its ack with a coordinate, allocat
     Bytes payload;
     swim::PacketReader reader;
     std::size_t answered = 0;
-    // One deadline of the node; each ping is answered 3 ms later.
+    // Advances to the node's next deadline. Each ping is acked 3 ms later.
     const auto step = [&] {
         now = std::max(now, node.next_deadline());
         Effects effects = node.tick(now);

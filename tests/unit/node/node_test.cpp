@@ -1,5 +1,5 @@
-// What only the whole node does: requests from beginning to end, and the glue between SWIM and the
-// Serf layer. What several nodes do together is tests/sim.
+// Tests a single Node: complete requests, and the glue between SWIM and the Serf layer. Tests with
+// several nodes are in tests/sim.
 #include "agent/node/node.h"
 
 #include <catch2/catch.hpp>
@@ -28,10 +28,12 @@ NodeConfig config() {
 const Bytes vsn{"\x01\x05\x02\x02\x05\x05", 6};
 const Bytes no_tags{"\xff\x80", 2};
 
-struct Alone {
-    explicit Alone(NodeConfig given = config()) : node(std::move(given)) { keep(node.start(now)); }
+struct NodeFixture {
+    explicit NodeFixture(NodeConfig given = config()) : node(std::move(given)) {
+        collect(node.start(now));
+    }
 
-    void keep(Effects effects) {
+    void collect(Effects effects) {
         for (RequestDone& one : effects.done) {
             done.push_back(std::move(one));
         }
@@ -52,25 +54,25 @@ struct Alone {
         const TimePoint end = now + time;
         while (node.next_deadline() <= end) {
             now = std::max(now, node.next_deadline());
-            keep(node.tick(now));
+            collect(node.tick(now));
             ++ticks;
         }
         now = end;
     }
-    void hear_alive(unsigned i) {
+    void receive_alive(unsigned i) {
         const Bytes name = "n" + std::to_string(i);
         const Endpoint where = endpoint(i);
         Bytes packet;
         encode(swim::Alive{1, name, where.ip(), where.port(), no_tags, vsn}, packet);
-        keep(node.receive(now, where, packet));
+        collect(node.receive(now, where, packet));
     }
-    // A member's answer to the exchange that was opened last.
+    // Delivers member i's response to the latest push/pull.
     void answer(unsigned i) {
         const Bytes name = "n" + std::to_string(i);
         const Endpoint where = endpoint(i);
         swim::PushPullMessage remote;
         remote.nodes = {{name, where.ip(), where.port(), no_tags, 1, 0, vsn}};
-        keep(node.receive_stream(now, opens.back().id, where, remote));
+        collect(node.receive_stream(now, opens.back().id, where, remote));
     }
 
     TimePoint now{1000s};
@@ -85,8 +87,8 @@ struct Alone {
 
 }  // namespace
 
-TEST_CASE("a node that starts is its own only member") {
-    Alone a;
+TEST_CASE("Node: starts as the only member") {
+    NodeFixture a;
     REQUIRE(a.node.member_count() == 1);
     const auto self = a.node.member("n1");
     REQUIRE(self);
@@ -99,15 +101,15 @@ TEST_CASE("a node that starts is its own only member") {
     CHECK(a.node.index() == a.events[0].index);
 }
 
-TEST_CASE("a join ends with how many were reached, and why the others were not") {
-    Alone a;
+TEST_CASE("Node: a join reports the number of successes and each failure") {
+    NodeFixture a;
     const Endpoint peers[] = {endpoint(2), endpoint(3)};
-    a.keep(a.node.join(a.now, 17, peers));
+    a.collect(a.node.join(a.now, 17, peers));
     REQUIRE(a.opens.size() == 2);
     const auto first = a.opens[0].id;
     a.answer(3);
     CHECK(a.done.empty());
-    a.keep(a.node.stream_failed(a.now, first, "connection refused"));
+    a.collect(a.node.stream_failed(a.now, first, "connection refused"));
     REQUIRE(a.done.size() == 1);
     CHECK(a.done[0].request == 17);
     CHECK(a.done[0].succeeded == 1);
@@ -147,29 +149,29 @@ TEST_CASE("Node: a new voter keeps its tags until Serf agents have reported its 
     CHECK(now - start == (seed_is_serf ? 4s : 0s));
 }
 
-TEST_CASE("changes of members are counted by kind, and who comes back from a failure apart") {
+TEST_CASE("Node: counts member changes by kind, and returns from failure separately") {
     NodeConfig silent = config();
-    silent.swim.probe_interval = {};  // nobody here answers
-    Alone a(silent);
+    silent.swim.probe_interval = {};  // no peer responds here
+    NodeFixture a(silent);
     const auto changes = [&](MemberEvent::Kind kind) {
         return a.node.stats().changes[static_cast<std::size_t>(kind)];
     };
     CHECK(changes(MemberEvent::Kind::Join) == 1);
-    a.hear_alive(2);
+    a.receive_alive(2);
     CHECK(changes(MemberEvent::Kind::Join) == 2);
-    const auto hear = [&](const auto& message) {
+    const auto receive = [&](const auto& message) {
         Bytes packet;
         encode(message, packet);
-        a.keep(a.node.receive(a.now, endpoint(3), packet));
+        a.collect(a.node.receive(a.now, endpoint(3), packet));
     };
-    hear(swim::Suspect{1, "n2", "n3"});
+    receive(swim::Suspect{1, "n2", "n3"});
     CHECK(changes(MemberEvent::Kind::Suspect) == 1);
     a.pass(1s);
-    hear(swim::Dead{1, "n2", "n3"});
+    receive(swim::Dead{1, "n2", "n3"});
     CHECK(changes(MemberEvent::Kind::Failed) == 1);
     CHECK(a.node.stats().returned == 0);
     const Endpoint where = endpoint(2);
-    hear(swim::Alive{2, "n2", where.ip(), where.port(), no_tags, vsn});
+    receive(swim::Alive{2, "n2", where.ip(), where.port(), no_tags, vsn});
     CHECK(a.node.stats().returned == 1);
     CHECK(a.node.stats().failures_refuted == 0);
     a.pass(1min);
@@ -178,82 +180,82 @@ TEST_CASE("changes of members are counted by kind, and who comes back from a fai
     CHECK(a.node.stats().returned == 1);
     CHECK(a.node.stats().flapped == 0);
     CHECK(a.node.stats().failures_refuted == 1);
-    hear(swim::Dead{2, "n2", "n3"});
+    receive(swim::Dead{2, "n2", "n3"});
     a.pass(1s);
-    hear(swim::Alive{3, "n2", where.ip(), where.port(), no_tags, vsn});
+    receive(swim::Alive{3, "n2", where.ip(), where.port(), no_tags, vsn});
     a.pass(5min);
     CHECK(a.node.stats().returned == 2);
     CHECK(a.node.stats().flapped == 1);
 }
 
-TEST_CASE("the view's fingerprint is of who is alive, whatever was before") {
-    Alone a;
+TEST_CASE("Node: the view fingerprint depends only on the live members") {
+    NodeFixture a;
     const std::uint64_t alone = a.node.view_fingerprint();
     CHECK(alone != 0);
-    a.hear_alive(2);
-    a.hear_alive(3);
+    a.receive_alive(2);
+    a.receive_alive(3);
     const std::uint64_t three = a.node.view_fingerprint();
     CHECK(three != alone);
-    // In another order.
-    Alone b;
-    b.hear_alive(3);
-    b.hear_alive(2);
+    // The order of joins does not matter.
+    NodeFixture b;
+    b.receive_alive(3);
+    b.receive_alive(2);
     CHECK(b.node.view_fingerprint() == three);
-    const auto hear = [&](Alone& to, const auto& message) {
+    const auto receive = [&](NodeFixture& to, const auto& message) {
         Bytes packet;
         encode(message, packet);
-        to.keep(to.node.receive(to.now, endpoint(3), packet));
+        to.collect(to.node.receive(to.now, endpoint(3), packet));
     };
-    // A suspicion is no disagreement, a failure is one; a refutation is one until all have it.
-    hear(a, swim::Suspect{1, "n2", "n3"});
+    // A failure or a refutation changes the fingerprint, but a suspicion does not.
+    receive(a, swim::Suspect{1, "n2", "n3"});
     CHECK(a.node.view_fingerprint() == three);
-    hear(a, swim::Dead{1, "n2", "n3"});
+    receive(a, swim::Dead{1, "n2", "n3"});
     a.pass(1s);
     const std::uint64_t two = a.node.view_fingerprint();
     CHECK(two != three);
-    // Who has never heard of the one that failed agrees with who has.
-    Alone c;
-    c.hear_alive(3);
+    // A node that never knew the failed member has the same fingerprint.
+    NodeFixture c;
+    c.receive_alive(3);
     CHECK(c.node.view_fingerprint() == two);
     const Endpoint where = endpoint(2);
-    hear(b, swim::Alive{2, "n2", where.ip(), where.port(), no_tags, vsn});
+    receive(b, swim::Alive{2, "n2", where.ip(), where.port(), no_tags, vsn});
     CHECK(b.node.view_fingerprint() != three);
 }
 
-TEST_CASE("a join that reaches nobody has failed; our own address is not tried") {
-    Alone a;
+TEST_CASE("Node: a join skips the node's own address and fails if no peer is reached") {
+    NodeFixture a;
     const Endpoint peers[] = {endpoint(1), endpoint(1).mapped(), endpoint(2)};
-    a.keep(a.node.join(a.now, 17, peers));
+    a.collect(a.node.join(a.now, 17, peers));
     REQUIRE(a.opens.size() == 1);
     CHECK(a.opens[0].to == endpoint(2));
-    a.keep(a.node.stream_failed(a.now, a.opens[0].id, "connection refused"));
+    a.collect(a.node.stream_failed(a.now, a.opens[0].id, "connection refused"));
     REQUIRE(a.done.size() == 1);
     CHECK(a.done[0].succeeded == 0);
     CHECK(a.done[0].error == "no member was reached");
 
-    a.keep(a.node.join(a.now, 18, {}));
+    a.collect(a.node.join(a.now, 18, {}));
     REQUIRE(a.done.size() == 2);
     CHECK(a.done[1].error.empty());
 }
 
-TEST_CASE("a join of many addresses keeps a bounded number of streams open") {
-    Alone a;
+TEST_CASE("Node: a join of many addresses bounds the number of open streams") {
+    NodeFixture a;
     std::vector<Endpoint> peers;
     for (unsigned i = 2; i < 42; ++i) {
         peers.push_back(endpoint(i));
     }
-    a.keep(a.node.join(a.now, 1, peers));
+    a.collect(a.node.join(a.now, 1, peers));
     CHECK(a.opens.size() == 8);
     for (std::size_t i = 0; i < a.opens.size(); ++i) {
-        a.keep(a.node.stream_failed(a.now, a.opens[i].id, "no route"));
+        a.collect(a.node.stream_failed(a.now, a.opens[i].id, "no route"));
     }
     CHECK(a.opens.size() == 40);
     REQUIRE(a.done.size() == 1);
     CHECK(a.done[0].failures.size() == 40);
 }
 
-TEST_CASE("alone, it wakes no more than twice a second") {
-    Alone a;
+TEST_CASE("Node: a lone node wakes at most twice a second") {
+    NodeFixture a;
     a.pass(10s);
     CHECK(a.ticks > 0);
     a.ticks = 0;
@@ -261,9 +263,9 @@ TEST_CASE("alone, it wakes no more than twice a second") {
     CHECK(a.ticks <= 120);
 }
 
-TEST_CASE("alone, leaving is quick, and nothing is joined afterwards") {
-    Alone a;
-    a.keep(a.node.leave(a.now, 5));
+TEST_CASE("Node: a lone node leaves quickly and rejects later joins") {
+    NodeFixture a;
+    a.collect(a.node.leave(a.now, 5));
     a.pass(1100ms);
     CHECK(a.left);
     CHECK(a.node.leaving());
@@ -271,27 +273,27 @@ TEST_CASE("alone, leaving is quick, and nothing is joined afterwards") {
     CHECK(a.done[0].request == 5);
     CHECK(a.done[0].error.empty());
     const Endpoint peers[] = {endpoint(2)};
-    a.keep(a.node.join(a.now, 6, peers));
+    a.collect(a.node.join(a.now, 6, peers));
     REQUIRE(a.done.size() == 2);
     CHECK(a.done[1].error == "Serf can't Join after Leave or Shutdown");
 }
 
-TEST_CASE("a leave ends in bounded time, though nobody hears it") {
-    Alone a;
-    a.hear_alive(2);
-    a.keep(a.node.leave(a.now, 5));
+TEST_CASE("Node: a leave completes in bounded time even if no peer responds") {
+    NodeFixture a;
+    a.receive_alive(2);
+    a.collect(a.node.leave(a.now, 5));
     CHECK_FALSE(a.left);
     a.pass(11s);
     CHECK(a.left);
     CHECK(a.node.member("n1")->status == cluster::Status::Left);
 }
 
-TEST_CASE("a leave tells the intent, then the departure") {
-    Alone a;
-    a.hear_alive(2);
+TEST_CASE("Node: a leave sends the intent before the dead message") {
+    NodeFixture a;
+    a.receive_alive(2);
     a.pass(5s);
     a.packets.clear();
-    a.keep(a.node.leave(a.now, 5));
+    a.collect(a.node.leave(a.now, 5));
     a.pass(5s);
     std::string said;
     for (const Bytes& packet : a.packets) {
@@ -310,8 +312,8 @@ TEST_CASE("a leave tells the intent, then the departure") {
     CHECK(said.find('?') == std::string::npos);
 }
 
-TEST_CASE("tags that do not fit are refused and change nothing") {
-    Alone a;
+TEST_CASE("Node: oversized tags are rejected without side effects") {
+    NodeFixture a;
     const auto refused = a.node.set_tags(a.now, 3, {{"long", Bytes(600, 'x')}});
     REQUIRE_FALSE(refused);
     CHECK(refused.error().text.find("bytes") != std::string::npos);
@@ -319,17 +321,17 @@ TEST_CASE("tags that do not fit are refused and change nothing") {
     CHECK(a.node.incarnation() == 1);
 }
 
-TEST_CASE("new tags are announced with a new incarnation, and done when they were sent") {
-    Alone a;
+TEST_CASE("Node: set_tags increments the incarnation and completes after the broadcast") {
+    NodeFixture a;
     const bool alone = GENERATE(true, false);
     if (!alone) {
-        a.hear_alive(2);
+        a.receive_alive(2);
         a.pass(5s);
     }
     a.events.clear();
     auto changed = a.node.set_tags(a.now, 3, {{"role", "db"}});
     REQUIRE(changed);
-    a.keep(*std::move(changed));
+    a.collect(*std::move(changed));
     a.pass(5s);
     REQUIRE(a.done.size() == 1);
     CHECK(a.done[0].request == 3);
@@ -341,15 +343,15 @@ TEST_CASE("new tags are announced with a new incarnation, and done when they wer
     CHECK(a.events[0].kind == MemberEvent::Kind::Update);
 }
 
-TEST_CASE("S7 a refutation leaves at once, whatever the disk does") {
-    Alone a;
-    a.hear_alive(2);
+TEST_CASE("Node: S7 a refutation is sent at once even if the disk fails") {
+    NodeFixture a;
+    a.receive_alive(2);
     a.pass(5s);
     a.packets.clear();
-    a.keep(a.node.store_failed(a.now, 1));
+    a.collect(a.node.store_failed(a.now, 1));
     Bytes packet;
     encode(swim::Suspect{1, "n1", "n2"}, packet);
-    a.keep(a.node.receive(a.now, endpoint(2), packet));
+    a.collect(a.node.receive(a.now, endpoint(2), packet));
     CHECK(a.node.incarnation() == 2);
     a.pass(1ms);
     REQUIRE_FALSE(a.packets.empty());
@@ -361,14 +363,13 @@ TEST_CASE("S7 a refutation leaves at once, whatever the disk does") {
     CHECK(alive->incarnation == 2);
 }
 
-TEST_CASE(
-    "S4 a member that failed is pinged by its name before anything is exchanged with its address") {
+TEST_CASE("Node: S4 a failed member must ack a ping by name before any push/pull") {
     NodeConfig given = config();
     given.swim.push_pull_interval = 0s;
     given.swim.stream_pings = false;
-    Alone a(given);
-    a.hear_alive(2);
-    // It never answers: suspected, declared dead, reaped from the wire table.
+    NodeFixture a(given);
+    a.receive_alive(2);
+    // n2 never acks, so it is suspected, declared dead and reaped from SWIM's table.
     a.pass(60s);
     CHECK(a.node.member("n2")->status == cluster::Status::Failed);
     CHECK(a.opens.empty());
@@ -387,7 +388,7 @@ TEST_CASE(
         }
     }
     REQUIRE(sequence != 0);
-    // Answered in time, the exchange follows: an ordinary one, no join.
+    // A timely ack starts a push/pull without the join flag.
     a.packets.clear();
     while (a.packets.empty()) {
         a.pass(100ms);
@@ -398,7 +399,7 @@ TEST_CASE(
     REQUIRE(ping != nullptr);
     Bytes ack;
     encode(swim::Ack{ping->sequence, {}}, ack);
-    a.keep(a.node.receive(a.now, endpoint(2), ack));
+    a.collect(a.node.receive(a.now, endpoint(2), ack));
     REQUIRE(a.opens.size() == 1);
     CHECK(a.opens[0].to == endpoint(2));
     swim::StreamDecoder decoder;
@@ -408,7 +409,7 @@ TEST_CASE(
     CHECK_FALSE(request->join);
 }
 
-TEST_CASE("seeds are asked for at the start, and joined when they are resolved") {
+TEST_CASE("Node: requests seed resolution at startup and joins the resolved addresses") {
     NodeConfig given = config();
     given.has_seeds = true;
     TimePoint now{1000s};
@@ -421,13 +422,13 @@ TEST_CASE("seeds are asked for at the start, and joined when they are resolved")
     CHECK(joining.wire.opens[0].to == endpoint(2));
 }
 
-TEST_CASE("who answers probes on detours only, and who is missed, is counted") {
-    Alone a;
-    a.hear_alive(2);
+TEST_CASE("Node: counts members that are reachable only indirectly, and absent members") {
+    NodeFixture a;
+    a.receive_alive(2);
     CHECK(a.node.probe_paths(a.now).responded == 0);
     CHECK(a.node.probe_paths(a.now).others == 1);
     CHECK_FALSE(a.node.last_heard("n3"));
-    // A probe of n2, answered after `delay`.
+    // Waits for a probe of n2 and acks it after `delay`.
     const auto answer = [&](Duration delay) {
         a.packets.clear();
         std::uint32_t sequence = 0;
@@ -447,13 +448,13 @@ TEST_CASE("who answers probes on detours only, and who is missed, is counted") {
         a.pass(delay);
         Bytes ack;
         encode(swim::Ack{sequence, {}}, ack);
-        a.keep(a.node.receive(a.now, endpoint(2), ack));
+        a.collect(a.node.receive(a.now, endpoint(2), ack));
     };
     answer(10ms);
     CHECK(a.node.last_heard("n2")->direct());
     CHECK(a.node.probe_paths(a.now).responded == 1);
     answer(600ms);
-    CHECK(a.node.probe_paths(a.now).relayed == 0);  // one lost packet is no detour
+    CHECK(a.node.probe_paths(a.now).relayed == 0);  // a single lost packet does not count
     for (int i = 0; i < 70; ++i) {
         answer(600ms);
     }
@@ -461,41 +462,41 @@ TEST_CASE("who answers probes on detours only, and who is missed, is counted") {
     CHECK(a.node.probe_paths(a.now).relayed == 1);
     CHECK(a.node.probe_paths(a.now).streamed == 0);
     CHECK(a.node.stats().absent == 0);
-    a.pass(60s);  // it falls silent, and fails
+    a.pass(60s);  // n2 stops responding and fails
     CHECK(a.node.stats().failed == 1);
     CHECK(a.node.stats().absent == 1);
     CHECK(a.node.probe_paths(a.now).responded == 0);
-    a.pass(25h);  // it is no member any more, and is tried again
+    a.pass(25h);  // n2 is reaped but stays on the reconnect list
     CHECK(a.node.stats().failed == 0);
     CHECK(a.node.stats().absent == 1);
 }
 
-TEST_CASE("a message of the election of a later version is counted, and changes nothing") {
-    Alone alone;
-    alone.hear_alive(2);
+TEST_CASE("Node: an election message from a newer version is counted and ignored") {
+    NodeFixture alone;
+    alone.receive_alive(2);
     const auto count = [&] {
         return alone.node.stats()
             .rejected[static_cast<std::size_t>(swim::RejectReason::UnknownType)];
     };
     REQUIRE(count() == 0);
     const std::size_t events = alone.events.size();
-    alone.keep(alone.node.receive(alone.now, endpoint(2), Bytes("\x08\x4D\x02\x01\x80", 5)));
+    alone.collect(alone.node.receive(alone.now, endpoint(2), Bytes("\x08\x4D\x02\x01\x80", 5)));
     CHECK(count() == 1);
     CHECK(alone.events.size() == events);
-    // One of ours that is about another cluster is no fault of its version.
-    alone.keep(alone.node.receive(alone.now, endpoint(2), Bytes("\x08\x4D\x01\x01\x80", 5)));
+    // A current-version message for another cluster is not counted as an unknown type.
+    alone.collect(alone.node.receive(alone.now, endpoint(2), Bytes("\x08\x4D\x01\x01\x80", 5)));
     CHECK(count() == 1);
 }
 
 TEST_CASE("Node: only_member_at identifies a host that has exactly one member") {
-    Alone alone;
+    NodeFixture alone;
     const auto at = [](const char* text) { return *Endpoint::parse(text, 7946); };
     for (const auto& [name, where] :
          {std::pair("n3", at("10.0.0.7").mapped()), std::pair("n4", at("10.0.0.9:1")),
           std::pair("n5", at("10.0.0.9:2"))}) {
         Bytes packet;
         encode(swim::Alive{1, name, where.ip(), where.port(), no_tags, vsn}, packet);
-        alone.keep(alone.node.receive(alone.now, where, packet));
+        alone.collect(alone.node.receive(alone.now, where, packet));
     }
     REQUIRE(alone.node.member_count() == 4);
     CHECK(alone.node.only_member_at(at("10.0.0.7:50123")) == at("10.0.0.7"));

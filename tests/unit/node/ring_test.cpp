@@ -1,4 +1,4 @@
-// Drain, rings and their question, of one node (docs/ring.md).
+// Tests drains, rings and ring status queries on one node (docs/ring.md).
 #include <catch2/catch.hpp>
 
 #include "agent/cluster/muster_tag.h"
@@ -20,17 +20,19 @@ NodeConfig config() {
     return config;
 }
 
-struct Alone {
-    explicit Alone(NodeConfig given = config()) : node(std::move(given)) { keep(node.start(now)); }
+struct NodeFixture {
+    explicit NodeFixture(NodeConfig given = config()) : node(std::move(given)) {
+        collect(node.start(now));
+    }
 
-    void keep(Effects effects) {
+    void collect(Effects effects) {
         for (RequestDone& one : effects.done) {
             done.push_back(std::move(one));
         }
         for (ring::Change& one : effects.ring_changes) {
-            adoptions.push_back(std::move(one));
+            ring_changes.push_back(std::move(one));
         }
-        remember = remember || effects.snapshot_dirty;
+        snapshot_dirty = snapshot_dirty || effects.snapshot_dirty;
         node.recycle(std::move(effects));
         node.check();
     }
@@ -38,7 +40,7 @@ struct Alone {
         const TimePoint end = now + time;
         while (node.next_deadline() <= end) {
             now = std::max(now, node.next_deadline());
-            keep(node.tick(now));
+            collect(node.tick(now));
         }
         now = end;
     }
@@ -50,13 +52,13 @@ struct Alone {
     TimePoint now{1000s};
     Node node;
     std::vector<RequestDone> done;
-    std::vector<ring::Change> adoptions;
-    bool remember = false;
+    std::vector<ring::Change> ring_changes;
+    bool snapshot_dirty = false;
 };
 
 }  // namespace
 
-TEST_CASE("a node that starts is in its own ring, and in those whose filter it passes") {
+TEST_CASE("Node: starts as a member of each ring whose filter it matches") {
     NodeConfig given = config();
     ring::RingSettings web;
     web.name = "web";
@@ -65,37 +67,37 @@ TEST_CASE("a node that starts is in its own ring, and in those whose filter it p
     db.name = "db";
     db.filter = {{"role", "db"}};
     given.rings = {web, db};
-    const Alone a(given);
+    const NodeFixture a(given);
     CHECK(a.node.rings().find("web")->in_use()->members().size() == 1);
     CHECK(a.node.rings().find("db")->in_use()->members().empty());
     CHECK(a.node.rings().find("default") == nullptr);
-    REQUIRE(a.adoptions.size() == 1);
-    CHECK(a.adoptions[0].ring == "web");
+    REQUIRE(a.ring_changes.size() == 1);
+    CHECK(a.ring_changes[0].ring == "web");
 }
 
-TEST_CASE("a drain is announced, remembered, and takes the weight; it ends when told") {
-    Alone a;
+TEST_CASE("Node: a drain is announced, is saved, and zeroes the weight until cancelled") {
+    NodeFixture a;
     CHECK_FALSE(a.node.draining());
     CHECK(a.announced() == cluster::Tags{{"muster", "1"}, {"role", "web"}});
-    a.remember = false;
-    a.keep(a.node.drain(a.now, 7, never));
+    a.snapshot_dirty = false;
+    a.collect(a.node.drain(a.now, 7, never));
     REQUIRE(a.done.size() == 1);
     CHECK(a.done[0].request == 7);
     CHECK(a.done[0].error.empty());
     CHECK(a.node.draining());
     CHECK(cluster::is_drained(a.announced()));
     CHECK(a.node.tags() == config().tags);
-    CHECK(a.remember);
+    CHECK(a.snapshot_dirty);
     CHECK(a.node.take_snapshot(a.now, false).state.drained_until == never);
     a.pass(20s);
     CHECK(a.in_ring().weight == 0);
-    // Once more says nothing new to the others.
+    // Draining again does not announce anything.
     const std::uint32_t incarnation = a.node.incarnation();
-    a.keep(a.node.drain(a.now, 8, a.now + 1h));
+    a.collect(a.node.drain(a.now, 8, a.now + 1h));
     CHECK(a.done.size() == 2);
     CHECK(a.node.incarnation() == incarnation);
     CHECK(a.node.drained_until() == a.now + 1h);
-    a.keep(a.node.drain(a.now, 9, std::nullopt));
+    a.collect(a.node.drain(a.now, 9, std::nullopt));
     CHECK(a.done.size() == 3);
     CHECK_FALSE(a.node.draining());
     CHECK_FALSE(cluster::is_drained(a.announced()));
@@ -104,9 +106,9 @@ TEST_CASE("a drain is announced, remembered, and takes the weight; it ends when 
     CHECK(a.in_ring().weight == 1);
 }
 
-TEST_CASE("a drain with a time ends at it, and not before") {
-    Alone a;
-    a.keep(a.node.drain(a.now, 1, a.now + 30s));
+TEST_CASE("Node: a timed drain ends exactly at its deadline") {
+    NodeFixture a;
+    a.collect(a.node.drain(a.now, 1, a.now + 30s));
     a.pass(30s - 1ns);
     CHECK(a.node.draining());
     a.pass(1ns);
@@ -114,7 +116,7 @@ TEST_CASE("a drain with a time ends at it, and not before") {
     CHECK_FALSE(cluster::is_drained(a.announced()));
 }
 
-TEST_CASE("a drain of an earlier life goes on, unless its time is over") {
+TEST_CASE("Node: a drain continues after a restart unless it has expired") {
     NodeConfig given = config();
     given.snapshot.name = "n1";
     given.snapshot.advertise = given.swim.advertise;
@@ -122,32 +124,32 @@ TEST_CASE("a drain of an earlier life goes on, unless its time is over") {
     const auto [until, drained] = GENERATE_COPY(table<TimePoint, bool>(
         {{never, true}, {start + 1ns, true}, {start, false}, {start - 1h, false}}));
     given.snapshot.drained_until = until;
-    const Alone a(given);
+    const NodeFixture a(given);
     CHECK(a.node.draining() == drained);
     CHECK(cluster::is_drained(a.announced()) == drained);
 }
 
-TEST_CASE("the mark is nobody's to set") {
-    Alone a;
+TEST_CASE("Node: set_tags rejects the reserved muster tag") {
+    NodeFixture a;
     const auto refused = a.node.set_tags(a.now, 1, {{"muster", "1d"}});
     REQUIRE_FALSE(refused);
     CHECK(refused.error().text == "the tag 'muster' is reserved for musterd: use a different name");
     CHECK(a.announced().at("muster") == "1");
 }
 
-TEST_CASE("an agent can be drained whatever its tags are") {
-    Alone a;
+TEST_CASE("Node: can be drained even with tags of the maximum size") {
+    NodeFixture a;
     std::size_t size = 512;
     while (!a.node.set_tags(a.now, 1, {{"t", Bytes(size, 'x')}})) {
         --size;
     }
     REQUIRE(size > 480);
-    a.keep(a.node.drain(a.now, 2, never));
+    a.collect(a.node.drain(a.now, 2, never));
     CHECK(cluster::is_drained(a.announced()));
     CHECK(a.announced().at("t").size() == size);
 }
 
-TEST_CASE("answers to the rings' question leave one after the other, within their time") {
+TEST_CASE("PendingResponses: bounds responses and spreads them out before their deadline") {
     PendingResponses answers(Random(1));
     const TimePoint now{1000s};
     const auto query = [&](Duration timeout, cluster::QueryHandle handle) {
@@ -157,13 +159,13 @@ TEST_CASE("answers to the rings' question leave one after the other, within thei
         return heard;
     };
     CHECK(answers.next_deadline() == never);
-    // One that is over answers nobody.
+    // An expired query gets no response.
     answers.add(now, query(0s, 1), 100);
     CHECK(answers.next_deadline() == never);
     for (cluster::QueryHandle handle = 0; handle < 2 * PendingResponses::max_pending; ++handle) {
         answers.add(now, query(4s, handle), 100);
     }
-    // 100 members: within 100 ms, which is less than a quarter of the time.
+    // With 100 members, responses are due within 100 ms, which is under a quarter of the timeout.
     CHECK(answers.take_due(now - 1ns).empty());
     const auto taken = answers.take_due(now + 100ms);
     CHECK(taken.size() == PendingResponses::max_pending);

@@ -9,7 +9,7 @@ muster_test(ring_tests
     tracker_test.cpp
     LIBS muster_ring muster_json)
 
-# The vectors are what the implementation in Python makes of the rules today.
+# Checks that the vectors match the current output of the Python implementation.
 find_package(Python3 COMPONENTS Interpreter)
 if(Python3_FOUND)
     add_test(NAME ring_vectors

@@ -24,7 +24,7 @@ NamedMoves named(const Ring& before, const Ring& after, const Difference& found)
     return moves;
 }
 
-// Looks at each stretch between two points of either ring.
+// Compares the owners of each arc between adjacent points of either ring.
 NamedMoves naive_moves(const Naive& before, const Naive& after) {
     std::set<std::uint64_t> ends{circle_size - 1};
     for (const Naive* naive : {&before, &after}) {
@@ -54,7 +54,7 @@ std::uint64_t sum(const std::vector<Move>& moves) {
 
 }  // namespace
 
-TEST_CASE("the difference of two vnode rings is what looking at every stretch finds") {
+TEST_CASE("Ring difference: matches a naive comparison of every arc for vnode rings") {
     const auto seed = GENERATE(range(1U, 21U));
     CAPTURE(seed);
     Random random(seed);
@@ -71,7 +71,7 @@ TEST_CASE("the difference of two vnode rings is what looking at every stretch fi
     for (std::uint64_t i = random.below(std::uint64_t{4}); i > 0; --i) {
         after.push_back(random_member(random));
     }
-    // The empty name stands for nobody here.
+    // The empty name means "no owner" here.
     const auto nameless = [](const Member& member) { return member.name.empty(); };
     std::erase_if(before, nameless);
     std::erase_if(after, nameless);
@@ -89,7 +89,7 @@ TEST_CASE("the difference of two vnode rings is what looking at every stretch fi
                          [](const Move& a, const Move& b) { return a.share > b.share; }));
 }
 
-TEST_CASE("two rings of nobody differ in nothing, and one that fills gets everything from nobody") {
+TEST_CASE("Ring difference: empty rings are equal, and filling one moves the whole circle") {
     const auto algorithm = GENERATE(Algorithm::Vnodes, Algorithm::Rendezvous);
     const Placement function{algorithm, 4};
     const SharedRing empty = ring_of(function, {});
@@ -107,15 +107,15 @@ TEST_CASE("two rings of nobody differ in nothing, and one that fills gets everyt
     CHECK(difference(*full, *empty).moves.front().to == no_rank);
 }
 
-TEST_CASE("what rendezvous is expected to move is what moves of many keys") {
+TEST_CASE("Ring difference: the rendezvous estimate matches a sample of keys") {
     std::vector<Member> members = plain_members(6);
     members[1].weight = 3;
     members[2].weight = 5;
     const SharedRing before = ring_of({Algorithm::Rendezvous, 0}, members);
-    members[1].weight = 6;                   // n1 wins
-    members[2].weight = 2;                   // n2 loses
-    members.erase(members.begin() + 4);      // n4 goes
-    members.push_back(plain_members(8)[7]);  // n7 comes
+    members[1].weight = 6;                   // n1 gains weight
+    members[2].weight = 2;                   // n2 loses weight
+    members.erase(members.begin() + 4);      // n4 leaves
+    members.push_back(plain_members(8)[7]);  // n7 joins
     const SharedRing after = ring_of({Algorithm::Rendezvous, 0}, members);
     const Difference expected = difference(*before, *after);
     CHECK_FALSE(expected.exact);
@@ -130,7 +130,7 @@ TEST_CASE("what rendezvous is expected to move is what moves of many keys") {
         }
     }
     const NamedMoves moves = named(*before, *after, expected);
-    // Both ways over all pairs: within four deviations of 10,000 draws, 2 % of all at most.
+    // Each pair in either map must agree within 2%: four standard deviations for 10,000 keys.
     for (const NamedMoves* each : std::vector<const NamedMoves*>{&counted, &moves}) {
         for (const auto& [pair, share] : *each) {
             CAPTURE(pair);
@@ -144,7 +144,7 @@ TEST_CASE("what rendezvous is expected to move is what moves of many keys") {
     CHECK(expected.moved - listed <= 2 * expected.moves.size());
 }
 
-TEST_CASE("between two algorithms everything but chance moves") {
+TEST_CASE("Ring difference: changing the algorithm moves all keys but coincidental matches") {
     const std::vector<Member> members = plain_members(4);
     const SharedRing points = ring_of({}, members);
     const SharedRing scores = ring_of({Algorithm::Rendezvous, 0}, members);
@@ -155,7 +155,7 @@ TEST_CASE("between two algorithms everything but chance moves") {
     CHECK(found.moved <= circle_size / 4 * 3 + 4);
 }
 
-TEST_CASE("a list of more moves than were asked for is left out, and the share stays right") {
+TEST_CASE("Ring difference: omits a move list over the limit but keeps the total share") {
     std::vector<Member> others = plain_members(20);
     for (Member& member : others) {
         member.name += "'";

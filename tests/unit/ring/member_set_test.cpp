@@ -13,7 +13,7 @@ Member named(Bytes name, std::uint32_t weight = 1) {
 
 }  // namespace
 
-TEST_CASE("members are sorted by the bytes of their names, each name once") {
+TEST_CASE("MemberSet: sorts members bytewise by name and removes duplicates") {
     const MemberSet set(
         {}, {named("b"), named("\xff"), named("a", 3), named("B"), named("a", 7), named("")});
     REQUIRE(set.members().size() == 5);
@@ -28,7 +28,7 @@ TEST_CASE("members are sorted by the bytes of their names, each name once") {
     CHECK(set.find("\xff\xff") == no_rank);
 }
 
-TEST_CASE("a name or a zone whose length cannot be hashed is in no ring") {
+TEST_CASE("MemberSet: excludes a member with an oversized name or zone") {
     Member long_zone = named("zone");
     long_zone.zone = Bytes(max_text_size + 1, 'z');
     Member longest = named(Bytes(max_text_size, 'n'));
@@ -38,7 +38,7 @@ TEST_CASE("a name or a zone whose length cannot be hashed is in no ring") {
     CHECK(set.members().front() == longest);
 }
 
-TEST_CASE("tags say weight and zone, under the names that the ring gives them") {
+TEST_CASE("member_of: reads the weight and zone from the configured tags") {
     const cluster::Tags tags{
         {"weight", "5"}, {"zone", "a"}, {"w", "7"}, {"rack", "r1"}, {"x", "many"}};
     CHECK(member_of("n", tags, {}, false) == Member{"n", 5, "a", false});
@@ -48,12 +48,12 @@ TEST_CASE("tags say weight and zone, under the names that the ring gives them") 
     CHECK(member_of("n", {}, {}, false) == Member{"n", 1, "", false});
 }
 
-TEST_CASE("a drained member has weight 0, and its bad tag is still told") {
+TEST_CASE("member_of: a drained member has weight 0, and an invalid weight is still flagged") {
     CHECK(member_of("n", {{"weight", "5"}}, {}, /*drained=*/true) == Member{"n", 0, "", false});
     CHECK(member_of("n", {{"weight", "-5"}}, {}, /*drained=*/true) == Member{"n", 0, "", true});
 }
 
-TEST_CASE("a fingerprint is shown as 16 digits") {
+TEST_CASE("fingerprint_text: returns 16 hexadecimal digits") {
     CHECK(fingerprint_text(0) == "0000000000000000");
     CHECK(fingerprint_text(0x0123456789ABCDEF) == "0123456789abcdef");
     CHECK(fingerprint_text(~std::uint64_t{0}) == "ffffffffffffffff");

@@ -1,5 +1,5 @@
-// What a change may move: exactly, over all positions, not sampled (docs/ring.md, "What a change
-// moves"). Bounds are in whole numbers: 4 * 4.7 % of 1/N is 4/sqrt(448), below 19 %.
+// Tests what a change may move, exactly and over all positions (docs/ring.md, "What a change
+// moves"). The bound on a share is four standard deviations: 4/sqrt(448), just under 19% of 1/N.
 #include <catch2/catch.hpp>
 
 #include "agent/ring/diff.h"
@@ -11,7 +11,7 @@ using namespace muster::ring::test;
 
 namespace {
 
-// |share - circle / members| <= 19 % of it.
+// Returns true if `share` is within 19% of an equal share.
 bool near_one_of(std::uint64_t share, std::uint64_t members) {
     const std::uint64_t mean = circle_size / members;
     return share * 100 >= mean * 81 && share * 100 <= mean * 119;
@@ -24,7 +24,7 @@ std::vector<Member> without(std::vector<Member> members, BytesView name) {
 
 }  // namespace
 
-TEST_CASE("whoever joins or leaves, all that moves goes to it or comes from it") {
+TEST_CASE("Ring: a join or leave moves keys only to or from that member") {
     const auto algorithm = GENERATE(Algorithm::Vnodes, Algorithm::Rendezvous);
     const auto count = GENERATE(2U, 10U, 100U);
     CAPTURE(to_string(algorithm), count);
@@ -51,7 +51,7 @@ TEST_CASE("whoever joins or leaves, all that moves goes to it or comes from it")
     CHECK(joined.moved == share);
 }
 
-TEST_CASE("keys that one change moves go from or to the changed member, whatever the algorithm") {
+TEST_CASE("Ring: a weight change moves keys only to or from that member") {
     const auto algorithm = GENERATE(Algorithm::Vnodes, Algorithm::Rendezvous);
     const auto weight = GENERATE(0U, 2U, 9U);
     CAPTURE(to_string(algorithm), weight);
@@ -74,11 +74,11 @@ TEST_CASE("keys that one change moves go from or to the changed member, whatever
     CHECK(moved > 0);
 }
 
-TEST_CASE("at the default the shares of equal members deviate by less than 5 percent") {
+TEST_CASE("Ring: by default, equal members' shares have a standard deviation below 5%") {
     const auto count = GENERATE(100U, 500U);
     CAPTURE(count);
     const SharedRing ring = ring_of({}, plain_members(count));
-    // In units in which the mean is 10,000: sums of squares fit.
+    // Scale the mean to 10,000, so that the sum of squares does not overflow.
     std::uint64_t squares = 0;
     for (const std::uint64_t share : ring->shares()) {
         CHECK(near_one_of(share, count));
@@ -88,7 +88,7 @@ TEST_CASE("at the default the shares of equal members deviate by less than 5 per
     CHECK(squares / count < 500 * 500);
 }
 
-TEST_CASE("a member's share follows its weight") {
+TEST_CASE("Ring: a member's share is proportional to its weight") {
     const auto algorithm = GENERATE(Algorithm::Vnodes, Algorithm::Rendezvous);
     std::vector<Member> members = plain_members(20);
     members[3].weight = 10;
@@ -99,7 +99,7 @@ TEST_CASE("a member's share follows its weight") {
 }
 
 // E1: one host is configured with V = 160.
-TEST_CASE("equal fingerprints mean equal answers, also across settings") {
+TEST_CASE("Ring: settings change the fingerprint only if they affect ownership") {
     const std::vector<Member> members = plain_members(10);
     const SharedRing ours = ring_of({Algorithm::Vnodes, 448}, members);
     const SharedRing theirs = ring_of({Algorithm::Vnodes, 160}, members);
@@ -113,11 +113,11 @@ TEST_CASE("equal fingerprints mean equal answers, also across settings") {
     CHECK(ours->fingerprint() != theirs->fingerprint());
     CHECK(ours->fingerprint() != other->fingerprint());
     CHECK(theirs->fingerprint() != other->fingerprint());
-    // Rendezvous has no points: a number of them changes neither an answer nor the fingerprint.
+    // Rendezvous has no points, so vnodes affects neither ownership nor the fingerprint.
     CHECK(other->fingerprint() == ring_of({Algorithm::Rendezvous, 160}, members)->fingerprint());
 }
 
-TEST_CASE("each thing that an answer depends on is in the fingerprint") {
+TEST_CASE("Ring: the fingerprint covers every member's name, weight and zone") {
     const MemberSet base({}, plain_members(3));
     auto changed_member = GENERATE(0, 1, 2, 3);
     std::vector<Member> members = plain_members(3);

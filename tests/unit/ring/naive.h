@@ -1,5 +1,5 @@
-// The ring's function as docs/ring.md reads, and nothing else: a sorted set of points that is
-// searched from the front. What agent/ring is held against, on random members. Integers only.
+// A direct implementation of docs/ring.md: a sorted set of points with linear search, using only
+// integers. The tests compare agent/ring with it on random members.
 #pragma once
 
 #include <algorithm>
@@ -81,7 +81,7 @@ public:
         return names;
     }
 
-    // Who owns this position; "" if nobody does.
+    // Returns the owner of this position, or "" if there is none.
     Bytes owner_at(std::uint64_t position) const {
         const auto at = points_.lower_bound({position, Bytes()});
         return points_.empty()       ? Bytes()

@@ -1,4 +1,4 @@
-// The ring against the naive one, on random members and keys.
+// Compares the ring with the naive implementation on random members and keys.
 #include "agent/ring/ring.h"
 
 #include <catch2/catch.hpp>
@@ -11,10 +11,10 @@ using namespace muster::ring::test;
 
 namespace {
 
-// Members by name, as they come and go.
-using Crowd = std::map<Bytes, Member>;
+// The current members, by name.
+using MemberMap = std::map<Bytes, Member>;
 
-std::vector<Member> listed(const Crowd& crowd) {
+std::vector<Member> listed(const MemberMap& crowd) {
     std::vector<Member> members;
     for (const auto& [name, member] : crowd) {
         members.push_back(member);
@@ -22,7 +22,7 @@ std::vector<Member> listed(const Crowd& crowd) {
     return members;
 }
 
-void change_one(Crowd& crowd, Random& random) {
+void change_one(MemberMap& crowd, Random& random) {
     if (!crowd.empty() && random.chance(0.6)) {
         auto at = crowd.begin();
         std::advance(at, static_cast<std::ptrdiff_t>(random.below(std::uint64_t{crowd.size()})));
@@ -55,14 +55,14 @@ void check_against_naive(const Ring& ring, const Naive& naive, Random& random) {
 
 }  // namespace
 
-TEST_CASE("the ring agrees with a naive one, built anew and by changes, under any members") {
+TEST_CASE("Ring: fresh and incremental builds match a naive ring for random members") {
     const auto algorithm = GENERATE(Algorithm::Vnodes, Algorithm::Rendezvous);
     const auto seed = GENERATE(range(1U, 7U));
     CAPTURE(seed, to_string(algorithm));
     Random random(seed);
     const Placement function{algorithm,
                              static_cast<std::uint32_t>(1 + random.below(std::uint64_t{20}))};
-    Crowd crowd;
+    MemberMap crowd;
     SharedRing ring = ring_of(function, {});
     for (int step = 0; step < 30; ++step) {
         for (std::uint64_t changes = 1 + random.below(std::uint64_t{3}); changes > 0; --changes) {
@@ -82,7 +82,7 @@ TEST_CASE("the ring agrees with a naive one, built anew and by changes, under an
     }
 }
 
-TEST_CASE("every point is found, and what lies just before and after it") {
+TEST_CASE("Ring: finds the correct point at, just before and just after each position") {
     const SharedRing ring = ring_of({Algorithm::Vnodes, 7}, plain_members(50));
     const Points& points = ring->points();
     for (std::size_t i = 0; i < points.size(); ++i) {
@@ -95,7 +95,7 @@ TEST_CASE("every point is found, and what lies just before and after it") {
     CHECK(points.first_at(circle_size - 1) == 0);
 }
 
-TEST_CASE("the order in which members came does not matter") {
+TEST_CASE("Ring: the order of joins does not affect ownership") {
     Random random(3);
     std::vector<Member> members = plain_members(40);
     const Placement function;
@@ -114,7 +114,7 @@ TEST_CASE("the order in which members came does not matter") {
     }
 }
 
-TEST_CASE("shares are exact: each is what its member owns of all positions") {
+TEST_CASE("Ring: each share equals the number of positions that the member owns") {
     Random random(5);
     std::vector<Member> members(20);
     for (Member& member : members) {
@@ -141,7 +141,7 @@ TEST_CASE("shares are exact: each is what its member owns of all positions") {
     CHECK(sum == circle_size);
 }
 
-TEST_CASE("a ring in which nobody has a weight has no owner") {
+TEST_CASE("Ring: has no owner if the total weight is 0") {
     const auto algorithm = GENERATE(Algorithm::Vnodes, Algorithm::Rendezvous);
     const auto members = GENERATE(0U, 1U, 3U);
     std::vector<Member> drained = plain_members(members);
@@ -154,7 +154,7 @@ TEST_CASE("a ring in which nobody has a weight has no owner") {
     CHECK(ring->shares() == std::vector<std::uint64_t>(members));
 }
 
-TEST_CASE("what is too large is not built, and the error says what to do") {
+TEST_CASE("Ring: building an oversized ring fails with an error that suggests a fix") {
     std::vector<Member> many(max_members + 1);
     for (std::size_t i = 0; i < many.size(); ++i) {
         many[i].name = std::to_string(i);
@@ -179,7 +179,7 @@ TEST_CASE("what is too large is not built, and the error says what to do") {
     }
 }
 
-TEST_CASE("at the default a member takes less than 4000 bytes") {
+TEST_CASE("Ring: uses less than 4000 bytes per member by default") {
     const auto members = GENERATE(100U, 147U, 250U);
     std::vector<Member> named = plain_members(members);
     for (Member& member : named) {

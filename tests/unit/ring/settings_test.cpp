@@ -17,7 +17,7 @@ RawRingSettings named(const std::string& name) {
 
 }  // namespace
 
-TEST_CASE("without configuration there is one ring of all members") {
+TEST_CASE("RingSettings: the default ring includes all members") {
     const RingSettings ring;
     CHECK(ring.name == "default");
     CHECK(ring.placement == Placement{Algorithm::Vnodes, 448});
@@ -28,7 +28,7 @@ TEST_CASE("without configuration there is one ring of all members") {
     CHECK(ring.matches_filter({}));
 }
 
-TEST_CASE("everything can be set") {
+TEST_CASE("RingSettings: every setting can be configured") {
     RawRingSettings text = named("cache-1.eu_A");
     text.filter = {{{"role", "cache"}, {"dc", "eu"}}};
     text.vnodes = "160";
@@ -53,7 +53,7 @@ TEST_CASE("everything can be set") {
     CHECK(scores->placement == Placement{Algorithm::Rendezvous, 0});
 }
 
-TEST_CASE("what is wrong with a ring is said with its key and what is possible") {
+TEST_CASE("RingSettings: an error names the invalid key and the valid values") {
     using Change = std::function<void(RawRingSettings&)>;
     const std::string name_words =
         "' is not valid (use 1 to 64 ASCII letters, digits, '-', '_' or '.')";

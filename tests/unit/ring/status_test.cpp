@@ -18,7 +18,7 @@ RingSettings named(const char* name) {
     return settings;
 }
 
-// Rings "default" and "other" that use `a` since long ago.
+// Returns the rings "default" and "other", both settled with the single member `a`.
 Rings two_rings() {
     Rings rings({RingSettings{}, named("other")}, TimePoint{});
     std::vector<Change> ignored;
@@ -44,7 +44,7 @@ std::size_t size_of(const StatusResponse& answer, std::size_t limit) {
 
 }  // namespace
 
-TEST_CASE("an agent says which ring it uses, what it is about to use, and when") {
+TEST_CASE("Ring status: reports the current ring, the pending ring and its delay") {
     Rings rings = two_rings();
     std::vector<Change> ignored;
     const std::uint64_t before = rings.find("default")->in_use()->fingerprint();
@@ -65,7 +65,7 @@ TEST_CASE("an agent says which ring it uses, what it is about to use, and when")
     CHECK(state.pending == rings.find("other")->in_use()->fingerprint());
 }
 
-TEST_CASE("an answer is a map with its keys in order") {
+TEST_CASE("Ring status: a response is encoded as a map with sorted keys") {
     StatusResponse answer;
     answer.rings["r"] = {1, 2, 1500us};
     answer.rings["s"].in_use = 3;
@@ -81,7 +81,7 @@ TEST_CASE("an answer is a map with its keys in order") {
     CHECK(*read == answer);
 }
 
-TEST_CASE("an answer that is too large leaves out names, and says how many") {
+TEST_CASE("Ring status: an oversized response omits names and reports how many") {
     StatusResponse answer;
     answer.rings["default"] = {~std::uint64_t{0}, ~std::uint64_t{0}, 1min};
     for (int i = 0; i < 300; ++i) {
@@ -107,7 +107,7 @@ TEST_CASE("an answer that is too large leaves out names, and says how many") {
     CHECK(decode_status(encode_status(many, 900))->rings.size() > 5);
 }
 
-TEST_CASE("what is no answer is refused, with what was expected") {
+TEST_CASE("Ring status: a malformed response is rejected with the expected type") {
     const auto [bytes, expected] = GENERATE(table<Bytes, std::string>({
         {"", "ring status message: expected a map, found the end of the input"},
         {"\xa1x", "ring status message: expected a map, found a string of 1 bytes"},
@@ -126,7 +126,7 @@ TEST_CASE("what is no answer is refused, with what was expected") {
     CHECK(read.error().text == expected);
 }
 
-TEST_CASE("unknown keys are passed over, and absent ones are empty") {
+TEST_CASE("Ring status: skips unknown keys and defaults missing ones") {
     const auto read = decode_status("\x82\xa3New\x93\x01\x02\x03\xa5Rings\x81\xa1r\xc0"s);
     REQUIRE(read);
     CHECK(read->rings.at("r") == RingState{});
@@ -134,7 +134,7 @@ TEST_CASE("unknown keys are passed over, and absent ones are empty") {
     CHECK(*decode_status("\xc0") == StatusResponse{});
 }
 
-TEST_CASE("answers are spread over a quarter of the time, or a millisecond for each member") {
+TEST_CASE("response_delay: is under both a quarter of the timeout and 1 ms per member") {
     const auto [timeout, members, limit] = GENERATE(table<Duration, std::size_t, Duration>({
         {4s, 1000, 1s},
         {4s, 10000, 1s},
@@ -154,11 +154,11 @@ TEST_CASE("answers are spread over a quarter of the time, or a millisecond for e
     CHECK(response_delay(1s, 0, random) == 0s);
 }
 
-TEST_CASE("who answers agrees or differs, who does not is silent, and Serf's agents are neither") {
+TEST_CASE("AgreementCount: classifies members as agreeing, differing or silent") {
     AgreementCount tally("default", {"n1", "n2", "n3", "n4", "n5"});
     tally.add_response("n3", answer_of(7));
     tally.add_response("n1", answer_of(8));
-    tally.add_response("n1", answer_of(7));  // a second one
+    tally.add_response("n1", answer_of(7));  // duplicate
     tally.add_response("n2", "nonsense");
     tally.add_response("late-comer", answer_of(7));
     CHECK_FALSE(tally.complete());

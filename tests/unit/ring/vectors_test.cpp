@@ -1,4 +1,4 @@
-// Against the vectors that another implementation has made, in another language
+// Compares the ring with vectors from an independent Python implementation
 // (tests/vectors/ring_vectors.py).
 #include <catch2/catch.hpp>
 #include <fstream>
@@ -62,7 +62,7 @@ Placement function_of(const json& vector) {
     return {static_cast<Algorithm>(vector.value("algorithm", 0)), vector.at("vnodes")};
 }
 
-// Members as their tags say them, or as they are.
+// Builds members from a vector, using the raw weight tag if it has one.
 std::vector<Member> members_of(const json& said) {
     std::vector<Member> members;
     for (const json& each : said) {
@@ -87,7 +87,7 @@ std::vector<Member> members_of(const json& said) {
 
 }  // namespace
 
-TEST_CASE("the hash is XXH3 of 64 bits with seed 0") {
+TEST_CASE("Ring vectors: the hash is XXH3-64 with seed 0") {
     for_each("hash", [](const json& vector) {
         const auto size = vector.at("size").get<unsigned>();
         Bytes bytes;
@@ -98,7 +98,7 @@ TEST_CASE("the hash is XXH3 of 64 bits with seed 0") {
     });
 }
 
-TEST_CASE("a weight is one to three digits, and at most 100") {
+TEST_CASE("Ring vectors: a weight has one to three digits and is at most 100") {
     for_each("weight", [](const json& vector) {
         cluster::Tags tags;
         if (!vector.at("tag").is_null()) {
@@ -110,7 +110,7 @@ TEST_CASE("a weight is one to three digits, and at most 100") {
     });
 }
 
-TEST_CASE("fingerprint, points, shares and owners are those of the specification") {
+TEST_CASE("Ring vectors: fingerprints, points, shares and owners match the specification") {
     for_each("ring", [](const json& vector) {
         const SharedRing ring = ring_of(function_of(vector), members_of(vector.at("members")));
         CHECK(ring->fingerprint() == hex(vector.at("fingerprint")));
@@ -147,7 +147,7 @@ TEST_CASE("fingerprint, points, shares and owners are those of the specification
     });
 }
 
-TEST_CASE("what moves is what the specification says") {
+TEST_CASE("Ring vectors: differences match the specification") {
     for_each("difference", [](const json& vector) {
         const SharedRing before = ring_of(function_of(vector), members_of(vector.at("before")));
         const SharedRing after = ring_of(function_of(vector), members_of(vector.at("after")));

@@ -1,4 +1,4 @@
-# memberlist's bytes.
+# memberlist's wire format.
 muster_test(swim_wire_tests
     allocation_test.cpp
     codec_test.cpp
@@ -18,7 +18,7 @@ muster_test(swim_wire_tests
     ${PROJECT_SOURCE_DIR}/tests/support/allocations.cpp
     LIBS muster_swim muster_json)
 
-# The state machine, part by part and in conversation.
+# The state machine: its components, and one member with scripted peers.
 muster_test(swim_state_tests
     broadcast_queue_test.cpp
     counts_test.cpp

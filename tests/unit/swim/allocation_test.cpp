@@ -1,5 +1,5 @@
-// The hot path of the daemon allocates nothing once its buffers have grown: every member handles
-// these packets many times a second for as long as it lives.
+// The daemon's hot path must not allocate once its buffers have grown, because every member handles
+// these packets many times a second.
 #include <catch2/catch.hpp>
 #include <vector>
 
@@ -18,7 +18,7 @@ using muster::test::allocations;
 
 namespace {
 
-// Allocations of the second of two equal steps.
+// Runs `step` twice and returns the number of allocations in the second run.
 template <class Step>
 std::size_t in_the_steady_state(Step step) {
     step();
@@ -35,7 +35,7 @@ std::vector<Bytes> gossip() {
 
 }  // namespace
 
-TEST_CASE("allocations are counted") {
+TEST_CASE("Allocation: the test's counter detects allocations") {
     Bytes kept;
     CHECK(in_the_steady_state([&kept] {
               Bytes fresh(1000, 'x');
@@ -44,7 +44,7 @@ TEST_CASE("allocations are counted") {
     CHECK(in_the_steady_state([] {}) == 0);
 }
 
-TEST_CASE("reading a ping, an ack, and a compound of five gossip messages allocates nothing") {
+TEST_CASE("Allocation: decoding pings, acks and compound packets allocates nothing") {
     Bytes compound;
     const auto messages = gossip();
     frame_packet(std::vector<BytesView>(messages.begin(), messages.end()), {}, compound);
@@ -61,14 +61,14 @@ TEST_CASE("reading a ping, an ack, and a compound of five gossip messages alloca
     CHECK(reader.messages().size() == 5);
 }
 
-TEST_CASE("reading a compressed compound allocates nothing") {
+TEST_CASE("Allocation: decoding a compressed compound packet allocates nothing") {
     const Bytes packet = vector_bytes("packet/crc_compress_compound");
     PacketReader reader;
     CHECK(in_the_steady_state([&] { reader.decode(packet); }) == 0);
     CHECK(reader.messages().size() > 1);
 }
 
-TEST_CASE("writing each message of the hot path allocates nothing") {
+TEST_CASE("Allocation: encoding hot-path messages allocates nothing") {
     Bytes out;
     CHECK(in_the_steady_state([&out] {
               out.clear();
@@ -83,7 +83,7 @@ TEST_CASE("writing each message of the hot path allocates nothing") {
           }) == 0);
 }
 
-TEST_CASE("framing packets allocates nothing, plain, checked and compressed") {
+TEST_CASE("Allocation: framing plain, checksummed and compressed packets allocates nothing") {
     const auto messages = gossip();
     const std::vector<BytesView> parts(messages.begin(), messages.end());
     const Bytes long_meta = vector_bytes("msg/alive_meta_512");
@@ -98,7 +98,7 @@ TEST_CASE("framing packets allocates nothing, plain, checked and compressed") {
           }) == 0);
 }
 
-TEST_CASE("sealing and opening packets allocates nothing, with a label and several keys") {
+TEST_CASE("Allocation: sealing and opening packets allocates nothing") {
     Seal seal("prod");
     seal.set_keys(muster::test::ring_of("abc"));
     Seal old("prod");

@@ -39,7 +39,7 @@ struct Queue {
 
 }  // namespace
 
-TEST_CASE("the least sent goes first, then the longest, then the newest") {
+TEST_CASE("BroadcastQueue: orders by fewest transmissions, then longest, then newest") {
     Queue q;
     q.push("a", "aa");
     q.push("b", "bbbb");
@@ -49,10 +49,10 @@ TEST_CASE("the least sent goes first, then the longest, then the newest") {
     CHECK(q.packet(100, 10) == std::vector<Bytes>{"d", "bbbb", "cc", "aa"});
 }
 
-TEST_CASE("a broadcast goes to each of those who are without it before it goes to one twice") {
+TEST_CASE("BroadcastQueue: prefers recipients that have not yet been sent the broadcast") {
     const auto [others, again] = GENERATE(table<std::size_t, bool>({
-        {0, true},   // there is nobody else
-        {1, false},  // one more, who is without it
+        {0, true},   // no other recipient
+        {1, false},  // one other recipient, which has not been sent it
         {9, false},
     }));
     CAPTURE(others);
@@ -67,7 +67,7 @@ TEST_CASE("a broadcast goes to each of those who are without it before it goes t
     CHECK((q.packet(100, 10, Round::Regular, {.id = 7, .others = others}) == it) == all);
 }
 
-TEST_CASE("a broadcast that has gone to many waits for those it went to last") {
+TEST_CASE("BroadcastQueue: skips only the most recent recipients") {
     Queue q;
     q.push("a", "it");
     for (std::uint32_t id = 1; id <= 6; ++id) {
@@ -78,7 +78,7 @@ TEST_CASE("a broadcast that has gone to many waits for those it went to last") {
     CHECK(q.packet(100, 20, Round::Regular, {.id = 2, .others = 9}).size() == 1);
 }
 
-TEST_CASE("a message that does not fit lets shorter ones pass") {
+TEST_CASE("BroadcastQueue: a message that does not fit does not block shorter ones") {
     Queue q;
     q.push("a", "aaaaaaaaaa");
     q.push("b", "bbb");
@@ -87,7 +87,7 @@ TEST_CASE("a message that does not fit lets shorter ones pass") {
     CHECK(q.packet(12, 10) == std::vector<Bytes>{"aaaaaaaaaa"});
 }
 
-TEST_CASE("a broadcast is sent as often as the limit says, and then finished") {
+TEST_CASE("BroadcastQueue: a broadcast finishes at the retransmit limit") {
     const unsigned limit = GENERATE(1U, 2U, 4U, 12U);
     Queue q;
     q.push("a", "alive", 7);
@@ -100,7 +100,7 @@ TEST_CASE("a broadcast is sent as often as the limit says, and then finished") {
     CHECK(q.packet(100, limit).empty());
 }
 
-TEST_CASE("a newer statement replaces the older about the same member, and no other") {
+TEST_CASE("BroadcastQueue: a newer update replaces only the one about the same member") {
     Queue q;
     q.push("a", "a is alive", 1);
     q.push("b", "b is alive", 2);
@@ -109,14 +109,14 @@ TEST_CASE("a newer statement replaces the older about the same member, and no ot
     CHECK(q.packet(100, 10) == std::vector<Bytes>{"a is dead!", "b is alive"});
 }
 
-TEST_CASE("without a subject nothing is replaced") {
+TEST_CASE("BroadcastQueue: messages without a subject are never replaced") {
     Queue q;
     q.push("", "one");
     q.push("", "two");
     CHECK(q.packet(100, 10).size() == 2);
 }
 
-TEST_CASE("the backlog is how many came from the oldest on that still waits") {
+TEST_CASE("BroadcastQueue: the backlog counts all pushes since the oldest queued message") {
     Queue q;
     CHECK(q.queue.backlog() == 0);
     q.push("", "a");
@@ -125,12 +125,12 @@ TEST_CASE("the backlog is how many came from the oldest on that still waits") {
     q.push("", "cc");
     CHECK(q.packet(4, 2) == std::vector<Bytes>{"cc"});
     CHECK(q.packet(4, 2).size() == 1);
-    CHECK(q.queue.backlog() == 3);  // "a" waits behind them all
+    CHECK(q.queue.backlog() == 3);  // "a" is still queued
     q.packet(100, 2);
     CHECK(q.queue.backlog() == 0);
 }
 
-TEST_CASE("an overflowing queue drops what was sent most") {
+TEST_CASE("BroadcastQueue: overflow drops the most transmitted message") {
     BroadcastQueue queue(2);
     std::vector<std::uint64_t> finished;
     queue.push("a", "a", 1, finished);
@@ -144,7 +144,7 @@ TEST_CASE("an overflowing queue drops what was sent most") {
     queue.check();
 }
 
-TEST_CASE("an extra round takes at most half of a broadcast's transmissions, once in its life") {
+TEST_CASE("BroadcastQueue: a broadcast gets one extra round, of at most half its limit") {
     Queue q;
     q.push("a", "news");
     CHECK(q.queue.has_new_items());
@@ -159,7 +159,7 @@ TEST_CASE("an extra round takes at most half of a broadcast's transmissions, onc
     CHECK(q.queue.empty());
 }
 
-TEST_CASE("any sequence of pushes and packets sends each message at most limit times") {
+TEST_CASE("BroadcastQueue: random operations never exceed the retransmit limit") {
     const auto seed = GENERATE(range(1U, 40U));
     CAPTURE(seed);
     Random random(seed);

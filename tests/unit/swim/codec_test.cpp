@@ -11,7 +11,7 @@ using namespace muster::swim::test;
 
 namespace {
 
-std::string trouble(BytesView bytes) {
+std::string decode_failure(BytesView bytes) {
     Scratch scratch;
     const auto message = decode_message(bytes, scratch);
     return message ? "none" : message.error().text;
@@ -24,20 +24,20 @@ const char* const single_messages[] = {
 
 }  // namespace
 
-TEST_CASE("a message cut at any byte is refused, and the reason says that it ends") {
+TEST_CASE("Codec: a message truncated at any byte is rejected as truncated") {
     for (const char* name : single_messages) {
         const Bytes bytes = vector_bytes(name);
-        CHECK(trouble(bytes) == "none");
-        CHECK(trouble("") == "expected a message, found no bytes");
+        CHECK(decode_failure(bytes) == "none");
+        CHECK(decode_failure("") == "expected a message, found no bytes");
         for (std::size_t size = 1; size < bytes.size(); ++size) {
             INFO(name << " cut to " << size);
-            CHECK(
-                trouble(BytesView(bytes).substr(0, size)).ends_with("found the end of the input"));
+            CHECK(decode_failure(BytesView(bytes).substr(0, size))
+                      .ends_with("found the end of the input"));
         }
     }
 }
 
-TEST_CASE("no single wrong byte in a message does harm") {
+TEST_CASE("Codec: survives the corruption of any single byte") {
     std::size_t refused = 0;
     for (const char* name : single_messages) {
         const Bytes good = vector_bytes(name);
@@ -46,14 +46,14 @@ TEST_CASE("no single wrong byte in a message does harm") {
                                          0xD3U, 0xDBU, 0xDDU, 0xDFU, 0xFFU}) {
                 Bytes bytes = good;
                 bytes[i] = static_cast<char>(wrong);
-                refused += trouble(bytes) == "none" ? 0U : 1U;
+                refused += decode_failure(bytes) == "none" ? 0U : 1U;
             }
         }
     }
     CHECK(refused > 1000);
 }
 
-TEST_CASE("the reason names message, field, what was expected and what was found") {
+TEST_CASE("Codec: an error names the message, the field, and the expected and found values") {
     const auto [hex, expected] = GENERATE(table<std::string, std::string>({
         {"0081a55365714e6fa137",
          "ping SeqNo: expected an integer from 0 to 4294967295, found a string of 1 bytes"},
@@ -71,22 +71,22 @@ TEST_CASE("the reason names message, field, what was expected and what was found
         {"0dc0", "expected a message, found type 13"},
         {"f4", "expected a message, found type 244"},
     }));
-    CHECK(trouble(from_hex(hex)) == expected);
+    CHECK(decode_failure(from_hex(hex)) == expected);
 }
 
-TEST_CASE("names are never part of a reason: they are a stranger's bytes") {
-    CHECK(trouble(from_hex("0082a3070a1b05a55365714e6fa3070a1b")) ==
+TEST_CASE("Codec: errors never quote untrusted strings") {
+    CHECK(decode_failure(from_hex("0082a3070a1b05a55365714e6fa3070a1b")) ==
           "ping SeqNo: expected an integer from 0 to 4294967295, found a string of 3 bytes");
 }
 
-TEST_CASE("a claim of four thousand million fields costs what its bytes cost") {
-    CHECK(trouble(from_hex("00dfffffffff")) ==
+TEST_CASE("Codec: a huge declared field count fails at the end of the input") {
+    CHECK(decode_failure(from_hex("00dfffffffff")) ==
           "ping key: expected a string, found the end of the input");
-    CHECK(trouble(from_hex("04ddffffffff01a161")) ==
+    CHECK(decode_failure(from_hex("04ddffffffff01a161")) ==
           "alive Addr: expected bytes, found the end of the input");
 }
 
-TEST_CASE("every message in the form of an array, its fields in declared order") {
+TEST_CASE("Codec: decodes messages in array form, with fields in declaration order") {
     Scratch scratch;
     const auto decoded = [&](const char* hex, auto check) {
         const Bytes bytes = from_hex(hex);
@@ -128,7 +128,7 @@ TEST_CASE("every message in the form of an array, its fields in declared order")
     });
 }
 
-TEST_CASE("the bodies of streams and wrappers in the form of an array") {
+TEST_CASE("Codec: decodes stream and wrapper bodies in array form") {
     Scratch scratch;
     const auto body = [&]<class T>(const char* hex, T) {
         const Bytes bytes = from_hex(hex);
@@ -152,7 +152,7 @@ TEST_CASE("the bodies of streams and wrappers in the form of an array") {
     CHECK(read_body<StreamUserHeader>(user)->size == 7);
 }
 
-TEST_CASE("every field may be nil") {
+TEST_CASE("Codec: every field may be nil") {
     Scratch scratch;
     const Bytes all_nil = "\x04\x96" + Bytes(6, '\xC0');
     const auto message = decode_message(all_nil, scratch);
@@ -160,7 +160,7 @@ TEST_CASE("every field may be nil") {
     CHECK(fields_of(std::get<Alive>(*message)) == fields_of(Alive{}));
 }
 
-TEST_CASE("what is decoded points into the packet; only arrays of integers are copied") {
+TEST_CASE("Codec: decoded fields point into the packet, except for integer arrays") {
     const Bytes packet = vector_bytes("msg/alive_meta_512");
     Scratch scratch;
     const auto message = decode_message(packet, scratch);
@@ -175,7 +175,7 @@ TEST_CASE("what is decoded points into the packet; only arrays of integers are c
     CHECK(scratch.size() == 1);
 }
 
-TEST_CASE("the source of a ping is left out where it is empty") {
+TEST_CASE("Codec: omits a ping's empty source fields") {
     Bytes out;
     encode(Ping{7, "b", {}}, out);
     encode(Ping{7, "b", {"", 7946, ""}}, out);

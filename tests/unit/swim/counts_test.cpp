@@ -1,4 +1,4 @@
-// What is counted for people: how probes end, how long they take, and messages by kind.
+// Tests the statistics: probe outcomes, round-trip times, and messages by type.
 #include "swim/swim.h"
 #include "tests/unit/swim/script.h"
 
@@ -14,7 +14,7 @@ Config config_that_probes() {
     return config;
 }
 
-// Waits for the next ping of ours; answers whom it goes to, and its sequence number.
+// Waits for the next outgoing ping. Returns its destination and sequence number.
 std::pair<Endpoint, std::uint32_t> next_ping(Script& s) {
     for (int i = 0; i < 2000; ++i) {
         const auto pings = s.sent_of<Ping>();
@@ -29,29 +29,28 @@ std::pair<Endpoint, std::uint32_t> next_ping(Script& s) {
 
 }  // namespace
 
-TEST_CASE(
-    "each probe is counted once, by how it ended; those answered at once by how long they took") {
+TEST_CASE("ProbeCounts: counts each probe once by outcome, and times direct acks") {
     Script s(config_that_probes());
-    s.meet(2);
+    s.add_members(2);
     const auto counts = [&] { return s.swim().prober().counts(); };
     auto sequence = next_ping(s).second;
     CHECK(counts().begun == 1);
     s.pass(7ms);
-    s.hear(Ack{sequence, {}});
-    s.hear(Ack{sequence, {}});
+    s.receive(Ack{sequence, {}});
+    s.receive(Ack{sequence, {}});
     CHECK(counts().direct == 1);
     CHECK(counts().round_trips[6] == 1);
     CHECK(ProbeCounts::bounds[6] == 10ms);
     CHECK(counts().round_trips_sum >= 7ms);
     sequence = next_ping(s).second;
-    s.pass(300ms);  // others were asked after a tenth of the interval
-    s.hear(Ack{sequence, {}});
+    s.pass(300ms);  // indirect probes start after a tenth of the interval
+    s.receive(Ack{sequence, {}});
     CHECK(counts().relayed == 1);
     CHECK(counts().direct == 1);
-    // Whose answer was late has more time the next time, and is measured.
+    // After a late ack, the member gets a longer timeout, so its next ack counts as direct.
     sequence = next_ping(s).second;
     s.pass(300ms);
-    s.hear(Ack{sequence, {}});
+    s.receive(Ack{sequence, {}});
     CHECK(counts().relayed == 1);
     CHECK(counts().direct == 2);
     s.out.opens.clear();
@@ -73,7 +72,7 @@ TEST_CASE(
     CHECK(counts().failed == 1);
 }
 
-TEST_CASE("a round trip is counted in the first bucket that holds it") {
+TEST_CASE("ProbeCounts: a round trip is counted in the first bucket that fits") {
     const auto [time, bucket] = GENERATE(table<Duration, std::size_t>({
         {0us, 0},
         {100us, 0},
@@ -91,10 +90,9 @@ TEST_CASE("a round trip is counted in the first bucket that holds it") {
     CHECK(counts.round_trips_sum == time);
 }
 
-TEST_CASE(
-    "messages are counted by kind, both ways, as they are encoded; what does not decode is not") {
+TEST_CASE("MessageCounts: counts sent and received messages by type, except malformed ones") {
     Script s(config_that_probes());
-    s.meet(2);
+    s.add_members(2);
     const MessageCounts before = s.swim().messages_in();
     const MessageCounts sent = s.swim().sender().counts();
     const Bytes nobody;

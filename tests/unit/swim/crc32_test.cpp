@@ -4,7 +4,7 @@
 
 using namespace muster;
 
-TEST_CASE("the checksum is zlib's CRC-32, at every length and alignment") {
+TEST_CASE("crc32: matches zlib's CRC-32 at every length and alignment") {
     CHECK(swim::crc32("") == 0);
     CHECK(swim::crc32("a") == 0xE8B7BE43);
     CHECK(swim::crc32("abc") == 0x352441C2);

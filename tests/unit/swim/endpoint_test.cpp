@@ -19,7 +19,7 @@ Endpoint at(const char* text) {
 
 }  // namespace
 
-TEST_CASE("addresses are read with and without a port, and written so that they can be read") {
+TEST_CASE("Endpoint: addresses with and without a port round-trip through text") {
     const auto [text, written, ip] = GENERATE(table<std::string, std::string, std::string>({
         {"10.0.0.1:8301", "10.0.0.1:8301", "0a000001"},
         {"10.0.0.1", "10.0.0.1:7946", "0a000001"},
@@ -43,7 +43,7 @@ TEST_CASE("addresses are read with and without a port, and written so that they 
     CHECK(Endpoint::parse(written, 1)->plain() == endpoint->plain());
 }
 
-TEST_CASE("what is no address is refused with what was expected") {
+TEST_CASE("Endpoint: an invalid address is rejected with the expected format") {
     const std::string text = GENERATE(values<std::string>({
         "",
         ":",
@@ -81,13 +81,13 @@ TEST_CASE("what is no address is refused with what was expected") {
               "10.0.0.1, 10.0.0.1:7946, ::1 or [::1]:7946)");
 }
 
-TEST_CASE("a zero byte hides nothing") {
+TEST_CASE("Endpoint: an embedded NUL byte is rejected") {
     CHECK_FALSE(Endpoint::parse(std::string_view("10.0.0.1\0x", 10), 1));
     CHECK_FALSE(Endpoint::parse(std::string_view("10.0.0.1\0:5", 11), 1));
     CHECK_FALSE(Endpoint::parse(std::string_view("10.0.0.1:5\0", 11), 1));
 }
 
-TEST_CASE("what is no port is refused with what was expected") {
+TEST_CASE("Endpoint: an invalid port is rejected with the expected range") {
     const auto [text, port] = GENERATE(table<std::string, std::string>({
         {"10.0.0.1:", ""},
         {"10.0.0.1:65536", "65536"},
@@ -105,7 +105,7 @@ TEST_CASE("what is no port is refused with what was expected") {
           "'" + port + "' in '" + text + "' is not a port (a number from 0 to 65535 is expected)");
 }
 
-TEST_CASE("an address from the wire has 4 or 16 bytes, and keeps them") {
+TEST_CASE("Endpoint: from_bytes accepts only 4 or 16 bytes and preserves them") {
     for (std::size_t size = 0; size <= 20; ++size) {
         const Bytes ip(size, '\x0A');
         const auto endpoint = Endpoint::from_bytes(ip, 7946);
@@ -117,7 +117,7 @@ TEST_CASE("an address from the wire has 4 or 16 bytes, and keeps them") {
     }
 }
 
-TEST_CASE("the two forms of an IPv4 address are one host, but not equal") {
+TEST_CASE("Endpoint: plain and mapped IPv4 addresses are the same host but not equal") {
     const Endpoint narrow = at("10.0.0.1:7946");
     const Endpoint wide = *Endpoint::from_bytes(from_hex("00000000000000000000ffff0a000001"), 7946);
     CHECK(narrow != wide);
@@ -138,7 +138,7 @@ TEST_CASE("the two forms of an IPv4 address are one host, but not equal") {
     CHECK(six.ip_text() == "2001:db8::1");
 }
 
-TEST_CASE("a port changes what an endpoint is, but not its host") {
+TEST_CASE("Endpoint: the port affects equality but not same_host") {
     const Endpoint endpoint = at("10.0.0.1:7946");
     CHECK(endpoint.with_port(1) != endpoint);
     CHECK(endpoint.with_port(1).port() == 1);
@@ -146,7 +146,7 @@ TEST_CASE("a port changes what an endpoint is, but not its host") {
     CHECK(endpoint.with_port(7946) == endpoint);
 }
 
-TEST_CASE("loopback and wildcard addresses are known in either form") {
+TEST_CASE("Endpoint: recognises loopback and wildcard addresses in both forms") {
     const auto [text, loopback, wildcard] = GENERATE(table<std::string, bool, bool>({
         {"127.0.0.1", true, false},
         {"127.255.0.9", true, false},
@@ -166,7 +166,7 @@ TEST_CASE("loopback and wildcard addresses are known in either form") {
     CHECK(at(text.c_str()).is_wildcard() == wildcard);
 }
 
-TEST_CASE("the unspecified endpoint is nowhere") {
+TEST_CASE("Endpoint: a default-constructed endpoint is unspecified") {
     const Endpoint nowhere;
     CHECK(nowhere.is_unspecified());
     CHECK_FALSE(at("0.0.0.0:0").is_unspecified());

@@ -1,4 +1,4 @@
-// Each formula against what the reference computes: tests/vectors/memberlist.json, group formula.
+// Compares each formula with memberlist's results (tests/vectors/memberlist.json, group formula).
 #include "swim/formulas.h"
 #include "tests/support/vectors.h"
 
@@ -24,7 +24,7 @@ nlohmann::json cases_of(const std::string& name) {
 
 }  // namespace
 
-TEST_CASE("the retransmit limit is the reference's") {
+TEST_CASE("retransmit_limit: matches memberlist") {
     const auto cases = cases_of("retransmit_limit");
     REQUIRE(cases.size() > 10);
     for (const auto& c : cases) {
@@ -33,7 +33,7 @@ TEST_CASE("the retransmit limit is the reference's") {
     }
 }
 
-TEST_CASE("the suspicion timeout is the reference's") {
+TEST_CASE("suspicion_timeout: matches memberlist") {
     const auto cases = cases_of("suspicion_timeout");
     REQUIRE(cases.size() > 10);
     for (const auto& c : cases) {
@@ -44,7 +44,7 @@ TEST_CASE("the suspicion timeout is the reference's") {
     }
 }
 
-TEST_CASE("what is left of a suspicion is the reference's") {
+TEST_CASE("suspicion_lifetime: the remaining time matches memberlist") {
     const auto cases = cases_of("remaining_suspicion_time");
     REQUIRE(cases.size() > 10);
     for (const auto& c : cases) {
@@ -57,7 +57,7 @@ TEST_CASE("what is left of a suspicion is the reference's") {
     }
 }
 
-TEST_CASE("the push/pull interval grows with the cluster as the reference's") {
+TEST_CASE("push_pull_scale: matches memberlist") {
     const auto cases = cases_of("push_pull_scale");
     REQUIRE(cases.size() > 10);
     for (const auto& c : cases) {

@@ -1,4 +1,4 @@
-// When broadcasts leave, and to whom: one member in conversation, on the test's clock
+// Tests when and where one member sends its broadcasts, using a fake clock
 // (docs/protocol/memberlist.md section 9; docs/internals/detection.md "Broadcast at once").
 #include <set>
 
@@ -19,23 +19,23 @@ Config only_gossip() {
 
 }  // namespace
 
-TEST_CASE("news leaves within a millisecond, and the rest of its transmissions at the ticks") {
+TEST_CASE("Gossip: an update is sent within 1 ms and retransmitted on later ticks") {
     Script s(only_gossip());
-    s.meet(8);
+    s.add_members(8);
     s.pass(20s);
     s.sent();
     s.alive(9);
     s.pass(1ms);
-    // n = 9: limit 4, of which half may leave at once.
+    // With 9 members the limit is 4 transmissions. Half of them may be sent at once.
     CHECK(s.sent_of<Alive>().size() == 2);
     s.pass(10s);
     CHECK(s.sent_of<Alive>().size() == 2);
     CHECK(s.swim().next_deadline() == never);
 }
 
-TEST_CASE("a message for one member goes to it alone, by itself") {
+TEST_CASE("Gossip: a direct message is sent unbundled to its recipient only") {
     Script s(quiet());
-    s.meet(3);
+    s.add_members(3);
     s.sent();
     s.swim().send(endpoint(3), "payload", s.out);
     const auto sent = s.sent();
@@ -45,13 +45,12 @@ TEST_CASE("a message for one member goes to it alone, by itself") {
     CHECK(std::get<User>(sent[0].message).payload == "payload");
 }
 
-TEST_CASE(
-    "a broadcast that fits into no packet of gossip is finished at once, the largest is sent") {
+TEST_CASE("Gossip: an oversized broadcast finishes at once, and the largest that fits is sent") {
     Script s(only_gossip());
-    s.meet(3);
+    s.add_members(3);
     s.pass(20s);
     s.sent();
-    // Of 1400 bytes two are the compound's, two its part's, and one is the type.
+    // The 1400 bytes include 2 for the compound header, 2 for the part's length and 1 for the type.
     s.swim().broadcast(s.now, Tier::Event, Bytes(1396, 'x'), 7, s.out);
     CHECK(s.out.finished == std::vector<std::uint64_t>{7});
     CHECK(s.swim().sender().queued(Tier::Event) == 0);
@@ -64,30 +63,30 @@ TEST_CASE(
     CHECK(s.swim().next_deadline() == never);
 }
 
-TEST_CASE("a member that no packet of gossip holds is not queued, nor is what it was before") {
+TEST_CASE("Gossip: an oversized update is not queued, and drops the update that it replaces") {
     Config config = only_gossip();
     config.packet_budget = 300;
     Script s(config);
-    s.meet(8);
+    s.add_members(8);
     s.pass(20s);
     s.alive(3, 2);
     REQUIRE(s.swim().sender().queued() == 1);
     s.alive(3, 3, Bytes(300, 'm'));
     CHECK(s.swim().sender().queued() == 0);
     CHECK(s.swim().next_deadline() == never);
-    // A ticket of such a statement is finished.
+    // The ticket of an oversized update still finishes.
     s.swim().update(s.now, Bytes(300, 'm'), 7, s.out);
     CHECK(s.out.finished == std::vector<std::uint64_t>{7});
 }
 
-TEST_CASE("with broadcasts at once switched off, gossip waits for its tick") {
+TEST_CASE("Gossip: waits for the tick if broadcast_at_once is off") {
     Config config = only_gossip();
     config.broadcast_at_once = false;
     Script s(config);
-    s.meet(8);
+    s.add_members(8);
     s.pass(20s);
     s.sent();
-    // Right after a tick's moment, so that the next one is 200 ms away.
+    // A tick has just passed, so the next one is 200 ms away.
     s.alive(9);
     const TimePoint tick = s.swim().next_deadline();
     CHECK(tick > s.now);
@@ -97,9 +96,9 @@ TEST_CASE("with broadcasts at once switched off, gossip waits for its tick") {
     CHECK(s.sent_of<Alive>().size() == 3);
 }
 
-TEST_CASE("extra rounds are spaced 20 ms, doubling, while news follows news") {
+TEST_CASE("Gossip: under constant updates, extra rounds back off exponentially from 20 ms") {
     Script s(only_gossip());
-    s.meet(30);
+    s.add_members(30);
     s.pass(20s);
     s.sent();
     std::vector<TimePoint> rounds;
@@ -113,17 +112,17 @@ TEST_CASE("extra rounds are spaced 20 ms, doubling, while news follows news") {
             rounds.push_back(s.now);
         }
     }
-    // Ticks of 200 ms may be among them; extra rounds alone would be at about 1, 21, 61, 141 ms.
+    // Extra rounds occur at about 1, 21, 61 and 141 ms. A regular tick may add another round.
     CHECK(rounds.size() >= 3);
     CHECK(rounds.size() <= 5);
     s.pass(1s);
 }
 
-TEST_CASE("members that share an endpoint hear all there is, and cost no more for being many") {
+TEST_CASE("Gossip: the queue drains at the normal rate when members share an endpoint") {
     Script s(only_gossip());
     for (unsigned i = 2; i < 200; ++i) {
         const Bytes who = name(i);
-        s.hear(Alive{1, who, endpoint(2).ip(), endpoint(2).port(), "meta", vsn});
+        s.receive(Alive{1, who, endpoint(2).ip(), endpoint(2).port(), "meta", vsn});
     }
     CHECK(s.swim().sender().queued() > 100);
     s.pass(10s);
@@ -136,13 +135,13 @@ TEST_CASE("members that share an endpoint hear all there is, and cost no more fo
     CHECK(s.swim().next_deadline() == never);
 }
 
-TEST_CASE("a backlog of more than a packet gets no extra round") {
+TEST_CASE("Gossip: a backlog larger than one packet gets no extra round") {
     Script s(only_gossip());
     s.alive(2);
     s.pass(20s);
     s.sent();
     // 60 alive messages of about 70 bytes do not fit into 1400.
-    s.meet(60);
+    s.add_members(60);
     REQUIRE(s.swim().next_deadline() <= s.now + 1ms);
     s.pass(1ms);
     CHECK(s.sent().empty());
@@ -150,9 +149,9 @@ TEST_CASE("a backlog of more than a packet gets no extra round") {
     CHECK_FALSE(s.sent_of<Alive>().empty());
 }
 
-TEST_CASE("neither a flood of SWIM's statements nor one of events holds up the other") {
+TEST_CASE("Gossip: membership updates and user events do not starve each other") {
     Script s(only_gossip());
-    s.meet(100);  // a hundred statements about members wait now
+    s.add_members(100);  // queues about 100 membership updates
     s.swim().broadcast(s.now, Tier::Event, Bytes(200, 'x'), 0, s.out);
     s.pass(300ms);
     CHECK(s.swim().sender().queued() > 50);
@@ -169,7 +168,7 @@ TEST_CASE("neither a flood of SWIM's statements nor one of events holds up the o
     CHECK_FALSE(s.sent_of<Alive>().empty());
 }
 
-TEST_CASE("the dead are gossiped to for a while, those who left are not") {
+TEST_CASE("Gossip: dead members receive gossip for a while, but members that left do not") {
     Script s(only_gossip());
     s.alive(2);
     s.alive(3);

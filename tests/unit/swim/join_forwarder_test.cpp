@@ -1,5 +1,5 @@
-// Who is told of whom when many join through one member (docs/internals/detection.md, "Join
-// forwarding").
+// Tests which joins are forwarded when many members join through one (docs/internals/detection.md,
+// "Join forwarding").
 #include <map>
 #include <numeric>
 
@@ -13,8 +13,8 @@ namespace {
 
 using Numbers = std::vector<unsigned>;
 
-// Gossip has its interval, and nobody to go to: all that is sent are introductions.
-Config introducing() {
+// Gossip has an interval but a fanout of 0, so every message sent is a forwarded join.
+Config forwarding_config() {
     Config config = quiet();
     config.gossip_interval = 200ms;
     config.gossip_nodes = 0;
@@ -22,7 +22,7 @@ Config introducing() {
 }
 
 // Members from `first` to `last` join, each knowing only itself.
-void come(Script& s, unsigned first, unsigned last, BytesView meta = "meta") {
+void join_members(Script& s, unsigned first, unsigned last, BytesView meta = "meta") {
     for (unsigned i = first; i <= last; ++i) {
         const Bytes who = name(i);
         PushPullMessage remote;
@@ -32,8 +32,8 @@ void come(Script& s, unsigned first, unsigned last, BytesView meta = "meta") {
     }
 }
 
-// Of whom each was told since the last call.
-std::map<unsigned, Numbers> introduced(Script& s) {
+// Returns the members forwarded to each recipient since the last call.
+std::map<unsigned, Numbers> forwarded_joins(Script& s) {
     std::map<unsigned, Numbers> told;
     for (const auto& [to, alive] : s.sent_of<Alive>()) {
         const auto whom = static_cast<unsigned>(std::stoul(std::string(alive.node.substr(1))));
@@ -50,45 +50,45 @@ Numbers from_to(unsigned first, unsigned last) {
 
 }  // namespace
 
-TEST_CASE("when newcomers stop coming each is told, once, of those who came after it") {
-    Script s(introducing());
+TEST_CASE("JoinForwarder: after a burst of joins, sends each member the later joins once") {
+    Script s(forwarding_config());
     s.alive(200);
-    come(s, 2, 20);
+    join_members(s, 2, 20);
     s.pass(49ms);
-    come(s, 21, 40);
+    join_members(s, 21, 40);
     s.pass(49ms);
     CHECK(s.sent().empty());
     s.pass(20ms);
-    auto told = introduced(s);
+    auto told = forwarded_joins(s);
     CHECK(told.size() == 38);
     for (unsigned i = 2; i < 40; ++i)
         CHECK(told[i] == from_to(i + 1, 40));
 
-    SECTION("and of those who come soon after that") {
-        come(s, 41, 42);
+    SECTION("joins that follow soon are also forwarded") {
+        join_members(s, 41, 42);
         s.pass(1s);
-        told = introduced(s);
+        told = forwarded_joins(s);
         for (unsigned i = 2; i <= 40; ++i)
             CHECK(told[i] == Numbers{41, 42});
         CHECK(told[41] == Numbers{42});
     }
-    SECTION("but not of another crowd") {
+    SECTION("a later burst is not forwarded to the first") {
         s.pass(1s);
-        come(s, 41, 50);
+        join_members(s, 41, 50);
         s.pass(1s);
-        CHECK(introduced(s).begin()->first == 41);
+        CHECK(forwarded_joins(s).begin()->first == 41);
     }
     s.pass(1min);
     CHECK(s.sent().empty());
 }
 
-TEST_CASE("nobody is introduced where gossip will do, or to who does not need it") {
-    Config config = introducing();
+TEST_CASE("JoinForwarder: forwards only after a burst of ten members that know no peers") {
+    Config config = forwarding_config();
     config.exchange_floods = GENERATE(true, false);
     const std::string tenth = GENERATE("joins", "joins late", "is known", "knows others", "pulls");
     CAPTURE(config.exchange_floods, tenth);
     Script s(config);
-    come(s, 2, 10);
+    join_members(s, 2, 10);
     PushPullMessage remote;
     remote.join = tenth != "pulls";
     remote.nodes = {{"n11", endpoint(11).ip(), 7946, "meta", 1, 0, vsn}};
@@ -99,14 +99,14 @@ TEST_CASE("nobody is introduced where gossip will do, or to who does not need it
     s.pass(tenth == "joins late" ? 1001ms : 1000ms);
     s.swim().receive_stream(s.now, {11, true}, endpoint(11), remote, s.out);
     s.pass(1min);
-    CHECK(introduced(s).size() == (config.exchange_floods && tenth == "joins" ? 9 : 0));
+    CHECK(forwarded_joins(s).size() == (config.exchange_floods && tenth == "joins" ? 9 : 0));
 }
 
-TEST_CASE("an introduction says what is true when it leaves") {
-    Config config = introducing();
+TEST_CASE("JoinForwarder: forwards the state that is current at send time") {
+    Config config = forwarding_config();
     config.accuse_first = false;
     Script s(config);
-    come(s, 2, 11);
+    join_members(s, 2, 11);
     s.dead(3, 1, 3);
     s.dead(4, 1, 2);
     s.suspect(5, 1, 2);
@@ -124,20 +124,20 @@ TEST_CASE("an introduction says what is true when it leaves") {
     }
 }
 
-TEST_CASE("who has slept introduces nobody") {
-    Script s(introducing());
-    come(s, 2, 11);
+TEST_CASE("JoinForwarder: forwards nothing after a long pause") {
+    Script s(forwarding_config());
+    join_members(s, 2, 11);
     s.now += 1h;
     s.pass(1s);
-    CHECK(introduced(s).empty());
+    CHECK(forwarded_joins(s).empty());
 }
 
-TEST_CASE("introductions keep to a packet's budget, to a pace, and to the first of a crowd") {
-    Config config = introducing();
+TEST_CASE("JoinForwarder: limits the packet size, the send rate and the number of members") {
+    Config config = forwarding_config();
     config.compression = false;
     config.packet_overhead = 45;
     Script s(config);
-    come(s, 2, 300, Bytes(200, 'm'));
+    join_members(s, 2, 300, Bytes(200, 'm'));
     std::size_t statements = 0;
     std::size_t largest = 0;
     std::size_t most_at_once = 0;
@@ -153,15 +153,15 @@ TEST_CASE("introductions keep to a packet's budget, to a pace, and to the first 
     CHECK(largest + config.packet_overhead <= config.packet_budget);
 }
 
-TEST_CASE("newcomers who trickle in do not each cost a packet to all") {
-    Script s(introducing());
+TEST_CASE("JoinForwarder: batches joins that arrive slowly") {
+    Script s(forwarding_config());
     std::size_t to_the_first = 0;
     for (unsigned i = 2; i < 200; ++i) {
-        come(s, i, i);
+        join_members(s, i, i);
         s.pass(300ms);
-        to_the_first += introduced(s).count(2);
+        to_the_first += forwarded_joins(s).count(2);
     }
     CHECK(to_the_first == 3);
     s.pass(1s);
-    CHECK(introduced(s)[2] == from_to(14, 199));
+    CHECK(forwarded_joins(s)[2] == from_to(14, 199));
 }

@@ -15,13 +15,13 @@ using muster::test::ring_of;
 
 namespace {
 
-std::string told(const std::optional<Error>& error) {
+std::string error_text(const std::optional<Error>& error) {
     return error ? error->text : "";
 }
 
 }  // namespace
 
-TEST_CASE("a key has 16, 24 or 32 bytes") {
+TEST_CASE("Key: must have 16, 24 or 32 bytes") {
     for (std::size_t size = 0; size <= 40; ++size) {
         CAPTURE(size);
         const Result<Key> made = Key::from_bytes(Bytes(size, 'k'));
@@ -35,7 +35,7 @@ TEST_CASE("a key has 16, 24 or 32 bytes") {
     }
 }
 
-TEST_CASE("keys are written and read in base64") {
+TEST_CASE("Key: round-trips through base64") {
     const auto [raw, text] = GENERATE(table<Bytes, std::string>({
         {"0123456789abcdef", "MDEyMzQ1Njc4OWFiY2RlZg=="},
         {"0123456789abcdef01234567", "MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3"},
@@ -50,13 +50,13 @@ TEST_CASE("keys are written and read in base64") {
     CHECK(back->bytes() == raw);
 }
 
-TEST_CASE("bits that the padding leaves over are ignored, as the reference does") {
+TEST_CASE("Key: ignores unused trailing base64 bits, as Serf does") {
     const Result<Key> sloppy = Key::from_base64("MDEyMzQ1Njc4OWFiY2RlZj==");
     REQUIRE(sloppy);
     CHECK(sloppy->base64() == "MDEyMzQ1Njc4OWFiY2RlZg==");
 }
 
-TEST_CASE("text that is no key is refused, and not repeated") {
+TEST_CASE("Key: invalid text is rejected and not quoted in the error") {
     const std::string text = GENERATE(
         as<std::string>(), "", "=", "====", "MDEyMzQ1Njc4OWFiY2RlZg",
         "MDEyMzQ1Njc4OWFiY2RlZg=", "MDEyMzQ1Njc4OWFiY2RlZg===", "MDEyMzQ1Njc4OWFiY2Rl=g==",
@@ -70,21 +70,21 @@ TEST_CASE("text that is no key is refused, and not repeated") {
     CHECK((text.size() < 4 || made.error().text.find(text.substr(0, 4)) == std::string::npos));
 }
 
-TEST_CASE("the first key that is installed is the primary, and a known one changes nothing") {
+TEST_CASE("Keyring: the first key is the primary, and installing a duplicate has no effect") {
     Keyring ring;
     CHECK(ring.empty());
-    CHECK_THAT(told(ring.install(key_of('a'))), Catch::Equals(""));
-    CHECK_THAT(told(ring.install(key_of('b'))), Catch::Equals(""));
-    CHECK_THAT(told(ring.install(key_of('a', 32))), Catch::Equals(""));
+    CHECK_THAT(error_text(ring.install(key_of('a'))), Catch::Equals(""));
+    CHECK_THAT(error_text(ring.install(key_of('b'))), Catch::Equals(""));
+    CHECK_THAT(error_text(ring.install(key_of('a', 32))), Catch::Equals(""));
     CHECK(order(ring) == "aba");
-    CHECK_THAT(told(ring.install(key_of('b'))), Catch::Equals(""));
+    CHECK_THAT(error_text(ring.install(key_of('b'))), Catch::Equals(""));
     CHECK(order(ring) == "aba");
     CHECK(ring.base64() ==
           std::vector<std::string>{"YWFhYWFhYWFhYWFhYWFhYQ==", "YmJiYmJiYmJiYmJiYmJiYg==",
                                    "YWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWE="});
 }
 
-TEST_CASE("changes of the ring, each from a, b, c") {
+TEST_CASE("Keyring: use promotes an installed key, and remove protects the primary") {
     using Change = std::optional<Error> (Keyring::*)(const Key&);
     const auto [change, fill, error, after] =
         GENERATE(table<Change, char, std::string, std::string>({
@@ -99,32 +99,32 @@ TEST_CASE("changes of the ring, each from a, b, c") {
         }));
     CAPTURE(fill, after);
     Keyring ring = ring_of("abc");
-    CHECK(told((ring.*change)(key_of(fill))) == error);
+    CHECK(error_text((ring.*change)(key_of(fill))) == error);
     CHECK(order(ring) == after);
 }
 
-TEST_CASE("a full ring takes no more keys") {
+TEST_CASE("Keyring: rejects new keys when full") {
     Keyring ring;
     for (std::size_t i = 0; i < max_keys; ++i) {
-        REQUIRE_THAT(told(ring.install(key_of(static_cast<char>(i)))), Catch::Equals(""));
+        REQUIRE_THAT(error_text(ring.install(key_of(static_cast<char>(i)))), Catch::Equals(""));
     }
-    CHECK(told(ring.install(key_of('\xFF'))) ==
+    CHECK(error_text(ring.install(key_of('\xFF'))) ==
           "the keyring is full: it holds 32 keys (remove unused keys)");
     CHECK(ring.keys().size() == max_keys);
-    CHECK_THAT(told(ring.install(key_of('\x01'))), Catch::Equals(""));
-    // And is still written and read as it is.
+    CHECK_THAT(error_text(ring.install(key_of('\x01'))), Catch::Equals(""));
+    // A full keyring still round-trips.
     const Result<Keyring> back = read_keyring(write_keyring(ring));
     REQUIRE(back);
     CHECK(*back == ring);
 }
 
-TEST_CASE("the keyring file is the reference's, byte for byte") {
+TEST_CASE("Keyring: the file matches Serf's byte for byte") {
     CHECK(write_keyring(ring_of("a")) == "[\n  \"YWFhYWFhYWFhYWFhYWFhYQ==\"\n]");
     CHECK(write_keyring(ring_of("ab")) ==
           "[\n  \"YWFhYWFhYWFhYWFhYWFhYQ==\",\n  \"YmJiYmJiYmJiYmJiYmJiYg==\"\n]");
 }
 
-TEST_CASE("what any JSON writer makes of a keyring is read") {
+TEST_CASE("Keyring: reads JSON with any whitespace, escaped slashes and duplicate keys") {
     const auto [text, fills] = GENERATE(table<std::string, std::string>({
         {R"(["YWFhYWFhYWFhYWFhYWFhYQ=="])", "a"},
         {"\r\n\t [ \"YWFhYWFhYWFhYWFhYWFhYQ==\" , \"YmJiYmJiYmJiYmJiYmJiYg==\" ] \n", "ab"},
@@ -138,7 +138,7 @@ TEST_CASE("what any JSON writer makes of a keyring is read") {
     CHECK(order(*ring) == fills);
 }
 
-TEST_CASE("a damaged keyring is refused with the place, and without a key") {
+TEST_CASE("Keyring: a parse error gives the position and leaks no key") {
     constexpr const char* no_array =
         "the keyring: expected a JSON array of base64 strings, or one base64 key of 16, 24 or 32 "
         "bytes per line";
@@ -181,7 +181,7 @@ TEST_CASE("a damaged keyring is refused with the place, and without a key") {
     CHECK(ring.error().text == error);
 }
 
-TEST_CASE("a file with more keys than fit is refused") {
+TEST_CASE("Keyring: a file with too many keys is rejected") {
     std::string text = "[";
     for (int i = 0; i <= static_cast<int>(max_keys); ++i) {
         text += (i == 0 ? "\"" : ",\"") + key_of(static_cast<char>(i)).base64() + "\"";
@@ -192,7 +192,7 @@ TEST_CASE("a file with more keys than fit is refused") {
           "the keyring: key 33: the keyring is full: it holds 32 keys (remove unused keys)");
 }
 
-TEST_CASE("a key's memory holds nothing of it afterwards") {
+TEST_CASE("Key: memory is zeroed by wipe and on destruction") {
     std::array<char, 5> memory{'k', 'k', 'k', 'k', 'k'};
     wipe(std::span(memory).subspan(1, 3));
     CHECK(BytesView(memory.data(), memory.size()) == BytesView("k\0\0\0k", 5));
@@ -201,7 +201,7 @@ TEST_CASE("a key's memory holds nothing of it afterwards") {
     const std::span<const char> was(text.data(), text.size());
     wipe(text);
     CHECK(text.empty());
-    // The string still owns what it had reserved; it is zeros now.
+    // The string keeps its buffer, which is now zeroed.
     text.resize(0);
     REQUIRE(text.data() == was.data());
     CHECK(text.capacity() >= was.size());

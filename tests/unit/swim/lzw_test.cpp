@@ -27,7 +27,7 @@ void check_round_trip(BytesView plain) {
     CHECK((back == plain));
 }
 
-std::string trouble(BytesView stream, std::size_t limit) {
+std::string decompress_error(BytesView stream, std::size_t limit) {
     Bytes out = "kept";
     const auto size = lzw_decompress(stream, limit, out);
     CHECK(out.starts_with("kept"));
@@ -40,7 +40,7 @@ std::string trouble(BytesView stream, std::size_t limit) {
 
 }  // namespace
 
-TEST_CASE("random texts of every size and variety come back") {
+TEST_CASE("LZW: random inputs round-trip") {
     const std::uint64_t seed = GENERATE(1U, 2U, 3U, 4U);
     CAPTURE(seed);
     Random random(seed);
@@ -55,7 +55,7 @@ TEST_CASE("random texts of every size and variety come back") {
     }
 }
 
-TEST_CASE("what was appended to before stays as it was") {
+TEST_CASE("LZW: appends to the output without changing its prefix") {
     Bytes out = "head";
     lzw_compress("hello hello hello", out);
     CHECK(out.substr(0, 4) == "head");
@@ -65,26 +65,27 @@ TEST_CASE("what was appended to before stays as it was") {
     CHECK(plain == "headhello hello hello");
 }
 
-TEST_CASE("the limit is on the plaintext, exactly, and nothing is left of one that exceeds it") {
+TEST_CASE("LZW: enforces the exact plaintext limit and leaves no partial output") {
     const Bytes zeros = compressed(Bytes(100'000, '\0'));
     CHECK(zeros.size() < 1000);
-    CHECK(trouble(zeros, 100'000) == "none, 100000 bytes");
-    CHECK(trouble(zeros, 99'999) == "LZW: the plaintext exceeds 99999 bytes");
-    CHECK(trouble(zeros, 0) == "LZW: the plaintext exceeds 0 bytes");
-    CHECK(trouble(compressed(""), 0) == "none, 0 bytes");
+    CHECK(decompress_error(zeros, 100'000) == "none, 100000 bytes");
+    CHECK(decompress_error(zeros, 99'999) == "LZW: the plaintext exceeds 99999 bytes");
+    CHECK(decompress_error(zeros, 0) == "LZW: the plaintext exceeds 0 bytes");
+    CHECK(decompress_error(compressed(""), 0) == "none, 0 bytes");
 }
 
-TEST_CASE("the limit holds for a code that defines itself, too") {
+TEST_CASE("LZW: enforces the limit for a self-referencing code") {
     for (std::size_t size = 1; size < 50; ++size) {
         const Bytes run = compressed(Bytes(size, 'a'));
-        CHECK(trouble(run, size) == "none, " + std::to_string(size) + " bytes");
-        CHECK(trouble(run, size - 1).ends_with("exceeds " + std::to_string(size - 1) + " bytes"));
+        CHECK(decompress_error(run, size) == "none, " + std::to_string(size) + " bytes");
+        CHECK(decompress_error(run, size - 1)
+                  .ends_with("exceeds " + std::to_string(size - 1) + " bytes"));
     }
 }
 
-TEST_CASE("when the table is full without a clear, all its codes still mean what they meant") {
-    // Clear, 'a', and every code there is, each at the moment at which it defines itself: runs of
-    // 1, 2, 3, ... letters. Then the first and the last of them again, and the end.
+TEST_CASE("LZW: codes stay valid when the table fills without a clear code") {
+    // The stream has a clear code, 'a', and then each code just as it is being defined, which gives
+    // runs of 1, 2, 3, ... letters. It then repeats the first and last codes, and ends.
     Bytes stream;
     std::uint64_t bits = 0;
     unsigned count = 0;
@@ -116,22 +117,23 @@ TEST_CASE("when the table is full without a clear, all its codes still mean what
     CHECK(plain.find_first_not_of('a') == Bytes::npos);
 }
 
-TEST_CASE("a broken stream is refused, and says where") {
-    CHECK(trouble("", 10) == "LZW: the stream ends without its end code");
-    CHECK(trouble(from_hex("00"), 10) == "LZW: the stream ends without its end code");
-    // Clear, then 300, where only 0 to 257 mean anything.
-    CHECK(trouble(from_hex("005902"), 10) == "LZW: code 300 exceeds the highest valid code 257");
+TEST_CASE("LZW: a malformed stream is rejected with the reason") {
+    CHECK(decompress_error("", 10) == "LZW: the stream ends without its end code");
+    CHECK(decompress_error(from_hex("00"), 10) == "LZW: the stream ends without its end code");
+    // A clear code followed by 300, when only 0 to 257 are valid.
+    CHECK(decompress_error(from_hex("005902"), 10) ==
+          "LZW: code 300 exceeds the highest valid code 257");
 }
 
-TEST_CASE("a stream cut at any byte is refused") {
+TEST_CASE("LZW: a stream truncated at any byte is rejected") {
     const Bytes stream = compressed("tobeornottobeortobeornot");
     for (std::size_t size = 0; size < stream.size(); ++size) {
-        CHECK(trouble(BytesView(stream).substr(0, size), 1000) ==
+        CHECK(decompress_error(BytesView(stream).substr(0, size), 1000) ==
               "LZW: the stream ends without its end code");
     }
 }
 
-TEST_CASE("random bytes never do harm") {
+TEST_CASE("LZW: survives random input") {
     Random random(7);
     std::size_t refused = 0;
     for (int i = 0; i < 2000; ++i) {

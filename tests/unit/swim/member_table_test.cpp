@@ -20,7 +20,7 @@ Endpoint endpoint(unsigned i) {
 
 }  // namespace
 
-TEST_CASE("the table agrees with a plain map under any commands") {
+TEST_CASE("MemberTable: matches a plain map under random operations") {
     const auto seed = GENERATE(range(1U, 25U));
     CAPTURE(seed);
     Random random(seed);
@@ -60,14 +60,14 @@ TEST_CASE("the table agrees with a plain map under any commands") {
                 CHECK_FALSE((gone && record.since < now - 30s && left != "n0"));
             }
         }
-        // Asked for after each step, so that what is kept of them is what check() compares.
+        // Read the deadlines after each step, so that check() verifies the cached values.
         CHECK((table.deadlines().expiry == never) == table.suspects().empty());
         table.check();
         CHECK(table.size() == plain.size());
     }
 }
 
-TEST_CASE("choosing gives distinct members that are wanted, all of them if need be") {
+TEST_CASE("MemberTable: choose returns distinct members that satisfy the predicate") {
     Random random(1);
     MemberTable table;
     for (unsigned i = 0; i < 12; ++i) {
@@ -95,7 +95,7 @@ TEST_CASE("choosing gives distinct members that are wanted, all of them if need 
     CHECK(std::set<Member*>(chosen.begin(), chosen.end()).size() == 4);
 }
 
-TEST_CASE("an address tells of who lives there, and not of who died there") {
+TEST_CASE("MemberTable: find_by_address prefers live members to dead ones") {
     Random random(1);
     MemberTable table;
     const auto add = [&](BytesView name, const Endpoint& at, State state) {
@@ -108,7 +108,7 @@ TEST_CASE("an address tells of who lives there, and not of who died there") {
     add("self", endpoint(1), State::Alive);
     CHECK(resident(endpoint(2)).empty());
     CHECK(resident(endpoint(1).with_port(40000)).empty());
-    // Whatever the random order in the table is.
+    // Add several, so that the result does not depend on the table's random order.
     for (int i = 0; i < 8; ++i) {
         add("dead" + std::to_string(i), endpoint(2), i % 2 == 0 ? State::Dead : State::Left);
     }
@@ -122,9 +122,9 @@ TEST_CASE("an address tells of who lives there, and not of who died there") {
     CHECK(resident(endpoint(2).with_port(7947)) == "other");
 }
 
-// Whoever may join may choose names, of which the library's hash (MurmurHash64A) makes one number:
-// its steps can be undone. A table that grows until names lie apart would grow without end.
-TEST_CASE("names that were made to hash alike do not make the table grow without end") {
+// The standard library's hash (MurmurHash64A) is invertible, so a peer can choose names that all
+// collide. A table that grew until it had no collisions would grow without bound.
+TEST_CASE("MemberTable: colliding name hashes do not cause unbounded growth") {
     constexpr std::uint64_t multiplier = 0xC6A4A7935BD1E995U;
     constexpr std::uint64_t inverse = 0x5F7A0EA7E59B19BDU;
     static_assert(multiplier * inverse == 1);

@@ -1,5 +1,5 @@
-// What statements do to the table (docs/protocol/memberlist.md section 7), beyond the precedence
-// rule.
+// Tests how updates change the member table (docs/protocol/memberlist.md section 7). The precedence
+// rule is in precedence_test.cpp.
 #include "swim/membership.h"
 
 #include <set>
@@ -12,17 +12,17 @@ using namespace muster::swim::script;
 
 namespace {
 
-// Suspicions need a probe interval for their length.
+// The suspicion timeout is derived from the probe interval.
 Config no_timers() {
     Config config = quiet();
     config.probe_interval = 1s;
-    config.notice_own_stall = false;  // these tests jump
+    config.notice_own_stall = false;  // these tests make the clock jump
     return config;
 }
 
 }  // namespace
 
-TEST_CASE("the first incarnation is 1, and the start is announced") {
+TEST_CASE("Membership: starts at incarnation 1 and reports its own join") {
     Script s(quiet());
     CHECK(s.swim().self().incarnation == 1);
     CHECK(s.state(1) == State::Alive);
@@ -32,7 +32,7 @@ TEST_CASE("the first incarnation is 1, and the start is announced") {
     CHECK(events[0].name == "n1");
 }
 
-TEST_CASE("an unknown member that is alive joins; suspect and dead ones are ignored") {
+TEST_CASE("Membership: only an alive message adds an unknown member") {
     Script s(quiet());
     s.events();
     s.suspect(2, 1, 3);
@@ -46,19 +46,19 @@ TEST_CASE("an unknown member that is alive joins; suspect and dead ones are igno
     CHECK(events[0].cause.kind == CauseKind::Alive);
 }
 
-TEST_CASE("an alive message without an incarnation, or with unusable versions, creates nobody") {
+TEST_CASE("Membership: an invalid alive message adds no member") {
     Script s(quiet());
     const Bytes versions =
         GENERATE(values<Bytes>({"", Bytes("\x01\x05\x02", 3), Bytes("\0\x05\x02\0\0\0", 6),
                                 Bytes("\x01\0\x02\0\0\0", 6), Bytes("\x05\x01\x02\0\0\0", 6)}));
-    s.hear(Alive{1, "n2", endpoint(2).ip(), 7946, "", versions});
-    s.hear(Alive{0, "n2", endpoint(2).ip(), 7946, "", vsn});
-    s.hear(Alive{1, "n2", "abc", 7946, "", vsn});
-    s.hear(Alive{1, "", endpoint(2).ip(), 7946, "", vsn});
+    s.receive(Alive{1, "n2", endpoint(2).ip(), 7946, "", versions});
+    s.receive(Alive{0, "n2", endpoint(2).ip(), 7946, "", vsn});
+    s.receive(Alive{1, "n2", "abc", 7946, "", vsn});
+    s.receive(Alive{1, "", endpoint(2).ip(), 7946, "", vsn});
     CHECK(s.swim().table().size() == 1);
 }
 
-TEST_CASE("a refutation answers with an incarnation above both, as the reference's examples") {
+TEST_CASE("Membership: a refutation exceeds both the local and the received incarnation") {
     Script s(quiet());
     s.suspect(1, 1, 2);
     CHECK(s.swim().self().incarnation == 2);
@@ -73,7 +73,7 @@ TEST_CASE("a refutation answers with an incarnation above both, as the reference
     CHECK(s.swim().refutations() == 3);
 }
 
-TEST_CASE("who is accused of the highest incarnation begins anew") {
+TEST_CASE("Membership: a suspicion at the maximum incarnation restarts the count at 1") {
     Script s(quiet());
     s.suspect(1, 0xFFFFFFFEU, 2);
     CHECK(s.swim().self().incarnation == 0xFFFFFFFFU);
@@ -83,21 +83,21 @@ TEST_CASE("who is accused of the highest incarnation begins anew") {
     CHECK(s.swim().self().incarnation == 2);
 }
 
-TEST_CASE("an alive about ourselves with other metadata is refuted, the same one is not") {
+TEST_CASE("Membership: an alive message about this node is refuted if its metadata differs") {
     Script s(quiet());
-    s.hear(Alive{1, "n1", endpoint(1).ip(), 7946, "meta", vsn});
+    s.receive(Alive{1, "n1", endpoint(1).ip(), 7946, "meta", vsn});
     CHECK(s.swim().self().incarnation == 1);
-    s.hear(Alive{1, "n1", endpoint(1).ip(), 7946, "other", vsn});
+    s.receive(Alive{1, "n1", endpoint(1).ip(), 7946, "other", vsn});
     CHECK(s.swim().self().incarnation == 2);
     CHECK(s.swim().self().meta == "meta");
 }
 
-TEST_CASE("another address for a live member's name is a conflict and changes nothing") {
+TEST_CASE("Membership: a second address for a live member is only reported as a conflict") {
     Script s(quiet());
     const unsigned who = GENERATE(1U, 2U);
     s.alive(2);
     s.events();
-    s.hear(Alive{50, name(who), endpoint(9).ip(), 7946, "x", vsn});
+    s.receive(Alive{50, name(who), endpoint(9).ip(), 7946, "x", vsn});
     CHECK(s.member(who)->endpoint == endpoint(who));
     CHECK(s.member(who)->incarnation == 1);
     const auto events = s.events();
@@ -106,22 +106,22 @@ TEST_CASE("another address for a live member's name is a conflict and changes no
     CHECK(events[0].other == endpoint(9));
 }
 
-TEST_CASE("the mapped form of an IPv4 address is another address") {
+TEST_CASE("Membership: a peer's IPv4-mapped address conflicts with its plain address") {
     Script s(quiet());
     s.alive(2);
     s.events();
     const Endpoint mapped = endpoint(2).mapped();
-    s.hear(Alive{2, "n2", mapped.ip(), 7946, "x", vsn});
+    s.receive(Alive{2, "n2", mapped.ip(), 7946, "x", vsn});
     CHECK(s.events().at(0).kind == WireEvent::Kind::Conflict);
     CHECK(s.member(2)->incarnation == 1);
 }
 
-TEST_CASE("who is held at its own address in the other form takes that form, once") {
+TEST_CASE("Membership: adopts, once, the form of its address that peers have recorded") {
     Script s(quiet());
     s.alive(2);
     s.events();
     const Endpoint mapped = endpoint(1).mapped();
-    // A serf was here before, under our name. Who holds it for left believes us in any form.
+    // A Serf agent used this name before. A peer that has it as left accepts either address form.
     const auto state = GENERATE(State::Alive, State::Suspect, State::Dead, State::Left);
     const Endpoint& ours = state == State::Left ? endpoint(1) : mapped;
     PushPullMessage remote;
@@ -131,16 +131,16 @@ TEST_CASE("who is held at its own address in the other form takes that form, onc
     CHECK(s.state(1) == State::Alive);
     CHECK(s.member(1)->endpoint == ours);
     CHECK(s.member(1)->incarnation == 8);
-    // What others have heard in the other form changes nothing, and is nobody else's.
-    s.hear(Alive{1, "n1", endpoint(1).ip(), 7946, "meta", vsn});
-    s.hear(Alive{1, "n1", mapped.ip(), 7946, "meta", vsn});
+    // Later gossip in either form changes nothing and is not a conflict.
+    s.receive(Alive{1, "n1", endpoint(1).ip(), 7946, "meta", vsn});
+    s.receive(Alive{1, "n1", mapped.ip(), 7946, "meta", vsn});
     CHECK(s.member(1)->endpoint == ours);
     for (const WireEvent& event : s.events()) {
         CHECK(event.kind != WireEvent::Kind::Conflict);
     }
 }
 
-TEST_CASE("a next life keeps the form in which the others hold it") {
+TEST_CASE("Membership: keeps the adopted address form after a restart") {
     Config config = quiet();
     config.previous_run = PreviousRun{endpoint(1).mapped(), 5, /*left=*/false};
     Script s(config);
@@ -152,18 +152,18 @@ TEST_CASE("a next life keeps the form in which the others hold it") {
     CHECK(s.member(1)->endpoint == endpoint(1).mapped());
 }
 
-TEST_CASE("a left member's name may come back at another address, with any incarnation") {
+TEST_CASE("Membership: a member that left may return at a new address with any incarnation") {
     Script s(quiet());
     s.alive(2, 9);
     s.dead(2, 9, 2);
     CHECK(s.state(2) == State::Left);
-    s.hear(Alive{1, "n2", endpoint(9).ip(), 7946, "x", vsn});
+    s.receive(Alive{1, "n2", endpoint(9).ip(), 7946, "x", vsn});
     CHECK(s.state(2) == State::Alive);
     CHECK(s.member(2)->incarnation == 1);
     CHECK(s.member(2)->endpoint == endpoint(9));
 }
 
-TEST_CASE("a dead member's name may come back at another address only after the reclaim time") {
+TEST_CASE("Membership: a dead member may change its address only after the reclaim time") {
     const Duration reclaim = GENERATE(0s, 10s);
     Config config = quiet();
     config.dead_node_reclaim_time = reclaim;
@@ -172,14 +172,14 @@ TEST_CASE("a dead member's name may come back at another address only after the 
     s.fail(2, 9, 3);
     CHECK(s.state(2) == State::Dead);
     s.now += 10s;
-    s.hear(Alive{12, "n2", endpoint(9).ip(), 7946, "x", vsn});
+    s.receive(Alive{12, "n2", endpoint(9).ip(), 7946, "x", vsn});
     CHECK(s.state(2) == State::Dead);
     s.now += 1s;
-    s.hear(Alive{1, "n2", endpoint(9).ip(), 7946, "x", vsn});
+    s.receive(Alive{1, "n2", endpoint(9).ip(), 7946, "x", vsn});
     CHECK(s.state(2) == (reclaim == 0s ? State::Dead : State::Alive));
 }
 
-TEST_CASE("who says of itself that it is dead has left; who is declared so by others has not") {
+TEST_CASE("Membership: a dead message is a leave only if it comes from the member itself") {
     Script s(quiet());
     s.alive(2);
     s.alive(3);
@@ -200,16 +200,16 @@ TEST_CASE("who says of itself that it is dead has left; who is declared so by ot
 
 TEST_CASE("Membership: a verdict applies at once after a probe interval of suspicion") {
     Script s(quiet());
-    s.meet(3);
+    s.add_members(3);
     s.suspect(3, 1, 2);
     s.pass(1s);
     s.dead(3, 1, 2);
     CHECK(s.state(3) == State::Dead);
 }
 
-TEST_CASE("a suspicion ends in death after its time, bracketed from both sides") {
+TEST_CASE("Membership: a suspect is declared dead exactly at the suspicion timeout") {
     Script s(no_timers());
-    s.meet(6);
+    s.add_members(6);
     s.suspect(2, 1, 3);
     CHECK(s.state(2) == State::Suspect);
     // Six members: k = 2, min 4 s, max 24 s.
@@ -232,9 +232,9 @@ TEST_CASE("a suspicion ends in death after its time, bracketed from both sides")
     CHECK(events.back().cause.others == std::vector<Bytes>{"n4", "n5"});
 }
 
-TEST_CASE("a suspect that refutes in time is never declared dead") {
+TEST_CASE("Membership: a suspect that refutes in time is never declared dead") {
     Script s(no_timers());
-    s.meet(6);
+    s.add_members(6);
     s.suspect(2, 1, 3);
     s.alive(2, 1);
     CHECK(s.state(2) == State::Suspect);
@@ -250,9 +250,9 @@ TEST_CASE("a suspect that refutes in time is never declared dead") {
     CHECK(s.state(2) == State::Alive);
 }
 
-TEST_CASE("a death that others hold is only our suspicion, a leave is taken over") {
+TEST_CASE("Membership: a merge turns a remote death into a suspicion but applies a leave") {
     Script s(quiet());
-    s.meet(4);
+    s.add_members(4);
     s.events();
     PushPullMessage remote;
     const Endpoint e2 = endpoint(2);
@@ -272,9 +272,9 @@ TEST_CASE("a death that others hold is only our suspicion, a leave is taken over
     CHECK(s.events().at(0).cause.by == "n4");
 }
 
-TEST_CASE("one member with unusable versions stops a whole merge") {
+TEST_CASE("Membership: one member with incompatible versions aborts the whole merge") {
     Script s(quiet());
-    s.meet(3);
+    s.add_members(3);
     const auto state = GENERATE(0, 2, 3);
     const Bytes versions = GENERATE(
         values<Bytes>({"", Bytes("\x01\x05\x09\x02\x05\x05", 6), Bytes("\x01\x05\x02\0\0\0", 6)}));
@@ -287,21 +287,21 @@ TEST_CASE("one member with unusable versions stops a whole merge") {
     CHECK(s.out.rejected_states[0].error.find("is outside the range that all members support") !=
           std::string::npos);
     CHECK(s.out.user_states.empty());
-    // The peer is answered all the same: it is not told.
+    // The peer still gets a normal reply, with no error.
     CHECK(s.out.replies.size() == 1);
 }
 
-TEST_CASE("members beyond the limit are refused, so a flood of names stays bounded") {
+TEST_CASE("Membership: members beyond max_members are rejected") {
     Config config = quiet();
     config.max_members = 5;
     Script s(config);
-    s.meet(20);
+    s.add_members(20);
     CHECK(s.swim().table().size() == 5);
 }
 
-TEST_CASE("who has left says goodbye to each member that is there") {
+TEST_CASE("Membership: the final leave message is sent to every live peer") {
     Script s(quiet());
-    s.meet(200);
+    s.add_members(200);
     s.fail(3, 1, 2);
     s.swim().leave(s.now, 5, s.out);
     CHECK(s.sent_of<Dead>().empty());
@@ -312,26 +312,25 @@ TEST_CASE("who has left says goodbye to each member that is there") {
         CHECK((dead.node == "n1" && dead.from == "n1" && dead.incarnation == 1));
         whom.insert(to);
     }
-    CHECK(told.size() == 198);  // not itself, and not the dead one
+    CHECK(told.size() == 198);  // excludes this node and the dead member
     CHECK(whom.size() == 198);
     CHECK(whom.count(endpoint(1)) + whom.count(endpoint(3)) == 0);
 }
 
-TEST_CASE("after a leave nothing about us is refuted, and pings are still answered") {
+TEST_CASE("Membership: after leaving, acks pings but refutes nothing") {
     Script s(quiet());
     s.alive(2);
     s.swim().leave(s.now, 5, s.out);
     CHECK(s.state(1) == State::Left);
     s.suspect(1, 7, 2);
-    s.hear(Alive{9, "n1", endpoint(1).ip(), 7946, "other", vsn});
+    s.receive(Alive{9, "n1", endpoint(1).ip(), 7946, "other", vsn});
     CHECK(s.swim().self().incarnation == 1);
     s.sent();
-    s.hear(Ping{3, "n1", {}});
+    s.receive(Ping{3, "n1", {}});
     CHECK(s.sent_of<Ack>().size() == 1);
 }
 
-TEST_CASE(
-    "a member that came back without knowing of its earlier life is told of it, and refutes") {
+TEST_CASE("Membership: a member that returns with a stale incarnation is sent its dead message") {
     Script s(quiet());
     const bool left = GENERATE(true, false);
     s.alive(2, 5);
@@ -345,12 +344,12 @@ TEST_CASE(
     CHECK(told[0].first == endpoint(2));
     CHECK(told[0].second.incarnation == 5);
     CHECK((told[0].second.from == told[0].second.node) == left);
-    // What it then says is believed.
+    // Its refutation is accepted.
     s.alive(2, 6);
     CHECK(s.state(2) == State::Alive);
 }
 
-TEST_CASE("nobody is told what it knows: old news of the living is ignored in silence") {
+TEST_CASE("Membership: a stale alive message about a live member gets no reply") {
     Script s(quiet());
     s.alive(2, 5);
     s.sent();

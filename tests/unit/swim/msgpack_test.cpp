@@ -13,7 +13,7 @@ using namespace muster::swim::test;
 
 namespace {
 
-// One value read from `hex`, all of it used; the reader's own words otherwise.
+// Reads one value, which must consume all of `hex`. Returns it as text, or the reader's error.
 template <class T, class Read>
 std::string outcome(const std::string& hex, Read read, T value = {}) {
     const Bytes bytes = from_hex(hex);
@@ -40,7 +40,7 @@ std::string uint_of(const std::string& hex, std::uint64_t max) {
 
 }  // namespace
 
-TEST_CASE("unsigned integers are read in every width and signedness that fits") {
+TEST_CASE("MsgpackReader: reads unsigned integers from any encoding that fits") {
     const auto [hex, max, expected] = GENERATE(table<std::string, std::uint64_t, std::string>({
         {"00", 255, "0"},
         {"7f", 255, "127"},
@@ -74,7 +74,7 @@ TEST_CASE("unsigned integers are read in every width and signedness that fits") 
     CHECK(uint_of(hex, max) == expected);
 }
 
-TEST_CASE("signed integers are read in every width and signedness that fits") {
+TEST_CASE("MsgpackReader: reads signed integers from any encoding that fits") {
     const auto [hex, expected] = GENERATE(table<std::string, std::string>({
         {"05", "5"},
         {"ff", "-1"},
@@ -95,7 +95,7 @@ TEST_CASE("signed integers are read in every width and signedness that fits") {
           }) == expected);
 }
 
-TEST_CASE("booleans are true, false, nil, and the one-byte integers 0 and 1") {
+TEST_CASE("MsgpackReader: reads booleans from true, false, nil and the fixints 0 and 1") {
     const auto [hex, expected] = GENERATE(table<std::string, std::string>({
         {"c2", "0"},
         {"c3", "1"},
@@ -112,7 +112,7 @@ TEST_CASE("booleans are true, false, nil, and the one-byte integers 0 and 1") {
           expected);
 }
 
-TEST_CASE("floats are read in both widths, and from integers") {
+TEST_CASE("MsgpackReader: reads floats from both widths and from integers") {
     const auto [hex, expected] = GENERATE(table<std::string, std::string>({
         {"cb3ff8000000000000", "1.500000"},
         {"ca3fc00000", "1.500000"},
@@ -127,10 +127,10 @@ TEST_CASE("floats are read in both widths, and from integers") {
           }) == expected);
 }
 
-TEST_CASE("strings and bytes are read in every form, and never beyond their end") {
+TEST_CASE("MsgpackReader: reads strings and bytes in every encoding, within bounds") {
     const auto [hex, string, bytes] = GENERATE(table<std::string, std::string, std::string>({
         {"a0", "", ""},
-        {"a2c328", "c328", "c328"},  // no UTF-8 is asked for
+        {"a2c328", "c328", "c328"},  // need not be valid UTF-8
         {"d9026162", "6162", "6162"},
         {"da00026162", "6162", "6162"},
         {"db000000026162", "6162", "6162"},
@@ -167,7 +167,7 @@ TEST_CASE("strings and bytes are read in every form, and never beyond their end"
           }) == bytes);
 }
 
-TEST_CASE("containers are read with their counts, nil as an empty one") {
+TEST_CASE("MsgpackReader: reads container sizes, and treats nil as empty") {
     const auto [hex, is_map, entries] = GENERATE(table<std::string, bool, std::size_t>({
         {"80", true, 0},
         {"8f", true, 15},
@@ -194,7 +194,7 @@ TEST_CASE("containers are read with their counts, nil as an empty one") {
     CHECK(as_array.read_array(count) == !is_map);
 }
 
-TEST_CASE("a value of any kind is passed over as a whole") {
+TEST_CASE("MsgpackReader: skips a complete value of any type") {
     const std::string hex = GENERATE(values<std::string>({
         "00",
         "ff",
@@ -253,7 +253,7 @@ TEST_CASE("a value of any kind is passed over as a whole") {
     }
 }
 
-TEST_CASE("passing over a value costs neither stack nor patience, however deep it claims to be") {
+TEST_CASE("MsgpackReader: skips deeply nested values without recursion") {
     const std::size_t depth = 5'000'000;
     Scratch scratch;
     const Bytes deep = Bytes(depth, '\x91') + '\0';
@@ -267,7 +267,7 @@ TEST_CASE("passing over a value costs neither stack nor patience, however deep i
     CHECK(reserved.reason() == "expected a value, found the reserved byte 0xC1");
 }
 
-TEST_CASE("a reader that failed stays failed, and keeps its first reason") {
+TEST_CASE("MsgpackReader: a failure is permanent and keeps its first reason") {
     Scratch scratch;
     MsgpackReader in(BytesView("\x05\xa1x"), scratch);
     BytesView text;
@@ -279,7 +279,7 @@ TEST_CASE("a reader that failed stays failed, and keeps its first reason") {
     CHECK(in.reason() == "expected a string, found the integer 5");
 }
 
-TEST_CASE("nil is seen before it is read") {
+TEST_CASE("MsgpackReader: next_is_nil does not consume input") {
     Scratch scratch;
     MsgpackReader in(BytesView("\xc0\x01"), scratch);
     CHECK(in.next_is_nil());
@@ -289,7 +289,7 @@ TEST_CASE("nil is seen before it is read") {
     CHECK_FALSE(in.next_is_nil());
 }
 
-TEST_CASE("bytes sent as arrays stay where they are when more of them come") {
+TEST_CASE("MsgpackReader: views of array-encoded bytes stay valid after later reads") {
     Bytes bytes;
     for (int i = 0; i < 100; ++i) {
         bytes += from_hex("920102");
@@ -305,7 +305,7 @@ TEST_CASE("bytes sent as arrays stay where they are when more of them come") {
     }
 }
 
-TEST_CASE("arrays for bytes are taken up to a number that nobody reaches who means well") {
+TEST_CASE("MsgpackReader: limits the number of array-encoded byte fields") {
     Bytes bytes;
     for (std::size_t i = 0; i <= max_scratch; ++i) {
         bytes += "\x91\x07";
@@ -321,7 +321,7 @@ TEST_CASE("arrays for bytes are taken up to a number that nobody reaches who mea
           "expected bytes (too many fields are encoded as arrays), found an array of 1");
 }
 
-TEST_CASE("values are written in the reference's shortest forms") {
+TEST_CASE("Msgpack writer: uses the same shortest encodings as memberlist") {
     const auto written = [](auto write) {
         Bytes out;
         write(out);
@@ -371,7 +371,7 @@ TEST_CASE("values are written in the reference's shortest forms") {
     CHECK(written([](Bytes& out) { write_double(1.5, out); }) == "cb3ff8000000000000/9");
 }
 
-TEST_CASE("the scanner finds the end of a value in pieces") {
+TEST_CASE("MsgpackScanner: finds the end of a value that arrives in chunks") {
     const Bytes value = from_hex("83a14101a142930102a3616263a143da0004") + "wxyz";
     for (std::size_t piece = 1; piece <= value.size(); ++piece) {
         MsgpackScanner scanner(value.size());
@@ -390,7 +390,7 @@ TEST_CASE("the scanner finds the end of a value in pieces") {
     CHECK(bad.position() == 2);
 }
 
-TEST_CASE("the scanner refuses a value over its limit at the claim, and not one byte below it") {
+TEST_CASE("MsgpackScanner: rejects a declared size as soon as it exceeds the limit") {
     const auto [hex, size] = GENERATE(table<std::string, std::uint64_t>({
         {"05", 1},
         {"ddffffffff", 5 + 4294967295},

@@ -21,7 +21,7 @@ Bytes user(BytesView payload) {
     return out;
 }
 
-// A compound of any parts, also of those that frame_packet would not write.
+// Builds a compound from arbitrary parts, including ones that frame_packet would not write.
 Bytes compound(const std::vector<Bytes>& parts) {
     Bytes out{'\x07', static_cast<char>(parts.size())};
     for (const Bytes& part : parts) {
@@ -46,8 +46,8 @@ Bytes framed(const std::vector<Bytes>& messages, Framing framing) {
     return out;
 }
 
-// What came out of a packet: the payloads of its user messages (other messages as "?"), and its
-// faults with their details.
+// Decodes a packet. Returns the payloads of its user messages ("?" for other messages), followed by
+// its errors.
 std::vector<std::string> outcome(BytesView packet) {
     PacketReader reader;
     reader.decode(packet);
@@ -66,7 +66,7 @@ using Outcome = std::vector<std::string>;
 
 }  // namespace
 
-TEST_CASE("each fault has the word that is shown to people") {
+TEST_CASE("RejectReason: every reason has a display name") {
     const char* const words[] = {"empty",   "unknown-type", "crc",   "compression", "compound",
                                  "nesting", "body",         "label", "decrypt",     "filter"};
     REQUIRE(std::size(words) == reject_reason_count);
@@ -75,7 +75,7 @@ TEST_CASE("each fault has the word that is shown to people") {
     }
 }
 
-TEST_CASE("no bytes, and types that are no packet messages, are faults") {
+TEST_CASE("PacketReader: rejects empty packets and unknown message types") {
     CHECK(outcome("") == Outcome{"empty: expected a message, found no bytes"});
     const unsigned type = GENERATE(6U, 10U, 12U, 13U, 14U, 100U, 244U, 255U);
     CHECK(outcome(Bytes(1, static_cast<char>(type)) + "abc") ==
@@ -83,14 +83,14 @@ TEST_CASE("no bytes, and types that are no packet messages, are faults") {
                   std::to_string(type)});
 }
 
-TEST_CASE("a body that does not decode is one fault, and costs the packet nothing else") {
+TEST_CASE("PacketReader: a malformed message does not affect the rest of the packet") {
     CHECK(outcome(compound({user("a"), from_hex("0081a55365714e6fa137"), user("b")})) ==
           Outcome{"a", "b",
                   "body: ping SeqNo: expected an integer from 0 to 4294967295, found a string of 1 "
                   "bytes"});
 }
 
-TEST_CASE("a compound gives its whole parts, in order") {
+TEST_CASE("PacketReader: returns the complete parts of a compound in order") {
     CHECK(outcome(compound({})).empty());
     CHECK(outcome(compound({user("a"), user(""), user("c")}) + "behind") == Outcome{"a", "", "c"});
     CHECK(outcome(compound({user("a"), "", user("c")})) ==
@@ -103,7 +103,7 @@ TEST_CASE("a compound gives its whole parts, in order") {
           Outcome{"a", "compound: compound: 3 of 4 parts are truncated"});
 }
 
-TEST_CASE("a compound whose head is cut off gives nothing") {
+TEST_CASE("PacketReader: a compound with a truncated header yields no messages") {
     const Outcome refused{"compound: compound: the count or the lengths are truncated"};
     CHECK(outcome("\x07") == refused);
     CHECK(outcome("\x07\x01") == refused);
@@ -111,7 +111,7 @@ TEST_CASE("a compound whose head is cut off gives nothing") {
     CHECK(outcome(BytesView("\x07\xFF\x00\x02\x08\x08", 6)) == refused);
 }
 
-TEST_CASE("a packet cut at any byte gives whole messages and a fault, never less") {
+TEST_CASE("PacketReader: truncation at any byte yields fewer messages and one error") {
     const Bytes whole = vector_bytes("packet/compound_every_type");
     PacketReader reader;
     reader.decode(whole);
@@ -124,7 +124,7 @@ TEST_CASE("a packet cut at any byte gives whole messages and a fault, never less
     }
 }
 
-TEST_CASE("the checksum is looked at in its place only") {
+TEST_CASE("PacketReader: verifies the checksum, which must be the outermost layer") {
     const Bytes good = framed({user("abc")}, {.crc = true});
     CHECK(outcome(good) == Outcome{"abc"});
     for (std::size_t i = 1; i < good.size(); ++i) {
@@ -142,7 +142,7 @@ TEST_CASE("the checksum is looked at in its place only") {
     CHECK(outcome(framed({good}, {.crc = true})) == unknown);
 }
 
-TEST_CASE("compress and compound are undone in any order, up to the limit") {
+TEST_CASE("PacketReader: unwraps compression and compounds up to the nesting limit") {
     CHECK(outcome(compressed(compound({user("a"), compressed(user("b"))}))) == Outcome{"a", "b"});
     Bytes nest = user("x");
     for (std::size_t i = 0; i < max_nesting; ++i) {
@@ -155,7 +155,7 @@ TEST_CASE("compress and compound are undone in any order, up to the limit") {
           Outcome{"nesting: compound: expected at most 4 wrappers around a message"});
 }
 
-TEST_CASE("compression that cannot be undone is a fault") {
+TEST_CASE("PacketReader: reports invalid compressed data") {
     CHECK(outcome(compressed("")) == Outcome{"empty: expected a message, found no bytes"});
     CHECK(outcome(from_hex("0982a4416c676f01a3427566a3000302")) ==
           Outcome{"compression: compress Algo: expected 0, found 1"});
@@ -163,12 +163,12 @@ TEST_CASE("compression that cannot be undone is a fault") {
           Outcome{"compression: compress Buf: LZW: the stream ends without its end code"});
     CHECK(outcome(from_hex("0982a4416c676f00a342756605")) ==
           Outcome{"body: compress Buf: expected bytes, found the integer 5"});
-    // Nil, and both fields missing: an empty stream, which has no end code.
+    // A nil body has neither field. That gives an empty stream, which has no end code.
     CHECK(outcome(from_hex("09c0")) ==
           Outcome{"compression: compress Buf: LZW: the stream ends without its end code"});
 }
 
-TEST_CASE("what a packet decompresses to is limited as a whole, however it is spread") {
+TEST_CASE("PacketReader: the decompression limit applies to the whole packet") {
     const Bytes half = compressed(user(Bytes(max_packet_decompressed / 2, 'x')));
     CHECK(half.size() < 0xFFFF);
     PacketReader reader;
@@ -178,7 +178,7 @@ TEST_CASE("what a packet decompresses to is limited as a whole, however it is sp
     CHECK(std::get<User>(reader.messages()[0]).payload.size() == max_packet_decompressed / 2);
     REQUIRE(reader.errors().size() == 2);
     CHECK(reader.errors()[0].detail == "compress Buf: LZW: the plaintext exceeds 524287 bytes");
-    // The one that failed may have cost all that was left.
+    // The part that failed is charged the whole remaining budget.
     CHECK(reader.errors()[1].detail == "compress Buf: LZW: the plaintext exceeds 0 bytes");
 
     const Bytes ordinary = vector_bytes("packet/crc_compress_compound");
@@ -187,7 +187,7 @@ TEST_CASE("what a packet decompresses to is limited as a whole, however it is sp
     CHECK(reader.errors().empty());
 }
 
-TEST_CASE("a packet of a million tiny messages gives a bounded number of them") {
+TEST_CASE("PacketReader: bounds the number of messages per packet") {
     const Bytes full = compound(std::vector<Bytes>(255, user("")));
     const Bytes nest = compressed(compound(std::vector<Bytes>(50, full)));
     PacketReader reader;
@@ -200,7 +200,7 @@ TEST_CASE("a packet of a million tiny messages gives a bounded number of them") 
           "packet: expected at most 1024 messages and wrappers, found more");
 }
 
-TEST_CASE("a packet of faults gives a bounded number of them") {
+TEST_CASE("PacketReader: bounds the number of errors per packet") {
     const Bytes nothing = compound(std::vector<Bytes>(255, Bytes()));
     PacketReader reader;
     const Bytes nest = compressed(compound(std::vector<Bytes>(50, nothing)));
@@ -209,7 +209,7 @@ TEST_CASE("a packet of faults gives a bounded number of them") {
     CHECK(reader.errors().size() <= max_packet_parts);
 }
 
-TEST_CASE("one message is framed bare, several as a compound, each with its checksum if asked") {
+TEST_CASE("frame_packet: uses a compound only for several messages, and a CRC on request") {
     CHECK(framed({user("a")}, {}) == user("a"));
     CHECK(framed({user("a"), user("b")}, {}) == compound({user("a"), user("b")}));
     CHECK(framed(std::vector<Bytes>(max_compound_parts, user("a")), {}) ==
@@ -222,7 +222,7 @@ TEST_CASE("one message is framed bare, several as a compound, each with its chec
     CHECK(outcome(BytesView(out).substr(6)) == Outcome{"a"});
 }
 
-TEST_CASE("a packet is compressed only if that makes it smaller") {
+TEST_CASE("frame_packet: compresses only if the packet gets smaller") {
     const Bytes even = user(Bytes(1000, 'x'));
     const Bytes small = framed({even, even}, {.compress = true, .crc = true});
     CHECK(small.size() < 200);
@@ -236,7 +236,7 @@ TEST_CASE("a packet is compressed only if that makes it smaller") {
     CHECK(framed({user(noise)}, {.compress = true}) == user(noise));
 }
 
-TEST_CASE("a packet that compression leaves as long as it was is sent as it was") {
+TEST_CASE("frame_packet: does not compress if the size would stay the same") {
     Random random(3);
     std::size_t met = 0;
     for (int i = 0; i < 3000 && met < 3; ++i) {
@@ -253,7 +253,7 @@ TEST_CASE("a packet that compression leaves as long as it was is sent as it was"
     CHECK(met == 3);
 }
 
-TEST_CASE("sizes about the one at which compression is tried come back whole") {
+TEST_CASE("frame_packet: sizes around the compression threshold round-trip") {
     for (std::size_t size = 100; size < 160; ++size) {
         const Bytes payload(size, 'x');
         const Bytes packet = framed({user(payload)}, {.compress = true});
@@ -262,7 +262,7 @@ TEST_CASE("sizes about the one at which compression is tried come back whole") {
     }
 }
 
-TEST_CASE("the real messages that are too short to be compressed would not have shrunk") {
+TEST_CASE("frame_packet: real messages below the compression threshold would not shrink") {
     for (const char* name :
          {"msg/ping_full", "msg/ping_source_ipv6", "msg/indirect_ping_full_nack",
           "msg/ack_payload_32", "msg/nack", "msg/suspect", "msg/alive_ipv4_meta_serf_versions",

@@ -1,4 +1,4 @@
-// The rule as the full product of what is held and what is said (docs/protocol/memberlist.md
+// Tests the precedence rule for every pair of known state and update (docs/protocol/memberlist.md
 // section 7.6).
 #include "swim/precedence.h"
 
@@ -13,9 +13,9 @@ constexpr std::uint32_t held_incarnation = 5;
 
 }  // namespace
 
-TEST_CASE("of two statements about another member, the one that the table names wins") {
+TEST_CASE("Precedence: updates about a peer follow the table of states and incarnations") {
     using enum Verdict;
-    // What is held; what is said; the verdict on a lower, an equal and a higher incarnation.
+    // Columns: known state, update, and the verdicts for a lower, equal and higher incarnation.
     const auto [state, claim, lower, equal, higher] =
         GENERATE(table<State, UpdateKind, Verdict, Verdict, Verdict>({
             {State::Alive, UpdateKind::Alive, Ignore, Ignore, Apply},
@@ -38,7 +38,7 @@ TEST_CASE("of two statements about another member, the one that the table names 
     CHECK(judge(held, claim, held_incarnation + 1) == higher);
 }
 
-TEST_CASE("what nobody could refute counts only for who is there already") {
+TEST_CASE("Precedence: an irrefutable update applies only to a member at that incarnation") {
     constexpr std::uint32_t highest = 0xFFFFFFFFU;
     const UpdateKind claim = GENERATE(UpdateKind::Suspect, UpdateKind::Dead);
     CHECK(judge({State::Alive, highest - 1}, claim, highest) == Verdict::Ignore);
@@ -49,7 +49,7 @@ TEST_CASE("what nobody could refute counts only for who is there already") {
           Verdict::Refute);
 }
 
-TEST_CASE("a wrong statement about ourselves is refuted, unless it is old") {
+TEST_CASE("Precedence: an incorrect update about this node is refuted unless it is stale") {
     using enum Verdict;
     const auto [claim, same, equal, higher] = GENERATE(table<UpdateKind, bool, Verdict, Verdict>({
         {UpdateKind::Alive, true, Ignore, Refute},
@@ -64,7 +64,7 @@ TEST_CASE("a wrong statement about ourselves is refuted, unless it is old") {
     CHECK(judge_about_self(held, claim, held_incarnation + 1, same, false) == higher);
 }
 
-TEST_CASE("who has left refutes nothing") {
+TEST_CASE("Precedence: a node that has left refutes nothing") {
     const UpdateKind claim = GENERATE(UpdateKind::Alive, UpdateKind::Suspect, UpdateKind::Dead);
     const KnownState held{State::Left, held_incarnation};
     CAPTURE(static_cast<int>(claim));
@@ -72,7 +72,7 @@ TEST_CASE("who has left refutes nothing") {
     CHECK(judge_about_self(held, claim, held_incarnation + 1, false, true) == Verdict::Ignore);
 }
 
-TEST_CASE("who is about to leave accepts its own death") {
+TEST_CASE("Precedence: a leaving node accepts its own dead message") {
     const KnownState held{State::Alive, held_incarnation};
     CHECK(judge_about_self(held, UpdateKind::Dead, held_incarnation, false, true) ==
           Verdict::Apply);

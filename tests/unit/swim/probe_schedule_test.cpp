@@ -26,7 +26,7 @@ struct Agent {
         }
         table.set_state(*member, state, now);
     }
-    // Waits for its next slot; whom it probes in it.
+    // Advances to the next slot and returns its target.
     Bytes probe(unsigned score = 0) {
         const std::optional<TimePoint> slot = slots.next(now, score);
         REQUIRE(slot);
@@ -44,8 +44,8 @@ struct Agent {
     TimePoint now{1000s};
 };
 
-// Agents 1 to n, who see each other and have the same wall clock, though each has a clock of its
-// own.
+// Returns agents 1 to n, which all know each other. Their wall clocks agree, but their monotonic
+// clocks differ.
 std::vector<std::unique_ptr<Agent>> cluster(unsigned n) {
     std::vector<std::unique_ptr<Agent>> agents;
     for (unsigned id = 1; id <= n; ++id) {
@@ -59,7 +59,7 @@ std::vector<std::unique_ptr<Agent>> cluster(unsigned n) {
     return agents;
 }
 
-TEST_CASE("in as many rounds as there are others each of them has its turn once") {
+TEST_CASE("ProbeSchedule: each peer is the target once in n - 1 rounds") {
     const std::size_t n = GENERATE(2U, 3U, 4U, 5U, 7U, 16U, 128U, 1000U);
     for (const std::uint64_t epoch : {0U, 1U, 2U, 1'700'000U}) {
         std::set<std::size_t> distances;
@@ -72,7 +72,7 @@ TEST_CASE("in as many rounds as there are others each of them has its turn once"
     }
 }
 
-TEST_CASE("who sees the same members and the same time probes each of them once an interval") {
+TEST_CASE("ProbeSchedule: agents with equal views and clocks probe each member once a round") {
     const unsigned n = GENERATE(2U, 3U, 9U, 64U);
     const auto agents = cluster(n);
     for (int round = 0; round < 40; ++round) {
@@ -86,14 +86,14 @@ TEST_CASE("who sees the same members and the same time probes each of them once 
     }
 }
 
-TEST_CASE("a member is probed at its own moment of the interval, whoever does it") {
+TEST_CASE("ProbeSchedule: every agent probes a member at the same offset in the interval") {
     const auto agents = cluster(9);
     for (int round = 0; round < 20; ++round) {
         for (unsigned id = 1; id <= 9; ++id) {
             Agent& agent = *agents[id - 1];
             const Bytes target = agent.probe();
             if (round == 0) {
-                continue;  // its moment may have been over
+                continue;  // the first slot may already have passed
             }
             const auto wall = agent.now.time_since_epoch() + 1'700'000'000s - 17s * id;
             const Duration moment{xxh3_64(target) % 1'000'000'000U};
@@ -102,7 +102,7 @@ TEST_CASE("a member is probed at its own moment of the interval, whoever does it
     }
 }
 
-TEST_CASE("who follows each change has the slots of who begins with the last") {
+TEST_CASE("ProbeSchedule: incremental updates give the same slots as a fresh schedule") {
     Agent agent(1);
     agent.slots.set_wall(0s);
     agent.sees(1);
@@ -111,14 +111,14 @@ TEST_CASE("who follows each change has the slots of who begins with the last") {
     for (int change = 0; change < 400; ++change) {
         const auto id = static_cast<unsigned>(2 + agent.random.below(30));
         const bool comes = live.count(id) == 0;
-        agent.now += 10s;  // both begin anew
+        agent.now += 10s;  // makes both schedules restart
         agent.sees(id, comes ? State::Alive : State::Dead);
         comes ? (void)live.insert(id) : (void)live.erase(id);
         if (change % 7 == 0) {
             agent.table.reap(agent.now + 1ns, agent.config.name);
         }
         if (change % 5 == 0) {
-            continue;  // two at once
+            continue;  // batches two changes
         }
         Agent other(1);
         other.slots.set_wall(0s);
@@ -130,7 +130,7 @@ TEST_CASE("who follows each change has the slots of who begins with the last") {
     }
 }
 
-TEST_CASE("a sick agent takes every second slot, or fewer") {
+TEST_CASE("ProbeSchedule: an unhealthy agent skips slots according to its health score") {
     const auto agents = cluster(9);
     Agent& agent = *agents.front();
     agent.probe();
@@ -144,7 +144,7 @@ TEST_CASE("a sick agent takes every second slot, or fewer") {
     CHECK(took < (10 * (score + 1) + 1) * 1s);
 }
 
-TEST_CASE("without slots, without a wall clock and alone it is left to chance") {
+TEST_CASE("ProbeSchedule: has no slot when disabled, without a wall clock or without peers") {
     Agent agent(1);
     agent.sees(1);
     agent.sees(2);
@@ -160,7 +160,7 @@ TEST_CASE("without slots, without a wall clock and alone it is left to chance") 
     CHECK_FALSE(agent.slots.next(agent.now, 0));
 }
 
-TEST_CASE("the slots of suspects are taken by who comes before them") {
+TEST_CASE("ProbeSchedule: a suspect's predecessor takes over its slots") {
     const std::set<unsigned> suspects = GENERATE(values<std::set<unsigned>>({{3}, {1, 5, 9}}));
     const auto agents = cluster(9);
     std::map<std::int64_t, std::multiset<Bytes>> probed;  // by round
@@ -181,13 +181,13 @@ TEST_CASE("the slots of suspects are taken by who comes before them") {
     }
     for (std::int64_t round = 1'700'001'002; round < 1'700'001'040; ++round) {
         CAPTURE(round);
-        // Each once, but for those whose turn it would have been to probe themselves.
+        // Each member is probed once, unless it would have had to probe itself.
         CHECK(probed[round].size() >= 9 - suspects.size());
         CHECK(probed[round].size() == std::set(probed[round].begin(), probed[round].end()).size());
     }
 }
 
-TEST_CASE("a suspect that needs our word no more is not asked again while others are there") {
+TEST_CASE("ProbeSchedule: prefers other peers to a suspect that this agent has reported") {
     const unsigned score = GENERATE(0U, 1U, 7U);
     const auto agents = cluster(3);
     Agent& agent = *agents.front();
@@ -199,32 +199,32 @@ TEST_CASE("a suspect that needs our word no more is not asked again while others
     for (int i = 0; i < 20; ++i) {
         probed.insert(agent.probe(score));
     }
-    CHECK(probed == std::set{name(2), name(3)});  // ours would confirm it
+    CHECK(probed == std::set{name(2), name(3)});  // a probe could confirm the suspicion
     suspect.suspicion =
         std::make_unique<Suspicion>(agent.now, Suspicion::Limits{1, 4s, 24s}, agent.config.name);
     for (int i = 0; i < 20; ++i) {
         CHECK(agent.probe(score) == name(3));
     }
     agent.sees(3, State::Dead);
-    CHECK(agent.probe(score + 1) == name(2));  // with 0, the suspect's own slots are ours too
+    CHECK(agent.probe(score + 1) == name(2));  // score 0 would add the suspect's slots
 }
 
-// What its wall clock and its view do to an agent, step by step; it probes once between two steps.
-using Trouble = void (*)(Agent& agent, int step);
+// Changes an agent's wall clock or view at each step. The agent probes once between steps.
+using Disturbance = void (*)(Agent& agent, int step);
 
-TEST_CASE("whatever its clock and its view do, an agent leaves nobody out for long") {
+TEST_CASE("ProbeSchedule: clock jumps and membership churn starve no member") {
     constexpr unsigned n = 12;
-    const Trouble trouble = GENERATE(
+    const Disturbance disturb = GENERATE(
         // The wall clock is put back each time, to the same round.
-        static_cast<Trouble>([](Agent& agent, int) {
+        static_cast<Disturbance>([](Agent& agent, int) {
             agent.slots.set_wall(1'700'000'000s - agent.now.time_since_epoch());
         }),
-        // It leaps on by a whole epoch but one round.
-        static_cast<Trouble>([](Agent& agent, int step) {
+        // The wall clock jumps forward by one round less than an epoch.
+        static_cast<Disturbance>([](Agent& agent, int step) {
             agent.slots.set_wall(1'700'000'000s + step * std::chrono::seconds(n - 2));
         }),
-        // One member comes and goes, so that the schedule is another one each time.
-        static_cast<Trouble>([](Agent& agent, int step) {
+        // One member flaps, so the schedule changes at every step.
+        static_cast<Disturbance>([](Agent& agent, int step) {
             agent.sees(n, step % 2 == 0 ? State::Dead : State::Alive);
         }));
     const auto agents = cluster(n);
@@ -234,16 +234,16 @@ TEST_CASE("whatever its clock and its view do, an agent leaves nobody out for lo
         last[name(id)] = agent.now;
     }
     for (int step = 0; step < 400; ++step) {
-        trouble(agent, step);
+        disturb(agent, step);
         last[agent.probe()] = agent.now;
         for (unsigned id = 2; id < n; ++id) {
-            // Two rounds of all, then its place among those who wait as long, two seconds each.
+            // Allow two full cycles, plus two seconds for each member that is equally overdue.
             CHECK(agent.now - last[name(id)] <= 4 * n * 1s);
         }
     }
 }
 
-TEST_CASE("an agent that was asleep goes on with the slot of now") {
+TEST_CASE("ProbeSchedule: resumes at the current slot after a pause") {
     const auto agents = cluster(9);
     Agent& agent = *agents.front();
     agent.probe();
@@ -255,7 +255,7 @@ TEST_CASE("an agent that was asleep goes on with the slot of now") {
     CHECK(agent.now - woken < 3s);
 }
 
-TEST_CASE("after a sleep a sick agent's next slot comes, however often it is asked for meanwhile") {
+TEST_CASE("ProbeSchedule: polling after a pause does not postpone the next slot") {
     const unsigned score = GENERATE(0U, 1U, 7U);
     const auto agents = cluster(9);
     Agent& agent = *agents.front();

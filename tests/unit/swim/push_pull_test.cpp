@@ -1,5 +1,5 @@
-// Exchanges of state, as one member in conversation has them (docs/protocol/memberlist.md sections
-// 4.3 and 9.4).
+// Tests push/pull on one member with scripted peers (docs/protocol/memberlist.md sections 4.3 and
+// 9.4).
 #include "swim/push_pull.h"
 
 #include <algorithm>
@@ -10,7 +10,7 @@ using namespace muster;
 using namespace muster::swim;
 using namespace muster::swim::script;
 
-TEST_CASE("a request for an exchange is answered with our state as it was, then merged") {
+TEST_CASE("PushPull: replies with the local state before merging the request") {
     Script s(quiet());
     s.alive(2);
     PushPullMessage remote;
@@ -32,7 +32,7 @@ TEST_CASE("a request for an exchange is answered with our state as it was, then 
     CHECK_FALSE(s.out.user_states[0].our_join);
 }
 
-TEST_CASE("a large state is merged in parts, and pings are answered between them") {
+TEST_CASE("PushPull: merges a large state in batches and acks pings between them") {
     Script s(quiet());
     const Endpoint where = *Endpoint::from_bytes(BytesView("\x0a\x01\x00\x01", 4), 7946);
     std::vector<Bytes> names;
@@ -46,14 +46,14 @@ TEST_CASE("a large state is merged in parts, and pings are answered between them
             remote.nodes.push_back({each, where.ip(), where.port(), "meta", 1, /*state=*/0, vsn});
         const Bytes told = "theirs";
         remote.user_state = told;
-        SECTION("what we joined is known at once") {
+        SECTION("the response to a join is merged at once") {
             s.swim().receive_stream(s.now, ours, endpoint(2), remote, s.out);
             CHECK(met() == 2'500);
             REQUIRE(s.out.user_states.size() == 1);
             CHECK_FALSE(s.out.push_pulls.at(0).rest_follows);
             return;
         }
-        SECTION("what we asked for without a join says that there is more to come") {
+        SECTION("any other response is merged in batches and sets rest_follows") {
             const StreamId asked = s.swim().push_pull(s.now, endpoint(2), /*join=*/false, s.out);
             s.swim().receive_stream(s.now, asked, endpoint(2), remote, s.out);
             CHECK(met() == 1'000);
@@ -62,14 +62,14 @@ TEST_CASE("a large state is merged in parts, and pings are answered between them
             return;
         }
         s.swim().receive_stream(s.now, {4, true}, endpoint(9), remote, s.out);
-        // What it was read from has gone when the rest is merged.
+        // The remaining batches must not refer to the original buffers.
         std::fill(names.begin(), names.end(), "gone");
     }
     for (const std::size_t known : {std::size_t{1'000}, std::size_t{2'000}}) {
         CHECK(met() == known);
         CHECK(s.out.user_states.empty());
         s.out.clear();
-        s.hear(Ping{1, name(1), {}});
+        s.receive(Ping{1, name(1), {}});
         CHECK(s.sent_of<Ack>().size() == 1);
         CHECK(s.swim().next_deadline() == s.now);
         s.swim().tick(s.now, s.out);
@@ -81,7 +81,7 @@ TEST_CASE("a large state is merged in parts, and pings are answered between them
     CHECK(s.out.user_states[0].payload == "theirs");
 }
 
-TEST_CASE("an entry about ourselves in an answer is refuted: so a restarted member comes back") {
+TEST_CASE("PushPull: a restarted member refutes its old entry in the response") {
     Script s(quiet());
     const auto state = GENERATE(0, 1, 2, 3);
     const StreamId id = s.swim().push_pull(s.now, endpoint(2), /*join=*/true, s.out);
@@ -96,7 +96,7 @@ TEST_CASE("an entry about ourselves in an answer is refuted: so a restarted memb
     CHECK(s.out.push_pulls[0].error.empty());
 }
 
-TEST_CASE("a join that reaches only ourselves has failed") {
+TEST_CASE("PushPull: a join that reaches only this node fails") {
     Script s(quiet());
     const StreamId id = s.swim().push_pull(s.now, endpoint(1), /*join=*/true, s.out);
     PushPullMessage remote;
@@ -104,14 +104,14 @@ TEST_CASE("a join that reaches only ourselves has failed") {
     s.swim().receive_stream(s.now, id, endpoint(1), remote, s.out);
     REQUIRE(s.out.push_pulls.size() == 1);
     CHECK(s.out.push_pulls[0].error == "that address leads back to this agent");
-    // One that does not tell of itself is there all the same (swim/address_change.h).
+    // A peer that omits itself from its state gets a different error (swim/address_change.h).
     const StreamId silent = s.swim().push_pull(s.now, endpoint(2), /*join=*/true, s.out);
     s.swim().receive_stream(s.now, silent, endpoint(2), PushPullMessage{}, s.out);
     REQUIRE(s.out.push_pulls.size() == 2);
     CHECK(s.out.push_pulls[1].error.find("has not announced itself yet") != std::string::npos);
 }
 
-TEST_CASE("a failed, refused or nonsensical answer ends an exchange with its reason") {
+TEST_CASE("PushPull: reports a stream failure, a remote error or an unexpected response") {
     Script s(quiet());
     const StreamId id = s.swim().push_pull(s.now, endpoint(2), /*join=*/true, s.out);
     const auto check_ended = [&](const std::string& reason) {
@@ -127,13 +127,13 @@ TEST_CASE("a failed, refused or nonsensical answer ends an exchange with its rea
                                 s.out);
         check_ended("remote error: remote state is encrypted");
     }
-    SECTION("nonsense") {
+    SECTION("unexpected message type") {
         s.swim().receive_stream(s.now, id, endpoint(2), Ping{1, "n1", {}}, s.out);
         check_ended("the peer responded with an unexpected message type");
     }
 }
 
-TEST_CASE("exchanges are periodic, and start over only when the last has ended") {
+TEST_CASE("PushPull: the periodic timer restarts only after the previous push/pull ends") {
     Config config = quiet();
     config.push_pull_interval = 30s;
     Script s(config);
@@ -150,7 +150,7 @@ TEST_CASE("exchanges are periodic, and start over only when the last has ended")
     CHECK(s.out.opens.size() == 2);
 }
 
-TEST_CASE("when many members have come at once, an exchange asks for those that gossip missed") {
+TEST_CASE("PushPull: a burst of joins triggers an extra push/pull") {
     Config config = quiet();
     config.push_pull_interval = 24h;
     config.gossip_interval = 200ms;
@@ -170,7 +170,7 @@ TEST_CASE("when many members have come at once, an exchange asks for those that 
     CHECK(s.out.opens.size() == (asks ? 1 : 0));
 }
 
-TEST_CASE("after many arrivals exchanges follow each other until one brings nobody") {
+TEST_CASE("PushPull: repeats after a burst of joins until it finds no new member") {
     Config config = quiet();
     config.push_pull_interval = 24h;
     config.gossip_interval = GENERATE(200ms, 500ms);
@@ -196,7 +196,7 @@ TEST_CASE("after many arrivals exchanges follow each other until one brings nobo
     CHECK(exchanges == 7);
 }
 
-TEST_CASE("when many come again and again, exchanges ask for them ever more rarely") {
+TEST_CASE("PushPull: backs off under repeated bursts of joins") {
     Config config = quiet();
     config.push_pull_interval = 60s;
     config.gossip_interval = 200ms;
@@ -210,7 +210,7 @@ TEST_CASE("when many come again and again, exchanges ask for them ever more rare
     for (int batch = 0; batch < 20; ++batch) {
         ten_come();
         s.pass(5s);
-        // After each of the first; the periodic one may have come as well.
+        // Each of the first bursts triggers one. The periodic push/pull may also have run.
         CHECK((batch > 2 || s.out.opens.size() > static_cast<std::size_t>(batch)));
     }
     CHECK(s.out.opens.size() <= 8);
@@ -221,7 +221,7 @@ TEST_CASE("when many come again and again, exchanges ask for them ever more rare
     CHECK(s.out.opens.size() == 1);
 }
 
-TEST_CASE("who joins asks no second time for those who were there before it") {
+TEST_CASE("PushPull: members learned in this node's own join trigger no extra push/pull") {
     Config config = quiet();
     config.push_pull_interval = 24h;
     Script s(config);
@@ -244,12 +244,12 @@ TEST_CASE("who joins asks no second time for those who were there before it") {
     CHECK(s.out.opens.empty());
 }
 
-TEST_CASE("more news than gossip can carry is learned by exchanges that follow each other") {
-    Config config = quiet();  // nothing is gossiped: it stays so
+TEST_CASE("PushPull: repeats while there are more updates than gossip can carry") {
+    Config config = quiet();  // gossip is off, so the backlog remains
     config.push_pull_interval = 600s;
     config.exchange_floods = GENERATE(true, false);
     Script s(config);
-    s.meet(200);
+    s.add_members(200);
     std::size_t exchanges = 0;
     for (unsigned i = 201; i < 211; ++i) {
         s.pass(120s);

@@ -23,7 +23,7 @@ void check_repair_vector(const char* name, const M& message) {
     CHECK(to_hex(bytes) == to_hex(repair_vector(name)));
 }
 
-TEST_CASE("repair messages are encoded and decoded as their vectors say") {
+TEST_CASE("Repair messages: encoding and decoding match the golden vectors") {
     Bytes ids;
     append_id(0x01020304, ids);
     append_id(0xFFFEFDFC, ids);
@@ -44,7 +44,7 @@ TEST_CASE("repair messages are encoded and decoded as their vectors say") {
     CHECK(numbers == MessageIds{0x01020304, 0xFFFEFDFC});
 }
 
-TEST_CASE("a repair message of another version, kind or length is rejected") {
+TEST_CASE("Repair messages: an invalid version, kind or length is rejected") {
     for (const char* hex : {"4e", "4e0102", "4e020201020304", "4e010301020304", "4e0102010203",
                             "4e0101026e31", "4e0101ff6e3101020304"}) {
         CAPTURE(hex);
@@ -54,7 +54,7 @@ TEST_CASE("a repair message of another version, kind or length is rejected") {
     CHECK_FALSE(decode_repair_message(from_hex("4e0102") + Bytes(260, 'x')));
 }
 
-TEST_CASE("an extra element of an ack in array form is not an offer") {
+TEST_CASE("Repair messages: an extra element of an ack in array form is not an offer") {
     Scratch scratch;
     CHECK(std::get<Ack>(*decode_message(from_hex("029309c0a401020304"), scratch)).have.empty());
 }

@@ -49,10 +49,10 @@ std::size_t count_sent_repair_messages(Script& s) {
 }
 
 void receive_offer(Script& s, BytesView from, const MessageIds& ids) {
-    s.hear(Ping{1, "n1", {endpoint(2).ip(), 7946, from}, id_list(ids)});
+    s.receive(Ping{1, "n1", {endpoint(2).ip(), 7946, from}, id_list(ids)});
 }
 
-TEST_CASE("a broadcast is offered from 1 s to 9 s and is known for 30 s") {
+TEST_CASE("RecentBroadcasts: a broadcast is offered from 1 s to 9 s and is known for 30 s") {
     const Config config;
     const TimePoint start{1000s};
     RecentBroadcasts recent(config);
@@ -69,7 +69,7 @@ TEST_CASE("a broadcast is offered from 1 s to 9 s and is known for 30 s") {
     CHECK_FALSE(recent.knows(message_id("event")));
 }
 
-TEST_CASE("of the updates about a member, only a latest alive or leave is offered") {
+TEST_CASE("RecentBroadcasts: offers a member's latest update only if it is an alive or leave") {
     const Config config;
     const TimePoint start{1000s};
     const Bytes alive = encoded_message(Alive{1, "n2", endpoint(2).ip(), 7946, "", vsn});
@@ -89,7 +89,7 @@ TEST_CASE("of the updates about a member, only a latest alive or leave is offere
     CHECK(recent.find(message_id(alive)) == BytesView());
 }
 
-TEST_CASE("in a flood the store is bounded, and each offer has the newest IDs and a sample") {
+TEST_CASE("RecentBroadcasts: stays bounded in a flood, and offers the newest IDs and a sample") {
     const Config config;
     const TimePoint start{1000s};
     const std::size_t size = GENERATE(10U, 400U);
@@ -111,25 +111,25 @@ TEST_CASE("in a flood the store is bounded, and each offer has the newest IDs an
     CHECK(seen.size() > 2 * max_message_ids);
 }
 
-TEST_CASE("9 s after the last broadcast, packets and timers are the same as without repair") {
+TEST_CASE("Repair: does not affect packets or timers 9 s after the last broadcast") {
     const auto idle_traffic = [](bool repair) {
         Config config;
         config.repair = repair;
         config.push_pull_interval = 0s;
         Script s(config);
-        s.meet(4);
+        s.add_members(4);
         s.swim().broadcast(s.now, Tier::Event, "event", 0, s.out);
         std::vector<Bytes> traffic;
         for (int step = 0; step < 1200; ++step) {
             s.pass(50ms);
-            s.hear(Ping{7, "n1", {endpoint(2).ip(), 7946, "n2"}});
+            s.receive(Ping{7, "n1", {endpoint(2).ip(), 7946, "n2"}});
             if (step >= 180) {
                 traffic.push_back(s.out.bytes);
                 traffic.push_back(
                     std::to_string(s.swim().next_deadline().time_since_epoch().count()));
             }
             for (const auto& [to, ping] : s.sent_of<Ping>()) {
-                s.hear(Ack{ping.sequence, {}});
+                s.receive(Ack{ping.sequence, {}});
             }
         }
         CHECK((s.swim().repair_status(s.now).counts.offers > 0) == repair);
@@ -138,9 +138,9 @@ TEST_CASE("9 s after the last broadcast, packets and timers are the same as with
     CHECK((idle_traffic(true) == idle_traffic(false)));
 }
 
-TEST_CASE("only a live member is sent a Want, and only for what is unknown") {
+TEST_CASE("Repair: sends a Want only to a live member, and only for unknown IDs") {
     Script s(passive_config());
-    s.meet(3);
+    s.add_members(3);
     s.fail(3, 1, 2);
     s.swim().broadcast(s.now, Tier::Event, "event", 0, s.out);
     receive_offer(s, "n3", {1});
@@ -152,7 +152,7 @@ TEST_CASE("only a live member is sent a Want, and only for what is unknown") {
     receive_offer(s, "n2", {4});
     s.pass(1ms);
     CHECK(count_sent_repair_messages<Want>(s) == 1);
-    s.hear(Give{id_list({4, 5})});
+    s.receive(Give{id_list({4, 5})});
     receive_offer(s, "n2", {4});
     s.pass(2s);
     CHECK(count_sent_repair_messages<Want>(s) == 0);
@@ -162,9 +162,9 @@ TEST_CASE("only a live member is sent a Want, and only for what is unknown") {
     CHECK(count_sent_repair_messages<Want>(s) == 1);
 }
 
-TEST_CASE("three unanswered Wants lead to a push/pull, and both are rate-limited") {
+TEST_CASE("Repair: three unanswered Wants lead to a push/pull, and both are rate-limited") {
     Script s(passive_config());
-    s.meet(2);
+    s.add_members(2);
     receive_offer(s, "n2", {1});
     s.pass(700ms);
     CHECK(count_sent_repair_messages<Want>(s) == 3);
@@ -179,22 +179,22 @@ TEST_CASE("three unanswered Wants lead to a push/pull, and both are rate-limited
     CHECK(s.out.opens.size() == 1);
 }
 
-TEST_CASE("Gives are small, rate-limited, and sent only to live members") {
+TEST_CASE("Repair: Gives are small, rate-limited, and sent only to live members") {
     Config config = passive_config();
     config.compression = false;
     Script s(config);
-    s.meet(2);
+    s.add_members(2);
     MessageIds ids;
     for (char fill = 'a'; fill < 'k'; ++fill) {
         s.swim().broadcast(s.now, Tier::Event, Bytes(300, fill), 0, s.out);
         ids.push_back(message_id(encoded_message(User{Bytes(300, fill)})));
     }
     s.sent();
-    s.hear(Want{"stranger", id_list(ids)});
-    s.hear(Want{"n2", id_list({12345})});
+    s.receive(Want{"stranger", id_list(ids)});
+    s.receive(Want{"n2", id_list({12345})});
     CHECK(s.out.datagrams.empty());
     for (int i = 0; i < 100; ++i) {
-        s.hear(Want{"n2", id_list(ids)}, /*from=*/9);
+        s.receive(Want{"n2", id_list(ids)}, /*from=*/9);
     }
     CHECK(s.out.datagrams.size() == 7);
     for (const Datagram& datagram : s.out.datagrams) {
@@ -204,9 +204,9 @@ TEST_CASE("Gives are small, rate-limited, and sent only to live members") {
     }
 }
 
-TEST_CASE("a malformed repair message is counted and not passed up") {
+TEST_CASE("Repair: a malformed message is counted and not delivered") {
     Script s(passive_config());
-    s.hear(User{"\x4E\x02\x01"});
+    s.receive(User{"\x4E\x02\x01"});
     CHECK(s.swim().rejected(RejectReason::Body) == 1);
     CHECK(s.out.user_messages.empty());
 }

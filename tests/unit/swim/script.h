@@ -1,5 +1,5 @@
-// A conversation with one Swim: what is said to it goes through the codec, and what it answers is
-// decoded, so that a test reads like the protocol. Time is the test's.
+// A fixture that drives one Swim on a fake clock. Input goes through the codec and output is
+// decoded, so that a test reads like the protocol.
 #pragma once
 
 #include <algorithm>
@@ -41,7 +41,7 @@ struct NoState final : Delegate {
     void append_ack_payload(Bytes&) const override {}
 };
 
-// One message that was sent, with where to; its views live in `text`.
+// A sent message and its destination. The Script owns the bytes that the message points to.
 struct Sent {
     Endpoint to;
     Message message;
@@ -61,9 +61,9 @@ public:
         return config;
     }
 
-    // Says something to it, as member `from`.
+    // Delivers a message from member `from`.
     template <class M>
-    void hear(const M& message, unsigned from = 2) {
+    void receive(const M& message, unsigned from = 2) {
         Bytes bytes;
         encode(message, bytes);
         swim_.receive(now, endpoint(from), bytes, out);
@@ -72,17 +72,17 @@ public:
     void alive(unsigned i, std::uint32_t incarnation = 1, BytesView meta = "meta") {
         const Bytes who = name(i);
         const Endpoint where = endpoint(i);
-        hear(Alive{incarnation, who, where.ip(), where.port(), meta, vsn});
+        receive(Alive{incarnation, who, where.ip(), where.port(), meta, vsn});
     }
     void suspect(unsigned i, std::uint32_t incarnation, unsigned from) {
         const Bytes who = name(i);
         const Bytes accuser = name(from);
-        hear(Suspect{incarnation, who, accuser});
+        receive(Suspect{incarnation, who, accuser});
     }
     void dead(unsigned i, std::uint32_t incarnation, unsigned from) {
         const Bytes who = name(i);
         const Bytes accuser = name(from);
-        hear(Dead{incarnation, who, accuser});
+        receive(Dead{incarnation, who, accuser});
     }
     // Like dead(), but also waits until the verdict has been verified.
     void fail(unsigned i, std::uint32_t incarnation, unsigned from) {
@@ -90,13 +90,13 @@ public:
         pass(std::chrono::seconds(1));
         sent();
     }
-    void meet(unsigned last) {
+    void add_members(unsigned last) {
         for (unsigned i = 2; i <= last; ++i) {
             alive(i);
         }
     }
 
-    // Lets time pass, ticking whenever a deadline has come.
+    // Advances time, ticking at each deadline.
     void pass(Duration time) {
         const TimePoint end = now + time;
         while (swim_.next_deadline() <= end) {
@@ -113,7 +113,7 @@ public:
         return member(i)->state;
     }
 
-    // What was sent since the last call, decoded.
+    // Returns the decoded messages sent since the last call.
     std::vector<Sent> sent() {
         std::vector<Sent> result;
         for (const Datagram& datagram : out.datagrams) {
@@ -129,7 +129,7 @@ public:
         out.bytes.clear();
         return result;
     }
-    // Those of one kind.
+    // Like sent(), but returns only messages of type M.
     template <class M>
     std::vector<std::pair<Endpoint, M>> sent_of() {
         std::vector<std::pair<Endpoint, M>> result;
@@ -155,7 +155,7 @@ private:
     std::vector<std::unique_ptr<Bytes>> texts_;
 };
 
-// A configuration whose timers are off, for what does not depend on them.
+// Returns a configuration with all periodic timers disabled.
 inline Config quiet() {
     Config config;
     config.probe_interval = 0s;

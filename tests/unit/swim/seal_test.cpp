@@ -30,7 +30,7 @@ Seal seal_with(std::string_view keys, Bytes label = {}, Verify verify = {}) {
     return seal;
 }
 
-// Of another number each time.
+// Returns a distinct nonce for each `number`.
 Nonce nonce(char number = 1) {
     return {'n', 'o', 'n', 'c', 'e', number};
 }
@@ -57,7 +57,7 @@ std::string stream_label(BytesView first, BytesView label) {
 
 }  // namespace
 
-TEST_CASE("a packet is let in by its own cluster's label only") {
+TEST_CASE("Label: a packet is accepted only if its label matches") {
     CHECK(opened("content", "") == "[content]");
     CHECK(opened("", "") == "[]");
     CHECK(opened(labelled("prod", "content"), "prod") == "[content]");
@@ -72,14 +72,14 @@ TEST_CASE("a packet is let in by its own cluster's label only") {
     CHECK(opened(labelled("prod2", "content"), "prod") == "label");
 }
 
-TEST_CASE("a label header that is broken is refused, with a label and without") {
+TEST_CASE("Label: a malformed header is rejected whether or not a label is configured") {
     const BytesView label = GENERATE(values<BytesView>({"", "prod"}));
     CHECK(opened("\xF4", label) == "label");
     CHECK(opened(BytesView("\xF4\0content", 9), label) == "label");
     CHECK(opened("\xF4\x05prod", label) == "label");
 }
 
-TEST_CASE("a header stands before a stream exactly when a label is configured") {
+TEST_CASE("Label: a stream must have a header exactly when a label is configured") {
     CHECK(stream_label("", "") == "more");
     CHECK(stream_label("\x06", "") == "0");
     CHECK(stream_label("\xF4", "") == "label");
@@ -94,19 +94,19 @@ TEST_CASE("a header stands before a stream exactly when a label is configured") 
     CHECK(stream_label(header + "content", "prod") == "6");
 }
 
-TEST_CASE("a stranger's stream is refused at the first byte that tells") {
+TEST_CASE("Label: a foreign stream is rejected at the first mismatching byte") {
     CHECK(stream_label("\xF4\x05", "prod") == "label");
     CHECK(stream_label(BytesView("\xF4\0", 2), "prod") == "label");
     CHECK(stream_label("\xF4\x04pa", "prod") == "label");
 }
 
-TEST_CASE("no label, no header") {
+TEST_CASE("Label: an empty label writes no header") {
     CHECK(labelled("", "content") == "content");
 }
 
 // ---- encryption ----
 
-TEST_CASE("what is sealed under a key is opened with it, and looks like nothing") {
+TEST_CASE("Seal: a sealed packet hides its plaintext and opens with the same key") {
     const std::size_t size = GENERATE(as<std::size_t>(), 0, 1, 15, 16, 17, 1400, 65000);
     const Bytes label = GENERATE(Bytes(), Bytes("prod"));
     const Bytes packet(size, 'p');
@@ -118,16 +118,16 @@ TEST_CASE("what is sealed under a key is opened with it, and looks like nothing"
     CHECK((size < 15 || datagram.find("ppp") == Bytes::npos));
 }
 
-TEST_CASE("the overhead is what label and encryption take off the budget") {
+TEST_CASE("Seal: packet_overhead covers the label and encryption") {
     CHECK(Seal().packet_overhead() == 0);
     CHECK(Seal("prod").packet_overhead() == 6);
     CHECK(seal_with("a").packet_overhead() == 29);
     CHECK(seal_with("ab", "prod").packet_overhead() == 35);
-    // Also where nothing is encrypted yet: it soon will be (section 1.7).
+    // The overhead is reserved even before outgoing encryption is enabled (section 1.7).
     CHECK(seal_with("a", "", {.outgoing = false}).packet_overhead() == 29);
 }
 
-TEST_CASE("who opens what, by the keys and the rules of both") {
+TEST_CASE("Seal: acceptance depends on both sides' keys and verify settings") {
     constexpr Verify strict{};
     constexpr Verify lax{.incoming = false, .outgoing = false};
     constexpr Verify half{.incoming = false, .outgoing = true};
@@ -144,7 +144,7 @@ TEST_CASE("who opens what, by the keys and the rules of both") {
         {"b", strict, "abc", strict, "[packet]"},
         {"a", strict, "b", strict, "decrypt"},
         {"ab", strict, "b", strict, "decrypt"},
-        // From plain to encrypted, step by step: no step shuts out the one before or after it.
+        // Each step of enabling encryption interoperates with the adjacent steps.
         {"", strict, "", strict, "[packet]"},
         {"", strict, "a", lax, "[packet]"},
         {"a", lax, "", strict, "[packet]"},
@@ -153,10 +153,10 @@ TEST_CASE("who opens what, by the keys and the rules of both") {
         {"a", half, "a", half, "[packet]"},
         {"a", half, "a", strict, "[packet]"},
         {"a", strict, "a", half, "[packet]"},
-        // But a step that was left out does.
+        // Skipping a step breaks communication.
         {"", strict, "a", strict, "decrypt"},
         {"a", lax, "a", strict, "decrypt"},
-        // Rules without keys mean nothing.
+        // The verify settings have no effect without keys.
         {"", lax, "", strict, "[packet]"},
         {"", strict, "", lax, "[packet]"},
     }));
@@ -167,21 +167,21 @@ TEST_CASE("who opens what, by the keys and the rules of both") {
     CHECK(opened(receiver, sealed(sender, "packet")) == row.outcome);
 }
 
-TEST_CASE("what no key opens is handed on as it came, while a cluster changes over") {
+TEST_CASE("Seal: passes undecryptable packets through if incoming verification is off") {
     Seal stranger = seal_with("x");
     Seal lenient = seal_with("a", "", {.incoming = false});
     const Bytes datagram = sealed(stranger, "packet");
     CHECK(opened(lenient, datagram) == "[" + datagram + "]");
 }
 
-TEST_CASE("an agent without a key sees an encrypted packet as it is") {
+TEST_CASE("Seal: passes encrypted packets through if it has no key") {
     Seal one = seal_with("a");
     Seal plain;
     const Bytes datagram = sealed(one, "packet");
     CHECK(opened(plain, datagram) == "[" + datagram + "]");
 }
 
-TEST_CASE("one bit changed anywhere, or one byte cut off or added, and a packet is refused") {
+TEST_CASE("Seal: rejects a packet with a flipped bit, or with missing or extra bytes") {
     Seal seal = seal_with("ab");
     const Bytes datagram = sealed(seal, "a packet of some length");
     for (std::size_t i = 1; i < datagram.size(); ++i) {
@@ -197,7 +197,7 @@ TEST_CASE("one bit changed anywhere, or one byte cut off or added, and a packet 
     CHECK(opened(seal, datagram + "x") == "decrypt");
 }
 
-TEST_CASE("the version is the one byte that nobody vouches for: it chooses only the padding") {
+TEST_CASE("Seal: the unauthenticated version byte selects only the padding") {
     Seal seal = seal_with("a");
     Bytes datagram = sealed(seal, Bytes(31, 'p') + "\x05");
     datagram[0] = 0;
@@ -209,7 +209,7 @@ TEST_CASE("the version is the one byte that nobody vouches for: it chooses only 
     }
 }
 
-TEST_CASE("a padding that cannot be is refused, though the key is right") {
+TEST_CASE("Seal: rejects invalid padding even with the correct key") {
     Seal seal = seal_with("a");
     const auto [last, size, outcome] = GENERATE(table<int, std::size_t, std::string>({
         {0, 32, "decrypt"},
@@ -227,7 +227,7 @@ TEST_CASE("a padding that cannot be is refused, though the key is right") {
     CHECK(opened(seal, datagram) == outcome);
 }
 
-TEST_CASE("a label is vouched for: the same key under another label opens nothing") {
+TEST_CASE("Seal: the label is authenticated") {
     Seal blue = seal_with("a", "blue");
     Seal plain = seal_with("a");
     const Bytes datagram = sealed(blue, "packet");
@@ -236,18 +236,18 @@ TEST_CASE("a label is vouched for: the same key under another label opens nothin
     CHECK(opened(blue, labelled("blue", sealed(plain, "packet"))) == "decrypt");
 }
 
-TEST_CASE("keys come and go without a packet lost, in the order of a rotation") {
+TEST_CASE("Seal: key rotation loses no packets") {
     Seal one = seal_with("a");
     Seal two = seal_with("a");
-    const auto both_hear = [&] {
+    const auto check_both_directions = [&] {
         CHECK(opened(two, sealed(one, "one")) == "[one]");
         CHECK(opened(one, sealed(two, "two")) == "[two]");
     };
     for (const char* ring : {"ab", "ba", "b"}) {
         one.set_keys(ring_of(ring));
-        both_hear();
+        check_both_directions();
         two.set_keys(ring_of(ring));
-        both_hear();
+        check_both_directions();
     }
     CHECK(opened(one, sealed(*std::make_unique<Seal>(seal_with("a")), "old")) == "decrypt");
     two.set_keys({});
@@ -255,7 +255,7 @@ TEST_CASE("keys come and go without a packet lost, in the order of a rotation") 
     CHECK(sealed(two, "plain") == "plain");
 }
 
-TEST_CASE("two nonces, two datagrams; one nonce, one") {
+TEST_CASE("Seal: the ciphertext differs exactly when the nonce differs") {
     Seal seal = seal_with("a");
     std::set<Bytes> different;
     for (const char number : {'1', '2', '2'}) {

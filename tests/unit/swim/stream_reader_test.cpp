@@ -24,7 +24,7 @@ Bytes ping() {
     return bytes;
 }
 
-// What a side writes: the dialing side with its label's header.
+// Returns the bytes that one side writes. Only the dialer writes a label header.
 Bytes written(Seal& seal, From side, BytesView message) {
     Bytes bytes;
     write_label(side == From::Dialer ? seal.label() : BytesView(), bytes);
@@ -32,8 +32,8 @@ Bytes written(Seal& seal, From side, BytesView message) {
     return bytes;
 }
 
-// How it is read, in pieces of this size: "ping 7", "more", or the fault; and "!" where an error is
-// to be answered.
+// Feeds `bytes` in chunks of size `piece`. Returns "ping 7", "more", or the reject reason. A
+// trailing "!" means that the error should be sent to the peer.
 std::string read(Seal& seal, From side, BytesView bytes, std::size_t piece = 1) {
     StreamReader reader(side);
     auto progress = StreamReader::Progress::More;
@@ -59,7 +59,7 @@ Bytes frame_header(std::uint32_t length) {
 
 }  // namespace
 
-TEST_CASE("a stream is read in pieces of any size, with and without label and keys") {
+TEST_CASE("StreamReader: reads chunks of any size, with and without a label and keys") {
     const Bytes label = GENERATE(Bytes(), Bytes("prod"));
     const std::string keys = GENERATE(as<std::string>(), "", "a");
     const From side = GENERATE(From::Dialer, From::Listener);
@@ -72,11 +72,11 @@ TEST_CASE("a stream is read in pieces of any size, with and without label and ke
     for (std::size_t size = 0; size < bytes.size(); ++size) {
         CHECK(read(seal, side, BytesView(bytes).substr(0, size)) == "more");
     }
-    // What follows is ignored, as on a plain stream.
+    // Trailing bytes are ignored, as on a plaintext stream.
     CHECK(read(seal, side, bytes + "xyz") == "ping 7");
 }
 
-TEST_CASE("which streams are read, by the keys and the rules of both") {
+TEST_CASE("StreamReader: acceptance depends on both sides' keys and verify settings") {
     constexpr Verify strict{};
     constexpr Verify lax{.incoming = false, .outgoing = false};
     constexpr Verify half{.incoming = false, .outgoing = true};
@@ -99,7 +99,8 @@ TEST_CASE("which streams are read, by the keys and the rules of both") {
         {"", strict, "a", strict, "decrypt!"},
         {"a", lax, "a", strict, "decrypt!"},
         {"a", strict, "", strict, "decrypt!"},
-        // A frame that cannot be opened is never plaintext: its type says what it is.
+        // An undecryptable frame is never read as plaintext, because its type marks it as
+        // encrypted.
         {"x", strict, "a", lax, "decrypt!"},
     }));
     const From side = GENERATE(From::Dialer, From::Listener);
@@ -109,7 +110,7 @@ TEST_CASE("which streams are read, by the keys and the rules of both") {
     CHECK(read(reader, side, written(writer, side, ping())) == row.outcome);
 }
 
-TEST_CASE("an answer has no label header, and is vouched for by the label all the same") {
+TEST_CASE("StreamReader: a response has no label header, but the label is authenticated") {
     Seal blue = seal_with("a", "blue");
     Seal plain = seal_with("a");
     CHECK(read(plain, From::Listener, written(blue, From::Listener, ping())) == "decrypt!");
@@ -119,7 +120,7 @@ TEST_CASE("an answer has no label header, and is vouched for by the label all th
     CHECK(read(plain, From::Dialer, written(blue, From::Dialer, ping())) == "label");
 }
 
-TEST_CASE("a frame of an impossible length is refused before any of it has come") {
+TEST_CASE("StreamReader: rejects an invalid frame length before the body arrives") {
     Seal seal = seal_with("a");
     const auto [length, outcome] = GENERATE(table<std::uint32_t, std::string>({
         {0, "decrypt!"},
@@ -133,14 +134,14 @@ TEST_CASE("a frame of an impossible length is refused before any of it has come"
     CHECK(read(seal, From::Dialer, frame_header(length)) == outcome);
 }
 
-TEST_CASE("a claim of much takes no memory until it has come") {
+TEST_CASE("StreamReader: waits for the body of a frame with a large declared length") {
     Seal seal = seal_with("a");
     StreamReader reader(From::Dialer);
     CHECK(reader.feed(seal, frame_header(20 * 1024 * 1024) + "few") ==
           StreamReader::Progress::More);
 }
 
-TEST_CASE("one bit changed anywhere in a frame, and it is refused") {
+TEST_CASE("StreamReader: never accepts a frame with a flipped bit") {
     Seal seal = seal_with("a");
     const Bytes bytes = written(seal, From::Dialer, ping());
     for (std::size_t i = 0; i < bytes.size(); ++i) {
@@ -150,13 +151,13 @@ TEST_CASE("one bit changed anywhere in a frame, and it is refused") {
         Bytes changed = bytes;
         changed[i] = static_cast<char>(octet(changed[i]) ^ 1U);
         INFO("byte " << i);
-        // A longer length waits for the rest of it; the nonce's and the text's end in refusal.
+        // A larger length makes the reader wait. A changed nonce or ciphertext is rejected.
         const std::string outcome = read(seal, From::Dialer, changed);
         CHECK((outcome == "decrypt!" || (i < 5 && outcome == "more")));
     }
 }
 
-TEST_CASE("what a right key seals is still not believed") {
+TEST_CASE("StreamReader: validates the contents of a correctly encrypted frame") {
     Seal seal = seal_with("a");
     const auto [message, outcome] = GENERATE(table<Bytes, std::string>({
         {"", "empty!"},
@@ -170,7 +171,7 @@ TEST_CASE("what a right key seals is still not believed") {
     CHECK(read(seal, From::Dialer, written(seal, From::Dialer, message)) == outcome);
 }
 
-TEST_CASE("what has failed or is done stays so") {
+TEST_CASE("StreamReader: the Failed and Done states are final") {
     Seal seal = seal_with("a");
     StreamReader failed(From::Dialer);
     CHECK(failed.feed(seal, ping()) == StreamReader::Progress::Failed);

@@ -15,7 +15,7 @@ namespace {
 
 using Progress = StreamDecoder::Progress;
 
-// What a decoder says in the end: the message, written again in hex; the fault; or "more".
+// Returns the decoder's result: the re-encoded message in hex, the error, or "more".
 std::string outcome(const StreamDecoder& decoder, Progress progress) {
     switch (progress) {
         case Progress::More:
@@ -46,7 +46,7 @@ Bytes compressed(BytesView message) {
     return out;
 }
 
-Bytes exchange(std::size_t nodes, BytesView user_state) {
+Bytes push_pull_stream(std::size_t nodes, BytesView user_state) {
     Bytes out;
     encode_push_pull_header(true, nodes, user_state.size(), out);
     for (std::size_t i = 0; i < nodes; ++i) {
@@ -73,7 +73,7 @@ std::vector<Bytes> streams() {
 
 }  // namespace
 
-TEST_CASE("a stream says the same however its bytes arrive") {
+TEST_CASE("StreamDecoder: the result does not depend on the chunk size") {
     for (const Bytes& stream : streams()) {
         const std::string whole = outcome(stream);
         for (const std::size_t piece : {1U, 2U, 3U, 7U, 64U, 1000U}) {
@@ -82,7 +82,7 @@ TEST_CASE("a stream says the same however its bytes arrive") {
     }
 }
 
-TEST_CASE("a stream is done with its last byte, and not before") {
+TEST_CASE("StreamDecoder: finishes exactly at the last byte") {
     for (const Bytes& stream : streams()) {
         StreamDecoder decoder;
         for (std::size_t i = 0; i + 1 < stream.size(); ++i) {
@@ -92,7 +92,7 @@ TEST_CASE("a stream is done with its last byte, and not before") {
     }
 }
 
-TEST_CASE("what comes after the message is ignored, in the same piece and in later ones") {
+TEST_CASE("StreamDecoder: ignores bytes after the message") {
     const Bytes stream = vector_bytes("stream/ack_plain");
     StreamDecoder decoder;
     CHECK(decoder.feed(stream + "more") == Progress::Done);
@@ -101,7 +101,7 @@ TEST_CASE("what comes after the message is ignored, in the same piece and in lat
     CHECK(outcome(compressed(stream + "more")) == to_hex(stream));
 }
 
-TEST_CASE("a message outlives the move of its decoder") {
+TEST_CASE("StreamDecoder: the message stays valid after the decoder is moved") {
     StreamDecoder first;
     const Bytes stream = vector_bytes("stream/user_plain");
     CHECK(first.feed(stream) == Progress::Done);
@@ -109,9 +109,9 @@ TEST_CASE("a message outlives the move of its decoder") {
     CHECK(std::get<User>(second.message()).payload == "reliable user message");
 }
 
-TEST_CASE("a large exchange in small pieces is looked at once, not once per piece") {
-    // Were each piece to begin anew, this would take hours.
-    const Bytes stream = exchange(50'000, "state");
+TEST_CASE("StreamDecoder: decodes a large push/pull in small chunks in linear time") {
+    // This would take hours if decoding restarted at each chunk.
+    const Bytes stream = push_pull_stream(50'000, "state");
     StreamDecoder decoder;
     Progress progress = Progress::More;
     for (std::size_t at = 0; at < stream.size(); at += 64) {
@@ -125,7 +125,7 @@ TEST_CASE("a large exchange in small pieces is looked at once, not once per piec
     CHECK(decoded.user_state == "state");
 }
 
-TEST_CASE("one value of many parts in small pieces is looked at once, too") {
+TEST_CASE("StreamDecoder: decodes a large array in small chunks in linear time") {
     Bytes stream =
         from_hex("0082a35a7a7add00100000") + Bytes(0x100000, '\x01') + from_hex("a55365714e6f07");
     StreamDecoder decoder;
@@ -137,7 +137,7 @@ TEST_CASE("one value of many parts in small pieces is looked at once, too") {
     CHECK(std::get<Ping>(decoder.message()).sequence == 7);
 }
 
-TEST_CASE("counts and lengths over their limits are refused before anything is read for them") {
+TEST_CASE("StreamDecoder: rejects oversized counts and lengths before reading the data") {
     const auto [hex, expected] = GENERATE(table<std::string, std::string>({
         {"0681a54e6f646573ff", "body: pushPull Nodes: expected 0 to 1048576, found -1"},
         {"0681a54e6f646573ce00100001",
@@ -163,13 +163,13 @@ TEST_CASE("counts and lengths over their limits are refused before anything is r
     CHECK(outcome(from_hex(hex), 1) == expected);
 }
 
-TEST_CASE("the largest counts are waited for, not refused") {
+TEST_CASE("StreamDecoder: accepts counts and lengths at their limits") {
     CHECK(outcome(from_hex("0681a54e6f646573ce00100000")) == "more");
     CHECK(outcome(from_hex("0681ac5573657253746174654c656ece01400000")) == "more");
     CHECK(outcome(from_hex("0881aa557365724d73674c656ece01400000")) == "more");
 }
 
-TEST_CASE("a stream that never ends is ended") {
+TEST_CASE("StreamDecoder: rejects a stream that exceeds the size limit") {
     StreamDecoder decoder;
     REQUIRE(decoder.feed(from_hex("0681a54e6f646573ce00100000")) == Progress::More);
     Bytes node;
@@ -183,19 +183,19 @@ TEST_CASE("a stream that never ends is ended") {
           "body: stream: expected at most 67108864 bytes, found more");
 }
 
-TEST_CASE("types that do not stand in a stream are refused at once") {
+TEST_CASE("StreamDecoder: rejects an invalid message type at the first byte") {
     const unsigned type = GENERATE(1U, 3U, 4U, 5U, 7U, 11U, 12U, 14U, 244U, 255U);
     CHECK(outcome(Bytes(1, static_cast<char>(type))) ==
           "unknown-type: expected the type of a stream message, found " + std::to_string(type));
 }
 
-TEST_CASE("an encrypted stream is refused at once, and its peer can be told") {
+TEST_CASE("StreamDecoder: an encrypted stream fails at once with an error for the peer") {
     CHECK(outcome(vector_bytes("stream/push_pull_join_encrypted_v1").substr(0, 1)) ==
           "outer decrypt: the peer encrypts its streams, and this agent has no key (give it the "
           "cluster's keyring)");
 }
 
-TEST_CASE("compression that cannot be undone is refused, and its peer can be told") {
+TEST_CASE("StreamDecoder: invalid compressed data fails with an error for the peer") {
     CHECK(outcome(from_hex("0982a4416c676f01a3427566a3000302")) ==
           "outer compression: compress Algo: expected 0, found 1");
     CHECK(outcome(from_hex("0982a4416c676f00a3427566a20003")) ==
@@ -208,7 +208,7 @@ TEST_CASE("compression that cannot be undone is refused, and its peer can be tol
           "outer compression: compress Buf: LZW: the plaintext exceeds 41943040 bytes");
 }
 
-TEST_CASE("what compression held is refused as if it had come plain, but cannot be waited for") {
+TEST_CASE("StreamDecoder: compressed contents must be valid and complete") {
     const Bytes stream = vector_bytes("stream/push_pull_join_plain_single");
     CHECK(outcome(compressed(stream)) == to_hex(stream));
     for (std::size_t size = 1; size < stream.size(); ++size) {
@@ -223,7 +223,7 @@ TEST_CASE("what compression held is refused as if it had come plain, but cannot 
           "body: pushPull Nodes: expected 0 to 1048576, found -1");
 }
 
-TEST_CASE("a node state that does not decode is named by its number") {
+TEST_CASE("StreamDecoder: an error gives the index of the malformed node state") {
     CHECK(outcome(from_hex("0681a54e6f64657302c081a4506f7274a161")) ==
           "body: pushPull: node 2 of 2: node state Port: expected an integer from 0 to "
           "65535, found a string of 1 bytes");
@@ -231,7 +231,7 @@ TEST_CASE("a node state that does not decode is named by its number") {
           "body: node state: expected msgpack, found the reserved byte 0xC1");
 }
 
-TEST_CASE("no single wrong byte in a stream does harm") {
+TEST_CASE("StreamDecoder: survives the corruption of any single byte") {
     std::size_t refused = 0;
     for (const char* name : {"stream/push_pull_join_plain_user_state", "stream/ping_compressed",
                              "stream/user_plain", "stream/ack_plain"}) {
@@ -250,19 +250,19 @@ TEST_CASE("no single wrong byte in a stream does harm") {
     CHECK(refused > 500);
 }
 
-TEST_CASE("an exchange may hold nobody and nothing") {
+TEST_CASE("StreamDecoder: accepts an empty push/pull") {
     StreamDecoder decoder;
     REQUIRE(decoder.feed("\x06\xC0") == Progress::Done);
     const auto& decoded = std::get<PushPullMessage>(decoder.message());
     CHECK_FALSE(decoded.join);
     CHECK(decoded.nodes.empty());
     CHECK(decoded.user_state.empty());
-    CHECK(outcome(exchange(0, "")) == to_hex(exchange(0, "")));
-    CHECK(outcome(exchange(3, "state"), 1) == to_hex(exchange(3, "state")));
+    CHECK(outcome(push_pull_stream(0, "")) == to_hex(push_pull_stream(0, "")));
+    CHECK(outcome(push_pull_stream(3, "state"), 1) == to_hex(push_pull_stream(3, "state")));
 }
 
-TEST_CASE("a stream of over 65535 bytes is compressed into one buffer") {
-    const Bytes stream = exchange(20'000, "state");
+TEST_CASE("compress_stream: a buffer larger than 65535 bytes round-trips") {
+    const Bytes stream = push_pull_stream(20'000, "state");
     const Bytes wrapped = compressed(stream);
     CHECK(wrapped.size() > 0xFFFF);
     CHECK(wrapped.size() < stream.size());

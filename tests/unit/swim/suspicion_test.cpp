@@ -15,7 +15,7 @@ const Suspicion::Limits limits{2, 4s, 24s};
 
 }  // namespace
 
-TEST_CASE("without confirmation a suspicion lasts its maximum, each confirmation shortens it") {
+TEST_CASE("Suspicion: starts at the maximum timeout, and each confirmation shortens it") {
     Suspicion suspicion(start, limits, "a");
     CHECK(suspicion.deadline() - start == 24s);
     CHECK(suspicion.confirm("b"));
@@ -24,7 +24,7 @@ TEST_CASE("without confirmation a suspicion lasts its maximum, each confirmation
     CHECK(suspicion.deadline() - start == 4s);
 }
 
-TEST_CASE("an accuser confirms once, and not its own accusation") {
+TEST_CASE("Suspicion: each reporter counts only once") {
     Suspicion suspicion(start, limits, "a");
     CHECK_FALSE(suspicion.confirm("a"));
     CHECK(suspicion.confirm("b"));
@@ -32,7 +32,7 @@ TEST_CASE("an accuser confirms once, and not its own accusation") {
     CHECK(suspicion.deadline() - start == 11381ms);
 }
 
-TEST_CASE("confirmations beyond those expected are no news") {
+TEST_CASE("Suspicion: ignores confirmations beyond the expected number") {
     Suspicion suspicion(start, limits, "a");
     CHECK(suspicion.confirm("b"));
     CHECK(suspicion.confirm("c"));
@@ -40,13 +40,13 @@ TEST_CASE("confirmations beyond those expected are no news") {
     CHECK(suspicion.reporters() == std::vector<Bytes>{"a", "b", "c"});
 }
 
-TEST_CASE("with nobody to confirm a suspicion lasts its minimum") {
+TEST_CASE("Suspicion: uses the minimum timeout if no member can confirm") {
     Suspicion suspicion(start, {0, 4s, 24s}, "a");
     CHECK(suspicion.deadline() - start == 4s);
     CHECK_FALSE(suspicion.confirm("b"));
 }
 
-TEST_CASE("a suspicion that waits for a second accuser ends with the first who confirms") {
+TEST_CASE("Suspicion: can be extended, and is unconfirmed until a second member reports it") {
     Suspicion suspicion(start, limits, "a");
     CHECK(suspicion.unconfirmed());
     suspicion.extend(start + 25s);
@@ -55,11 +55,11 @@ TEST_CASE("a suspicion that waits for a second accuser ends with the first who c
     CHECK(suspicion.deadline() == start + 26s);
     CHECK(suspicion.confirm("b"));
     CHECK_FALSE(suspicion.unconfirmed());
-    // Where nobody can confirm, nobody is waited for.
+    // A suspicion that expects no confirmations is never unconfirmed.
     CHECK_FALSE(Suspicion(start, {0, 4s, 24s}, "a").unconfirmed());
 }
 
-TEST_CASE("a suspicion is postponed once, and never shortened by it") {
+TEST_CASE("Suspicion: postpone applies once and never shortens the timeout") {
     Suspicion suspicion(start, {0, 4s, 24s}, "a");
     suspicion.postpone(start + 6s);
     CHECK(suspicion.deadline() == start + 6s);
@@ -71,7 +71,7 @@ TEST_CASE("a suspicion is postponed once, and never shortened by it") {
     CHECK(other.deadline() == start + 4s);
 }
 
-TEST_CASE("the health score stays in its range and scales the interval") {
+TEST_CASE("Awareness: the score stays in range and scales the interval") {
     Awareness awareness(8);
     awareness.apply(-1);
     CHECK(awareness.score() == 0);

@@ -1,4 +1,4 @@
-// Probing, relaying, gossiping: one member in conversation, on the test's clock
+// Tests probes, indirect probes and gossip on one member, using a fake clock
 // (docs/protocol/memberlist.md sections 8 and 9; docs/internals/detection.md).
 #include "swim/swim.h"
 
@@ -24,7 +24,7 @@ Config only_gossip() {
     return config;
 }
 
-// Waits for the next probe; answers whom, and its sequence number.
+// Waits for the next probe. Returns its target and sequence number.
 std::pair<Endpoint, std::uint32_t> next_probe(Script& s) {
     for (int i = 0; i < 2000; ++i) {
         const auto pings = s.sent_of<Ping>();
@@ -39,12 +39,12 @@ std::pair<Endpoint, std::uint32_t> next_probe(Script& s) {
 
 }  // namespace
 
-TEST_CASE("a ping is answered to its source if that is complete, else to where it came from") {
+TEST_CASE("Swim: acks a ping to its source address, falling back to the sender") {
     Script s(quiet());
-    s.hear(Ping{5, "n1", {endpoint(7).ip(), 1234, "n7"}}, 2);
-    s.hear(Ping{6, "", {}}, 2);
-    s.hear(Ping{7, "n1", {endpoint(7).ip(), 0, "n7"}}, 2);
-    s.hear(Ping{8, "somebody else", {}}, 2);
+    s.receive(Ping{5, "n1", {endpoint(7).ip(), 1234, "n7"}}, 2);
+    s.receive(Ping{6, "", {}}, 2);
+    s.receive(Ping{7, "n1", {endpoint(7).ip(), 0, "n7"}}, 2);
+    s.receive(Ping{8, "somebody else", {}}, 2);
     const auto acks = s.sent_of<Ack>();
     REQUIRE(acks.size() == 3);
     CHECK(acks[0].first == endpoint(7).with_port(1234));
@@ -53,9 +53,9 @@ TEST_CASE("a ping is answered to its source if that is complete, else to where i
     CHECK(acks[2].first == endpoint(2));
 }
 
-TEST_CASE("each live member is probed once per round, the gone are not, nor are we") {
+TEST_CASE("Swim: probes each live peer once per round, and no other member") {
     Script s(only_probes());
-    s.meet(6);
+    s.add_members(6);
     s.suspect(5, 1, 3);
     s.now += 1s;
     s.dead(5, 1, 3);
@@ -64,7 +64,7 @@ TEST_CASE("each live member is probed once per round, the gone are not, nor are 
     for (int i = 0; i < 9; ++i) {
         const auto [to, sequence] = next_probe(s);
         probed.insert(to.ip_text());
-        s.hear(Ack{sequence, {}});
+        s.receive(Ack{sequence, {}});
         s.pass(10ms);
     }
     CHECK(probed.count("10.0.0.2") == 3);
@@ -72,9 +72,9 @@ TEST_CASE("each live member is probed once per round, the gone are not, nor are 
     CHECK(probed.count("10.0.0.4") == 3);
 }
 
-TEST_CASE("a silent member is asked through relays and on a stream, then suspected") {
+TEST_CASE("Swim: a silent member is probed indirectly and over TCP, then suspected") {
     Script s(only_probes());
-    s.meet(6);
+    s.add_members(6);
     const auto [target, sequence] = next_probe(s);
     const TimePoint sent = s.now;
     s.pass(499ms);
@@ -104,19 +104,19 @@ TEST_CASE("a silent member is asked through relays and on a stream, then suspect
     REQUIRE_FALSE(events.empty());
     CHECK(events[0].kind == WireEvent::Kind::Suspect);
     CHECK(events[0].cause.kind == CauseKind::ProbeFailed);
-    // Three relays promised a nack and none came.
+    // Three nacks were expected and none arrived.
     CHECK(s.swim().health() == 3);
 }
 
-TEST_CASE("who is known to answer at once is not waited for as long, the others as long as ever") {
+TEST_CASE("Swim: the probe timeout adapts to measured round trips") {
     Script s(only_probes());
-    s.meet(6);
+    s.add_members(6);
     const auto first = next_probe(s).second;
     const auto [round_trip, patience] = GENERATE(
         table<Duration, Duration>({{1ms, 100ms}, {20ms, 200ms}, {80ms, 500ms}, {300ms, 500ms}}));
     s.pass(round_trip);
-    s.hear(Ack{first, {}});
-    // Another one, that has not answered yet: as the slowest of late.
+    s.receive(Ack{first, {}});
+    // A member with no measurement yet gets the timeout of the slowest recent round trip.
     next_probe(s);
     const TimePoint sent = s.now;
     s.pass(patience - 10ms);
@@ -130,9 +130,9 @@ TEST_CASE("who is known to answer at once is not waited for as long, the others 
     CHECK_FALSE(s.events().empty());
 }
 
-TEST_CASE("who raised a suspicion tells the accused again, until that has refuted") {
+TEST_CASE("Swim: the reporter keeps notifying a suspect until it refutes") {
     Script s(only_probes());
-    s.meet(6);
+    s.add_members(6);
     const Endpoint target = next_probe(s).first;
     s.pass(1005ms);
     const auto id = static_cast<unsigned>(octet(target.ip().back()));
@@ -152,9 +152,9 @@ TEST_CASE("who raised a suspicion tells the accused again, until that has refute
     CHECK(told() == 0);
 }
 
-TEST_CASE("the accused hears the accusation first, with a ping, once") {
+TEST_CASE("Swim: a new suspect is sent its suspicion together with a ping") {
     Script s(only_probes());
-    s.meet(6);
+    s.add_members(6);
     const auto [target, sequence] = next_probe(s);
     s.pass(990ms);
     s.sent();
@@ -171,17 +171,17 @@ TEST_CASE("the accused hears the accusation first, with a ping, once") {
     CHECK(std::get<Suspect>(to_target[1].message).from == "n1");
 }
 
-TEST_CASE("an accusation that is only relayed is not sent to the accused") {
+TEST_CASE("Swim: a suspicion from a peer is not sent to the suspect at once") {
     Script s(quiet());
-    s.meet(6);
+    s.add_members(6);
     s.sent();
     s.suspect(2, 1, 3);
     CHECK(s.sent().empty());
 }
 
-TEST_CASE("whom others accuse is asked as late as leaves time for all nine tries") {
+TEST_CASE("Swim: notifies a peer's suspect as late as still allows nine attempts") {
     Script s(quiet());
-    s.meet(100);  // a suspicion lasts 8 s at least
+    s.add_members(100);  // a suspicion lasts 8 s at least
     s.suspect(2, 1, 3);
     s.sent();
     s.pass(3499ms);
@@ -190,21 +190,21 @@ TEST_CASE("whom others accuse is asked as late as leaves time for all nine tries
     CHECK(s.sent_of<Suspect>().size() == 9);
 }
 
-TEST_CASE("many whom only others accuse are told in turn, a few at a time") {
+TEST_CASE("Swim: notifies many suspects reported by peers in batches") {
     Config config = only_probes();
     config.buddy_system = false;
     Script s(config);
-    s.meet(200);
+    s.add_members(200);
     for (unsigned i = 2; i <= 200; ++i) {
         s.suspect(i, 1, i == 2 ? 3 : 2);
     }
-    s.pass(4703ms);  // of the 9,204 that a suspicion lasts at least
+    s.pass(4703ms);  // the minimum suspicion timeout is 9,204 ms
     s.sent();
     std::set<Endpoint> told;
     for (std::size_t turn = 1; turn <= 6; ++turn) {
         s.pass(500ms);
         for (const auto& [to, suspect] : s.sent_of<Suspect>()) {
-            // Not what a probe carries along of others.
+            // Ignore suspicions of other members that are piggybacked on a probe.
             if (suspect.from == "n1" && s.swim().table().find(suspect.node)->endpoint == to) {
                 CHECK(told.insert(to).second);
             }
@@ -213,9 +213,9 @@ TEST_CASE("many whom only others accuse are told in turn, a few at a time") {
     }
 }
 
-TEST_CASE("those whom others accuse one after the other are told again at one wake-up") {
+TEST_CASE("Swim: repeat notifications for several suspects share one wake-up") {
     Script s(quiet());
-    s.meet(12);
+    s.add_members(12);
     for (unsigned i = 3; i <= 12; ++i) {
         s.suspect(i, 1, 2);
         s.pass(10ms);
@@ -226,7 +226,7 @@ TEST_CASE("those whom others accuse one after the other are told again at one wa
     CHECK(s.sent_of<Suspect>().size() == 10);
 }
 
-TEST_CASE("a suspect is probed with its suspicion, so that it can refute at once") {
+TEST_CASE("Swim: a probe of a suspect carries the suspicion") {
     Script s(only_probes());
     s.alive(2);
     s.suspect(2, 1, 3);
@@ -240,15 +240,15 @@ TEST_CASE("a suspect is probed with its suspicion, so that it can refute at once
     CHECK(std::holds_alternative<Suspect>(sent[1].message));
 }
 
-TEST_CASE("an ack ends the probe, measures the round trip and mends the health") {
+TEST_CASE("Swim: an ack ends the probe, records the round trip and improves health") {
     Script s(only_probes());
-    s.meet(3);
+    s.add_members(3);
     s.suspect(1, 1, 2);
     CHECK(s.swim().health() == 1);
     s.sent();
     const auto [target, sequence] = next_probe(s);
     s.pass(30ms);
-    s.hear(Ack{sequence, "payload"});
+    s.receive(Ack{sequence, "payload"});
     CHECK(s.swim().health() == 0);
     REQUIRE(s.out.round_trips.size() == 1);
     CHECK(s.out.round_trips[0].time <= 31ms);
@@ -260,20 +260,20 @@ TEST_CASE("an ack ends the probe, measures the round trip and mends the health")
     CHECK(s.state(3) == State::Alive);
 }
 
-TEST_CASE("an ack for another sequence number, or a second one, is nothing") {
+TEST_CASE("Swim: ignores a duplicate ack and one with the wrong sequence number") {
     Script s(only_probes());
-    s.meet(3);
+    s.add_members(3);
     const auto [target, sequence] = next_probe(s);
-    s.hear(Ack{sequence + 1, {}});
+    s.receive(Ack{sequence + 1, {}});
     CHECK(s.out.round_trips.empty());
-    s.hear(Ack{sequence, {}});
-    s.hear(Ack{sequence, {}});
+    s.receive(Ack{sequence, {}});
+    s.receive(Ack{sequence, {}});
     CHECK(s.out.round_trips.size() == 1);
 }
 
-TEST_CASE("each way by which a member answers is noted apart") {
+TEST_CASE("Swim: records direct, indirect and TCP acks separately") {
     Script s(only_probes());
-    s.meet(2);
+    s.add_members(2);
     const auto heard = [&] { return s.swim().table().find("n2")->last_heard; };
     const auto near = [&](std::optional<TimePoint> moment) {
         return moment && s.now - *moment < 100ms && *moment <= s.now;
@@ -282,7 +282,7 @@ TEST_CASE("each way by which a member answers is noted apart") {
     CHECK_FALSE(heard().round_trip());
     auto sequence = next_probe(s).second;
     s.pass(30ms);
-    s.hear(Ack{sequence, {}});
+    s.receive(Ack{sequence, {}});
     CHECK(near(heard().direct()));
     CHECK(heard().round_trip() >= Duration(30ms));
     CHECK(heard().round_trip() <= Duration(31ms));
@@ -290,7 +290,7 @@ TEST_CASE("each way by which a member answers is noted apart") {
     const auto direct = heard().direct();
     sequence = next_probe(s).second;
     s.pass(600ms);
-    s.hear(Ack{sequence, {}});
+    s.receive(Ack{sequence, {}});
     CHECK(near(heard().relayed()));
     CHECK(heard().direct() == direct);
     CHECK_FALSE(heard().streamed());
@@ -305,21 +305,21 @@ TEST_CASE("each way by which a member answers is noted apart") {
     CHECK(heard().relayed() == relayed);
 }
 
-TEST_CASE("relays' nacks spare the health of who probes") {
+TEST_CASE("Swim: nacks reduce the health penalty of a failed probe") {
     Script s(only_probes());
-    s.meet(6);
+    s.add_members(6);
     const auto [target, sequence] = next_probe(s);
     s.pass(600ms);
-    s.hear(Nack{sequence}, 3);
-    s.hear(Nack{sequence}, 4);
+    s.receive(Nack{sequence}, 3);
+    s.receive(Nack{sequence}, 4);
     s.pass(500ms);
     CHECK(s.swim().health() == 1);
     CHECK(s.swim().prober().counts().failed == 1);
 }
 
-TEST_CASE("the stream's ack saves a member that UDP does not reach") {
+TEST_CASE("Swim: a TCP ack prevents suspicion when UDP fails") {
     Script s(only_probes());
-    s.meet(6);
+    s.add_members(6);
     const auto [target, sequence] = next_probe(s);
     s.pass(600ms);
     REQUIRE(s.out.opens.size() == 1);
@@ -332,9 +332,9 @@ TEST_CASE("the stream's ack saves a member that UDP does not reach") {
     }
 }
 
-TEST_CASE("poor health makes the probe interval longer, not the probe timeout") {
+TEST_CASE("Swim: poor health lengthens the probe interval but not the probe timeout") {
     Script s(only_probes());
-    s.meet(6);
+    s.add_members(6);
     s.suspect(1, 1, 2);
     s.suspect(1, 2, 2);
     CHECK(s.swim().health() == 2);
@@ -349,17 +349,18 @@ TEST_CASE("poor health makes the probe interval longer, not the probe timeout") 
     CHECK(s.events().at(0).kind == WireEvent::Kind::Suspect);
 }
 
-TEST_CASE("a relay pings for another and passes the ack back under its number") {
+TEST_CASE("Swim: an indirect probe forwards the ack with the requester's sequence number") {
     Script s(quiet());
-    s.meet(4);
+    s.add_members(4);
     s.sent();
-    s.hear(IndirectPing{77, endpoint(3).ip(), 7946, "n3", true, {endpoint(2).ip(), 7946, "n2"}}, 2);
+    s.receive(IndirectPing{77, endpoint(3).ip(), 7946, "n3", true, {endpoint(2).ip(), 7946, "n2"}},
+              2);
     const auto pings = s.sent_of<Ping>();
     REQUIRE(pings.size() == 1);
     CHECK(pings[0].first == endpoint(3));
     CHECK(pings[0].second.node == "n3");
     CHECK(pings[0].second.source.node == "n1");
-    s.hear(Ack{pings[0].second.sequence, "not relayed"}, 3);
+    s.receive(Ack{pings[0].second.sequence, "not relayed"}, 3);
     const auto acks = s.sent_of<Ack>();
     REQUIRE(acks.size() == 1);
     CHECK(acks[0].first == endpoint(2));
@@ -367,12 +368,12 @@ TEST_CASE("a relay pings for another and passes the ack back under its number") 
     CHECK(acks[0].second.payload.empty());
 }
 
-TEST_CASE("a relay says in time that no ack came, if it was asked to") {
+TEST_CASE("Swim: an unanswered indirect probe sends a nack only if requested") {
     const bool asked = GENERATE(true, false);
     Script s(quiet());
-    s.meet(4);
-    s.hear(IndirectPing{77, endpoint(3).ip(), 7946, "n3", asked, {endpoint(2).ip(), 7946, "n2"}},
-           2);
+    s.add_members(4);
+    s.receive(IndirectPing{77, endpoint(3).ip(), 7946, "n3", asked, {endpoint(2).ip(), 7946, "n2"}},
+              2);
     s.sent();
     s.pass(399ms);
     CHECK(s.sent_of<Nack>().empty());
@@ -387,7 +388,7 @@ TEST_CASE("a relay says in time that no ack came, if it was asked to") {
     CHECK(s.sent().empty());
 }
 
-TEST_CASE("a relay says so while who asked it still waits, in every profile") {
+TEST_CASE("Swim: a nack is sent before the requester times out, in every profile") {
     const auto profile = GENERATE(Profile::Lan, Profile::Wan, Profile::Local, Profile::Fast);
     CAPTURE(static_cast<int>(profile));
     const Config timing = profile_config(profile);
@@ -395,12 +396,12 @@ TEST_CASE("a relay says so while who asked it still waits, in every profile") {
     config.probe_interval = timing.probe_interval;
     config.probe_timeout = timing.probe_timeout;
     Script s(config);
-    s.hear(IndirectPing{77, endpoint(3).ip(), 7946, "n3", true, {endpoint(2).ip(), 7946, "n2"}});
+    s.receive(IndirectPing{77, endpoint(3).ip(), 7946, "n3", true, {endpoint(2).ip(), 7946, "n2"}});
     s.pass((timing.probe_interval - timing.probe_timeout) * 9 / 10);
     CHECK(s.sent_of<Nack>().size() == 1);
 }
 
-TEST_CASE("a ping by name ends with its ack, or after an interval without one") {
+TEST_CASE("Swim: ping_by_name completes on an ack or times out after one interval") {
     Script s(only_probes());
     s.swim().ping_by_name(s.now, "n9", endpoint(9), s.out);
     const auto pings = s.sent_of<Ping>();
@@ -408,7 +409,7 @@ TEST_CASE("a ping by name ends with its ack, or after an interval without one") 
     CHECK(pings[0].second.node == "n9");
     const bool answers = GENERATE(true, false);
     if (answers) {
-        s.hear(Ack{pings[0].second.sequence, {}}, 9);
+        s.receive(Ack{pings[0].second.sequence, {}}, 9);
     }
     s.pass(1100ms);
     REQUIRE(s.out.pings.size() == 1);
@@ -417,21 +418,21 @@ TEST_CASE("a ping by name ends with its ack, or after an interval without one") 
     CHECK(s.member(9) == nullptr);
 }
 
-TEST_CASE("the dead and the left are forgotten after a while, when a probe round ends") {
+TEST_CASE("Swim: reaps dead and left members after a delay, at the end of a probe round") {
     Script s(only_probes());
-    s.meet(4);
+    s.add_members(4);
     s.dead(3, 1, 2);
     s.dead(4, 1, 4);
     const TimePoint start = s.now;
     while (s.now < start + 29s) {
         const auto [to, sequence] = next_probe(s);
-        s.hear(Ack{sequence, {}});
+        s.receive(Ack{sequence, {}});
         s.pass(100ms);
     }
     CHECK(s.member(3) != nullptr);
     while (s.now < start + 36s) {
         const auto [to, sequence] = next_probe(s);
-        s.hear(Ack{sequence, {}});
+        s.receive(Ack{sequence, {}});
         s.pass(100ms);
     }
     CHECK(s.member(3) == nullptr);
@@ -439,9 +440,9 @@ TEST_CASE("the dead and the left are forgotten after a while, when a probe round
     CHECK(s.swim().table().size() == 2);
 }
 
-TEST_CASE("S6 a stalled agent reads the refutations in its socket before its suspicions expire") {
+TEST_CASE("Swim: S6 a stalled agent reads queued refutations before its suspicions expire") {
     Script s(only_probes());
-    s.meet(6);
+    s.add_members(6);
     s.suspect(2, 1, 3);
     s.suspect(2, 1, 4);
     s.suspect(2, 1, 5);
@@ -456,9 +457,9 @@ TEST_CASE("S6 a stalled agent reads the refutations in its socket before its sus
     CHECK(s.state(2) == State::Alive);
 }
 
-TEST_CASE("a stalled agent accuses nobody for one interval, and then does again") {
+TEST_CASE("Swim: raises no suspicion for one interval after a stall") {
     Script s(only_probes());
-    s.meet(6);
+    s.add_members(6);
     next_probe(s);
     s.events();
     s.now += 10s;
@@ -470,9 +471,9 @@ TEST_CASE("a stalled agent accuses nobody for one interval, and then does again"
     CHECK_FALSE(s.events().empty());
 }
 
-TEST_CASE("an agent that always stalls still detects") {
+TEST_CASE("Swim: an agent that stalls constantly still detects failures") {
     Script s(only_probes());
-    s.meet(2);
+    s.add_members(2);
     for (int i = 0; i < 100 && s.state(2) == State::Alive; ++i) {
         s.now = std::max(s.now, s.swim().next_deadline()) + 400ms;
         s.swim().tick(s.now, s.out);
@@ -480,10 +481,10 @@ TEST_CASE("an agent that always stalls still detects") {
     CHECK(s.state(2) == State::Suspect);
 }
 
-TEST_CASE("a changed address is announced after the old one was said to have left") {
+TEST_CASE("Swim: a move announces a leave at the old address before the new address") {
     Config config = only_gossip();
     Script s(config);
-    s.meet(3);
+    s.add_members(3);
     s.pass(10s);
     s.sent();
     s.swim().move(s.now, endpoint(50), /*has_failed_peers=*/false, s.out);
@@ -503,12 +504,12 @@ TEST_CASE("a changed address is announced after the old one was said to have lef
     CHECK(said == std::vector<std::string>{"revived", "left", "arrived"});
     CHECK(s.state(1) == State::Alive);
     CHECK(s.swim().self().endpoint == endpoint(50));
-    // And it refutes again.
+    // The node refutes suspicions again after the move.
     s.suspect(1, 3, 2);
     CHECK(s.swim().self().incarnation == 4);
 }
 
-TEST_CASE("who has left stays so, though somebody remembers its former address") {
+TEST_CASE("Swim: a node that left stays left when a peer reports its previous address") {
     Config config = only_gossip();
     config.previous_run = PreviousRun{endpoint(77), 5, /*left=*/false};
     Script s(config);
@@ -527,7 +528,7 @@ TEST_CASE("who has left stays so, though somebody remembers its former address")
     }
 }
 
-TEST_CASE("new metadata is announced with the next incarnation") {
+TEST_CASE("Swim: new metadata is announced with the next incarnation") {
     Script s(quiet());
     s.swim().update(s.now, "new", 11, s.out);
     CHECK(s.swim().self().incarnation == 2);
@@ -535,9 +536,9 @@ TEST_CASE("new metadata is announced with the next incarnation") {
     CHECK(s.events().back().kind == WireEvent::Kind::Update);
 }
 
-TEST_CASE("packets that do not decode change nothing and are counted") {
+TEST_CASE("Swim: malformed packets are counted and have no other effect") {
     Script s(quiet());
-    s.meet(3);
+    s.add_members(3);
     s.events();
     s.swim().receive(s.now, endpoint(2), Bytes("\xfe garbage"), s.out);
     s.swim().receive(s.now, endpoint(2), Bytes("\x04\x81\xa4Node"), s.out);
@@ -548,7 +549,7 @@ TEST_CASE("packets that do not decode change nothing and are counted") {
     CHECK(s.swim().rejected(RejectReason::Body) == 1);
 }
 
-TEST_CASE("who has a longer name or more metadata than any member is refused, and counted") {
+TEST_CASE("Swim: a member with an oversized name or metadata is rejected and counted") {
     const auto [name_size, meta_size] =
         GENERATE(table<std::size_t, std::size_t>({{256, 4}, {70'000, 4}, {4, 513}}));
     const bool exchanged = GENERATE(true, false);
@@ -563,7 +564,7 @@ TEST_CASE("who has a longer name or more metadata than any member is refused, an
         s.swim().receive_stream(s.now, {1, /*inbound=*/true}, endpoint(2), remote, s.out);
         CHECK(s.state(3) == State::Alive);
     } else {
-        // Repeated bytes travel in a small packet.
+        // Repeated bytes compress into a small packet.
         Bytes plain;
         Bytes packet;
         encode(Alive{1, odd, endpoint(5).ip(), 7946, meta, vsn}, plain);
@@ -575,16 +576,16 @@ TEST_CASE("who has a longer name or more metadata than any member is refused, an
     s.pass(10s);
 }
 
-TEST_CASE("an accuser with a longer name than any member's is not believed, and counted") {
+TEST_CASE("Swim: a reporter with an oversized name is rejected and counted") {
     Script s(quiet());
-    s.meet(3);
+    s.add_members(3);
     const Bytes odd(256, 'x');
-    s.hear(Suspect{1, "n2", odd});
-    s.hear(Dead{1, "n3", odd});
+    s.receive(Suspect{1, "n2", odd});
+    s.receive(Dead{1, "n3", odd});
     CHECK(s.state(2) == State::Alive);
     CHECK(s.state(3) == State::Alive);
     CHECK(s.swim().rejected(RejectReason::Body) == 2);
     s.sent();
-    s.hear(IndirectPing{77, endpoint(3).ip(), 7946, odd, true, {}});
+    s.receive(IndirectPing{77, endpoint(3).ip(), 7946, odd, true, {}});
     CHECK(s.sent().empty());
 }

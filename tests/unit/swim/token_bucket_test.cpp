@@ -7,7 +7,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST_CASE("a bucket gives its burst at once, and then its rate") {
+TEST_CASE("TokenBucket: allows a burst, then limits to the rate") {
     TokenBucket bucket({.rate = 10, .burst = 3});
     TimePoint now{Duration(100s)};
     for (int i = 0; i < 3; ++i)
@@ -20,7 +20,7 @@ TEST_CASE("a bucket gives its burst at once, and then its rate") {
     CHECK(bucket.take(now) == Duration(100ms));
 }
 
-TEST_CASE("a bucket that was left alone holds no more than its burst") {
+TEST_CASE("TokenBucket: an idle bucket fills only up to the burst size") {
     TokenBucket bucket({.rate = 10, .burst = 3});
     TimePoint now{};
     (void)bucket.take(now);
@@ -30,7 +30,7 @@ TEST_CASE("a bucket that was left alone holds no more than its burst") {
     CHECK(bucket.take(now));
 }
 
-TEST_CASE("over a long time a bucket gives its rate, however often it is asked") {
+TEST_CASE("TokenBucket: the long-term rate holds under frequent requests") {
     TokenBucket bucket({.rate = 200, .burst = 50});
     int taken = 0;
     for (TimePoint now{}; now < TimePoint(100s); now += 1ms)
@@ -39,7 +39,7 @@ TEST_CASE("over a long time a bucket gives its rate, however often it is asked")
     CHECK(taken <= 200 * 100 + 50);
 }
 
-TEST_CASE("a rate of nothing is no limit") {
+TEST_CASE("TokenBucket: a rate of 0 means unlimited") {
     TokenBucket bucket({.rate = 0, .burst = 1});
     for (int i = 0; i < 1000; ++i)
         CHECK_FALSE(bucket.take(TimePoint{}));

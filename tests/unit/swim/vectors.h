@@ -1,4 +1,4 @@
-// The golden vectors of memberlist (tests/vectors/README.md), as the tests of the wire use them.
+// Helpers for memberlist's golden vectors (tests/vectors/README.md).
 #pragma once
 
 #include <nlohmann/json_fwd.hpp>
@@ -15,7 +15,7 @@ namespace muster::swim::test {
 struct Vector {
     std::string name;
     Bytes bytes;
-    std::string means;  // JSON: what the bytes say
+    std::string means;  // the decoded contents, as JSON
 };
 
 // All of tests/vectors/memberlist.json, read once. Fails the test when the file cannot be read.
@@ -27,7 +27,8 @@ Bytes vector_bytes(std::string_view name);
 Bytes from_hex(std::string_view hex);
 std::string to_hex(BytesView bytes);
 
-// What a value in `means` stands for: "hex:..." bytes, null none, any other string itself.
+// Converts a value in `means` to bytes: "hex:..." is decoded, null is empty, and any other string
+// is used as is.
 Bytes bytes_of(const nlohmann::json& value);
 
 // The fields of a message under their names on the wire, byte fields as "hex:...", every optional

@@ -1,5 +1,5 @@
-// Every golden vector through the real code: decoded to what it is said to mean, and written again
-// to the same bytes where those are canonical (tests/vectors/README.md).
+// Decodes every golden vector and compares it with its expected contents. Canonical vectors must
+// also re-encode to the same bytes (tests/vectors/README.md).
 #include "tests/unit/swim/vectors.h"
 
 #include <algorithm>
@@ -40,7 +40,7 @@ std::vector<Case> cases(std::string_view kind) {
     return found;
 }
 
-// `stated` with the fields that it leaves out, and nil as what it means: none.
+// Returns `stated` with defaults for omitted fields, and with nil replaced by empty bytes.
 json complete(const json& stated, json fields) {
     for (const auto& [name, value] : stated.items()) {
         fields[name] = value.is_null() ? json("hex:") : value;
@@ -69,7 +69,7 @@ void check_message(const Message& decoded, const json& stated) {
         decoded);
 }
 
-// Empty byte fields on the wire are nil or a string of no bytes, which mean the same; we write nil.
+// An empty byte field may be encoded as nil or as an empty string. muster writes nil.
 std::size_t empty_strings(const json& stated) {
     if (stated.is_structured()) {
         std::size_t count = 0;
@@ -96,7 +96,7 @@ void check_same(BytesView ours, BytesView theirs, std::size_t nil_instead) {
     CHECK(differ == nil_instead);
 }
 
-// The edge of an agent with the vector's label and key.
+// Returns a Seal with the vector's label and key.
 Seal seal_of(const json& means) {
     Seal seal(means.value("label", ""));
     if (means.contains("encrypt")) {
@@ -107,8 +107,8 @@ Seal seal_of(const json& means) {
     return seal;
 }
 
-// The vector's, if it names one. With it we write the same bytes, except in version 0, which we
-// read only.
+// Returns the vector's nonce, if any. It reproduces the vector's bytes, except for encryption
+// version 0, which muster only reads.
 Nonce nonce_of(const json& means) {
     Nonce nonce{};
     if (means.contains("encrypt")) {
@@ -128,7 +128,7 @@ bool has_layer(const json& means, const char* layer) {
     return std::find(layers.begin(), layers.end(), layer) != layers.end();
 }
 
-// The messages of a packet as they come out: those inside a compressed part in its place.
+// Returns a packet's messages, with each compressed part replaced by its contents.
 std::vector<json> flattened(const json& messages) {
     std::vector<json> flat;
     for (const json& message : messages) {
@@ -156,7 +156,7 @@ void check_compression(const json& compress) {
 
 }  // namespace
 
-TEST_CASE("every vector is of a kind that is tested") {
+TEST_CASE("memberlist vectors: every kind of vector is tested") {
     std::map<std::string, int> tested;
     int encrypted = 0;
     for (const Vector& vector : vectors()) {
@@ -171,7 +171,7 @@ TEST_CASE("every vector is of a kind that is tested") {
     CHECK(encrypted == 30);
 }
 
-TEST_CASE("single messages mean what the vectors say, and are written byte for byte") {
+TEST_CASE("memberlist vectors: single messages decode and re-encode byte for byte") {
     for (const auto& [name, bytes, means] : cases("message")) {
         INFO(name);
         const json& stated = means.at("messages").at(0);
@@ -194,7 +194,7 @@ TEST_CASE("single messages mean what the vectors say, and are written byte for b
     }
 }
 
-TEST_CASE("push/pull headers of both versions mean the same; ours are those of 0.2.2") {
+TEST_CASE("memberlist vectors: push/pull headers decode from both versions and encode as 0.2.2") {
     for (const auto& [name, bytes, means] : cases("push_pull_header")) {
         INFO(name);
         REQUIRE(octet(bytes[0]) == 6);
@@ -213,7 +213,7 @@ TEST_CASE("push/pull headers of both versions mean the same; ours are those of 0
     }
 }
 
-TEST_CASE("node states mean what the vectors say, and are written byte for byte") {
+TEST_CASE("memberlist vectors: node states decode and re-encode byte for byte") {
     for (const auto& [name, bytes, means] : cases("push_node_state")) {
         INFO(name);
         Scratch scratch;
@@ -228,7 +228,7 @@ TEST_CASE("node states mean what the vectors say, and are written byte for byte"
     }
 }
 
-TEST_CASE("packets hold what the vectors say") {
+TEST_CASE("memberlist vectors: packets decode to the expected messages") {
     PacketReader reader;
     for (const auto& [name, bytes, means] : cases("packet")) {
         INFO(name);
@@ -268,9 +268,9 @@ TEST_CASE("packets hold what the vectors say") {
     }
 }
 
-TEST_CASE("packets are framed byte for byte") {
-    // Not what a sender makes: nothing in it, more parts than 0.2.2 takes, cut off, compressed
-    // inside a compound, compressed although it grew.
+TEST_CASE("memberlist vectors: packets are framed byte for byte") {
+    // A sender never produces these: an empty compound, more parts than 0.2.2 accepts, a truncated
+    // compound, a compressed part, and compression that enlarges the packet.
     const std::set<std::string> never_sent{
         "packet/compound_0", "packet/compound_255", "packet/compound_truncated",
         "packet/compound_containing_compress", "packet/compress_larger_than_plain"};
@@ -309,11 +309,11 @@ TEST_CASE("packets are framed byte for byte") {
     CHECK(read_only == 5);
 }
 
-TEST_CASE("streams hold what the vectors say, and are written byte for byte") {
+TEST_CASE("memberlist vectors: streams decode and re-encode byte for byte") {
     std::size_t written_otherwise = 0;
     for (const auto& [name, bytes, means] : cases("stream")) {
         INFO(name);
-        // An answer carries no label, whatever is configured (section 4.1).
+        // A response never has a label header (section 4.1).
         const bool labelled = has_layer(means, "label");
         const bool answered = means.contains("label") && !labelled;
         Seal seal = seal_of(means);
@@ -346,7 +346,7 @@ TEST_CASE("streams hold what the vectors say, and are written byte for byte") {
             continue;
         }
         if (has_layer(means, "compress")) {
-            // Compressed, one different byte inside changes all that follow it.
+            // Compare the plaintext, because one different byte changes all later compressed bytes.
             const Bytes plain = bytes_of(means.at("compress").at("plain"));
             check_same(again, plain, nil_instead);
             check_compression(means.at("compress"));
@@ -355,7 +355,7 @@ TEST_CASE("streams hold what the vectors say, and are written byte for byte") {
             nil_instead = 0;
         }
         if (means.contains("encrypt")) {
-            // As in compression; and what is written here is what the vector says is inside.
+            // Compare the plaintext here too, then encrypt the vector's own plaintext.
             const Bytes plain = bytes_of(means.at("encrypt").at("plain"));
             check_same(again, plain, nil_instead);
             again = plain;
@@ -396,7 +396,7 @@ void check_body(const Case& vector, bool accepted) {
 
 }  // namespace
 
-TEST_CASE("what the reference accepts is accepted, what it refuses is refused") {
+TEST_CASE("memberlist vectors: the same msgpack encodings are accepted and rejected") {
     const std::map<std::string, void (*)(const Case&, bool)> checks{
         {"ping", check_body<Ping>},
         {"indirectPing", check_body<IndirectPing>},
@@ -416,7 +416,7 @@ TEST_CASE("what the reference accepts is accepted, what it refuses is refused") 
     CHECK(refused == 18);
 }
 
-TEST_CASE("LZW streams are read and written as Go does") {
+TEST_CASE("memberlist vectors: LZW compression and decompression match Go") {
     for (const auto& [name, bytes, means] : cases("lzw")) {
         INFO(name);
         Bytes plain = "before";

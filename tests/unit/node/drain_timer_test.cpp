@@ -1,4 +1,4 @@
-// When a drain ends by itself.
+// Tests when a drain expires.
 #include "agent/node/drain_timer.h"
 
 #include <catch2/catch.hpp>
@@ -6,7 +6,7 @@
 using namespace muster;
 using namespace std::chrono_literals;
 
-TEST_CASE("a drain of an earlier life ends by the calendar, one of this life after its time") {
+TEST_CASE("DrainTimer: a restored drain follows the wall clock, but a new one does not") {
     constexpr TimePoint begin{1000s};
     DrainTimer draining(begin + 30min);
     draining.set_wall(1000h);
@@ -23,25 +23,25 @@ TEST_CASE("a drain of an earlier life ends by the calendar, one of this life aft
     CHECK(draining.until() == begin + 1h);
 }
 
-TEST_CASE("a clock that is ahead at a boot ends no drain, if it is corrected soon") {
+TEST_CASE("DrainTimer: a wall clock that is briefly ahead at boot does not end a drain") {
     constexpr TimePoint boot;
     constexpr TimePoint begin = boot + 20s;
-    DrainTimer draining(begin - 16h);  // as a clock has it that is a day ahead
+    DrainTimer draining(begin - 16h);  // computed with a clock that is a day ahead
     draining.set_wall(1000h + 24h);
     CHECK_FALSE(draining.tick(begin));
     CHECK(draining.next_deadline() == boot + 2min);
-    SECTION("corrected") {
+    SECTION("the clock is corrected") {
         draining.set_wall(1000h);
         CHECK_FALSE(draining.tick(boot + 2min));
         CHECK(draining.next_deadline() == begin + 8h);
     }
-    SECTION("it was right") {
+    SECTION("the clock was correct") {
         CHECK(draining.tick(boot + 2min));
         CHECK_FALSE(draining.active());
     }
 }
 
-TEST_CASE("a drain without an end has none when the clock is set") {
+TEST_CASE("DrainTimer: setting the clock does not affect an indefinite drain") {
     DrainTimer draining(never);
     draining.set_wall(0s);
     draining.set_wall(1h);

@@ -1,4 +1,4 @@
-// What a stranger, or a member gone mad, may send: it costs little, and changes nothing for good.
+// Input from a hostile or faulty peer must have a bounded cost and no lasting effect.
 #include <catch2/catch.hpp>
 
 #include "agent/cluster/queries/query_filters.h"
@@ -11,7 +11,7 @@ using namespace muster::cluster::test;
 
 namespace {
 
-Query asked(LamportTime ltime, std::uint32_t id) {
+Query untrusted_query(LamportTime ltime, std::uint32_t id) {
     static const Endpoint from = endpoint(77);
     Query query;
     query.ip = from.ip();
@@ -24,66 +24,66 @@ Query asked(LamportTime ltime, std::uint32_t id) {
     return query;
 }
 
-// What is passed on of it.
-std::vector<Broadcast> said(Agent& agent, const Bytes& message) {
-    agent.hear_bytes(message);
+// Delivers a message and returns the resulting broadcasts.
+std::vector<Broadcast> rebroadcasts_of(Agent& agent, const Bytes& message) {
+    agent.receive_bytes(message);
     return agent.out.broadcasts;
 }
 
 }  // namespace
 
-TEST_CASE("expressions for tags take a bounded part of each second, whoever sends them") {
+TEST_CASE("Untrusted input: the cost of tag regexes per second is bounded") {
     Agent agent;
     QueryRequest costly;
     costly.filter_tags = {{"role", "(?i:\\p{Greek}{40})?"}};
     const std::vector<Bytes> filters = *encode_filters(costly);
     std::uint32_t id = 0;
-    const auto told = [&] {
+    const auto count_delivered = [&] {
         std::size_t all = 0;
         for (int i = 0; i < 1000; ++i) {
             ++id;
-            Query query = asked(5 + id / 500, id);
+            Query query = untrusted_query(5 + id / 500, id);
             query.filters = {filters.begin(), filters.end()};
-            agent.hear(query);
+            agent.receive(query);
             all += agent.out.queries.size();
         }
         return all;
     };
-    const std::size_t at_first = told();
+    const std::size_t at_first = count_delivered();
     CHECK(at_first > 20);
     CHECK(at_first < 500);
-    CHECK(told() == 0);
+    CHECK(count_delivered() == 0);
     REQUIRE(agent.out.notices.size() == 1);
     CHECK_THAT(agent.out.notices[0].text, Catch::Contains("was ignored: too many recent queries"));
-    agent.hear(asked(50, 1));  // without one
+    agent.receive(untrusted_query(50, 1));  // has no regex
     CHECK(agent.out.queries.size() == 1);
     agent.pass(1s);
-    CHECK(told() > 20);
+    CHECK(count_delivered() > 20);
 }
 
-TEST_CASE("a name that no member can have, and a message that fits no datagram, are refused") {
+TEST_CASE("Untrusted input: oversized names and messages are rejected") {
     Agent agent;
-    Query query = asked(5, 1);
+    Query query = untrusted_query(5, 1);
     const Bytes name(256, 'n');
     query.source = name;
     const Bytes payload(70000, 'x');
-    Query large = asked(5, 2);
+    Query large = untrusted_query(5, 2);
     large.payload = payload;
     const Bytes answer = encoded(QueryResponse{0, name, 1, 1, "x"});
     for (const Bytes& message : {encoded(query), encoded(large), answer}) {
-        agent.hear_bytes(message);
+        agent.receive_bytes(message);
         CHECK(agent.out.rejected.size() == 1);
         CHECK(agent.out.queries.empty());
         CHECK(agent.out.broadcasts.empty());
     }
 }
 
-TEST_CASE("one message does not bring the clocks near their end, but whom we join is believed") {
+TEST_CASE("Untrusted input: a huge clock jump is accepted only during this node's own join") {
     constexpr LamportTime far = LamportTime{1} << 63U;
     Agent a;
-    CHECK(said(a, encoded(UserEvent{true, far, "x", {}})).empty());
-    CHECK(said(a, encoded(asked(far, 1))).empty());
-    CHECK(said(a, encoded(Join{far, "n"})).empty());
+    CHECK(rebroadcasts_of(a, encoded(UserEvent{true, far, "x", {}})).empty());
+    CHECK(rebroadcasts_of(a, encoded(untrusted_query(far, 1))).empty());
+    CHECK(rebroadcasts_of(a, encoded(Join{far, "n"})).empty());
     PushPull state;
     state.ltime = state.event_ltime = state.query_ltime = far;
     a.merge(state, /*join_of_ours=*/false);
@@ -93,21 +93,21 @@ TEST_CASE("one message does not bring the clocks near their end, but whom we joi
     Bytes bytes;
     encode(state, bytes);
     a.cluster.skip_past_events(bytes);
-    CHECK(said(a, encoded(UserEvent{true, 5, "x", {}})).size() == 1);
+    CHECK(rebroadcasts_of(a, encoded(UserEvent{true, 5, "x", {}})).size() == 1);
     a.merge(state, /*join_of_ours=*/true);
     CHECK(a.cluster.event_time() == far);
-    CHECK(said(a, encoded(UserEvent{true, far + 9, "x", {}})).size() == 1);
-    CHECK(said(a, encoded(asked(far + 9, 1))).size() == 1);
-    CHECK(said(a, encoded(Join{far + 9, "n"})).size() == 1);
+    CHECK(rebroadcasts_of(a, encoded(UserEvent{true, far + 9, "x", {}})).size() == 1);
+    CHECK(rebroadcasts_of(a, encoded(untrusted_query(far + 9, 1))).size() == 1);
+    CHECK(rebroadcasts_of(a, encoded(Join{far + 9, "n"})).size() == 1);
 }
 
-TEST_CASE("an event that is larger than any sender makes them is not heard, however it comes") {
+TEST_CASE("Untrusted input: an oversized event is dropped from both gossip and push/pull") {
     Config config;
     config.user_coalesce_period = Duration::zero();
     Agent agent(config);
     const Bytes largest(user_event_size_ceiling - 1, 'x');
     const Bytes larger = largest + "x";
-    agent.hear(UserEvent{false, 5, "e", larger});
+    agent.receive(UserEvent{false, 5, "e", larger});
     CHECK(agent.out.user_events.empty());
     CHECK(agent.out.broadcasts.empty());
     PushPull state;
