@@ -1,5 +1,5 @@
-# Benchmarks are built by name (`ninja -C build/release ring_bench`), in a release build: figures of
-# another build say nothing.
+# Build benchmarks by name (`ninja -C build/release ring_bench`). Only a release build gives
+# meaningful figures.
 add_executable(ring_lateness EXCLUDE_FROM_ALL ring_lateness.cpp)
 target_link_libraries(ring_lateness PRIVATE muster_agent muster_asio muster_options)
 add_executable(journal_bench EXCLUDE_FROM_ALL journal_bench.cpp)

@@ -1,10 +1,10 @@
-// A journal with a million rows: how long its answers take, and what is written into it.
+// Measures reads and writes on a journal with a million rows.
 //
 //   journal_bench [--rows N] [--json FILE]    # a line of JSON for each figure
 //
-// 1,000 members fail and come back in turn, and one of them flaps fifty times as often. Answers are
-// asked for as the agent's thread for the journal asks for them: `history --member`, `members --at`
-// (by number and by time), and the rows that `explain` reads.
+// 1,000 members fail and rejoin in turn, and one of them flaps fifty times as often. The queries
+// are those that the journal's thread runs for `history --member`, `members --at` (by number and by
+// time) and `explain`.
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
@@ -37,7 +37,7 @@ Bytes name_of(std::size_t member) {
     return "host-" + std::to_string(member) + ".example";
 }
 
-// Changes of members as a cluster has them: each is news.
+// Generates realistic member changes, none of them redundant.
 class Churn {
 public:
     Change next() {

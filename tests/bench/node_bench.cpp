@@ -1,10 +1,10 @@
-// What each thing that an agent does costs, without its system calls: messages, packets,
+// Measures the cost of an agent's operations, excluding system calls: messages, packets,
 // encryption, and a node that knows 10,000 members.
 //
 //   node_bench [--benchmark_filter=...] [--benchmark_out=FILE]   # Google Benchmark
-//   node_bench --repeat NAME TIMES                               # one of them, so many times
+//   node_bench --repeat NAME TIMES                               # repeats one benchmark
 //
-// The second form is what instructions.sh counts.
+// instructions.sh uses the second form.
 #include <benchmark/benchmark.h>
 #if __has_include(<valgrind/callgrind.h>)
 #include <valgrind/callgrind.h>
@@ -80,7 +80,7 @@ std::vector<Bytes> twenty_alives() {
     return messages;
 }
 
-// A node among 10,000 that answer its pings; all that was news has been told.
+// A node among 10,000 members that answer its pings. Its broadcast queue has drained.
 class Member {
 public:
     Member() : node_(config()) {
@@ -91,7 +91,7 @@ public:
             pass(1s);
     }
 
-    // What it would do in that time if nobody else spoke: its probes, their acks, its timers.
+    // Advances time in an idle cluster, running only the node's probes, their acks and its timers.
     void pass(Duration time) {
         const TimePoint end = now_ + time;
         while (node_.next_deadline() <= end) {
@@ -183,7 +183,7 @@ Work answering(format::Encoding encoding) {
     };
 }
 
-// Each makes its work ready; the work is what is measured.
+// Each entry does its setup and returns the work to measure.
 const std::map<std::string, std::function<Work()>>& all() {
     static const std::map<std::string, std::function<Work()>> operations{
         {"encode ping",
@@ -291,7 +291,7 @@ int repeat(const char* name, const char* times) {
 int main(int argc, char** argv) {
     if (argc == 4 && std::strcmp(argv[1], "--repeat") == 0)
         return repeat(argv[2], argv[3]);
-#ifndef __clang_analyzer__  // the library keeps what is registered, and never deletes it
+#ifndef __clang_analyzer__  // the library never frees registered benchmarks
     for (const auto& [name, prepare] : all()) {
         benchmark::RegisterBenchmark(name.c_str(), [prepare = prepare](benchmark::State& state) {
             const Work work = prepare();

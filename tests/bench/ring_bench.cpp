@@ -1,6 +1,5 @@
-// The ring beside a naive one in the same run: a std::map from position to member, which is what a
-// program writes that needs a ring and has an afternoon. Figures of one machine mean little; the
-// ratios are printed last.
+// Compares the ring with a naive std::map from position to member, in the same run. Absolute
+// figures depend on the machine, so the ratios are printed at the end.
 //
 //   ring_bench [--benchmark_filter=...] [--json FILE]    # a line of JSON for each comparison
 #include <benchmark/benchmark.h>
@@ -133,7 +132,7 @@ void build_map(benchmark::State& state) {
     }
 }
 
-// A member leaves: what the agent does, from the members that changed to a ring that can be asked.
+// Measures how long the agent takes to produce a usable ring after a member leaves.
 void change(benchmark::State& state) {
     const SharedRing ring = ring_of(static_cast<std::size_t>(state.range(0)));
     std::vector<Member> fewer = ring->set().members();
@@ -143,7 +142,7 @@ void change(benchmark::State& state) {
     }
 }
 
-// The same into a new map, since readers keep the old one.
+// Applies the same change to a copy of the map, because readers keep the old one.
 void change_map(benchmark::State& state) {
     const MapRing ring = map_ring(static_cast<std::size_t>(state.range(0)));
     const Bytes name = members(static_cast<std::size_t>(state.range(0)))[1].name;
@@ -154,7 +153,7 @@ void change_map(benchmark::State& state) {
     }
 }
 
-// And in place, where nobody reads meanwhile.
+// Applies the same change in place, which assumes no concurrent readers.
 void change_map_in_place(benchmark::State& state) {
     MapRing ring = map_ring(static_cast<std::size_t>(state.range(0)));
     const Bytes name = members(static_cast<std::size_t>(state.range(0)))[1].name;
@@ -187,7 +186,7 @@ BENCHMARK(change_map)->Arg(1000)->Unit(benchmark::kMillisecond);
 BENCHMARK(change_map_in_place)->Arg(1000)->Iterations(50)->Unit(benchmark::kMillisecond);
 BENCHMARK(moved)->Arg(1000)->Arg(10000)->Unit(benchmark::kMillisecond);
 
-// Remembers how long each took, in nanoseconds of this thread.
+// Records each benchmark's CPU time in nanoseconds.
 class Remembering : public benchmark::ConsoleReporter {
 public:
     void ReportRuns(const std::vector<Run>& runs) override {
@@ -230,7 +229,7 @@ void compare(const std::map<std::string, double>& took, std::ostream& json) {
     }
 }
 
-// Balance and memory are no times: one line each.
+// Prints balance and memory use, which are not timings.
 void describe(std::size_t count) {
     const SharedRing ring = ring_of(count);
     const double mean = static_cast<double>(circle_size) / static_cast<double>(count);

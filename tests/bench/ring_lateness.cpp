@@ -1,7 +1,6 @@
-// Whether the loop is late while a ring of thousands is rebuilt: it wakes up each millisecond, as
-// if a probe were due each time, and notes how late it was; first at rest, then while RingDesk
-// builds one changed ring after the other. In one run, since the figures are the machine's: only
-// their ratio says something.
+// Measures event loop lag while a ring of thousands of members is rebuilt. The loop wakes every
+// millisecond, as if a probe were due, and records its lag: first while idle, then while RingCache
+// rebuilds continuously. Both phases share one run, because only their ratio is meaningful.
 //
 //   ring_lateness [MEMBERS]
 #include <algorithm>
@@ -35,8 +34,8 @@ double microseconds(Clock::duration time) {
     return std::chrono::duration<double, std::micro>(time).count();
 }
 
-// Runs the loop, waking up each millisecond, until `ended` says so. How late it was each time, in
-// microseconds, in rising order.
+// Wakes the loop every millisecond until `ended` returns true. Returns the lags in microseconds, in
+// ascending order.
 template <class Ended>
 std::vector<double> lateness(asio::io_context& loop, Ended ended) {
     std::vector<double> late;

@@ -1,14 +1,13 @@
-// Questions and answers of known length, and nothing else: a client so cheap that what is measured
-// is the agent; and in the agent's place the floor, which is the kernel's work alone.
+// Exchanges requests and responses of fixed size. The client is cheap enough that the agent's cost
+// dominates. The server replaces the agent to measure the baseline, which is the kernel's work.
 //
-//     round_trips ask SIZE SECONDS FD...   each connection asks standard input's bytes again as
-//     soon
-//                                          as it has SIZE bytes; prints the answers of all
-//     round_trips answer SIZE FD...        SIZE bytes for whatever is read, until one closes
+//     round_trips ask SIZE SECONDS FD...   each connection resends standard input's bytes as
+//                                          soon as it has SIZE bytes; prints the response count
+//     round_trips answer SIZE FD...        sends SIZE bytes after each read, until a peer closes
 //     round_trips probe PORT FD            an idle agent: a datagram to that port of 127.0.0.1 each
-//                                          second, and an answer to each of another's
+//                                          second, and a reply to each probe received
 //
-// The sockets are made, and their hands shaken, by who starts it (compare/round_trips.py).
+// The caller (compare/round_trips.py) creates the sockets and performs the handshakes.
 #include <netinet/in.h>
 #include <poll.h>
 #include <sys/socket.h>
@@ -87,7 +86,7 @@ void answer(std::vector<pollfd> all, ssize_t size) {
 }
 
 [[noreturn]] void probe(pollfd own, int port) {
-    // As long as an agent's.
+    // The same size as an agent's ping.
     const std::string ping(62, '?');
     const std::string ack(150, '!');
     const sockaddr_in next{

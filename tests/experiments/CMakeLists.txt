@@ -1,5 +1,5 @@
-# The published experiments of the field, in the simulated world: tests/experiments/run.sh, and
-# docs/benchmarks.md. Figures take minutes to hours, and a release build.
+# Reproduces published experiments in the simulator. See tests/experiments/run.sh and
+# docs/benchmarks.md. They need a release build and take minutes to hours.
 find_package(Threads REQUIRED)
 add_executable(experiments EXCLUDE_FROM_ALL classic.cpp cluster.cpp experiments.cpp lifeguard.cpp lossy.cpp
     rapid.cpp scale.cpp stragglers.cpp table.cpp variants.cpp)

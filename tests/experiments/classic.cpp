@@ -13,9 +13,9 @@ using namespace std::chrono_literals;
 using sim::HostId;
 
 constexpr std::size_t sizes[] = {8, 16, 28, 40, 56};
-constexpr std::size_t deaths = 20;  // in a run, one after the other
+constexpr std::size_t deaths = 20;  // per run, sequentially
 
-// In periods of the protocol.
+// Converts a duration to protocol periods.
 double periods(const sim::World& world, Duration duration) {
     return seconds(duration) / seconds(world.host(0).config.swim.probe_interval);
 }
@@ -51,7 +51,7 @@ Measures classic(const NodeConfig& config, std::uint64_t seed, std::size_t membe
     return all;
 }
 
-// Figure 4: they join one after the other, and every tenth message is lost at its receiver.
+// Figure 4: members join sequentially, and every tenth message is lost at its receiver.
 Measures join(const NodeConfig& config, std::uint64_t seed) {
     constexpr HostId members = 17;
     sim::World world(options_of(config, seed));

@@ -1,6 +1,6 @@
-// What the first SWIM paper measured (Das, Gupta, Motivala, DSN 2002, section 5): messages for each
-// member and period, periods until somebody finds a dead member silent, and how many of 17 members
-// are left of a group that loses every tenth message.
+// The experiments of the SWIM paper (Das, Gupta, Motivala, DSN 2002, section 5): messages per
+// member and period, periods until a failure is first detected, and how many of 17 members remain
+// under 10% message loss.
 #pragma once
 
 #include "tests/experiments/experiment.h"

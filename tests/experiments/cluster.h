@@ -1,4 +1,4 @@
-// What every experiment begins with: a world whose members have met, agree, and are at rest.
+// Common setup for experiments: a simulated cluster that has converged and is idle.
 #pragma once
 
 #include "agent/sim/world.h"
@@ -7,11 +7,11 @@ namespace muster::experiments {
 
 sim::Options options_of(const NodeConfig& config, std::uint64_t seed);
 
-// Starts so many members in an empty world, who join the first, and waits until they agree and have
-// been quiet for so long.
+// Starts `members` members in an empty world and joins them to the first. Waits until they have
+// converged and been idle for `quiet`.
 void assemble(sim::World& world, std::size_t members, Duration quiet);
 
-// So many different members of a world, drawn by the seed; never the first, whom all others joined.
+// Picks `count` distinct members at random. Never picks the first, which the others joined.
 sim::Hosts draw(const sim::World& world, std::size_t count, std::uint64_t seed);
 
 double seconds(Duration duration);

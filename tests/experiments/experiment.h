@@ -1,7 +1,7 @@
-// What an experiment is: many runs of the simulated world, each of which measures something, and a
-// table of what they measured together, with the published figures beside it.
+// An experiment consists of many simulator runs. Their measurements are pooled in a table, next to
+// the published figures.
 //
-// A run depends on nothing but its seed and its row, so runs go on side by side.
+// A run depends only on its seed and its row, so runs can execute in parallel.
 #pragma once
 
 #include <algorithm>
@@ -16,13 +16,13 @@
 
 namespace muster::experiments {
 
-// Figures by name. Runs of one row are pooled: their lists are put together.
+// Measurements by name. The lists from all runs of one row are concatenated.
 using Measures = std::map<std::string, std::vector<double>, std::less<>>;
 
 struct Run {
     std::string row;
     std::uint64_t seed = 0;
-    std::string what;  // for a person: what is done to the cluster
+    std::string what;  // human-readable description of the scenario
     std::function<Measures()> play;
 };
 
@@ -34,18 +34,18 @@ struct Column {
     Figure figure = Figure::Mean;
 };
 
-// A row of the paper's own table, by the same columns; none: it does not say.
+// A row of the paper's table, with the same columns. A value is nullopt if the paper omits it.
 struct Published {
     std::string_view row;
     std::vector<std::optional<double>> figures;
 };
 
-// How far the grid is gone through.
+// Selects how much of the parameter grid to run.
 struct Extent {
     std::uint64_t first_seed = 1;
-    std::uint64_t repeats = 1;           // of each cell, each with a seed of its own
-    std::uint64_t every = 1;             // of so many cells, in their order, only one
-    std::optional<std::size_t> members;  // instead of as many as the paper had
+    std::uint64_t repeats = 1;           // runs per cell, each with its own seed
+    std::uint64_t every = 1;             // run only every Nth cell
+    std::optional<std::size_t> members;  // overrides the paper's cluster size
     std::vector<std::string> rows;       // empty: all
 
     bool wants(std::string_view row) const {
@@ -61,7 +61,7 @@ struct Experiment {
     std::vector<Run> (*runs)(const Extent& extent);
 };
 
-// One figure of a list; none if it is empty, but for its sum and count.
+// Computes one statistic. Returns nullopt for an empty list, except for the sum and the count.
 std::optional<double> figure_of(Figure figure, std::vector<double> values);
 
 }  // namespace muster::experiments

@@ -1,7 +1,7 @@
 // experiments NAME [--repeats N] [--every N] [--seed S] [--row NAME]... [--jobs N] [--json FILE]:
-// the published experiments of the field, in the simulated world (docs/benchmarks.md).
+// reproduces published experiments in the simulator (docs/benchmarks.md).
 //
-// Prints its progress, then a table. One seed gives one run, whatever runs beside it.
+// Prints its progress, then a table. A run's result does not depend on concurrent runs.
 #include <sys/resource.h>
 
 #include <atomic>
@@ -202,8 +202,8 @@ void print_usage() {
     }
 }
 
-// Runs them, `jobs` at a time. The table is put together in their order: it is the same whoever is
-// done first.
+// Executes the runs, `jobs` at a time. Results are added in input order, so the table does not
+// depend on which run finishes first.
 Table measure(const Wanted& wanted, const std::vector<Run>& runs) {
     std::vector<Measures> results(runs.size());
     std::atomic<std::size_t> next = 0;

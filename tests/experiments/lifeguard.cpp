@@ -21,7 +21,7 @@ constexpr Duration intervals[] = {1ms, 4ms, 16ms, 64ms, 256ms, 1024ms, 4096ms, 1
 constexpr Duration quiet = 15s;
 constexpr Duration longest = 120s;
 
-// A cluster at rest, some of whose members are struck together.
+// An idle cluster in which several members suffer an anomaly at the same time.
 class Cluster {
 public:
     Cluster(const NodeConfig& config, std::uint64_t seed, std::size_t struck)
@@ -83,8 +83,8 @@ public:
     }
 
 private:
-    // False is what an agent concludes by itself about a healthy member; not that it believes
-    // others, who tell it so.
+    // A false positive is an agent's own verdict on a healthy member. A failure learned through
+    // gossip does not count as one.
     void see(HostId observer, const Effects& effects) {
         for (const MemberEvent& event : effects.events) {
             if (event.kind != MemberEvent::Kind::Failed) {
@@ -108,7 +108,7 @@ private:
     std::map<Bytes, HostId, std::less<>> ids_;
     TimePoint begin_;
     sim::TrafficCounters before_;
-    std::vector<std::map<HostId, Duration>> failed_;  // of whom, by whom, when first
+    std::vector<std::map<HostId, Duration>> failed_;  // first report, by member and observer
     std::uint64_t false_ = 0, false_at_healthy_ = 0, believed_ = 0;
 };
 
@@ -141,7 +141,7 @@ std::string text(Duration duration) {
     return std::to_string(duration / 1ms) + " ms";
 }
 
-// The cells of C and D, as often as they are repeated.
+// A cell of the C by D grid. There is one for each repetition.
 struct Cell {
     std::size_t struck = 0;
     Duration duration{};
@@ -162,7 +162,7 @@ std::vector<Cell> cells(const Extent& extent, std::span<const Duration> lengths)
     return cells;
 }
 
-// Calls `add` for each row of the table that is wanted. Their runs are with the same seeds.
+// Calls `add` for each selected row. All rows use the same seeds.
 template <class Add>
 void each_row(const Extent& extent, Add add) {
     for (const Variant& variant : variants()) {
@@ -175,7 +175,7 @@ void each_row(const Extent& extent, Add add) {
 }  // namespace
 
 std::vector<Run> threshold_runs(const Extent& extent) {
-    // Nobody is declared dead sooner than a suspicion lasts: shorter ones have nothing to measure.
+    // Skip anomalies shorter than the suspicion timeout, because they cause no failure to measure.
     const std::vector<Cell> all = cells(extent, std::span(durations).last(2));
     std::vector<Run> runs;
     each_row(extent, [&](const std::string& row, auto config) {

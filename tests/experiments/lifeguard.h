@@ -1,9 +1,9 @@
 // The two experiments of the Lifeguard paper (Dadgar, Phillips, Currey, DSN 2018, section V), on
 // 128 members in the simulated world.
 //
-// The anomaly: some members, all at the same time, neither send nor receive, while their timers
-// run. Threshold: once, for a time D. Interval: for D, then not for I, again and again for two
-// minutes.
+// During an anomaly, several members neither send nor receive, but their timers keep running. The
+// threshold experiment has one anomaly of duration D. The interval experiment alternates anomalies
+// of duration D with pauses of duration I for two minutes.
 #pragma once
 
 #include "tests/experiments/experiment.h"

@@ -1,5 +1,5 @@
-// Healthy members in a network that loses packets: none of them may be reported failed. No paper's
-// table, but what an operator of a few machines and one bad switch asks.
+// Healthy members on a lossy network, none of which should be reported as failed. This experiment
+// is not from a paper. It models a few machines behind a bad switch.
 #pragma once
 
 #include <vector>
@@ -8,7 +8,7 @@
 
 namespace muster::experiments {
 
-// Ten minutes each, in a cluster of five unless the extent says another size.
+// Each run lasts ten minutes, with five members unless the extent gives another size.
 std::vector<Run> lossy_runs(const Extent& extent);
 
 }  // namespace muster::experiments

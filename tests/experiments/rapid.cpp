@@ -36,7 +36,7 @@ constexpr Trouble troubles[] = {
      }},
 };
 
-// What the healthy members report of all, while some are in trouble.
+// Measures what the healthy members report while some members are degraded.
 Measures rapid(const NodeConfig& config, std::uint64_t seed, std::size_t members, Fault begin) {
     sim::World world(options_of(config, seed));
     assemble(world, members, 15s);

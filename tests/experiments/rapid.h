@@ -1,6 +1,6 @@
-// The experiments of the Rapid paper (Suresh et al., ATC 2018, section 7) on members that are half
-// broken: some of 1,000 lose most of what they send, or of what they are sent, or hear nothing for
-// 20 s and all for 20 s, for a quarter of an hour.
+// The experiments of the Rapid paper (Suresh et al., ATC 2018, section 7) on degraded members. For
+// 15 minutes, some of 1,000 members lose most outbound packets, lose most inbound packets, or
+// alternate every 20 s between receiving nothing and everything.
 #pragma once
 
 #include "tests/experiments/experiment.h"

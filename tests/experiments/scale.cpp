@@ -17,19 +17,19 @@ using namespace std::chrono_literals;
 constexpr std::size_t usual_members = 1000;
 constexpr unsigned losses[] = {0, 10, 30};  // percent of all datagrams
 constexpr std::size_t events = 10;
-constexpr Duration patience = 20min;  // for each thing; who needs longer has failed
+constexpr Duration patience = 20min;  // a phase that takes longer has failed
 
-// Who was away is reported failed a while after its return too, until all have heard of that.
+// A restarted member may still be reported as failed until its return has propagated.
 constexpr Duration recently = 1min;
 
-// Who reports whom as alive, and how many pairs of members that run are wrong about each other:
-// suspicions, that a lossy network is never without, do not count.
+// Tracks which members each member reports as alive, and counts the pairs with a wrong view.
+// Suspicions do not count, because a lossy network always has some.
 class Views {
 public:
     explicit Views(std::size_t members)
         : runs_(members), lists_(members, std::vector<bool>(members)) {}
 
-    // A process has started, and knows nobody; or has ended.
+    // Records that a process has started with an empty view, or has exited.
     void set_runs(sim::HostId host, bool runs) {
         for (sim::HostId other = 0; other < runs_.size(); ++other)
             wrong_ -= is_wrong(host, other) + (other == host ? 0 : is_wrong(other, host));
@@ -56,10 +56,10 @@ private:
     std::size_t wrong_ = 0;
 };
 
-// One cluster, and what is measured of it.
+// One cluster and its measurements.
 class Course {
 public:
-    // `disks`: who is restarted remembers the others.
+    // If `disks` is set, a restarted member restores its snapshot.
     Course(std::uint64_t seed, std::size_t members, double loss, bool disks)
         : world_(options(seed, loss, disks)), views_(members), booted_(members) {
         world_.watch([&](sim::HostId host, const Effects& effects) { hear(host, effects); });
@@ -71,7 +71,7 @@ public:
             world_.set_seeds(host, {0});
     }
 
-    // All start within a second, each finds the first by its seeds; then come ten events.
+    // Starts all members within a second, with the first as their seed. Then sends ten events.
     void begin(std::uint64_t seed) {
         for (sim::HostId host = 0; host < world_.size(); ++host) {
             boot(host);
@@ -132,7 +132,7 @@ private:
     static sim::Options options(std::uint64_t seed, double loss, bool disks) {
         sim::Options options = options_of({}, seed);
         options.node.has_seeds = true;
-        // Rings say nothing of detection, and would be a quarter of all memory: nobody is in one.
+        // Keep the ring empty. It does not affect detection and would use a quarter of the memory.
         ring::RingSettings nobodys;
         nobodys.filter = {{"ring", "nobody's"}};
         options.node.rings = {nobodys};
@@ -155,7 +155,7 @@ private:
         views_.set_runs(host, false);
     }
 
-    // Until all report exactly those that run.
+    // Measures the time until every view contains exactly the running members.
     void measure(const char* what) {
         const TimePoint begin = world_.now();
         world_.run_until([&] { return views_.agree(); }, patience);
@@ -167,8 +167,8 @@ private:
                      seconds(world_.elapsed()), what, seconds(world_.now() - begin));
     }
 
-    // Events, from when each is sent until so many have it. Whoever missed one has it from an
-    // exchange of state, minutes later: the next one does not wait for that.
+    // Measures how long each event takes to reach a given share of the members. A member that
+    // misses an event gets it by push/pull minutes later. The next event does not wait for that.
     void tell(std::uint64_t seed) {
         std::vector<TimePoint> begins;
         for (std::uint64_t i = 0; i < events; ++i) {
@@ -194,8 +194,8 @@ private:
         note("events", begins.front());
     }
 
-    // In the pace of half of all in a day, for two minutes: one after the other is killed, and back
-    // after ten seconds.
+    // For two minutes, kills members at a rate of half the cluster per day. Each restarts after ten
+    // seconds.
     void churn(std::uint64_t seed) {
         const std::size_t count = std::max<std::size_t>(1, world_.size() / (24 * 60));
         for (const sim::HostId host : draw(world_, count, seed + 1)) {
@@ -223,7 +223,7 @@ private:
     Views views_;
     std::map<Bytes, sim::HostId, std::less<>> ids_;
     std::vector<TimePoint> booted_;
-    std::array<std::vector<TimePoint>, events> heard_;  // each event, by whom, one after the other
+    std::array<std::vector<TimePoint>, events> heard_;  // arrival times of each event, in order
     std::size_t updates_ = 0;                           // member-update events on all members
     double wrong_ = 0;
     Measures measures_;

@@ -1,6 +1,6 @@
-// How muster grows: a thousand members and more meet, tell each other news, lose a quarter of all
-// at once, and are all restarted, in networks that lose packets too. Held against the formula of
-// Serf's own convergence simulator, for an event.
+// Scalability experiments with 1,000 or more members, with and without packet loss. The members
+// join, broadcast events, lose a quarter of the cluster at once, and all restart. Event propagation
+// is compared with the formula of Serf's convergence simulator.
 #pragma once
 
 #include "tests/experiments/experiment.h"
@@ -8,7 +8,7 @@
 namespace muster::experiments {
 
 std::vector<Run> scale_runs(const Extent& extent);
-// Its first part alone, the start and the news: for more members than there is time for all of it.
+// Runs only the startup and event phases, for clusters too large for the full experiment.
 std::vector<Run> bootstrap_runs(const Extent& extent);
 // The health checks of all members fail at the same moment.
 std::vector<Run> checks_runs(const Extent& extent);

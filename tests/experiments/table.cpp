@@ -51,7 +51,7 @@ nlohmann::ordered_json by_title(const Experiment& experiment,
 
 }  // namespace
 
-// Percentiles by the nearest rank: one of the values, never one between two.
+// Percentiles use the nearest rank, without interpolation.
 std::optional<double> figure_of(Figure figure, std::vector<double> values) {
     const double sum = std::accumulate(values.begin(), values.end(), 0.0);
     const auto count = static_cast<double>(values.size());

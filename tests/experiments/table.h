@@ -1,5 +1,5 @@
-// The table of an experiment: a row's runs pooled, the published figures beside them; for a person,
-// and as JSON.
+// An experiment's result table, as text or JSON. Each row pools its runs and shows the published
+// figures next to them.
 #pragma once
 
 #include <cstdint>

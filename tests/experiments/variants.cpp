@@ -8,8 +8,8 @@ namespace muster::experiments {
 
 namespace {
 
-// The paper's SWIM (Lifeguard, section V): probes each second with a timeout of half of it, alpha 5
-// and a fixed suspicion; none of Lifeguard's parts, and none of ours.
+// The SWIM baseline of the Lifeguard paper (section V): a 1 s probe interval, a 500 ms timeout,
+// alpha 5 and a fixed suspicion timeout. Lifeguard's and muster's extensions are off.
 NodeConfig swim_alone() {
     NodeConfig node;
     node.cluster.hold_out = false;  // each failure counts, as in the paper
@@ -57,7 +57,7 @@ NodeConfig lifeguard() {
     return config;
 }
 
-// All that docs/internals/detection.md adds.
+// Enables all extensions in docs/internals/detection.md.
 NodeConfig muster() {
     NodeConfig config;
     config.cluster.hold_out = false;

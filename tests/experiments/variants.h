@@ -1,4 +1,4 @@
-// The same cluster with different rules of detection: one row of a table each.
+// Failure detector configurations to compare. Each is one row of a table.
 #pragma once
 
 #include <span>
@@ -15,10 +15,10 @@ struct Variant {
 };
 
 std::span<const Variant> variants();
-// REQUIRES: there is one of this name.
+// REQUIRES: a variant with this name exists.
 const Variant& variant(std::string_view name);
 
-// What Serf does, as far as it is on the wire: all of Lifeguard, with its own alpha.
+// Matches Serf's behaviour on the wire: all of Lifeguard, with Serf's alpha.
 NodeConfig serf_alike();
 
 }  // namespace muster::experiments

@@ -1,5 +1,5 @@
-// Any bytes as a configuration file: settings come of it, or errors that each say something, one a
-// line; and what it says a second time is what it said the first.
+// Loads the input as a configuration file. The result must be settings or non-empty, single-line
+// errors. A second load must give the same result.
 #include <cstddef>
 #include <cstdint>
 #include <string>

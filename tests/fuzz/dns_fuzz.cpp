@@ -1,4 +1,4 @@
-// Any bytes as a DNS query. Every response must parse, fit its transport and match the query.
+// Fuzzes the DNS responder. Every response must parse, fit its transport and match the query.
 #include <cstddef>
 #include <cstdint>
 

@@ -1,8 +1,8 @@
-// Bytes as a script of everything that can happen to one voter: messages of others, well formed and
-// not, time, writes that end or fail, what gossip says, requests of people, and restarts from its
-// two slots. Whatever comes, what it has stored never goes back, and what it sends can be read.
+// Runs the input as a script for one voter: valid and malformed messages, time, completed and
+// failed writes, gossip hints, operator requests, and restarts from its two slots. The stored state
+// must never regress, and every sent message must decode.
 //
-//     each step: an action byte, then what the action takes; the script ends where its bytes do
+// Each step is an action byte followed by its arguments. The script ends with the input.
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
@@ -21,7 +21,7 @@ using muster::fuzz::Script;
 
 namespace {
 
-// Of few, so that they meet.
+// Uses a small set of ids, so that they often match.
 VoterId id_of(BytesView name) {
     return VoterId{100U + octet(name.back())};
 }
@@ -65,7 +65,7 @@ private:
         election_.emplace(config(), choose_slot(slots_[0], slots_[1], "n0"), now_,
                           Random(++lives_));
         floor_ = election_->state();
-        // What was stored once is there, or something later.
+        // The stored state never regresses.
         if (stored_.id == floor_.id) {
             MUSTER_ASSERT(floor_.term >= stored_.term && floor_.key() >= stored_.key());
             MUSTER_ASSERT(floor_.longest_promise_ms >= stored_.longest_promise_ms);
@@ -95,7 +95,7 @@ private:
             write_ = std::move(out.write);
         }
         const HardState& state = election_->state();
-        // A reset makes another voter of it.
+        // A reset gives the voter a new identity.
         if (state.id == floor_.id) {
             MUSTER_ASSERT(state.term >= floor_.term && state.key() >= floor_.key());
             MUSTER_ASSERT(state.longest_promise_ms >= floor_.longest_promise_ms);
@@ -110,7 +110,7 @@ private:
 
     void pass(Duration time) {
         const TimePoint end = now_ + time;
-        // Bounded: one that asked to be woken without end would be a fault of its own.
+        // The loop is bounded, because endless wake-ups would be a bug.
         for (int i = 0; election_->next_deadline() <= end; ++i) {
             MUSTER_ASSERT(i < 100000);
             now_ = std::max(now_, election_->next_deadline());
@@ -189,7 +189,7 @@ private:
         });
     }
 
-    // ---- what others say ----
+    // ---- incoming messages ----
 
     ClusterId cluster(Script& script) const {
         const std::uint8_t which = script.byte() % 4;
@@ -280,7 +280,7 @@ private:
     Bytes slots_[2] = {Bytes(slot_size, '\0'), Bytes(slot_size, '\0')};
     std::optional<Write> write_;
     HardState floor_;   // before the last input
-    HardState stored_;  // by the last write that worked
+    HardState stored_;  // as of the last successful write
     std::uint64_t lives_ = 0;
     RequestId request_ = 0;
 };

@@ -1,4 +1,4 @@
-// Any bytes as what a person types for an address, and as an address from the wire.
+// Parses the input as an address, in both text and wire form.
 #include <cstddef>
 #include <cstdint>
 

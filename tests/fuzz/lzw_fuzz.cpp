@@ -1,4 +1,4 @@
-// Any bytes as a compressed stream, and as a text to compress.
+// Uses the input both as a compressed stream and as data to compress.
 #include <cstddef>
 #include <cstdint>
 
@@ -35,7 +35,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t siz
     check_round_trip(plain);
     check_round_trip(input.substr(0, limit));
 
-    // Stretched with bytes that never repeat themselves, so that short inputs fill the table, too.
+    // Pad with non-repeating bytes, so that short inputs also fill the table.
     Bytes stretched;
     auto noise = static_cast<std::uint32_t>(size);
     while (stretched.size() < 8192 && !input.empty()) {

@@ -1,9 +1,8 @@
-// Bytes as a script of everything that can happen to one whole node: packets, streams and their
-// ends, requests, and time that passes, or jumps; a wall clock that is stepped; an election, whose
-// writes end or fail. Whatever comes, its invariants hold, its incarnation never goes back, and
-// what it sends can be read by its own kind.
+// Runs the input as a script for one node: packets, streams, requests, time that passes or jumps,
+// wall clock steps, and election writes that complete or fail. The node's invariants must hold, its
+// incarnation must never decrease, and every sent message must decode.
 //
-//     each step: an action byte, then what the action takes; the script ends where its bytes do
+// Each step is an action byte followed by its arguments. The script ends with the input.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -181,7 +180,7 @@ private:
         }
     }
 
-    // What was asked to be written, in both slots, or in the first alone.
+    // Completes the pending write, to both slots or only to the first.
     void end_write(bool well) {
         if (!write_) {
             return;
@@ -237,7 +236,8 @@ private:
         perform(node_.query(now_, ++request_, wanted));
     }
 
-    // What others ask, and answer: an id and a time out of few, so that they meet our own.
+    // Injects a query or response. Ids and times come from a small set, so that they often match
+    // the node's own queries.
     void say_of_a_query(Script& script) {
         Bytes payload;
         if (script.byte() % 2 == 0) {
@@ -266,7 +266,7 @@ private:
         say(swim::User{payload});
     }
 
-    // The id of a query of ours, as it was sent.
+    // Records the id of a query that the node sent.
     void note_asked(BytesView message) {
         if (!message.empty() && message[0] == static_cast<char>(cluster::MessageType::Query)) {
             swim::Scratch scratch;
@@ -277,14 +277,14 @@ private:
         }
     }
 
-    // Another life, that remembers this one, perhaps elsewhere or under another name.
+    // Restarts the node from its snapshot, possibly with a different address or name.
     void restart(Script& script) {
         NodeConfig next = config();
         next.snapshot = memory_;
         apply(node_.take_snapshot(now_, /*full=*/true), next.snapshot);
         memory_ = next.snapshot;
-        // The clock that is remembered stands before an event that was held back: of later ones
-        // only the journal knows.
+        // The saved clock stops before any event that was held back. Only the journal records later
+        // events.
         next.snapshot.delivered_events = journal_;
         next.swim.advertise = script.endpoint();
         if (script.byte() % 8 == 0) {
@@ -327,7 +327,7 @@ private:
 
     void pass(Duration time) {
         const TimePoint end = now_ + time;
-        // Bounded: a node that asked to be woken without end would be a bug of its own.
+        // The loop is bounded, because endless wake-ups would be a bug.
         for (int i = 0; node_.next_deadline() <= end; ++i) {
             MUSTER_ASSERT(i < 100000);
             now_ = std::max(now_, node_.next_deadline());
@@ -362,7 +362,7 @@ private:
                 check_stream(reply.bytes);
             }
         }
-        // A user event is told once, in whichever life.
+        // A user event is delivered only once, even across restarts.
         for (const cluster::IncomingEvent& event : effects.user_events) {
             MUSTER_ASSERT(told_.emplace(event.ltime, event.name, event.payload).second);
             journal_.push_back(event);
@@ -385,7 +385,7 @@ private:
         MUSTER_ASSERT(decoder.feed(bytes) == swim::StreamDecoder::Progress::Done);
     }
 
-    // Messages hold views: what they view lives as long as the script runs.
+    // Messages hold views, so the underlying bytes must live until the script ends.
     const Bytes& keep(Bytes name) { return names_.emplace_back(std::move(name)); }
     const Endpoint& keep(Endpoint endpoint) { return endpoints_.emplace_back(endpoint); }
 
@@ -398,13 +398,13 @@ private:
     std::uint32_t asked_ = 0;
     Bytes ids_;
     std::set<std::tuple<cluster::LamportTime, Bytes, Bytes>> told_;
-    std::vector<cluster::IncomingEvent> journal_;  // the same, in their order
+    std::vector<cluster::IncomingEvent> journal_;  // delivered events, in order
     RequestId request_ = 0;
-    std::set<RequestId> unanswered_;  // of those about the leader
+    std::set<RequestId> unanswered_;  // pending leader requests
     std::uint64_t inbound_ = 0;
     std::vector<swim::StreamId> open_;
     Bytes slots_[2];
-    std::optional<election::Write> write_;  // under way
+    std::optional<election::Write> write_;  // in progress
     swim::PacketReader reader_;
     std::list<Bytes> names_;
     std::list<Endpoint> endpoints_;

@@ -1,5 +1,5 @@
-// Any bytes as a datagram. What comes out of them can be written and read again, and gives the
-// same; a reader that has seen them reads on as a fresh one does.
+// Decodes the input as a datagram. Decoded messages must survive a round trip, and the reader must
+// afterwards behave like a new one.
 #include <cstddef>
 #include <cstdint>
 #include <vector>

@@ -1,6 +1,6 @@
-// Any bytes as a file that an agent has kept: an even first byte says that the rest is a keyring,
-// an odd one that it is state.db, or journal.db if it leaves 3 of 4. It is read, or refused with a
-// reason; and whatever was there, what is written over it is read again.
+// Opens the input as a persisted file. The first byte selects a keyring (even), state.db (1 mod 4)
+// or journal.db (3 mod 4). The file must load or be rejected with an error. Data written over it
+// must be readable.
 #include <fcntl.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -73,7 +73,7 @@ void state(BytesView content) {
         other.name = "n2";
         other.endpoint = *Endpoint::from_bytes({"\x0a\x00\x00\x02", 4}, 7946);
         other.status = cluster::Status::Failed;
-        // It can fail, of what SQLite finds only later; not without a reason.
+        // The save may fail on corruption that SQLite detects late, but it must give a reason.
         if (const auto error = opened->db->save(change)) {
             MUSTER_ASSERT(!error->text.empty());
             return;
@@ -99,14 +99,13 @@ void journal_db(BytesView content) {
             MUSTER_ASSERT(!opened.error().text.empty());
             return;
         }
-        // What SQLite finds only now sets the file aside, with a reason; the next one is new.
+        // If SQLite detects corruption only now, the file is set aside with a reason and replaced.
         Result<history::AppendResult> put = opened->db->append(batch);
         if (!put) {
             MUSTER_ASSERT(!put.error().text.empty());
             put = opened->db->append(batch);
         }
-        if (!put) {  // it is set aside only if it is damaged: there are others that cannot be
-                     // written
+        if (!put) {  // an unwritable file is set aside only if it is corrupt
             MUSTER_ASSERT(!put.error().text.empty());
             return;
         }

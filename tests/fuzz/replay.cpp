@@ -1,6 +1,5 @@
-// Runs a fuzz target over the files of its corpus, without libFuzzer: an ordinary test, in every
-// build, that holds what fuzzing has once found. Fails on an empty corpus, which would prove
-// nothing.
+// Runs a fuzz target on its corpus without libFuzzer, as a regression test in every build. Fails if
+// the corpus is empty.
 #include <cstddef>
 #include <cstdint>
 #include <cstdio>
@@ -28,7 +27,7 @@ int main(int count, char** arguments) {
                 continue;
             }
             const std::string bytes = read(entry.path());
-            // Named before it runs: a crash ends the process.
+            // Print the name first, in case the input crashes the process.
             std::printf("%s (%zu bytes)\n", entry.path().filename().c_str(), bytes.size());
             std::fflush(stdout);
             LLVMFuzzerTestOneInput(reinterpret_cast<const std::uint8_t*>(bytes.data()),

@@ -1,6 +1,6 @@
-// Any bytes as what agents say of their rings, as holds that they tell of, and as the members of a
-// ring. What decodes can be written and read again, and then is the same; a ring of any members is
-// whole, and the same when it is reached by a change.
+// Decodes the input as a ring status, as holds and as a ring's members. Decoded values must survive
+// a round trip. Any member list must give a valid ring, and an incremental update must give the
+// same ring as a full build.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -37,7 +37,7 @@ void holds(BytesView bytes) {
     }
 }
 
-// The first byte of each member says how long its name is, the second its weight.
+// Each member's first byte is the length of its name, and the second is its weight.
 std::vector<Member> members_of(BytesView bytes) {
     std::vector<Member> members;
     while (bytes.size() >= 2 && members.size() < 40) {

@@ -1,5 +1,4 @@
-// The bytes of a fuzzer, taken as a script: numbers and texts, as long as there are any; then
-// zeros.
+// Reads numbers and strings from a fuzzer's input. Returns zeros once the input is exhausted.
 #pragma once
 
 #include <algorithm>
@@ -20,7 +19,7 @@ public:
     bool ended() const { return rest_.empty(); }
     std::uint8_t byte() { return rest_.empty() ? std::uint8_t{0} : octet(take(1)[0]); }
     BytesView text() { return take(byte()); }
-    // One of few, so that they meet: n0 is the node itself.
+    // Returns one of five names, so that they often match. n0 is the node itself.
     Bytes name() { return "n" + std::to_string(byte() % 5); }
     Endpoint endpoint() {
         const char ip[4] = {10, 0, 0, static_cast<char>(byte() % 5)};
@@ -37,7 +36,7 @@ private:
     BytesView rest_;
 };
 
-// Has a new Drive take one step after the other, until the script ends.
+// Creates a Drive and steps it until the script ends.
 template <class Drive>
 int play(const std::uint8_t* bytes, std::size_t size) {
     constexpr std::size_t longest = 4096;

@@ -1,8 +1,8 @@
-// Any bytes at the edge, of agents with and without keys, strict and not: as a datagram, as both
-// sides of a stream in pieces of any size, as a keyring's file. And what was sealed comes out
-// again; whatever is changed of it does not.
+// Feeds the input to agents with and without keys and strict verification: as a datagram, as either
+// side of a fragmented stream, and as a keyring file. Sealed data must open again, and tampered
+// data must not.
 //
-// The first byte chooses the agent, the second the pieces and what is changed.
+// The first byte selects the agent. The second selects the chunk size and the tampering.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -18,7 +18,7 @@ using muster::test::ring_of;
 
 namespace {
 
-// The key of the golden vectors' packets, so that the corpus holds what can be opened.
+// Uses the key of the golden vectors, so that packets in the corpus can be decrypted.
 Keyring ring_for(unsigned choice) {
     Keyring ring = ring_of(choice % 2 == 0 ? "" : "xy");
     if (choice % 4 == 3) {
@@ -43,7 +43,7 @@ StreamReader::Progress read(Seal& seal, StreamReader& reader, BytesView stream, 
     return progress;
 }
 
-// However the stream is cut, it is read alike.
+// Checks that the result does not depend on how the stream is fragmented.
 void check_stream(Seal& seal, StreamReader::From side, BytesView stream, std::size_t piece) {
     StreamReader whole(side);
     StreamReader cut(side);
@@ -74,7 +74,7 @@ void check_there_and_back(Seal& seal, BytesView content, std::size_t changed) {
     }
     const Opened opened = seal.open_packet(out);
     MUSTER_ASSERT(!opened.reject_reason && opened.content == content);
-    // All but the label, which has its own fault, and the version, which nobody vouches for.
+    // Skip the label, which has its own error, and the version, which is not authenticated.
     const std::size_t from = out.size() - content.size() - seal_overhead + 1;
     const std::size_t at = from + changed % (out.size() - from);
     out[at] = static_cast<char>(~out[at]);

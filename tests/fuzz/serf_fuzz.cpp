@@ -1,6 +1,5 @@
-// Any bytes as what Serf puts into memberlist's messages: intents, the state of a push/pull,
-// events, queries and their answers, filters, keys, tags, coordinates. What decodes can be written
-// and read again, and then is the same.
+// Decodes the input as each Serf payload: intents, push/pull state, events, queries, responses,
+// filters, keys, tags and coordinates. Decoded values must survive a round trip.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -49,7 +48,7 @@ void push_pull(BytesView bytes) {
     }
 }
 
-// One message, by its two functions.
+// Checks the round trip of one message type.
 template <class Decode>
 void goes_round(BytesView bytes, Decode decode) {
     swim::Scratch scratch;
@@ -62,7 +61,7 @@ void goes_round(BytesView bytes, Decode decode) {
 
 void queries(BytesView bytes) {
     goes_round(bytes, decode_user_event);
-    // A negative timeout is read, as by the reference, and written by nobody.
+    // A negative timeout is accepted, as in Serf, but never encoded.
     goes_round(bytes, [](BytesView message, swim::Scratch& scratch) {
         Result<Query> query = decode_query(message, scratch);
         if (query) {
@@ -76,7 +75,7 @@ void queries(BytesView bytes) {
     (void)filters_match({bytes}, "n0", {{"role", "web"}, {"", Bytes(bytes.substr(0, 64))}}, effort);
 }
 
-// Any bytes as the payload of a hold notice.
+// Decodes the input as the payload of a hold notice.
 void hold_notice(BytesView bytes) {
     Query query;
     query.name = hold_query;

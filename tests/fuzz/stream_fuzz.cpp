@@ -1,5 +1,5 @@
-// Any bytes as a stream: the first says in what pieces the rest arrives. The pieces make no
-// difference, and what was said can be written and read again.
+// Decodes the input as a stream. The first byte selects the chunk size, which must not affect the
+// result. A decoded message must survive a round trip.
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -17,7 +17,7 @@ namespace {
 
 struct Outcome {
     StreamDecoder::Progress progress = StreamDecoder::Progress::More;
-    Bytes said;  // the message, or the fault's words
+    Bytes said;  // the message, or the error text
     bool operator==(const Outcome&) const = default;
 };
 

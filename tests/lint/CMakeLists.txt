@@ -20,22 +20,22 @@ set(archives muster_swim muster_cluster muster_election muster_ring muster_servi
 list(TRANSFORM archives REPLACE ".+" "$<TARGET_FILE:\\0>")
 add_test(NAME lint_purity COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/purity.sh ${archives})
 
-# What the programs say of themselves, against the manual and the example.
+# Compares the programs' help output with the manual and the example.
 add_test(NAME lint_flags COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/flags.sh
     $<TARGET_FILE:musterd> $<TARGET_FILE:muster>)
 add_test(NAME lint_completions COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/completions.sh
     $<TARGET_FILE:musterd> $<TARGET_FILE:muster>)
 add_test(NAME lint_example COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/example.sh $<TARGET_FILE:musterd>)
 
-# Each header compiled alone: it includes what it needs. Not part of `all`: the tidy preset and CI
-# build it.
+# Compiles each header alone, to check that it is self-contained. The tidy preset and CI build this
+# target, but `all` does not.
 file(GLOB_RECURSE headers CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}
     ${PROJECT_SOURCE_DIR}/swim/*.h ${PROJECT_SOURCE_DIR}/agent/*.h
     ${PROJECT_SOURCE_DIR}/daemon/*.h ${PROJECT_SOURCE_DIR}/cli/*.h)
 set(alone)
 foreach(header ${headers})
     set(source ${CMAKE_CURRENT_BINARY_DIR}/headers/${header}.cpp)
-    # Twice: a header without its guard fails too.
+    # Include the header twice to detect a missing include guard.
     file(CONFIGURE OUTPUT ${source} CONTENT "#include \"@header@\"\n#include \"@header@\"\n" @ONLY)
     list(APPEND alone ${source})
 endforeach()

@@ -3,7 +3,7 @@
 #include <cstdlib>
 #include <new>
 
-// NOLINTBEGIN(cppcoreguidelines-no-malloc): this is what new and delete are made of.
+// NOLINTBEGIN(cppcoreguidelines-no-malloc): new and delete are implemented with malloc.
 
 namespace {
 
@@ -23,8 +23,8 @@ std::size_t muster::test::allocations() {
     return count;
 }
 
-// Every form but those for unusual alignments: a sanitizer would notice if one of a pair were ours
-// and the other its own.
+// Replaces every form except the over-aligned ones. A sanitizer would report a mismatch if only one
+// half of a new/delete pair were replaced.
 void* operator new(std::size_t size) {
     return counted(size);
 }

@@ -1,4 +1,4 @@
-// Keys that a test can tell apart, and rings of them.
+// Recognisable keys and keyrings for tests.
 #pragma once
 
 #include <string_view>
@@ -12,7 +12,7 @@ inline swim::Key key_of(char fill, std::size_t size = 16) {
     return *swim::Key::from_bytes(Bytes(size, fill));
 }
 
-// A key for each letter, the primary first.
+// Returns a keyring with one key per letter. The first is the primary key.
 inline swim::Keyring ring_of(std::string_view fills) {
     swim::Keyring ring;
     for (const char fill : fills) {
@@ -21,7 +21,7 @@ inline swim::Keyring ring_of(std::string_view fills) {
     return ring;
 }
 
-// Its keys by their first byte.
+// Returns the first byte of each key, in order.
 inline std::string order(const swim::Keyring& ring) {
     std::string fills;
     for (const swim::Key& each : ring.keys()) {

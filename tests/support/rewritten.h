@@ -1,4 +1,4 @@
-// A decoded message written again: how tests and fuzz targets compare what was read.
+// Re-encodes decoded messages, so that tests and fuzz targets can compare them.
 #pragma once
 
 #include <algorithm>
@@ -14,14 +14,15 @@ inline Bytes rewritten(const Message& message) {
     return out;
 }
 
-// The bytes of a stream that says the same.
+// Returns the stream encoding of `message`.
 inline Bytes rewritten(const StreamMessage& message) {
     Bytes out;
     if (const auto* exchange = std::get_if<PushPullMessage>(&message)) {
         encode_push_pull_header(exchange->join, exchange->nodes.size(), exchange->user_state.size(),
                                 out);
         for (NodeState node : exchange->nodes) {
-            node.state = std::max<std::int64_t>(node.state, 0);  // only a stranger sends less
+            node.state =
+                std::max<std::int64_t>(node.state, 0);  // real agents send no negative state
             encode(node, out);
         }
         out.append(exchange->user_state);

@@ -1,12 +1,12 @@
-// Where the golden vectors are (tests/vectors/README.md).
+// Locates the golden vectors (tests/vectors/README.md).
 #pragma once
 
 #include <string>
 
 namespace muster::test {
 
-// The path of "ring.json", say. Defined beside the tests' main, so that no other source is compiled
-// with a path of this clone.
+// Returns the path of a vector file such as "ring.json". It is defined next to the tests' main(),
+// so that no other source depends on the checkout's path.
 std::string vectors_file(const char* name);
 
 }  // namespace muster::test

@@ -22,7 +22,7 @@ if(TARGET daemon_tests)
     target_compile_definitions(daemon_tests PRIVATE MUSTER_MANUAL="${PROJECT_SOURCE_DIR}/docs/muster.toml.5")
 endif()
 
-# The whole program, on the example that is shipped.
+# Runs musterd on the example configuration that is shipped.
 add_test(NAME rehearse_example COMMAND musterd rehearse
     --config ${PROJECT_SOURCE_DIR}/systemd/musterd.toml --nodes 12 --scenario mass-crash --seed 7 --format json)
 set_tests_properties(rehearse_example PROPERTIES ENVIRONMENT "${MUSTER_TEST_ENVIRONMENT}"

@@ -10,7 +10,7 @@
 using namespace muster;
 namespace fs = std::filesystem;
 
-TEST_CASE("of a folder the configuration files are found, in the order of their names") {
+TEST_CASE("toml_files_in: lists a directory's configuration files in name order") {
     const fs::path folder =
         fs::temp_directory_path() / ("muster-conf-" + std::to_string(::getpid()));
     fs::create_directories(folder);
@@ -26,7 +26,7 @@ TEST_CASE("of a folder the configuration files are found, in the order of their 
     CHECK_FALSE(is_read_once((folder / "20-b.toml").string()));
     CHECK_FALSE(is_read_once((folder / "nowhere.toml").string()));
     CHECK_FALSE(is_read_once(""));
-    // A file is no folder.
+    // A regular file is not a directory.
     CHECK(toml_files_in((folder / "note.txt").string()).error().text ==
           "cannot read " + (folder / "note.txt").string() + ": Not a directory");
     fs::remove_all(folder);

@@ -28,7 +28,7 @@ unsigned mode(const std::string& path) {
 
 }  // namespace
 
-TEST_CASE("a directory is made with what is missing above it, and may be there already") {
+TEST_CASE("make_directory: creates missing parents and accepts an existing directory") {
     Scratch scratch;
     const std::string path = scratch.root + "/a/b/c";
     CHECK_FALSE(make_directory(path, 0700, "hint"));
@@ -39,7 +39,7 @@ TEST_CASE("a directory is made with what is missing above it, and may be there a
     CHECK_FALSE(make_directory("", 0755, "hint"));
 }
 
-TEST_CASE("a file in the place of a directory is an error that says what to do") {
+TEST_CASE("make_directory: fails with a hint if the path is a file") {
     Scratch scratch;
     const std::string path = scratch.root + "/file";
     std::ofstream(path) << "x";
@@ -49,7 +49,7 @@ TEST_CASE("a file in the place of a directory is an error that says what to do")
     CHECK(make_directory(path + "/below", 0700, "see --data-dir"));
 }
 
-TEST_CASE("the parent of a path") {
+TEST_CASE("parent_of: returns the parent directory") {
     CHECK(parent_of("/run/muster/muster.sock") == "/run/muster");
     CHECK(parent_of("/muster.sock") == "/");
     CHECK(parent_of("muster.sock").empty());

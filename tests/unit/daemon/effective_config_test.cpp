@@ -1,4 +1,4 @@
-// What `muster config` is given: every option, with its value and where it came from.
+// Tests the data behind `muster config`: every option with its value and origin.
 #include "daemon/config/effective.h"
 
 #include <catch2/catch.hpp>
@@ -18,17 +18,17 @@ struct Host {
     std::vector<std::string> arguments = {"--config=/e/musterd.toml"};
 
     LoadedConfig load() const {
-        Environment surroundings;
-        surroundings.variable = [this](const char* name) -> const char* {
+        Environment environment;
+        environment.variable = [this](const char* name) -> const char* {
             const auto found = variables.find(name);
             return found == variables.end() ? nullptr : found->second.c_str();
         };
-        surroundings.read_file = [this](const std::string& path) -> Result<std::string> {
+        environment.read_file = [this](const std::string& path) -> Result<std::string> {
             const auto found = files.find(path);
             return found == files.end() ? Result<std::string>(Error{"cannot read " + path})
                                         : found->second;
         };
-        surroundings.list_directory = [this](const std::string& folder) {
+        environment.list_directory = [this](const std::string& folder) {
             std::vector<std::string> names;
             for (const auto& [path, text] : files) {
                 if (path.starts_with(folder + "/"))
@@ -36,9 +36,9 @@ struct Host {
             }
             return Result<std::vector<std::string>>(names);
         };
-        surroundings.read_keyring = [](const std::string&) { return swim::Keyring{}; };
-        surroundings.host_name = "host";
-        return muster::load(arguments, surroundings);
+        environment.read_keyring = [](const std::string&) { return swim::Keyring{}; };
+        environment.host_name = "host";
+        return muster::load(arguments, environment);
     }
 
     std::map<std::string, ConfigEntry> entries() const {
@@ -55,7 +55,7 @@ struct Host {
 
 }  // namespace
 
-TEST_CASE("every option is shown, with its default") {
+TEST_CASE("effective_config: lists every option with its default") {
     const auto entries = Host{{}, {}, {}}.entries();
     for (const Option& option : all_options()) {
         if (option.value.kind == ValueKind::Pairs)
@@ -73,7 +73,7 @@ TEST_CASE("every option is shown, with its default") {
     CHECK(entries.at("election.timing").value == "standard");
 }
 
-TEST_CASE("a value is shown with the place that won") {
+TEST_CASE("effective_config: reports the origin that took precedence") {
     Host host;
     host.files = {{"/e/musterd.toml",
                    "# ours\nnode = \"a\"\nlabel = \"of-file\"\nprofile = \"wan\"\n"
@@ -96,7 +96,7 @@ TEST_CASE("a value is shown with the place that won") {
           ConfigEntry{"swim.probe_interval", "5s", "profile", "wan"});
 }
 
-TEST_CASE("rings and hooks are shown as they were written") {
+TEST_CASE("effective_config: lists rings and hooks as written") {
     Host host;
     host.files = {{"/e/musterd.toml",
                    "event_handler = [\"member-join=/bin/a\"]\n"
@@ -114,7 +114,7 @@ TEST_CASE("rings and hooks are shown as they were written") {
     CHECK(page.find("hidden-thing") == std::string::npos);
 }
 
-TEST_CASE("no secret is shown, nor any part of one") {
+TEST_CASE("effective_config: redacts secrets completely") {
     Host host;
     host.files = {{"/e/musterd.toml",
                    "encrypt_key = \"AAECAwQFBgcICQoLDA0ODw==\"\nrpc_auth = \"the-token\"\n"
@@ -128,7 +128,7 @@ TEST_CASE("no secret is shown, nor any part of one") {
     }
 }
 
-TEST_CASE("the files of conf.d are read after the file beside them, in their order") {
+TEST_CASE("load: reads conf.d in order after the main file") {
     Host host;
     host.files = {
         {"/e/musterd.toml",
@@ -155,7 +155,7 @@ TEST_CASE("the files of conf.d are read after the file beside them, in their ord
                                    "defined at /e/musterd.toml:3)"});
 }
 
-TEST_CASE("a change in any file of conf.d is seen, and only what is changed") {
+TEST_CASE("changes_needing_restart: reports only changed keys, including in conf.d") {
     Host host;
     host.files = {{"/e/musterd.toml", "node = \"n\"\njoin = [\"a\"]\n"},
                   {"/e/conf.d/10.toml", "label = \"a\"\n"}};
@@ -166,13 +166,13 @@ TEST_CASE("a change in any file of conf.d is seen, and only what is changed") {
     host.files["/e/conf.d/20.toml"] = "label = \"b\"\n";
     CHECK(changes_needing_restart(before, host.load()) ==
           std::vector<std::string>{"join", "label"});
-    // These are taken over at once.
+    // A reload applies these without a restart.
     host.files = {{"/e/musterd.toml", "node = \"n\"\njoin = [\"a\"]\n[tag]\na = \"2\"\n"},
                   {"/e/conf.d/10.toml", "label = \"a\"\nlog_level = \"warn\"\n"}};
     CHECK(changes_needing_restart(before, host.load()).empty());
 }
 
-TEST_CASE("standard input has no folder beside it") {
+TEST_CASE("load: skips conf.d if the configuration comes from stdin") {
     CHECK(conf_d_directory("/etc/muster/musterd.toml") == "/etc/muster/conf.d");
     CHECK(conf_d_directory("musterd.toml") == "conf.d");
     Host host;

@@ -1,4 +1,4 @@
-// The options of the election, and what contradicts them.
+// Tests the election options and their validation.
 #include <catch2/catch.hpp>
 
 #include "daemon/config/load.h"
@@ -11,14 +11,14 @@ namespace {
 LoadedConfig load_with(std::vector<std::string> arguments, const std::string& file = {}) {
     if (!file.empty())
         arguments.insert(arguments.begin(), "--config=m.toml");
-    Environment surroundings;
-    surroundings.variable = [](const char*) { return static_cast<const char*>(nullptr); };
-    surroundings.read_file = [&](const std::string&) -> Result<std::string> { return file; };
-    surroundings.read_keyring = [](const std::string&) -> Result<swim::Keyring> {
+    Environment environment;
+    environment.variable = [](const char*) { return static_cast<const char*>(nullptr); };
+    environment.read_file = [&](const std::string&) -> Result<std::string> { return file; };
+    environment.read_keyring = [](const std::string&) -> Result<swim::Keyring> {
         return Error{"none"};
     };
-    surroundings.host_name = "host";
-    return load(arguments, surroundings);
+    environment.host_name = "host";
+    return load(arguments, environment);
 }
 
 std::string errors(const std::vector<std::string>& arguments, const std::string& file = {}) {
@@ -28,7 +28,7 @@ std::string errors(const std::vector<std::string>& arguments, const std::string&
     return all;
 }
 
-TEST_CASE("a voter is told how to found its cluster, by flags and by the file") {
+TEST_CASE("load: reads a voter's bootstrap options from flags and the file") {
     const LoadedConfig flags = load_with({"--voter", "--expect", "3", "--data-dir", "/d"});
     REQUIRE(flags.errors.empty());
     CHECK(flags.settings.election().candidate);
@@ -50,7 +50,7 @@ TEST_CASE("a voter is told how to found its cluster, by flags and by the file") 
     CHECK(e.cluster == election::ClusterId{0xab});
 }
 
-TEST_CASE("what a voter cannot be is said, with what to do") {
+TEST_CASE("load: rejects invalid voter options with a hint") {
     struct Row {
         const char* file;
         const char* error;
@@ -85,13 +85,13 @@ TEST_CASE("what a voter cannot be is said, with what to do") {
     CHECK(errors({}, row.file) == row.error);
 }
 
-TEST_CASE("on the command line the flag is named") {
+TEST_CASE("load: a voter error on the command line names the flag") {
     const LoadedConfig loaded = load_with({"--voter", "--ephemeral"});
     REQUIRE(loaded.errors.size() == 1);
     CHECK_THAT(loaded.errors[0], Catch::StartsWith("--voter: a voter requires a data directory"));
 }
 
-TEST_CASE("tags leave room for the reserved one") {
+TEST_CASE("load: tags must leave room for the reserved tag") {
     CHECK(errors({"--tag", "k=" + std::string(495, 'v')}).empty());
     CHECK_FALSE(errors({"--tag", "k=" + std::string(496, 'v')}).empty());
     CHECK_FALSE(

@@ -1,5 +1,4 @@
-// [[hook]] in the configuration file and --event-handler: to hooks, or to words with file, line and
-// key.
+// Tests the parsing of [[hook]] tables and --event-handler, including error messages.
 #include <catch2/catch.hpp>
 #include <map>
 
@@ -15,18 +14,18 @@ namespace {
 
 LoadedConfig loaded(const std::string& file, std::vector<std::string> arguments = {},
                     const std::map<std::string, std::string>& variables = {}) {
-    Environment surroundings;
-    surroundings.variable = [&](const char* name) -> const char* {
+    Environment environment;
+    environment.variable = [&](const char* name) -> const char* {
         const auto found = variables.find(name);
         return found == variables.end() ? nullptr : found->second.c_str();
     };
-    surroundings.read_file = [&file](const std::string&) -> Result<std::string> { return file; };
-    surroundings.read_keyring = [](const std::string&) -> Result<swim::Keyring> {
+    environment.read_file = [&file](const std::string&) -> Result<std::string> { return file; };
+    environment.read_keyring = [](const std::string&) -> Result<swim::Keyring> {
         return Error{"no keyring"};
     };
-    surroundings.host_name = "host";
+    environment.host_name = "host";
     arguments.insert(arguments.begin(), "--config=m.toml");
-    return load(arguments, surroundings);
+    return load(arguments, environment);
 }
 
 std::vector<Spec> hooks_of(const LoadedConfig& ok) {
@@ -43,13 +42,13 @@ std::string only_error(const LoadedConfig& wrong) {
     return wrong.errors[0];
 }
 
-// A table that is right, and three lines long.
+// A valid three-line start of a hook table.
 const std::string begun = "[[hook]]\nname = \"a\"\nrun = [\"x\"]\n";
 const std::string good = begun + "on = \"*\"\n";
 
 }  // namespace
 
-TEST_CASE("hooks are read in their order, with all of their keys") {
+TEST_CASE("Hook tables: all keys are read, and hooks keep their order") {
     const std::vector<Spec> hooks = hooks_of(loaded(
         "[[hook]]\nname = \"pages\"\non = \"member-failed, conflict\"\nrun = [\"/bin/page\", "
         "\"-x\", "
@@ -92,7 +91,7 @@ TEST_CASE("hooks are read in their order, with all of their keys") {
     CHECK(loaded("node = \"n\"\n").settings.agent.hooks.empty());
 }
 
-TEST_CASE("a key that is wrong is said with file, line and key") {
+TEST_CASE("Hook tables: an invalid value is reported with its file, line and key") {
     const auto [line, words] = GENERATE(table<const char*, const char*>({
         {"retries = 101", "retries: must be an integer from 0 to 100, got '101'"},
         {"retries = -1", "retries: must be an integer from 0 to 100, got '-1'"},
@@ -124,7 +123,7 @@ TEST_CASE("a key that is wrong is said with file, line and key") {
     CHECK_THAT(only_error(wrong), StartsWith(std::string("m.toml:5: hook 'a': ") + words));
 }
 
-TEST_CASE("a type that is wrong and a key that is unknown") {
+TEST_CASE("Hook tables: wrong types and unknown keys are rejected") {
     const auto [line, words] = GENERATE(table<const char*, const char*>({
         {"retries = true", "hook.retries must be an integer, not a boolean"},
         {"timeout = 3", "hook.timeout must be a duration in quotes"},
@@ -143,7 +142,7 @@ TEST_CASE("a type that is wrong and a key that is unknown") {
         StartsWith(std::string("m.toml:4: ") + words));
 }
 
-TEST_CASE("what a hook cannot be without") {
+TEST_CASE("Hook tables: required keys must be present and valid") {
     const auto [keys, words] = GENERATE(table<const char*, const char*>({
         {"run = [\"x\"]\non = \"*\"\n", "m.toml:1: hook '': name: is required"},
         {"name = \"a b\"\nrun = [\"x\"]\non = \"*\"\n",
@@ -171,7 +170,7 @@ TEST_CASE("what a hook cannot be without") {
     CHECK_THAT(only_error(loaded("[[hook]]\n" + std::string(keys))), StartsWith(words));
 }
 
-TEST_CASE("what filters or waits for nothing is refused") {
+TEST_CASE("Hook tables: filters and conditions that cannot apply are rejected") {
     const auto [lines, words] = GENERATE(table<const char*, const char*>({
         {"on = \"user\"\nmember = \"x\"\n",
          "m.toml:5: hook 'a': member: applies only to member events"},
@@ -198,7 +197,7 @@ TEST_CASE("what filters or waits for nothing is refused") {
     CHECK_THAT(only_error(loaded(begun + lines)), StartsWith(words));
 }
 
-TEST_CASE("what only looks like that is taken") {
+TEST_CASE("Hook tables: filters and conditions that can apply are accepted") {
     const auto* const lines = GENERATE(values<const char*>({
         "on = \"conflict\"\nmember = \"x\"\nwhose = \"self\"\n",
         "on = \"user, member-join\"\nmember = \"x\"\n",
@@ -211,7 +210,7 @@ TEST_CASE("what only looks like that is taken") {
     CHECK(hooks_of(loaded(begun + lines)).size() == 1);
 }
 
-TEST_CASE("all that is wrong is said, in the order of its lines") {
+TEST_CASE("Hook tables: all errors are reported in line order") {
     const LoadedConfig wrong = loaded(good + "timeout = \"x\"\nretries = 101\n" + good);
     REQUIRE(wrong.errors.size() == 2);
     CHECK_THAT(wrong.errors[0], StartsWith("m.toml:5: hook 'a': timeout: "));
@@ -228,7 +227,7 @@ TEST_CASE("all that is wrong is said, in the order of its lines") {
     CHECK_THAT(only_error(loaded("hooks = 7\n")), Contains("did you mean 'hook'?"));
 }
 
-TEST_CASE("Serf's specifications are hooks of their own") {
+TEST_CASE("event_handler: each Serf specification becomes a hook") {
     struct Row {
         const char* text;
         const char* on;
@@ -262,7 +261,7 @@ TEST_CASE("Serf's specifications are hooks of their own") {
     CHECK(hooks[0].concurrency == 1);
 }
 
-TEST_CASE("handlers come from flags, the file or one variable, and stand before the tables") {
+TEST_CASE("event_handler: is read from flags, the file or a variable, before hook tables") {
     const std::string file = "event_handler = [\"user=a,b\", \"c\"]\n" + good;
     const auto commands = [](const LoadedConfig& ok) {
         std::string out;
@@ -277,14 +276,15 @@ TEST_CASE("handlers come from flags, the file or one variable, and stand before 
           "g h x ");
 }
 
-TEST_CASE("a handler has its name from its specification, whatever stands beside it") {
+TEST_CASE("event_handler: a handler's name depends only on its specification") {
     const auto names = [](const std::string& handlers) {
         std::vector<std::string> out;
         for (const Spec& hook : hooks_of(loaded("event_handler = [" + handlers + "]\n")))
             out.push_back(hook.name);
         return out;
     };
-    // What waits is kept under them: over restarts, and other versions of musterd.
+    // Pending deliveries are stored under these names, so they must be stable across restarts and
+    // versions.
     const std::string a = "event-handler-a5cf1456";
     const std::string b = "event-handler-7338bb8a";
     CHECK(names("'user:a=x', 'user:b=x'") == std::vector{a, b});
@@ -294,7 +294,7 @@ TEST_CASE("a handler has its name from its specification, whatever stands beside
           std::vector{b, a, b + "-2", b + "-3"});
 }
 
-TEST_CASE("a specification that is wrong is repeated, and said what is") {
+TEST_CASE("event_handler: an error quotes the specification and gives the cause") {
     const LoadedConfig wrong = loaded("", {"--event-handler", "bogus=x"});
     CHECK_THAT(only_error(wrong),
                StartsWith("--event-handler: 'bogus=x': unknown event 'bogus' (valid events:"));

@@ -1,4 +1,4 @@
-// What becomes of the JSON configuration of a Serf agent.
+// Tests the import of a Serf agent's JSON configuration.
 #include "daemon/config/import_serf.h"
 
 #include <catch2/catch.hpp>
@@ -51,17 +51,17 @@ ImportResult imported_flags(const Words& command_line) {
     return imported_from({.command_line = command_line});
 }
 
-// As musterd takes it.
+// Loads the imported configuration as musterd would.
 Settings settings_of(const ImportResult& made) {
     for (const std::string& error : made.errors)
         UNSCOPED_INFO(error);
     REQUIRE(made.errors.empty());
-    Environment surroundings;
-    surroundings.variable = [](const char*) { return nullptr; };
-    surroundings.read_file = [&](const std::string&) { return Result<std::string>(made.toml); };
-    surroundings.read_keyring = [](const std::string&) { return swim::Keyring{}; };
-    surroundings.host_name = "host";
-    const LoadedConfig loaded = load({"--config=m"}, surroundings);
+    Environment environment;
+    environment.variable = [](const char*) { return nullptr; };
+    environment.read_file = [&](const std::string&) { return Result<std::string>(made.toml); };
+    environment.read_keyring = [](const std::string&) { return swim::Keyring{}; };
+    environment.host_name = "host";
+    const LoadedConfig loaded = load({"--config=m"}, environment);
     UNSCOPED_INFO(made.toml);
     for (const std::string& error : loaded.errors)
         UNSCOPED_INFO(error);
@@ -76,7 +76,7 @@ bool has_note(const ImportResult& made, std::string_view beginning) {
 
 }  // namespace
 
-TEST_CASE("each key of Serf's that has an equivalent becomes it") {
+TEST_CASE("import_serf: converts every key that has an equivalent") {
     const Settings s = settings_of(imported({R"({
         "node_name": "a1", "bind": "127.0.0.1:9946", "advertise": "10.0.0.9:1",
         "role": "web", "tags": {"zone": "1", "with.dot": "\"x\"\\\u0001"},
@@ -113,7 +113,7 @@ TEST_CASE("each key of Serf's that has an equivalent becomes it") {
     CHECK(s.agent.node.cluster.user_event_size_limit == 600);
 }
 
-TEST_CASE("the keyring becomes one that the service can replace") {
+TEST_CASE("import_serf: uses a keyring path that the service can write") {
     const ImportResult made = imported({R"({"keyring_file": "/etc/serf/keys"})"});
     CHECK(settings_of(made).agent.keyring_file == "/var/lib/muster/keyring");
     CHECK(has_note(made,
@@ -121,7 +121,7 @@ TEST_CASE("the keyring becomes one that the service can replace") {
                    "-m 600 -o muster /etc/serf/keys /var/lib/muster/keyring"));
 }
 
-TEST_CASE("what has no equivalent is said, with what to do instead") {
+TEST_CASE("import_serf: a key without an equivalent gets a note with advice") {
     const std::string key = GENERATE(
         R"("retry_max_attempts": 3)", R"("profile_path": "/p")", R"("snapshot_path": "/s")",
         R"("reconnect_interval": "3s")", R"("discover": "d")", R"("skip_leave_on_interrupt": true)",
@@ -136,7 +136,7 @@ TEST_CASE("what has no equivalent is said, with what to do instead") {
     CHECK(made.toml.find(name) == std::string::npos);
 }
 
-TEST_CASE("several files are put together as Serf's agent does it") {
+TEST_CASE("import_serf: merges several files as Serf does") {
     const Settings s = settings_of(imported(
         {R"({"node_name": "a", "tags": {"x": "1", "y": "1"}, "retry_join": ["h1"], "profile": "wan"})",
          R"({"Node_Name": "b", "tags": {"y": "2"}, "retry_join": ["h2"], "profile": ""})"}));
@@ -146,12 +146,12 @@ TEST_CASE("several files are put together as Serf's agent does it") {
     CHECK(s.profile == swim::Profile::Wan);
 }
 
-TEST_CASE("the role stands above the tag of that name") {
+TEST_CASE("import_serf: the role key overrides the role tag") {
     CHECK(settings_of(imported({R"({"role": "db", "tags": {"role": "web"}})"})).agent.node.tags ==
           cluster::Tags{{"role", "db"}});
 }
 
-TEST_CASE("the file of tags is read, if it can be") {
+TEST_CASE("import_serf: imports the tags file if it is readable") {
     CHECK(
         settings_of(imported({R"({"tags_file": "/tags"})"}, R"({"zone": "z"})")).agent.node.tags ==
         cluster::Tags{{"zone", "z"}});
@@ -160,7 +160,7 @@ TEST_CASE("the file of tags is read, if it can be") {
     CHECK(has_note(made, "tags_file: cannot read /other; its tags were not imported"));
 }
 
-TEST_CASE("what Serf serves or does unless it is told otherwise is said") {
+TEST_CASE("import_serf: notes the defaults that differ from Serf's") {
     const ImportResult made = imported({"{}"});
     settings_of(made);
     CHECK(has_note(made, "rpc_addr: by default, Serf serves RPC on 127.0.0.1:7373"));
@@ -170,18 +170,18 @@ TEST_CASE("what Serf serves or does unless it is told otherwise is said") {
     CHECK(has_note(imported({R"({"leave_on_terminate": false})"}),
                    "leave_on_terminate: Serf still leaves the cluster on SIGINT"));
     CHECK(has_note(imported({R"({"event_handlers": ["x"]})"}), "event_handlers: musterd.service"));
-    // A token alone is one for the usual address.
+    // A token without an address implies Serf's default address.
     CHECK(settings_of(imported({R"({"rpc_auth": "t"})"})).agent.api.rpc->to_string() ==
           "127.0.0.1:7373");
 }
 
-TEST_CASE("an agent that is told not to leave does not") {
+TEST_CASE("import_serf: preserves the choice not to leave on shutdown") {
     const ImportResult made =
         imported({R"({"leave_on_terminate": false, "skip_leave_on_interrupt": true})"});
     CHECK_FALSE(settings_of(made).service.leave_on_shutdown);
     CHECK_FALSE(has_note(made, "leave_on_terminate"));
     CHECK_FALSE(has_note(made, "skip_leave_on_interrupt"));
-    // As with Serf, false in a later file takes nothing back.
+    // As in Serf, false in a later file does not override true.
     CHECK(settings_of(
               imported({R"({"leave_on_terminate": true})", R"({"leave_on_terminate": false})"}))
               .service.leave_on_shutdown);
@@ -190,7 +190,7 @@ TEST_CASE("an agent that is told not to leave does not") {
               .service.leave_on_shutdown);
 }
 
-TEST_CASE("what Serf's agent refuses is refused") {
+TEST_CASE("import_serf: rejects files that Serf rejects") {
     const auto [text, error] = GENERATE(table<std::string, std::string>({
         {"[]", "1.json: must contain a JSON object"},
         {"{\n\"bind\": \"::1\",\n}",

@@ -1,4 +1,4 @@
-// How much of the past is kept, as a person says it.
+// Tests the journal's retention options.
 #include <catch2/catch.hpp>
 
 #include "daemon/config/load.h"
@@ -10,33 +10,33 @@ using Catch::Matchers::Contains;
 namespace {
 
 LoadedConfig load_with(const std::string& file) {
-    Environment surroundings;
-    surroundings.variable = [](const char*) { return static_cast<const char*>(nullptr); };
-    surroundings.read_file = [&](const std::string&) -> Result<std::string> { return file; };
-    surroundings.read_keyring = [](const std::string&) -> Result<swim::Keyring> {
+    Environment environment;
+    environment.variable = [](const char*) { return static_cast<const char*>(nullptr); };
+    environment.read_file = [&](const std::string&) -> Result<std::string> { return file; };
+    environment.read_keyring = [](const std::string&) -> Result<swim::Keyring> {
         return Error{"none"};
     };
-    surroundings.host_name = "host";
-    return load({"--config=m.toml"}, surroundings);
+    environment.host_name = "host";
+    return load({"--config=m.toml"}, environment);
 }
 
 }  // namespace
 
-TEST_CASE("the history is kept for a month, and in 64 MiB") {
+TEST_CASE("load: journal retention defaults to 30 days and 64 MiB") {
     const LoadedConfig loaded = load_with("");
     REQUIRE(loaded.errors.empty());
     CHECK(loaded.settings.agent.retention.keep == Duration(720h));
     CHECK(loaded.settings.agent.retention.max_size == 67108864);
 }
 
-TEST_CASE("how long and in how much is the file's to say") {
+TEST_CASE("load: reads the journal's age and size limits") {
     const LoadedConfig loaded = load_with("[journal]\nkeep = \"7d\"\nmax_size = 5000000000\n");
     REQUIRE(loaded.errors.empty());
     CHECK(loaded.settings.agent.retention.keep == Duration(168h));
     CHECK(loaded.settings.agent.retention.max_size == 5'000'000'000);
 }
 
-TEST_CASE("what cannot be kept is refused with its place") {
+TEST_CASE("load: rejects invalid journal limits with their location") {
     const auto [line, words] = GENERATE(table<const char*, const char*>({
         {"keep = \"0s\"", "keep: must be greater than 0"},
         {"keep = \"-1h\"", "keep"},

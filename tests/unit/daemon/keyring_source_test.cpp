@@ -1,4 +1,4 @@
-// Where keys come from, and what is said when two places differ.
+// Tests where keys are loaded from, and the warnings when two sources differ.
 #include "daemon/config/keyring_source.h"
 
 #include <catch2/catch.hpp>
@@ -20,12 +20,12 @@ swim::Keyring ring_of(std::string_view fills) {
     return out;
 }
 
-// Files by path, each a ring of keys of one letter; "!": one that cannot be read.
+// Fake keyring files by path. Each letter is one key, and "!" makes the file unreadable.
 struct Files {
     std::map<std::string, std::string> files;
     const char* credentials = nullptr;
 
-    Environment surroundings() const {
+    Environment environment() const {
         Environment all;
         all.variable = [this](const char* name) {
             return std::string_view(name) == "CREDENTIALS_DIRECTORY" ? credentials : nullptr;
@@ -50,58 +50,58 @@ Settings kept_in(const std::string& data_dir) {
 
 }  // namespace
 
-TEST_CASE("without a file and a credential there are no keys") {
+TEST_CASE("find_keys: finds no keys without a file or credential") {
     const Files none{{}, nullptr};
     Settings settings = kept_in("/state");
-    CHECK_FALSE(find_keys(settings, none.surroundings()));
+    CHECK_FALSE(find_keys(settings, none.environment()));
     CHECK(settings.agent.keyring.empty());
     CHECK(settings.agent.keyring_file.empty());
     CHECK_FALSE(settings.seeds_keyring);
 }
 
-TEST_CASE("the keyring in the state directory is used, and a credential like it says nothing") {
+TEST_CASE("find_keys: uses the stored keyring, with no warning if the credential matches") {
     const Files files{{{"/state/keyring", "ab"}, {"/given/keyring", "b"}},
                       GENERATE(static_cast<const char*>(nullptr), "/given", "/empty")};
     Settings settings = kept_in("/state");
-    CHECK_FALSE(find_keys(settings, files.surroundings()));
+    CHECK_FALSE(find_keys(settings, files.environment()));
     CHECK(settings.agent.keyring == ring_of("ab"));
     CHECK(settings.agent.keyring_file == "/state/keyring");
     CHECK_FALSE(settings.seeds_keyring);
     CHECK(settings.notes.empty());
 }
 
-TEST_CASE("a credential seeds the keyring at the first start") {
+TEST_CASE("find_keys: a credential seeds the keyring at the first start") {
     const Files files{{{"/given/keyring", "a"}}, "/given"};
     Settings settings = kept_in("/state");
-    CHECK_FALSE(find_keys(settings, files.surroundings()));
+    CHECK_FALSE(find_keys(settings, files.environment()));
     CHECK(settings.agent.keyring == ring_of("a"));
     CHECK(settings.agent.keyring_file == "/state/keyring");
     CHECK(settings.seeds_keyring);
     CHECK(settings.notes.empty());
 }
 
-TEST_CASE("a named file that is not there is seeded too") {
+TEST_CASE("find_keys: seeds a configured keyring file that is missing") {
     const Files files{{{"/given/keyring", "a"}}, "/given"};
     Settings settings = kept_in("/state");
     settings.agent.keyring_file = "/elsewhere/keys";
-    CHECK_FALSE(find_keys(settings, files.surroundings()));
+    CHECK_FALSE(find_keys(settings, files.environment()));
     CHECK(settings.agent.keyring_file == "/elsewhere/keys");
     CHECK(settings.seeds_keyring);
 }
 
-TEST_CASE("an agent that keeps nothing uses the credential each time") {
+TEST_CASE("find_keys: an ephemeral agent always uses the credential") {
     const Files files{{{"/given/keyring", "a"}}, "/given"};
     Settings settings = kept_in("");
-    CHECK_FALSE(find_keys(settings, files.surroundings()));
+    CHECK_FALSE(find_keys(settings, files.environment()));
     CHECK(settings.agent.keyring == ring_of("a"));
     CHECK(settings.agent.keyring_file.empty());
     CHECK_FALSE(settings.seeds_keyring);
 }
 
-TEST_CASE("a key of the credential that was rotated away is told, and not used") {
+TEST_CASE("find_keys: warns about and ignores a credential key that was rotated out") {
     const Files files{{{"/state/keyring", "cd"}, {"/given/keyring", "abc"}}, "/given"};
     Settings settings = kept_in("/state");
-    CHECK_FALSE(find_keys(settings, files.surroundings()));
+    CHECK_FALSE(find_keys(settings, files.environment()));
     CHECK(settings.agent.keyring == ring_of("cd"));
     CHECK_FALSE(settings.seeds_keyring);
     REQUIRE(settings.notes.size() == 1);
@@ -110,31 +110,31 @@ TEST_CASE("a key of the credential that was rotated away is told, and not used")
     CHECK_THAT(settings.notes[0], !Contains(key('a').base64()));
 }
 
-TEST_CASE("a credential that cannot be read matters only where it is needed") {
+TEST_CASE("find_keys: an unreadable credential is an error only if it is needed") {
     const Files needed{{{"/given/keyring", "!"}}, "/given"};
     Settings settings = kept_in("/state");
-    CHECK(find_keys(settings, needed.surroundings()));
+    CHECK(find_keys(settings, needed.environment()));
     const Files beside{{{"/state/keyring", "a"}, {"/given/keyring", "!"}}, "/given"};
     settings = kept_in("/state");
-    CHECK_FALSE(find_keys(settings, beside.surroundings()));
+    CHECK_FALSE(find_keys(settings, beside.environment()));
     CHECK(settings.agent.keyring == ring_of("a"));
     REQUIRE(settings.notes.size() == 1);
     CHECK_THAT(settings.notes[0], Contains("the systemd credential is ignored"));
 }
 
-TEST_CASE("a keyring that cannot be read is an error, whatever the credential has") {
+TEST_CASE("find_keys: an unreadable keyring is an error even with a credential") {
     const Files files{{{"/state/keyring", "!"}, {"/given/keyring", "a"}},
                       GENERATE(static_cast<const char*>(nullptr), "/given")};
     Settings settings = kept_in("/state");
-    CHECK(find_keys(settings, files.surroundings()));
+    CHECK(find_keys(settings, files.environment()));
     CHECK(settings.agent.keyring.empty());
 }
 
-TEST_CASE("a key of the configuration stands alone") {
+TEST_CASE("find_keys: a configured key overrides the keyring and the credential") {
     const Files files{{{"/state/keyring", "b"}, {"/given/keyring", "c"}}, "/given"};
     Settings settings = kept_in("/state");
     settings.agent.keyring = ring_of("a");
-    CHECK_FALSE(find_keys(settings, files.surroundings()));
+    CHECK_FALSE(find_keys(settings, files.environment()));
     CHECK(settings.agent.keyring == ring_of("a"));
     CHECK(settings.agent.keyring_file == "/state/keyring-3ba3f5f4");
     CHECK_FALSE(settings.seeds_keyring);
@@ -147,30 +147,30 @@ TEST_CASE("find_keys: rotated keys replace only the encrypt_key that they were r
     Settings same = kept_in("/state");
     same.agent.keyring = ring_of("a");
     Settings damaged = same;
-    CHECK_FALSE(find_keys(same, files.surroundings()));
+    CHECK_FALSE(find_keys(same, files.environment()));
     CHECK(same.agent.keyring == ring_of("bc"));
     REQUIRE(same.notes.size() == 1);
     CHECK_THAT(same.notes[0], Contains("encrypt_key has been rotated"));
 
     Settings changed = kept_in("/state");
     changed.agent.keyring = ring_of("d");
-    CHECK_FALSE(find_keys(changed, files.surroundings()));
+    CHECK_FALSE(find_keys(changed, files.environment()));
     CHECK(changed.agent.keyring == ring_of("d"));
     CHECK(changed.notes.empty());
 
     // Falling back to encrypt_key would bring back a key that was removed.
     files.files["/state/keyring-3ba3f5f4"] = "!";
-    CHECK(find_keys(damaged, files.surroundings()));
+    CHECK(find_keys(damaged, files.environment()));
 }
 
 TEST_CASE("find_keys: a directory that had keys starts without them only if that is allowed") {
     const Files files{{{"/state/encrypted", ""}}, nullptr};
     Settings settings = kept_in("/state");
-    const std::optional<Error> error = find_keys(settings, files.surroundings());
+    const std::optional<Error> error = find_keys(settings, files.environment());
     REQUIRE(error);
     CHECK_THAT(error->text, Contains("/state/keyring is missing") && Contains("allow_unencrypted"));
     settings.allow_unencrypted = true;
-    CHECK_FALSE(find_keys(settings, files.surroundings()));
+    CHECK_FALSE(find_keys(settings, files.environment()));
     CHECK(settings.agent.keyring.empty());
 }
 
@@ -180,7 +180,7 @@ TEST_CASE("find_keys: seeding the keyring of a directory that had keys counts as
     if (had_keys)
         files.files["/state/encrypted"] = "";
     Settings settings = kept_in("/state");
-    CHECK_FALSE(find_keys(settings, files.surroundings()));
+    CHECK_FALSE(find_keys(settings, files.environment()));
     CHECK(settings.seeds_keyring);
     CHECK(settings.agent.keyring_was_lost == had_keys);
 }

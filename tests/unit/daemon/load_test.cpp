@@ -1,4 +1,4 @@
-// The whole way from file, environment and flags to values, or to the words that say what is wrong.
+// Tests loading settings from the file, environment and flags, including error messages.
 #include "daemon/config/load.h"
 
 #include <catch2/catch.hpp>
@@ -14,37 +14,37 @@ namespace {
 
 struct World {
     std::map<std::string, std::string> variables;
-    std::string file;  // of the name m.toml
+    std::string file;  // the content of m.toml
     std::map<std::string, swim::Keyring> keyrings;
     bool is_root = false;
 
     LoadedConfig load(std::vector<std::string> arguments = {}) const {
         if (!file.empty())
             arguments.insert(arguments.begin(), "--config=m.toml");
-        Environment surroundings;
-        surroundings.variable = [this](const char* name) -> const char* {
+        Environment environment;
+        environment.variable = [this](const char* name) -> const char* {
             const auto found = variables.find(name);
             return found == variables.end() ? nullptr : found->second.c_str();
         };
-        surroundings.read_file = [this](const std::string& path) -> Result<std::string> {
+        environment.read_file = [this](const std::string& path) -> Result<std::string> {
             if (path != "m.toml" || file.empty())
                 return Error{"cannot read " + path};
             return file;
         };
-        surroundings.read_keyring = [this](const std::string& path) -> Result<swim::Keyring> {
+        environment.read_keyring = [this](const std::string& path) -> Result<swim::Keyring> {
             const auto found = keyrings.find(path);
             return found == keyrings.end() ? Result<swim::Keyring>(Error{path + ": no keyring"})
                                            : found->second;
         };
-        surroundings.variables = [this] {
+        environment.variables = [this] {
             std::vector<std::string> names;
             for (const auto& [name, value] : variables)
                 names.push_back(name);
             return names;
         };
-        surroundings.host_name = "host";
-        surroundings.is_root = is_root;
-        return muster::load(arguments, surroundings);
+        environment.host_name = "host";
+        environment.is_root = is_root;
+        return muster::load(arguments, environment);
     }
 
     Settings settings(std::vector<std::string> arguments = {}) const {
@@ -55,7 +55,7 @@ struct World {
         return loaded.settings;
     }
 
-    // All complaints, a line each.
+    // Returns all errors, one per line.
     std::string errors(std::vector<std::string> arguments = {}) const {
         std::string all;
         for (const std::string& error : load(std::move(arguments)).errors)
@@ -72,7 +72,7 @@ World with_file(std::string file) {
 
 }  // namespace
 
-TEST_CASE("without a word the defaults hold") {
+TEST_CASE("load: an empty configuration gives the defaults") {
     const Settings s = World{}.settings();
     CHECK(s.agent.node.swim.name == "host");
     CHECK(s.agent.bind == Endpoint().with_port(7946));
@@ -88,12 +88,12 @@ TEST_CASE("without a word the defaults hold") {
     CHECK(s.agent.node.swim.probe_interval == 1s);
 }
 
-TEST_CASE("state is kept where root says nothing else, and by nobody else unasked") {
+TEST_CASE("load: only root and systemd services have a default data directory") {
     World world;
     world.is_root = GENERATE(true, false);
     CHECK(world.settings().agent.data_dir == (world.is_root ? "/var/lib/muster" : ""));
     CHECK(world.settings({"--data-dir", "/d"}).agent.data_dir == "/d");
-    // A service has what systemd made for it, whoever it runs as.
+    // A service uses systemd's state directory, regardless of its user.
     world.variables["STATE_DIRECTORY"] = "/var/lib/service:/var/lib/other";
     CHECK(world.settings().agent.data_dir == "/var/lib/service");
     CHECK(world.settings({"--data-dir", "/d"}).agent.data_dir == "/d");
@@ -101,12 +101,12 @@ TEST_CASE("state is kept where root says nothing else, and by nobody else unaske
     CHECK(world.settings({"--ephemeral"}).agent.data_dir.empty());
     CHECK(world.settings({"--ephemeral"}).ephemeral);
     CHECK(world.settings().ephemeral == !world.is_root);
-    // A rehearsal keeps nothing, and its report is the same for everybody.
+    // A rehearsal stores nothing, and its report does not depend on the user.
     CHECK_FALSE(world.settings({"rehearse"}).ephemeral);
     CHECK(world.settings({"rehearse", "--ephemeral"}).ephemeral);
 }
 
-TEST_CASE("the socket's place is that of the user") {
+TEST_CASE("load: the default socket path depends on the user") {
     World world;
     world.variables["XDG_RUNTIME_DIR"] = "/run/user/7";
     CHECK(world.settings().agent.api.path == "/run/user/7/muster.sock");
@@ -117,7 +117,7 @@ TEST_CASE("the socket's place is that of the user") {
     CHECK(world.settings({"--api", "/y/b.sock"}).agent.api.path == "/y/b.sock");
 }
 
-TEST_CASE("the flag wins over the variable, and that over the file") {
+TEST_CASE("load: flags override variables, which override the file") {
     World world = with_file("node = \"of-file\"\nlog_level = \"warn\"\nlabel = \"of-file\"\n");
     world.variables["MUSTER_NODE"] = "of-variable";
     world.variables["MUSTER_LABEL"] = "of-variable";
@@ -127,7 +127,7 @@ TEST_CASE("the flag wins over the variable, and that over the file") {
     CHECK(s.log.level == LogLevel::Warn);
 }
 
-TEST_CASE("lists are replaced as a whole, tags one by one") {
+TEST_CASE("load: lists are replaced, and tags are merged by key") {
     World world = with_file(
         "join = [\"a\", \"b\"]\n[tags]\nrole = \"web\"\nzone = \"1\"\n\"with.dot\" = \"x=y\"\n");
     CHECK(world.settings().agent.seeds == std::vector<std::string>{"a", "b"});
@@ -144,7 +144,7 @@ TEST_CASE("lists are replaced as a whole, tags one by one") {
           cluster::Tags{{"a", "b=c"}, {"role", "web"}, {"with.dot", "x=y"}, {"zone", "3"}});
 }
 
-TEST_CASE("tags may be written as a table, by either name, or as a list") {
+TEST_CASE("load: accepts tags as a table under either name, or as a list") {
     const std::string text = GENERATE(as<std::string>{}, "[tag]\nk = \"v\"", "[tags]\nk = \"v\"",
                                       "tag = { k = \"v\" }", "tag = [\"k=v\"]");
     CHECK(with_file(text).settings().agent.node.tags == cluster::Tags{{"k", "v"}});
@@ -154,7 +154,7 @@ TEST_CASE("tags may be written as a table, by either name, or as a list") {
           cluster::Tags{{"voter", "b"}});
 }
 
-TEST_CASE("a profile is the ground on which the knobs stand, wherever either is written") {
+TEST_CASE("load: explicit options override the profile, whatever their source") {
     World world = with_file("[swim]\nprobe_timeout = \"700ms\"\n");
     const Settings s = world.settings({"--profile=wan"});
     CHECK(s.agent.node.swim.probe_timeout == 700ms);
@@ -162,7 +162,7 @@ TEST_CASE("a profile is the ground on which the knobs stand, wherever either is 
     CHECK(s.agent.node.swim.suspicion_mult == 6);
 }
 
-TEST_CASE("every knob has its key and its variable") {
+TEST_CASE("load: tunables can be set by key or by variable") {
     World world = with_file(
         "[swim]\nindirect_checks = 7\ncompression = false\npush_pull_interval = \"1m30s\"\n"
         "[cluster]\nforget_after = \"2d\"\nqueue_max = 99\n");
@@ -180,7 +180,7 @@ TEST_CASE("every knob has its key and its variable") {
     CHECK(s.agent.node.cluster.retry_max == 5min);
 }
 
-TEST_CASE("what is wrong in the file is said with file, line and key") {
+TEST_CASE("load: an error in the file names the file, line and key") {
     struct Row {
         const char* file;
         const char* error;
@@ -241,7 +241,7 @@ TEST_CASE("what is wrong in the file is said with file, line and key") {
     CHECK(with_file(row.file).errors() == row.error);
 }
 
-TEST_CASE("contradictions are said with the place of the one that was given") {
+TEST_CASE("load: a conflict is reported at the option that was set") {
     struct Row {
         const char* file;
         const char* error;
@@ -275,7 +275,7 @@ TEST_CASE("contradictions are said with the place of the one that was given") {
     CHECK(with_file(row.file).errors() == row.error);
 }
 
-TEST_CASE("what does not fit the wire is refused with its size") {
+TEST_CASE("load: rejects values over the wire limits and reports their size") {
     CHECK(World{}.errors({"--label", std::string(256, 'x')}) ==
           "--label: must be at most 255 bytes, got 256");
     CHECK(World{}.settings({"--label", std::string(255, 'x')}).agent.label.size() == 255);
@@ -287,7 +287,7 @@ TEST_CASE("what does not fit the wire is refused with its size") {
     CHECK_THAT(too_many_tags, Catch::StartsWith("--tag: ") && Catch::Contains("512"));
 }
 
-TEST_CASE("all that is wrong is said, not only the first thing") {
+TEST_CASE("load: reports all errors") {
     CHECK(with_file("nodee = 1\nbind = []\n[swim]\nprobe_interval = \"x\"\n").errors() ==
           "m.toml:1: unknown key 'nodee' (did you mean 'node'?)\n"
           "m.toml:2: bind must be a string, not a list\n"
@@ -295,21 +295,21 @@ TEST_CASE("all that is wrong is said, not only the first thing") {
           "1h30m)");
 }
 
-TEST_CASE("a file that cannot be read, or is no TOML, is refused") {
+TEST_CASE("load: rejects an unreadable file and invalid TOML") {
     CHECK(World{}.errors({"--config=other.toml"}) == "cannot read other.toml (see --config)");
     CHECK_THAT(with_file("node = \n").errors(), Catch::StartsWith("m.toml:1: invalid TOML: "));
     CHECK_THAT(with_file("\n\n[swim\n").errors(), Catch::StartsWith("m.toml:3: invalid TOML: "));
     CHECK_THAT(with_file("bind = i\n").errors(), Catch::EndsWith("saw 'i\\x0a'"));
 }
 
-TEST_CASE("the file may be named by a variable") {
+TEST_CASE("load: MUSTER_CONFIG selects the file") {
     World world;
     world.file = "node = \"of-file\"";
     world.variables["MUSTER_CONFIG"] = "m.toml";
     CHECK(world.settings().agent.node.swim.name == "of-file");
 }
 
-TEST_CASE("variables are refused by their names") {
+TEST_CASE("load: an error in a variable names the variable") {
     World world;
     world.variables["MUSTER_BIND"] = "10.0.1";
     world.variables["MUSTER_EPHEMERAL"] = "maybe";
@@ -319,10 +319,10 @@ TEST_CASE("variables are refused by their names") {
                    Catch::Contains("MUSTER_EPHEMERAL: must be true or false, got 'maybe'") &&
                    Catch::Contains(
                        "MUSTER_SWIM_GOSSIP_NODES: must be an integer from 1 to 64, got 'many'"));
-    // A key's other name is one here, too.
+    // A key's alias also works as a variable.
     world.variables = {{"MUSTER_TAGS", "a=1,b=2"}};
     CHECK(world.settings().agent.node.tags == cluster::Tags{{"a", "1"}, {"b", "2"}});
-    // Set to nothing is not set.
+    // An empty variable counts as unset.
     world.variables = {{"MUSTER_BIND", ""}};
     CHECK(world.errors().empty());
 }
@@ -338,11 +338,11 @@ TEST_CASE("load: warns if rpc_addr without a token exposes a key") {
     CHECK(with_file(key).load().warnings.empty());
 }
 
-TEST_CASE("a variable that is nearly an option's is told of, and no other") {
+TEST_CASE("load: warns about an unknown variable only if it resembles an option") {
     World world;
     world.variables = {{"MUSTER_ADVERTSE", "10.0.0.1"},
                        {"MUSTER_RPC_ADDR", "127.0.0.1:7373"},
-                       // What Kubernetes sets for a service of that name.
+                       // Kubernetes sets these for a service named muster.
                        {"MUSTER_PORT", "tcp://10.96.0.7:7946"},
                        {"MUSTER_PORT_7946_TCP_ADDR", "10.96.0.7"},
                        {"MUSTER_SERVICE_HOST", "10.96.0.7"},
@@ -352,7 +352,7 @@ TEST_CASE("a variable that is nearly an option's is told of, and no other") {
                                    "mean MUSTER_ADVERTISE?)"});
 }
 
-TEST_CASE("a wrong command line is said to be one") {
+TEST_CASE("load: reports command line errors") {
     struct Row {
         std::vector<std::string> arguments;
         const char* error;
@@ -383,13 +383,13 @@ TEST_CASE("a wrong command line is said to be one") {
     CHECK_THAT(World{}.errors(row.arguments), Catch::StartsWith(row.error));
 }
 
-TEST_CASE("a flag without its value is refused") {
+TEST_CASE("load: rejects a flag without its value") {
     const LoadedConfig loaded = World{}.load({"--bind"});
     REQUIRE(loaded.errors.size() == 1);
     CHECK(loaded.errors[0] == "--bind requires a value (see --help)");
 }
 
-TEST_CASE("of a place to keep state and the wish to keep none, the later word counts") {
+TEST_CASE("load: source precedence decides between data_dir and ephemeral") {
     World world = with_file("data_dir = \"/d\"\n");
     CHECK(world.settings({"--ephemeral"}).agent.data_dir.empty());
     world.file = "ephemeral = true\n";
@@ -397,22 +397,22 @@ TEST_CASE("of a place to keep state and the wish to keep none, the later word co
     CHECK_FALSE(world.settings({"--data-dir=/e"}).ephemeral);
 }
 
-TEST_CASE("what the command line wishes for") {
-    using Wish = LoadedConfig::Action;
-    CHECK(World{}.load().action == Wish::Run);
-    CHECK(World{}.load({"--validate"}).action == Wish::Validate);
-    CHECK(World{}.load({"--version"}).action == Wish::Version);
-    // Even where the rest is wrong.
+TEST_CASE("load: the command line selects the action") {
+    using Action = LoadedConfig::Action;
+    CHECK(World{}.load().action == Action::Run);
+    CHECK(World{}.load({"--validate"}).action == Action::Validate);
+    CHECK(World{}.load({"--version"}).action == Action::Version);
+    // --version ignores errors in other flags.
     CHECK(World{}.load({"--version", "--bind=a b"}).errors.empty());
     const LoadedConfig help = World{}.load({"--help"});
-    CHECK(help.action == Wish::Help);
+    CHECK(help.action == Action::Help);
     for (const Option& option : all_options()) {
         if (option.has_flag())
             CHECK_THAT(help.help, Catch::Contains(option.flag() + " "));
     }
 }
 
-TEST_CASE("keys come from a keyring or from a single key, by whatever name") {
+TEST_CASE("load: reads a keyring or a single key under any alias") {
     World world;
     world.keyrings["/k"] = test::ring_of("ab");
     CHECK(world.settings().agent.keyring.empty());
@@ -431,7 +431,7 @@ TEST_CASE("keys come from a keyring or from a single key, by whatever name") {
     CHECK(single.settings().agent.keyring_file.empty());
 }
 
-TEST_CASE("how strict an agent with keys is") {
+TEST_CASE("load: verify_incoming and verify_outgoing are on unless disabled") {
     CHECK(World{}.settings().agent.verify.incoming);
     CHECK(World{}.settings().agent.verify.outgoing);
     const Settings s =
@@ -440,7 +440,7 @@ TEST_CASE("how strict an agent with keys is") {
     CHECK_FALSE(s.agent.verify.outgoing);
 }
 
-TEST_CASE("keys that cannot be used are refused, and never repeated") {
+TEST_CASE("load: rejects invalid keys without printing them") {
     World world = with_file("encrypt_key = 'c2VjcmV0IHNlY3JldA=='");
     world.keyrings["/k"] = test::ring_of("a");
     CHECK(world.errors() == "m.toml:1: encrypt_key: key size must be 16, 24 or 32 bytes");

@@ -1,5 +1,4 @@
-// The manual of the configuration, muster.toml(5), says of each option what the code says: that it
-// is there, its default, and its range.
+// Checks that muster.toml(5) lists each option with the same default and range as the code.
 #include <catch2/catch.hpp>
 #include <fstream>
 #include <map>
@@ -15,7 +14,7 @@ using namespace muster;
 
 namespace {
 
-// By section ("" is the top of the file) and key: the lines below `.It Li KEY`.
+// The lines below each `.It Li KEY`, by section ("" is the top level) and key.
 using Manual = std::map<std::string, std::map<std::string, std::string>>;
 
 Manual read_manual() {
@@ -70,7 +69,7 @@ Settings defaults() {
 
 }  // namespace
 
-TEST_CASE("muster.toml(5) has every key, and no other") {
+TEST_CASE("muster.toml(5): lists exactly the keys that exist") {
     const Manual manual = read_manual();
     const std::vector<Option> options = all_options();
     std::set<std::string> sections;
@@ -81,7 +80,7 @@ TEST_CASE("muster.toml(5) has every key, and no other") {
         REQUIRE(manual.contains(section));
         CHECK(names_of(manual.at(section)) == names_of(options, section));
     }
-    // Their tables among the keys are keys like others.
+    // In these sections, nested tables are listed as ordinary keys.
     for (const auto& [section, table] :
          {std::pair{"ring", &ring_options()}, std::pair{"hook", &hook_options()},
           std::pair{"provide", &provide_options()}}) {
@@ -94,7 +93,7 @@ TEST_CASE("muster.toml(5) has every key, and no other") {
     CHECK(manual.size() == sections.size() + 3);
 }
 
-TEST_CASE("muster.toml(5) has the default and the range of each key") {
+TEST_CASE("muster.toml(5): states each key's default and range") {
     const Manual manual = read_manual();
     const Settings settings = defaults();
     for (const Option& option : all_options()) {

@@ -17,8 +17,9 @@ std::size_t count(std::string_view section) {
 
 }  // namespace
 
-// Whoever adds a field to one of the structs must name it here, and then meets the count.
-TEST_CASE("every knob of the two layers, and of the seal, can be configured") {
+// A new field in one of these structs breaks the structured binding. The count then checks that the
+// field has an option.
+TEST_CASE("all_options: covers every SWIM, cluster and encryption tunable") {
     swim::Config swim;
     auto& [name, advertise, bind_port, former, versions, tcp_timeout, indirect_checks,
            retransmit_mult, suspicion_mult, suspicion_max_timeout_mult, push_pull_interval,
@@ -53,7 +54,7 @@ TEST_CASE("every knob of the two layers, and of the seal, can be configured") {
     CHECK(&first_index == &cluster.first_index);
 }
 
-TEST_CASE("flag, variable and key say the same words") {
+TEST_CASE("all_options: an option's flag, variable and key have matching names") {
     const std::vector<Option> options = all_options();
     const Option* const rpc = find_option(options, "", "rpc_addr");
     REQUIRE(rpc != nullptr);
@@ -68,7 +69,7 @@ TEST_CASE("flag, variable and key say the same words") {
     CHECK(find_option(options, "", "tags") == find_option(options, "", "tag"));
 }
 
-TEST_CASE("no two options share a flag, a variable or a key") {
+TEST_CASE("all_options: no two options share a flag, a variable or a key") {
     std::set<std::string> words;
     for (const Option& option : all_options()) {
         CAPTURE(option.full_key());

@@ -21,7 +21,7 @@ LoadedConfig load_provides(const std::string& file) {
 
 }  // namespace
 
-TEST_CASE("[[provide]]: every key is read") {
+TEST_CASE("Provide tables: every key is read") {
     const LoadedConfig config = load_provides(R"(
 provide = [
   {name="web", port=80},
@@ -55,7 +55,7 @@ provide = [
     CHECK(config.entries.back().key == "provide.app");
 }
 
-TEST_CASE("[[provide]]: an error names the file, the line and the key") {
+TEST_CASE("Provide tables: an error names the file, the line and the key") {
     const std::string web = "[[provide]]\nname = 'web'\nport = 80\n";
     const auto [file, error] = GENERATE_COPY(table<std::string, std::string>({
         {"[[provide]]\nport = 1", "m.toml:1: provide '': name: is required"},

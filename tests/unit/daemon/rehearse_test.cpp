@@ -1,4 +1,4 @@
-// `musterd rehearse` from its flags to its JSON. What a rehearsal finds is tests/sim's.
+// Tests the flags and JSON output of `musterd rehearse`. tests/sim covers the simulation itself.
 #include "daemon/rehearse.h"
 
 #include <catch2/catch.hpp>
@@ -27,7 +27,7 @@ sim::Report run(std::size_t nodes, Duration probe_interval = 1s) {
 
 }  // namespace
 
-TEST_CASE("the command rehearse takes its own flags, and those of the configuration") {
+TEST_CASE("rehearse: accepts its own flags and configuration flags") {
     const FlagValues values =
         flags({"rehearse", "--config", "m.toml", "--nodes", "40", "--scenario", "lossy", "--seed=9",
                "--format=json", "--profile", "wan"});
@@ -42,12 +42,12 @@ TEST_CASE("the command rehearse takes its own flags, and those of the configurat
     CHECK(values.values[0].option->key == "profile");
 }
 
-TEST_CASE("without the command there is no rehearsal, and its flags are unknown") {
+TEST_CASE("rehearse: its flags are unknown without the command") {
     CHECK_FALSE(flags({"--node", "a"}).rehearsal);
     CHECK_FALSE(flags({"--nodes", "4"}).errors.empty());
 }
 
-TEST_CASE("the flags of a rehearsal that make no sense are refused") {
+TEST_CASE("rehearse: rejects invalid flags") {
     const auto arguments =
         GENERATE(values<std::vector<std::string>>({{"rehearse", "--nodes", "many"},
                                                    {"rehearse", "--nodes", "-4"},
@@ -58,7 +58,7 @@ TEST_CASE("the flags of a rehearsal that make no sense are refused") {
     CHECK_FALSE(flags(arguments).errors.empty());
 }
 
-TEST_CASE("a scenario that there is not is refused with a list of those that there are") {
+TEST_CASE("rehearse: rejects an unknown scenario and lists the valid ones") {
     const auto error = validate_rehearsal({.scenario = "earthquake"});
     REQUIRE(error);
     CHECK(error->text.starts_with("unknown scenario 'earthquake'; choose one of:\n  rol"));
@@ -69,7 +69,7 @@ TEST_CASE("a scenario that there is not is refused with a list of those that the
     CHECK(validate_rehearsal({})->text.starts_with("--scenario is required; choose one of:"));
 }
 
-TEST_CASE("too few members and too many are refused") {
+TEST_CASE("rehearse: rejects too few or too many members") {
     CHECK(validate_rehearsal({.scenario = "lossy", .nodes = 2})->text ==
           "--nodes: must be from 3 to 2000, got 2");
     CHECK(validate_rehearsal({.scenario = "lossy", .nodes = 2001}));
@@ -79,7 +79,7 @@ TEST_CASE("too few members and too many are refused") {
           "--nodes: must be at least the number of voters (5), got 4");
 }
 
-TEST_CASE("the JSON holds every figure of the report under its documented name") {
+TEST_CASE("rehearse: the JSON has every figure under its documented name") {
     const sim::Report report = run(10);
     const std::string text = to_json(report, 1234.5);
     CHECK(text.back() == '\n');
@@ -117,7 +117,7 @@ TEST_CASE("the JSON holds every figure of the report under its documented name")
     CHECK(json.size() == 15);
 }
 
-TEST_CASE("the JSON tells of the leader if there are voters") {
+TEST_CASE("rehearse: the JSON has leader figures if there are voters") {
     sim::Report report;
     report.leader = {.voters = 3, .changes = 2, .longest = 800ms, .total = 1250ms};
     CHECK(nlohmann::json::parse(to_json(report, 0))["leader"] ==
@@ -125,7 +125,7 @@ TEST_CASE("the JSON tells of the leader if there are voters") {
               {"voters", 3}, {"changes", 2}, {"without_s", 1.25}, {"without_longest_s", 0.8}});
 }
 
-TEST_CASE("what there is not is null in the JSON, not zero") {
+TEST_CASE("rehearse: missing figures are null in the JSON") {
     const auto json = nlohmann::json::parse(to_json(run(5, /*probe_interval=*/0s), 0));
     CHECK(json["detection"]["count"] == 0);
     CHECK(json["detection"]["median_ms"].is_null());

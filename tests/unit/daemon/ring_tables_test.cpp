@@ -1,4 +1,4 @@
-// [[ring]] in the configuration file: to settings, or to words with file, line and key.
+// Tests the parsing of [[ring]] tables, including error messages.
 #include <catch2/catch.hpp>
 
 #include "daemon/config/load.h"
@@ -10,19 +10,19 @@ using Catch::Matchers::Contains;
 namespace {
 
 LoadedConfig loaded(const std::string& file) {
-    Environment surroundings;
-    surroundings.variable = [](const char*) -> const char* { return nullptr; };
-    surroundings.read_file = [&file](const std::string&) -> Result<std::string> { return file; };
-    surroundings.read_keyring = [](const std::string&) -> Result<swim::Keyring> {
+    Environment environment;
+    environment.variable = [](const char*) -> const char* { return nullptr; };
+    environment.read_file = [&file](const std::string&) -> Result<std::string> { return file; };
+    environment.read_keyring = [](const std::string&) -> Result<swim::Keyring> {
         return Error{"no keyring"};
     };
-    surroundings.host_name = "host";
-    return load({"--config=m.toml"}, surroundings);
+    environment.host_name = "host";
+    return load({"--config=m.toml"}, environment);
 }
 
 }  // namespace
 
-TEST_CASE("rings are read in their order, with all of their keys") {
+TEST_CASE("Ring tables: all keys are read, and rings keep their order") {
     const LoadedConfig ok = loaded(
         "node = \"n\"\n"
         "[[ring]]\nname = \"cache\"\nfilter = { role = \"cache\", \"a\" = \"b=c\" }\nvnodes = 100\n"
@@ -48,7 +48,7 @@ TEST_CASE("rings are read in their order, with all of their keys") {
     CHECK(loaded("node = \"n\"\n").settings.agent.node.rings.empty());
 }
 
-TEST_CASE("what is wrong with a ring is said with file, line and key") {
+TEST_CASE("Ring tables: an error names the file, line and key") {
     const auto [file, words] = GENERATE(table<const char*, const char*>({
         {"[[ring]]\n", "m.toml:1: a [[ring]] needs a name"},
         {"\n[[ring]]\nname = []\n", "m.toml:3: ring.name must be a string, not a list"},
@@ -85,7 +85,7 @@ TEST_CASE("what is wrong with a ring is said with file, line and key") {
     CHECK_THAT(wrong.errors[0], Catch::Matchers::StartsWith(words));
 }
 
-TEST_CASE("all that is wrong is said, and too many rings are") {
+TEST_CASE("Ring tables: all errors are reported, including too many rings") {
     const LoadedConfig two =
         loaded("[[ring]]\nname = \"a\"\nvnodes = 0\n[[ring]]\nname = \"b c\"\n");
     REQUIRE(two.errors.size() == 2);
@@ -98,11 +98,11 @@ TEST_CASE("all that is wrong is said, and too many rings are") {
     CHECK(too_many.errors[0] == "m.toml:33: at most 16 rings are allowed, got 17");
 }
 
-TEST_CASE("the mark of muster is no tag that somebody can configure") {
+TEST_CASE("load: the muster tag is reserved") {
     const LoadedConfig wrong = loaded("[tag]\nmuster = \"1\"\n");
     REQUIRE(wrong.errors.size() == 1);
     CHECK_THAT(wrong.errors[0], Contains("the tag 'muster' is reserved for musterd itself"));
-    // Tags that fit by themselves, and not beside it.
+    // These tags fit only without the muster tag.
     const LoadedConfig large = loaded("[tag]\nt = \"" + std::string(500, 'x') + "\"\n");
     REQUIRE(large.errors.size() == 1);
     CHECK_THAT(large.errors[0], Contains("exceeds limit of 512 bytes by"));

@@ -1,4 +1,4 @@
-// What a service manager is told: by which socket, in which words, and when.
+// Tests the socket, content and timing of notifications to the service manager.
 #include "daemon/lifecycle/sd_notify.h"
 
 #include <sys/socket.h>
@@ -26,7 +26,7 @@ VariableLookup variables(const std::map<std::string, std::string>& all) {
     };
 }
 
-// Somebody who listens at an abstract name, or at a path.
+// A socket that listens on an abstract name or a path.
 class Listener {
 public:
     explicit Listener(std::string name) {
@@ -55,11 +55,11 @@ private:
 };
 
 AgentStatus three_alive() {
-    AgentStatus pulse;
-    pulse.alive = 3;
-    pulse.known = 3;
-    pulse.joined = true;
-    return pulse;
+    AgentStatus agent_status;
+    agent_status.alive = 3;
+    agent_status.known = 3;
+    agent_status.joined = true;
+    return agent_status;
 }
 
 TimePoint at(Duration time) {
@@ -68,7 +68,7 @@ TimePoint at(Duration time) {
 
 }  // namespace
 
-TEST_CASE("the watchdog counts for the process that it names") {
+TEST_CASE("sd_notify: the watchdog applies only to the process in WATCHDOG_PID") {
     const auto [usec, pid, expected] =
         GENERATE(table<const char*, const char*, std::optional<Duration>>({
             {"30000000", "77", 30s},
@@ -91,7 +91,7 @@ TEST_CASE("the watchdog counts for the process that it names") {
     CHECK(watchdog_timeout(variables(all), 77) == expected);
 }
 
-TEST_CASE("a message goes as one datagram to an abstract name, and to a path") {
+TEST_CASE("NotifySocket: sends one datagram to an abstract name or a path") {
     const std::string path = "/tmp/muster-notify-" + std::to_string(getpid());
     const std::string name = GENERATE_COPY("@muster-notify-" + std::to_string(getpid()), path);
     unlink(path.c_str());
@@ -105,7 +105,7 @@ TEST_CASE("a message goes as one datagram to an abstract name, and to a path") {
     unlink(path.c_str());
 }
 
-TEST_CASE("without a manager nothing is sent, and one that is gone is no error") {
+TEST_CASE("NotifySocket: tolerates an unset or missing service manager") {
     const std::string too_long = "/" + std::string(200, 'x');
     for (const char* const none :
          {static_cast<const char*>(nullptr), "", "relative", too_long.c_str()}) {
@@ -116,41 +116,42 @@ TEST_CASE("without a manager nothing is sent, and one that is gone is no error")
     CHECK_FALSE(NotifySocket("@nobody-listens-here").send("READY=1"));
 }
 
-TEST_CASE("the status says how many are there, who leads, and whether a quorum is") {
-    AgentStatus pulse;
-    pulse.alive = 1;
-    pulse.known = 1;
-    CHECK(status_text(pulse) == "1 member alive");
-    pulse.known = 4;
-    pulse.mode = election::Mode::View;
-    pulse.leader = "n1";
-    CHECK(status_text(pulse) == "1 member alive, 3 unreachable; leader n1, not fenced");
-    pulse.alive = 4;
-    pulse.mode = election::Mode::Quorum;
-    pulse.term = 7;
-    pulse.voters_needed = 2;
-    pulse.voters_reachable = 3;
-    CHECK(status_text(pulse) == "4 members alive; leader n1, term 7; 3 voters reachable, 2 needed");
-    pulse.leader.reset();
-    pulse.voters_reachable = 1;
-    CHECK(status_text(pulse) == "4 members alive; no leader; 1 voters reachable, 2 needed");
+TEST_CASE("status_text: reports the member count, leader and quorum") {
+    AgentStatus agent_status;
+    agent_status.alive = 1;
+    agent_status.known = 1;
+    CHECK(status_text(agent_status) == "1 member alive");
+    agent_status.known = 4;
+    agent_status.mode = election::Mode::View;
+    agent_status.leader = "n1";
+    CHECK(status_text(agent_status) == "1 member alive, 3 unreachable; leader n1, not fenced");
+    agent_status.alive = 4;
+    agent_status.mode = election::Mode::Quorum;
+    agent_status.term = 7;
+    agent_status.voters_needed = 2;
+    agent_status.voters_reachable = 3;
+    CHECK(status_text(agent_status) ==
+          "4 members alive; leader n1, term 7; 3 voters reachable, 2 needed");
+    agent_status.leader.reset();
+    agent_status.voters_reachable = 1;
+    CHECK(status_text(agent_status) == "4 members alive; no leader; 1 voters reachable, 2 needed");
 }
 
-TEST_CASE("a name cannot write another line of the message") {
-    AgentStatus pulse = three_alive();
-    pulse.mode = election::Mode::View;
-    pulse.leader = "n1\nREADY=1";
-    CHECK(status_text(pulse).find('\n') == std::string::npos);
+TEST_CASE("status_text: a member name cannot inject a line") {
+    AgentStatus agent_status = three_alive();
+    agent_status.mode = election::Mode::View;
+    agent_status.leader = "n1\nREADY=1";
+    CHECK(status_text(agent_status).find('\n') == std::string::npos);
 }
 
-TEST_CASE("ready when another member was met") {
+TEST_CASE("StatusReporter: reports ready after joining") {
     StatusReporter reports({.ready_timeout = 10s, .watchdog = {}}, at(0s));
     CHECK(reports.starting() == "EXTEND_TIMEOUT_USEC=30000000");
-    AgentStatus pulse = three_alive();
-    pulse.alive = pulse.known = 1;
-    pulse.joined = false;
-    CHECK(reports.next(at(0s), pulse) == "STATUS=1 member alive; joining the cluster");
-    CHECK(reports.next(at(9900ms), pulse).empty());
+    AgentStatus agent_status = three_alive();
+    agent_status.alive = agent_status.known = 1;
+    agent_status.joined = false;
+    CHECK(reports.next(at(0s), agent_status) == "STATUS=1 member alive; joining the cluster");
+    CHECK(reports.next(at(9900ms), agent_status).empty());
     CHECK(reports.poll_interval() <= 100ms);
     CHECK(reports.next(at(9950ms), three_alive()) == "READY=1\nSTATUS=3 members alive");
     CHECK(reports.ready());
@@ -159,57 +160,57 @@ TEST_CASE("ready when another member was met") {
     CHECK(reports.next(at(20s), three_alive()).empty());
 }
 
-TEST_CASE("ready after its time, though nobody was met") {
+TEST_CASE("StatusReporter: reports ready after the timeout even without a join") {
     StatusReporter reports({.ready_timeout = 10s, .watchdog = {}}, at(0s));
-    AgentStatus pulse = three_alive();
-    pulse.joined = false;
-    CHECK_THAT(reports.next(at(9999ms), pulse), !Contains("READY"));
-    CHECK_THAT(reports.next(at(10s), pulse), Contains("READY=1"));
+    AgentStatus agent_status = three_alive();
+    agent_status.joined = false;
+    CHECK_THAT(reports.next(at(9999ms), agent_status), !Contains("READY"));
+    CHECK_THAT(reports.next(at(10s), agent_status), Contains("READY=1"));
     CHECK(reports.ready_alone());
-    CHECK_THAT(reports.next(at(12s), pulse), !Contains("READY"));
+    CHECK_THAT(reports.next(at(12s), agent_status), !Contains("READY"));
 }
 
-TEST_CASE("the status is told when it changes, and once a second") {
+TEST_CASE("StatusReporter: sends status changes at most once a second") {
     StatusReporter reports({.ready_timeout = 10s, .watchdog = {}}, at(0s));
-    AgentStatus pulse = three_alive();
-    CHECK_THAT(reports.next(at(0s), pulse), Contains("STATUS=3 members"));
-    pulse.alive = 2;
-    CHECK(reports.next(at(999ms), pulse).empty());
-    CHECK(reports.next(at(1s), pulse) == "STATUS=2 members alive, 1 unreachable");
-    CHECK(reports.next(at(5s), pulse).empty());
+    AgentStatus agent_status = three_alive();
+    CHECK_THAT(reports.next(at(0s), agent_status), Contains("STATUS=3 members"));
+    agent_status.alive = 2;
+    CHECK(reports.next(at(999ms), agent_status).empty());
+    CHECK(reports.next(at(1s), agent_status) == "STATUS=2 members alive, 1 unreachable");
+    CHECK(reports.next(at(5s), agent_status).empty());
     reports.on_send_failed();
-    CHECK(reports.next(at(6s), pulse) == "READY=1\nSTATUS=2 members alive, 1 unreachable");
+    CHECK(reports.next(at(6s), agent_status) == "READY=1\nSTATUS=2 members alive, 1 unreachable");
 }
 
-TEST_CASE("the watchdog is fed at half its time, while what is due is done") {
+TEST_CASE("StatusReporter: pings the watchdog at half its period unless work is overdue") {
     StatusReporter reports({.ready_timeout = 0s, .watchdog = 4s}, at(0s));
-    AgentStatus pulse = three_alive();
-    CHECK(reports.next(at(0s), pulse) == "READY=1\nSTATUS=3 members alive\nWATCHDOG=1");
+    AgentStatus agent_status = three_alive();
+    CHECK(reports.next(at(0s), agent_status) == "READY=1\nSTATUS=3 members alive\nWATCHDOG=1");
     CHECK(reports.poll_interval() == 1s);
-    CHECK(reports.next(at(1s), pulse).empty());
-    CHECK(reports.next(at(2s), pulse) == "WATCHDOG=1");
-    pulse.overdue = 2s;
-    CHECK(reports.next(at(4s), pulse).empty());
-    CHECK(reports.next(at(5s), pulse).empty());
-    pulse.overdue = 1999ms;
-    CHECK(reports.next(at(6s), pulse) == "WATCHDOG=1");
+    CHECK(reports.next(at(1s), agent_status).empty());
+    CHECK(reports.next(at(2s), agent_status) == "WATCHDOG=1");
+    agent_status.overdue = 2s;
+    CHECK(reports.next(at(4s), agent_status).empty());
+    CHECK(reports.next(at(5s), agent_status).empty());
+    agent_status.overdue = 1999ms;
+    CHECK(reports.next(at(6s), agent_status) == "WATCHDOG=1");
 }
 
-TEST_CASE("a short watchdog is asked about more often") {
+TEST_CASE("StatusReporter: polls more often for a short watchdog period") {
     const StatusReporter reports({.ready_timeout = 0s, .watchdog = 600ms}, at(0s));
     CHECK(reports.poll_interval() <= 300ms);
 }
 
-TEST_CASE("a reload begins with its time, and ends with ready") {
+TEST_CASE("StatusReporter: a reload starts with a timestamp and ends with READY") {
     StatusReporter reports({.ready_timeout = 0s, .watchdog = {}}, at(0s));
-    const AgentStatus pulse = three_alive();
-    CHECK_THAT(reports.next(at(0s), pulse), Contains("READY=1"));
+    const AgentStatus agent_status = three_alive();
+    CHECK_THAT(reports.next(at(0s), agent_status), Contains("READY=1"));
     CHECK(reports.reloading(1234567) == "RELOADING=1\nMONOTONIC_USEC=1234567");
-    CHECK(reports.next(at(1s), pulse) == "READY=1");
-    CHECK(reports.next(at(2s), pulse).empty());
+    CHECK(reports.next(at(1s), agent_status) == "READY=1");
+    CHECK(reports.next(at(2s), agent_status).empty());
 }
 
-TEST_CASE("the end is told once, and nothing after it") {
+TEST_CASE("StatusReporter: sends STOPPING once, and nothing afterwards") {
     StatusReporter reports({.ready_timeout = 0s, .watchdog = 4s}, at(0s));
     CHECK(reports.stopping(11s) ==
           "STOPPING=1\nSTATUS=shutting down\nEXTEND_TIMEOUT_USEC=31000000");
@@ -217,23 +218,23 @@ TEST_CASE("the end is told once, and nothing after it") {
     CHECK(reports.next(at(8s), three_alive()).empty());
 }
 
-TEST_CASE("a service waits ten seconds for others, and leaves when it is ended") {
-    Environment surroundings;
+TEST_CASE("load: by default a service waits 10 s for peers and leaves on shutdown") {
+    Environment environment;
     std::string file;
-    surroundings.variable = [](const char*) { return static_cast<const char*>(nullptr); };
-    surroundings.read_file = [&](const std::string&) -> Result<std::string> { return file; };
-    surroundings.read_keyring = [](const std::string&) -> Result<swim::Keyring> {
+    environment.variable = [](const char*) { return static_cast<const char*>(nullptr); };
+    environment.read_file = [&](const std::string&) -> Result<std::string> { return file; };
+    environment.read_keyring = [](const std::string&) -> Result<swim::Keyring> {
         return Error{"none"};
     };
-    surroundings.host_name = "host";
-    const LoadedConfig usual = load({"--config=m.toml"}, surroundings);
+    environment.host_name = "host";
+    const LoadedConfig usual = load({"--config=m.toml"}, environment);
     CHECK(usual.settings.service.ready_timeout == Duration(10s));
     CHECK(usual.settings.service.leave_on_shutdown);
     file = "[service]\nready_timeout = \"0s\"\nleave_on_shutdown = false\n";
-    const LoadedConfig other = load({"--config=m.toml"}, surroundings);
+    const LoadedConfig other = load({"--config=m.toml"}, environment);
     REQUIRE(other.errors.empty());
     CHECK(other.settings.service.ready_timeout == Duration(0s));
     CHECK_FALSE(other.settings.service.leave_on_shutdown);
     file = "[service]\nleave_on_shutdwn = false\n";
-    CHECK_THAT(load({"--config=m.toml"}, surroundings).errors.at(0), Contains("leave_on_shutdown"));
+    CHECK_THAT(load({"--config=m.toml"}, environment).errors.at(0), Contains("leave_on_shutdown"));
 }

@@ -11,7 +11,7 @@ constexpr auto restart = ShutdownRequest::Restart;
 
 }  // namespace
 
-TEST_CASE("signals: what a process that is asked to end does, by what it does already") {
+TEST_CASE("ShutdownMode: the next mode depends on the request and the current mode") {
     const auto [before, wish, leaves, after] =
         GENERATE(table<ShutdownMode, ShutdownRequest, bool, ShutdownMode>({
             {ShutdownMode::None, end, true, ShutdownMode::Leave},

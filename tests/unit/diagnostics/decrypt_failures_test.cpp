@@ -34,7 +34,7 @@ Texts info_warnings(const diagnostics::DecryptFailures& table, TimePoint now,
 
 }  // namespace
 
-TEST_CASE("a member whose packets cannot be opened is named, with how many") {
+TEST_CASE("DecryptFailures: a warning names the member and the packet count") {
     diagnostics::DecryptFailures table;
     for (int i = 0; i < 5; ++i)
         table.record_failure(start, at("10.0.0.7"));
@@ -51,14 +51,14 @@ TEST_CASE("a member whose packets cannot be opened is named, with how many") {
     CHECK(info_warnings(table, start + 1s, {}).empty());
 }
 
-TEST_CASE("who can be opened again, or is quiet for long, is forgotten") {
+TEST_CASE("DecryptFailures: forgets a sender after a success or the TTL") {
     diagnostics::DecryptFailures table;
     const std::vector<MemberView> members{member("n3", at("10.0.0.7"))};
     table.record_failure(start, at("10.0.0.7"));
     CHECK(info_warnings(table, start + diagnostics::decrypt_failure_ttl, members).size() == 1);
     CHECK(info_warnings(table, start + diagnostics::decrypt_failure_ttl + 1s, members).empty());
 
-    // Counted afresh afterwards.
+    // The count restarts after expiry.
     table.record_failure(start + 1h, at("10.0.0.7"));
     CHECK(info_warnings(table, start + 1h, members)[0].starts_with("1 packet from"));
 
@@ -68,7 +68,7 @@ TEST_CASE("who can be opened again, or is quiet for long, is forgotten") {
     CHECK(table.empty());
 }
 
-TEST_CASE("forged addresses drive out the quietest, and take no more room") {
+TEST_CASE("DecryptFailures: a full table evicts the least active sender") {
     diagnostics::DecryptFailures table;
     const auto is_there = [&](const Endpoint& from) {
         return std::any_of(table.senders().begin(), table.senders().end(),

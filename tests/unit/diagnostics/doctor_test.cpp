@@ -21,7 +21,7 @@ diagnostics::Facts healthy() {
     return facts;
 }
 
-// The only one that these facts lead to.
+// Returns the finding for `facts`, and requires that there is exactly one.
 api::Finding only(const diagnostics::Facts& facts) {
     const auto all = diagnostics::diagnose(facts);
     for (const api::Finding& each : all)
@@ -32,8 +32,7 @@ api::Finding only(const diagnostics::Facts& facts) {
 
 }  // namespace
 
-TEST_CASE(
-    "a capped receive buffer is reported once packets are dropped or the cluster outgrows it") {
+TEST_CASE("diagnose: reports a capped receive buffer after drops or in a large cluster") {
     diagnostics::Facts facts = healthy();
     facts.socket.requested_buffer = 2097152;
     facts.socket.granted_buffer = 212992;
@@ -55,7 +54,7 @@ TEST_CASE(
     CHECK_THAT(only(facts).remedy, Contains("floods UDP port 7946") && !Contains("rmem_max"));
 }
 
-TEST_CASE("repeated send errors are reported with their cause") {
+TEST_CASE("diagnose: repeated send errors are reported with their cause") {
     diagnostics::Facts facts = healthy();
     facts.socket.send_error = "sending to 10.0.0.2:7946 failed: network is unreachable";
     facts.socket.send_advice = "check the route";
@@ -66,7 +65,7 @@ TEST_CASE("repeated send errors are reported with their cause") {
     CHECK(only(facts).remedy == "check the route");
 }
 
-TEST_CASE("nothing is found about a healthy agent, nor about one that lost a packet or two") {
+TEST_CASE("diagnose: reports nothing for a healthy agent or minor packet loss") {
     CHECK(diagnostics::diagnose(healthy()).empty());
     CHECK(diagnostics::diagnose({}).empty());
     diagnostics::Facts facts = healthy();
@@ -78,7 +77,7 @@ TEST_CASE("nothing is found about a healthy agent, nor about one that lost a pac
     CHECK(diagnostics::diagnose(facts).empty());
 }
 
-TEST_CASE("the loss of large packets leads to the next smaller packet budget") {
+TEST_CASE("diagnose: suggests a smaller packet budget if large packets are lost") {
     diagnostics::Facts facts = healthy();
     facts.large_packet_loss = {"web-1", 1024, 1400};
     CHECK(only(facts).evidence == "web-1 answered every ping of 1024 bytes and none of 1400");
@@ -87,7 +86,7 @@ TEST_CASE("the loss of large packets leads to the next smaller packet budget") {
     CHECK_THAT(only(facts).remedy, Contains("packet_budget = 1024"));
 }
 
-TEST_CASE("an agent that is alone says why") {
+TEST_CASE("diagnose: reports why an agent is alone") {
     diagnostics::Facts facts = healthy();
     facts.unreachable_seeds = {"10.0.0.9:7946: connection refused"};
     CHECK_THAT(only(facts).finding, !Contains("alone"));
@@ -101,7 +100,7 @@ TEST_CASE("an agent that is alone says why") {
     CHECK_THAT(only(facts).remedy, Contains("muster join ADDRESS"));
 }
 
-TEST_CASE("a name server that does not answer takes no member away") {
+TEST_CASE("diagnose: a DNS failure does not imply that the agent is alone") {
     diagnostics::Facts facts = healthy();
     facts.unresolved_seeds = {"n2: Host not found"};
     CHECK(only(facts).finding == "a seed's name cannot be resolved");
@@ -110,7 +109,7 @@ TEST_CASE("a name server that does not answer takes no member away") {
     CHECK_THAT(only(facts).finding, Contains("alone"));
 }
 
-TEST_CASE("an agent that takes another host's address for its own finds it") {
+TEST_CASE("diagnose: reports an advertised address that belongs to another host") {
     diagnostics::Facts facts = healthy();
     facts.own_seed = "10.0.0.1:7946";
     CHECK(only(facts).finding == "this agent is alone: every seed is its own advertised address");
@@ -122,7 +121,7 @@ TEST_CASE("an agent that takes another host's address for its own finds it") {
     CHECK(only(facts).evidence == "10.0.0.1:17946");
 }
 
-TEST_CASE("UDP that is blocked, and loss one way") {
+TEST_CASE("diagnose: reports blocked UDP and one-way loss") {
     diagnostics::Facts facts = healthy();
     facts.paths.streamed = 5;
     const api::Finding blocked = only(facts);
@@ -138,12 +137,12 @@ TEST_CASE("UDP that is blocked, and loss one way") {
     CHECK_THAT(lossy.remedy, Contains("asymmetric routes"));
     facts.paths = {.others = 1, .responded = 1, .relayed = 0, .streamed = 1};
     CHECK_THAT(only(facts).evidence, Contains("1 of 1 member answered"));
-    // One of two is the other's trouble.
+    // If only one of two peers is affected, the problem may be that peer's.
     facts.paths = {.others = 2, .responded = 2, .relayed = 0, .streamed = 1};
     CHECK(diagnostics::diagnose(facts).empty());
     facts.paths = {.others = 2, .responded = 2, .relayed = 1, .streamed = 0};
     CHECK(diagnostics::diagnose(facts).empty());
-    // And who has hardly begun to look does not know.
+    // Too few peers have been probed to draw a conclusion.
     facts.paths = {.others = 2, .responded = 1, .relayed = 0, .streamed = 1};
     CHECK(diagnostics::diagnose(facts).empty());
     facts.paths = {.others = 200, .responded = 4, .relayed = 0, .streamed = 4};
@@ -152,7 +151,7 @@ TEST_CASE("UDP that is blocked, and loss one way") {
     CHECK_FALSE(diagnostics::diagnose(facts).empty());
 }
 
-TEST_CASE("suspicions of ourselves, with and without deafness of our own") {
+TEST_CASE("diagnose: reports repeated suspicions, with and without inbound loss") {
     diagnostics::Facts facts = healthy();
     facts.recent.refutations = 3;
     facts.recent.probes_failed = 4;
@@ -167,17 +166,17 @@ TEST_CASE("suspicions of ourselves, with and without deafness of our own") {
     CHECK(only(facts).finding == "other members keep suspecting this agent");
 }
 
-TEST_CASE("many probes that fail") {
+TEST_CASE("diagnose: reports a high rate of failed probes") {
     diagnostics::Facts facts = healthy();
     facts.recent.probes_failed = 100;
     CHECK(only(facts).finding == "many of this agent's probes fail");
     CHECK(only(facts).evidence == "100 of 300 probes failed recently");
     facts.recent.probes = 19;
     facts.recent.probes_failed = 19;
-    CHECK(diagnostics::diagnose(facts).empty());  // too few to say anything
+    CHECK(diagnostics::diagnose(facts).empty());  // the sample is too small
 }
 
-TEST_CASE("user events that came too late") {
+TEST_CASE("diagnose: reports missed user events") {
     diagnostics::Facts facts = healthy();
     facts.recent.missed_events = 7;
     CHECK(only(facts).evidence ==
@@ -193,7 +192,7 @@ TEST_CASE("doctor: rpc_addr without a token exposes the cluster key") {
     CHECK_THAT(diagnostics::warnings(facts).at(0), Contains("rpc_auth"));
 }
 
-TEST_CASE("stalls of our own") {
+TEST_CASE("diagnose: reports local stalls") {
     diagnostics::Facts facts = healthy();
     facts.recent.stalls = 3;
     CHECK(only(facts).finding == "this agent has stalled");
@@ -204,7 +203,7 @@ TEST_CASE("stalls of our own") {
     CHECK_THAT(only(facts).remedy, Contains("CPUQuota"));
 }
 
-TEST_CASE("a bad health score") {
+TEST_CASE("diagnose: reports a bad health score") {
     diagnostics::Facts facts = healthy();
     facts.health = 2;
     CHECK(only(facts).finding == "this agent's health score is 2 (0 is healthy)");
@@ -219,7 +218,7 @@ TEST_CASE("doctor: reports that this agent is held out, why and by whom") {
     CHECK_THAT(only(facts).remedy, Contains("ends in 25s") && Contains("muster release"));
 }
 
-TEST_CASE("members that are missing") {
+TEST_CASE("diagnose: reports that most members are unreachable") {
     diagnostics::Facts facts = healthy();
     facts.missing_since = "3 of 10 known members reachable since 03:12";
     CHECK(only(facts).finding == "fewer than half of the known members are reachable");
@@ -227,7 +226,7 @@ TEST_CASE("members that are missing") {
     CHECK_THAT(only(facts).remedy, Contains("muster force-leave"));
 }
 
-TEST_CASE("packets that no key opens, of each sender") {
+TEST_CASE("diagnose: reports decryption failures for each sender") {
     diagnostics::Facts facts = healthy();
     facts.decrypt_failures = {{"10.0.0.7 (n3)", 5}};
     CHECK(only(facts).finding == "packets from 10.0.0.7 (n3) cannot be decrypted");
@@ -239,14 +238,14 @@ TEST_CASE("packets that no key opens, of each sender") {
           "1 packet matched no key in this agent's keyring");
 }
 
-TEST_CASE("an address that may not be reachable") {
+TEST_CASE("diagnose: reports an advertised address that may be unreachable") {
     diagnostics::Facts facts = healthy();
     facts.advertise_warning = "advertising 127.0.0.1: only this host reaches it";
     CHECK(only(facts).evidence == facts.advertise_warning);
     CHECK_THAT(only(facts).remedy, Contains("--advertise"));
 }
 
-TEST_CASE("two clusters of voters") {
+TEST_CASE("diagnose: reports a second voter set") {
     diagnostics::Facts facts = healthy();
     facts.other_clusters = {"a voter set led by n9 in term 4"};
     CHECK(only(facts).finding == "the members have more than one voter set");
@@ -261,7 +260,7 @@ TEST_CASE("doctor: reports a command that has a standby but does not run on the 
     CHECK_THAT(only(facts).remedy, Contains("on n1, or run muster leader transfer n2"));
 }
 
-TEST_CASE("voters that cannot elect a leader") {
+TEST_CASE("diagnose: reports that the voters cannot elect a leader") {
     diagnostics::Facts facts = healthy();
     facts.no_leader = {"03:12", {"n2", "n3"}, 3, "1 of 3 voters reachable"};
     CHECK(only(facts).finding == "no leader can be elected: too many voters are unreachable");
@@ -273,7 +272,7 @@ TEST_CASE("voters that cannot elect a leader") {
     CHECK(only(facts).evidence == "not founded yet: 2 of 3 voters are there (since 03:12)");
 }
 
-TEST_CASE("streams that fail while packets come through") {
+TEST_CASE("diagnose: reports that TCP fails while UDP works") {
     diagnostics::Facts facts = healthy();
     facts.recent.push_pulls = 12;
     facts.recent.push_pulls_failed = 7;
@@ -285,7 +284,7 @@ TEST_CASE("streams that fail while packets come through") {
     CHECK(diagnostics::diagnose(facts).empty());
 }
 
-TEST_CASE("members of a family of addresses that is not bound here") {
+TEST_CASE("diagnose: reports members in an address family that is not bound") {
     diagnostics::Facts facts = healthy();
     facts.other_family_members = {"n2 at [fd07::1]:7946", "n3 at [fd07::2]:7946"};
     CHECK(only(facts).finding ==
@@ -310,7 +309,7 @@ TEST_CASE("diagnose: a dual-stack agent reports the address family that its host
     CHECK(diagnostics::diagnose(facts).size() == 2);
 }
 
-TEST_CASE("a voter that is missing") {
+TEST_CASE("diagnose: reports an unreachable voter") {
     diagnostics::Facts facts = healthy();
     facts.reduced_quorum = {"03:12", {"n3"}, 3, 2};
     CHECK(only(facts).finding == "1 voter is unreachable: one more failure loses the quorum");
@@ -323,7 +322,7 @@ TEST_CASE("a voter that is missing") {
     CHECK(only(facts).finding == "2 voters are unreachable");
 }
 
-TEST_CASE("names that two hosts have") {
+TEST_CASE("diagnose: reports name conflicts") {
     diagnostics::Facts facts = healthy();
     facts.conflicts = {{"n3", "10.0.0.3:7946", "10.0.0.9:7946", false}};
     CHECK(only(facts).finding == "two hosts use the name n3");
@@ -333,7 +332,7 @@ TEST_CASE("names that two hosts have") {
     CHECK(only(facts).finding == "another host uses this agent's name, n3");
 }
 
-TEST_CASE("a wall clock that was stepped") {
+TEST_CASE("diagnose: reports a wall clock step") {
     diagnostics::Facts facts = healthy();
     facts.clock_step = 90s;
     CHECK(only(facts).evidence == "it jumped forward by 1m30s in the last hour");
@@ -341,7 +340,7 @@ TEST_CASE("a wall clock that was stepped") {
     CHECK(only(facts).evidence == "it jumped back by 2s in the last hour");
 }
 
-TEST_CASE("what cannot be written") {
+TEST_CASE("diagnose: reports write failures") {
     diagnostics::Facts facts = healthy();
     facts.store_error = "cannot write /d/state.db: disk full";
     CHECK(only(facts).finding == "this agent cannot save its state");
@@ -360,7 +359,7 @@ TEST_CASE("what cannot be written") {
     CHECK(only(facts).evidence == "1 line dropped recently");
 }
 
-TEST_CASE("a hook that is stopped, has set events aside or lost some is found, with its reason") {
+TEST_CASE("diagnose: reports a hook that is stopped, has dead letters or missed events") {
     diagnostics::Facts facts = healthy();
     facts.hooks.resize(2);
     facts.hooks[0].name = "fine";
@@ -375,19 +374,19 @@ TEST_CASE("a hook that is stopped, has set events aside or lost some is found, w
         CHECK(only(facts).finding == "hook page is stopped because it keeps failing");
         CHECK(only(facts).evidence == "exit status 3; 4 events queued");
     }
-    SECTION("set aside") {
+    SECTION("dead letters") {
         bad.dead = 1;
         CHECK(only(facts).evidence == "1 event failed on every attempt; last error: exit status 3");
         bad.last_why.clear();  // the agent was restarted since
         CHECK(only(facts).evidence == "1 event failed on every attempt");
     }
-    SECTION("lost") {
+    SECTION("missed events") {
         bad.unreported = 9;
         CHECK(only(facts).finding == "hook page has missed events");
     }
 }
 
-TEST_CASE("what explains more comes first") {
+TEST_CASE("diagnose: lists likely causes before their symptoms") {
     diagnostics::Facts facts = healthy();
     facts.recent.stalls = 5;
     facts.health = 3;

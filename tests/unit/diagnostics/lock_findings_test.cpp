@@ -7,7 +7,7 @@ using namespace muster::diagnostics;
 using Catch::Matchers::Contains;
 using namespace std::chrono_literals;
 
-TEST_CASE("lock findings: a kept hold is reported if its member is down, but not in a reboot") {
+TEST_CASE("lock_findings: a kept hold is reported if its member is down, but not in a reboot") {
     using cluster::Status;
     const auto [status, age, is_reported] = GENERATE(table<Status, Duration, bool>({
         {Status::Alive, 1h, false},
@@ -22,7 +22,7 @@ TEST_CASE("lock findings: a kept hold is reported if its member is down, but not
         CHECK_THAT(found[0].remedy, Contains("muster unlock reboot --member n2"));
 }
 
-TEST_CASE("lock findings: each limit is reported from seven eighths") {
+TEST_CASE("lock_findings: each limit is reported from seven eighths") {
     LockFacts facts;
     facts.table.holders = 1000;
     facts.table.waiters = 791;
@@ -38,7 +38,7 @@ TEST_CASE("lock findings: each limit is reported from seven eighths") {
     CHECK(found[0].evidence == "1792 of 2048 entries are in use");
 }
 
-TEST_CASE("lock findings: losses and refusals are reported for ten minutes") {
+TEST_CASE("lock_findings: losses and refusals are reported for ten minutes") {
     const TimePoint now = TimePoint() + 1h;
     RecentLockProblems problems;
     CHECK(lock_findings(problems.facts(now)).empty());
@@ -55,7 +55,7 @@ TEST_CASE("lock findings: losses and refusals are reported for ten minutes") {
     CHECK(lock_findings(problems.facts(now + 10min)).empty());
 }
 
-TEST_CASE("lock findings: voters without locks are reported until a request is served") {
+TEST_CASE("lock_findings: voters without locks are reported until a request is served") {
     const TimePoint now = TimePoint() + 1h;
     RecentLockProblems problems;
     locks::Reply reply;

@@ -5,7 +5,7 @@
 using namespace muster;
 using namespace std::chrono_literals;
 
-TEST_CASE("a turn is counted by how late it came") {
+TEST_CASE("LoopLag: counts each iteration in the bucket for its lag") {
     const auto [late, bucket] = GENERATE(table<Duration, std::size_t>({
         {-5ms, 0},
         {0ms, 0},
@@ -24,21 +24,21 @@ TEST_CASE("a turn is counted by how late it came") {
     CHECK(lag.sum() == std::max(late, Duration{}));
 }
 
-TEST_CASE("one that was not armed for was not late") {
+TEST_CASE("LoopLag: an iteration without a deadline has no lag") {
     diagnostics::LoopLag lag;
     lag.record(TimePoint(10s), never);
     CHECK(lag.counts()[0] == 1);
     CHECK(lag.worst(TimePoint(10s)) == 0ms);
 }
 
-TEST_CASE("the worst of the last minutes is remembered, and forgotten") {
+TEST_CASE("LoopLag: the worst lag expires after its TTL") {
     diagnostics::LoopLag lag;
     lag.record(TimePoint(100s), TimePoint(98s));
     lag.record(TimePoint(101s), TimePoint(100s));
     CHECK(lag.worst(TimePoint(101s)) == 2s);
     CHECK(lag.worst(TimePoint(100s + diagnostics::LoopLag::worst_ttl)) == 2s);
     CHECK(lag.worst(TimePoint(101s + diagnostics::LoopLag::worst_ttl)) == 0s);
-    // Then a smaller one is the worst.
+    // After expiry, a smaller lag becomes the worst.
     lag.record(TimePoint(102s + diagnostics::LoopLag::worst_ttl),
                TimePoint(101s + diagnostics::LoopLag::worst_ttl));
     CHECK(lag.worst(TimePoint(102s + diagnostics::LoopLag::worst_ttl)) == 1s);

@@ -15,7 +15,7 @@ TimePoint at(Duration time) {
 
 }  // namespace
 
-TEST_CASE("fewer than half is missing, half is not") {
+TEST_CASE("PartitionDetector: triggers below half of the members, but not at half") {
     const auto [alive, known, missing] = GENERATE(table<std::size_t, std::size_t, bool>({
         {1, 1, false},
         {1, 2, false},
@@ -34,7 +34,7 @@ TEST_CASE("fewer than half is missing, half is not") {
     CHECK(part.since().has_value() == missing);
 }
 
-TEST_CASE("each crossing of the half is told once") {
+TEST_CASE("PartitionDetector: reports each threshold crossing once") {
     diagnostics::PartitionDetector missing;
     missing.enable_at(at(0s));
     CHECK_FALSE(missing.check(at(1s), {5, 10}));
@@ -50,27 +50,27 @@ TEST_CASE("each crossing of the half is told once") {
     CHECK(back->alive == 5);
     CHECK_FALSE(missing.since());
     CHECK_FALSE(missing.check(at(5s), {10, 10}));
-    // Those who are forgotten are missed no more.
+    // Reaped members no longer count as missing.
     CHECK(missing.check(at(6s), {4, 10}));
     CHECK(missing.check(at(7s), {4, 4}));
 }
 
-TEST_CASE("an agent that was just started cries only when it has had its time") {
+TEST_CASE("PartitionDetector: reports nothing during the startup grace period") {
     diagnostics::PartitionDetector missing;
-    CHECK_FALSE(missing.check(at(1h), {1, 10}));  // it is not told from when on
+    CHECK_FALSE(missing.check(at(1h), {1, 10}));  // not enabled yet
     missing.enable_at(at(10s));
     CHECK_FALSE(missing.check(at(9s), {1, 10}));
     CHECK_FALSE(missing.since());
     REQUIRE(missing.check(at(10s), {1, 10}));
     CHECK(missing.since() == at(10s));
-    // Who found the others in time has never missed them.
+    // An agent that reaches its peers within the grace period reports nothing.
     diagnostics::PartitionDetector quick;
     quick.enable_at(at(10s));
     CHECK_FALSE(quick.check(at(1s), {1, 10}));
     CHECK_FALSE(quick.check(at(11s), {9, 10}));
 }
 
-TEST_CASE("the two crossings have their names") {
+TEST_CASE("PartitionDetector: its events are members-missing and members-back") {
     CHECK(std::string(to_string(*events::kind_of(events::Reachability{3, 10}))) ==
           "members-missing");
     CHECK(std::string(to_string(*events::kind_of(events::Reachability{5, 10}))) == "members-back");

@@ -1,4 +1,4 @@
-// What is told of a member, sentence by sentence.
+// Tests the sentences that explain a member's state.
 #include "agent/history/explain.h"
 
 #include <algorithm>
@@ -20,7 +20,7 @@ Endpoint address() {
     return *Endpoint::parse("10.0.0.3:7946", 0);
 }
 
-// A step of n3, so long ago.
+// Returns a change of n3 that happened `ago` nanoseconds before `now`.
 Change step(Kind kind, MemberState from, MemberState to, Bytes cause = {}, std::int64_t ago = 0) {
     Change change;
     change.kind = kind;
@@ -66,50 +66,51 @@ LiveStatus is(MemberState standing) {
     return live;
 }
 
-std::optional<Explanation> told(const std::vector<Change>& changes, const LiveStatus& live) {
+std::optional<Explanation> explain_n3(const std::vector<Change>& changes, const LiveStatus& live) {
     return explain("n3", changes, live, {.self = "n1", .now_ns = now});
 }
 
-bool says(const Explanation& story, const std::string& sentence) {
-    const auto found = std::find(story.sentences.begin(), story.sentences.end(), sentence);
-    if (found == story.sentences.end()) {
-        for (const std::string& each : story.sentences)
+bool has_sentence(const Explanation& explanation, const std::string& sentence) {
+    const auto found =
+        std::find(explanation.sentences.begin(), explanation.sentences.end(), sentence);
+    if (found == explanation.sentences.end()) {
+        for (const std::string& each : explanation.sentences)
             UNSCOPED_INFO(each);
     }
-    return found != story.sentences.end();
+    return found != explanation.sentences.end();
 }
 
-// The one sentence of a row.
-std::string of_row(const Change& change) {
-    const auto story = told({change}, {});
-    REQUIRE(story);
-    REQUIRE(story->evidence.size() == 1);
-    return story->sentences.at(1);
+// Returns the sentence that describes one change.
+std::string sentence_for(const Change& change) {
+    const auto explanation = explain_n3({change}, {});
+    REQUIRE(explanation);
+    REQUIRE(explanation->evidence.size() == 1);
+    return explanation->sentences.at(1);
 }
 
 }  // namespace
 
-TEST_CASE("whoever copies a command that is told runs nothing that is in a name") {
+TEST_CASE("explain: quotes member names in suggested commands") {
     Change strange = joined(hour);
     strange.subject = "-\x1b'$(id)\n";
-    const auto story = explain(strange.subject, std::vector{strange}, is(MemberState::Failed),
-                               {.self = "n1", .now_ns = now});
-    REQUIRE(story);
-    CHECK_THAT(story->sentences.back(),
+    const auto explanation = explain(strange.subject, std::vector{strange}, is(MemberState::Failed),
+                                     {.self = "n1", .now_ns = now});
+    REQUIRE(explanation);
+    CHECK_THAT(explanation->sentences.back(),
                Catch::EndsWith("muster force-leave -- $'-\\x1b\\x27\\x24\\x28id\\x29\\x0a'."));
 }
 
-TEST_CASE("a failure is told from the first silence on, with who accused and who confirmed") {
+TEST_CASE("explain: traces a failure from its suspicion, with reporter and confirmations") {
     Change first = suspected(20 * second);
     first.health = 2;
-    const auto story = told({joined(hour), first, failed(10 * second, "n1", {"n2", "n5"})},
-                            is(MemberState::Failed));
-    REQUIRE(story);
-    CHECK(story->member == "n3");
-    CHECK(story->status == "failed");
-    CHECK(story->since_ns == now - 10 * second);
-    CHECK(story->evidence.size() == 2);
-    CHECK(story->sentences ==
+    const auto explanation = explain_n3(
+        {joined(hour), first, failed(10 * second, "n1", {"n2", "n5"})}, is(MemberState::Failed));
+    REQUIRE(explanation);
+    CHECK(explanation->member == "n3");
+    CHECK(explanation->status == "failed");
+    CHECK(explanation->since_ns == now - 10 * second);
+    CHECK(explanation->evidence.size() == 2);
+    CHECK(explanation->sentences ==
           std::vector<std::string>{
               ("n3 (10.0.0.3:7946, incarnation 4) has been listed as failed since 2026-01-31 "
                "03:11:57 UTC (10 s ago)."),
@@ -122,7 +123,7 @@ TEST_CASE("a failure is told from the first silence on, with who accused and who
                "(cluster.forget_after). If it is gone permanently, run muster force-leave n3.")});
 }
 
-TEST_CASE("each kind of row has its sentence") {
+TEST_CASE("explain: describes every kind of change") {
     const auto accused = [](Change change, Bytes by) {
         change.by = std::move(by);
         return change;
@@ -165,108 +166,114 @@ TEST_CASE("each kind of row has its sentence") {
         {step(Kind::Conflict, S::None, S::None, "conflict"),
          "another host at 10.0.0.3:7946 claimed its name."},
     }));
-    CHECK(of_row(change) == "2026-01-31 03:12:07 UTC: " + words);
+    CHECK(sentence_for(change) == "2026-01-31 03:12:07 UTC: " + words);
 }
 
-TEST_CASE("nothing is told of a name that nobody has had") {
-    CHECK_FALSE(told({}, {}));
-    // Rows of other things that have the name.
+TEST_CASE("explain: returns nothing for an unknown member") {
+    CHECK_FALSE(explain_n3({}, {}));
+    // These rows have the same subject, but are not member events.
     std::vector<Change> others(3);
     others[0].kind = Kind::UserEvent;
     others[1].kind = Kind::NewLeader;
     others[2].kind = Kind::Start;
     for (Change& each : others)
         each.subject = "n3";
-    CHECK_FALSE(told(others, {}));
-    const auto alive = told(others, is(MemberState::Alive));
+    CHECK_FALSE(explain_n3(others, {}));
+    const auto alive = explain_n3(others, is(MemberState::Alive));
     REQUIRE(alive);
     CHECK(alive->evidence.empty());
 }
 
-TEST_CASE("a member that is only in the history is told from it") {
-    const auto story =
-        told({joined(hour),
-              step(Kind::MemberLeave, MemberState::Alive, MemberState::Left, "left", 2 * minute),
-              step(Kind::MemberReap, MemberState::Left, MemberState::None, "reaped", minute)},
-             {});
-    REQUIRE(story);
-    CHECK(story->status == "none");
-    CHECK(story->since_ns == now - minute);
-    CHECK(story->sentences.front() ==
+TEST_CASE("explain: describes a reaped member from its history") {
+    const auto explanation = explain_n3(
+        {joined(hour),
+         step(Kind::MemberLeave, MemberState::Alive, MemberState::Left, "left", 2 * minute),
+         step(Kind::MemberReap, MemberState::Left, MemberState::None, "reaped", minute)},
+        {});
+    REQUIRE(explanation);
+    CHECK(explanation->status == "none");
+    CHECK(explanation->since_ns == now - minute);
+    CHECK(explanation->sentences.front() ==
           "n3 is not in the member list. Its last recorded change was at 2026-01-31 03:11:07 UTC "
           "(60 s ago).");
-    CHECK(story->evidence.size() == 2);
-    CHECK(
-        says(*story,
-             "What to do: nothing. To bring it back, start its agent and join it to the cluster."));
+    CHECK(explanation->evidence.size() == 2);
+    CHECK(has_sentence(
+        *explanation,
+        "What to do: nothing. To bring it back, start its agent and join it to the cluster."));
 }
 
-TEST_CASE("an agent's memory begins with its start: since when is the journal's") {
+TEST_CASE("explain: takes the time of the last state change from the journal") {
     LiveStatus live = is(MemberState::Alive);
-    CHECK(told({joined(hour), step(Kind::MemberUpdate, MemberState::Alive, MemberState::Alive,
-                                   "updated", minute)},
-               live)
+    CHECK(explain_n3({joined(hour), step(Kind::MemberUpdate, MemberState::Alive, MemberState::Alive,
+                                         "updated", minute)},
+                     live)
               ->since_ns == now - hour);
-    CHECK(told({}, live)->since_ns == live.since_ns);
-    CHECK(told({joined(hour), suspected(minute)}, live)->since_ns == live.since_ns);
+    CHECK(explain_n3({}, live)->since_ns == live.since_ns);
+    CHECK(explain_n3({joined(hour), suspected(minute)}, live)->since_ns == live.since_ns);
     live.leaving = true;
-    const auto leaving = told({joined(hour)}, live);
+    const auto leaving = explain_n3({joined(hour)}, live);
     CHECK(leaving->since_ns == live.since_ns);
     CHECK(leaving->status == "leaving");
 }
 
-TEST_CASE("how often it came back is counted by the hour and by the day") {
+TEST_CASE("explain: counts recoveries in the last hour and day") {
     std::vector<Change> changes{joined(30 * hour)};
     for (const std::int64_t ago : {25 * hour, 5 * hour, 50 * minute, 20 * minute, 3 * minute}) {
         changes.push_back(suspected(ago + 10 * second));
         changes.push_back(cleared(ago));
     }
-    const auto story = told(changes, is(MemberState::Alive));
-    CHECK(says(*story,
-               "It recovered from a suspicion or failure 3 times in the last hour and 4 times in "
-               "the last 24 hours."));
-    CHECK(says(*story,
-               "What to do: check the load and network of its host (run muster doctor there). It "
-               "is flapping."));
+    const auto explanation = explain_n3(changes, is(MemberState::Alive));
+    CHECK(has_sentence(
+        *explanation,
+        "It recovered from a suspicion or failure 3 times in the last hour and 4 times in "
+        "the last 24 hours."));
+    CHECK(has_sentence(
+        *explanation,
+        "What to do: check the load and network of its host (run muster doctor there). It "
+        "is flapping."));
     CHECK(count_recoveries(changes, now - 48 * hour) == 5);
-    const auto once = told({suspected(5 * hour), cleared(4 * hour)}, is(MemberState::Alive));
-    CHECK(says(*once,
-               "It recovered from a suspicion or failure 0 times in the last hour and 1 "
-               "time in the last 24 hours."));
+    const auto once = explain_n3({suspected(5 * hour), cleared(4 * hour)}, is(MemberState::Alive));
+    CHECK(has_sentence(*once,
+                       "It recovered from a suspicion or failure 0 times in the last hour and 1 "
+                       "time in the last 24 hours."));
 }
 
-TEST_CASE("what each way to it last did is told, and a blocked UDP port is named") {
+TEST_CASE("explain: reports each probe path and detects a blocked UDP port") {
     LiveStatus live = is(MemberState::Alive);
     live.direct_ns = now - 200'000'000;
     live.probe_time = std::chrono::microseconds(410);
     live.distance = std::chrono::microseconds(640);
-    const auto direct = told({joined(hour)}, live);
-    CHECK(says(*direct, "It last answered a probe from this agent 200 ms ago, directly over UDP."));
-    CHECK(says(*direct, "The round-trip time estimated from network coordinates is 0.64 ms."));
-    CHECK(says(*direct, "The last direct probe took 0.41 ms."));
-    CHECK(says(*direct, "What to do: nothing."));
+    const auto direct = explain_n3({joined(hour)}, live);
+    CHECK(has_sentence(*direct,
+                       "It last answered a probe from this agent 200 ms ago, directly over UDP."));
+    CHECK(has_sentence(*direct,
+                       "The round-trip time estimated from network coordinates is 0.64 ms."));
+    CHECK(has_sentence(*direct, "The last direct probe took 0.41 ms."));
+    CHECK(has_sentence(*direct, "What to do: nothing."));
     live.direct_ns = now - 3 * hour;
     live.streamed_ns = now - 2 * second;
     live.distance.reset();
-    const auto streamed = told({joined(hour)}, live);
-    CHECK(says(*streamed,
-               "It last answered a probe from this agent 2 s ago, over TCP after UDP timed out. "
-               "Its last direct UDP answer was 3 h ago."));
-    CHECK(says(*streamed, "The last direct probe took 0.41 ms."));
-    CHECK(says(
+    const auto streamed = explain_n3({joined(hour)}, live);
+    CHECK(has_sentence(
+        *streamed,
+        "It last answered a probe from this agent 2 s ago, over TCP after UDP timed out. "
+        "Its last direct UDP answer was 3 h ago."));
+    CHECK(has_sentence(*streamed, "The last direct probe took 0.41 ms."));
+    CHECK(has_sentence(
         *streamed,
         "What to do: check that UDP port 7946 is open in both directions between the two hosts."));
     live.direct_ns.reset();
     live.relayed_ns = now - second;
-    const auto relayed = told({joined(hour)}, live);
-    CHECK(says(*relayed,
-               "It last answered a probe from this agent 1 s ago, indirectly or late. No direct "
-               "UDP answer is recorded."));
+    const auto relayed = explain_n3({joined(hour)}, live);
+    CHECK(has_sentence(
+        *relayed,
+        "It last answered a probe from this agent 1 s ago, indirectly or late. No direct "
+        "UDP answer is recorded."));
 }
 
-TEST_CASE("what to do depends on how it stands") {
+TEST_CASE("explain: the advice depends on the member's state") {
     const auto last = [](const LiveStatus& live) {
-        return told({joined(hour)}, live)->sentences.back();
+        return explain_n3({joined(hour)}, live)->sentences.back();
     };
     CHECK(last(is(MemberState::Suspect)) ==
           "What to do: wait. It will either refute the suspicion or be marked as failed.");
@@ -277,19 +284,22 @@ TEST_CASE("what to do depends on how it stands") {
     CHECK(last(held) ==
           "What to do: check the load and network of its host (run muster doctor there). The hold "
           "ends automatically.");
-    CHECK(says(*told({}, held),
-               "It is held out because it failed repeatedly or kept refuting suspicions. It stays "
-               "listed as "
-               "failed until 2026-01-31 03:13:07 UTC, or longer if it is suspected again."));
+    CHECK(has_sentence(
+        *explain_n3({}, held),
+        "It is held out because it failed repeatedly or kept refuting suspicions. It stays "
+        "listed as "
+        "failed until 2026-01-31 03:13:07 UTC, or longer if it is suspected again."));
     held.held_until_ns = 0;
-    CHECK(says(*told({}, held),
-               "It is held out because it failed repeatedly or kept refuting suspicions. It stays "
-               "listed as failed until it is no longer suspected and its hold time has passed."));
+    CHECK(has_sentence(
+        *explain_n3({}, held),
+        "It is held out because it failed repeatedly or kept refuting suspicions. It stays "
+        "listed as failed until it is no longer suspected and its hold time has passed."));
     LiveStatus sick = is(MemberState::Suspect);
     sick.health = 3;
-    CHECK(says(*told({}, sick),
-               "What to do: check this agent first (muster doctor). Its health score is 3 (0 is "
-               "healthy), so the problem may be local."));
+    CHECK(has_sentence(
+        *explain_n3({}, sick),
+        "What to do: check this agent first (muster doctor). Its health score is 3 (0 is "
+        "healthy), so the problem may be local."));
     LiveStatus locked = is(MemberState::Alive);
     locked.decrypt_failures = 7;
     CHECK(last(locked) ==
@@ -297,74 +307,75 @@ TEST_CASE("what to do depends on how it stands") {
           "be decrypted.");
 }
 
-TEST_CASE("a conflict of today is told, whatever came after it") {
+TEST_CASE("explain: reports a conflict from the last day despite later changes") {
     const Change old =
         step(Kind::Conflict, MemberState::None, MemberState::None, "conflict", 30 * hour);
     Change fresh = step(Kind::Conflict, MemberState::None, MemberState::None, "conflict", hour);
     fresh.endpoint = *Endpoint::parse("10.0.0.9:7946", 0);
-    const auto story = told({joined(40 * hour), old, fresh, suspected(minute), cleared(second)},
-                            is(MemberState::Alive));
-    REQUIRE(story->evidence.size() == 3);
-    CHECK(story->evidence[0].wall_ns == fresh.wall_ns);
-    CHECK(story->sentences.back() ==
+    const auto explanation =
+        explain_n3({joined(40 * hour), old, fresh, suspected(minute), cleared(second)},
+                   is(MemberState::Alive));
+    REQUIRE(explanation->evidence.size() == 3);
+    CHECK(explanation->evidence[0].wall_ns == fresh.wall_ns);
+    CHECK(explanation->sentences.back() ==
           "What to do: if two hosts use this name, rename one (musterd --node). If the host moved "
           "or was replaced, wait: the new address is accepted about two minutes after the old one "
           "fails.");
 }
 
-TEST_CASE("a host that took the place of another of its name has no conflict with it any more") {
+TEST_CASE("explain: a conflict is resolved once the new host takes over the name") {
     const Change claimed =
         step(Kind::Conflict, MemberState::None, MemberState::None, "conflict", minute);
-    const auto story =
-        told({joined(hour), failed(2 * minute), claimed, joined(second)}, is(MemberState::Alive));
+    const auto explanation = explain_n3({joined(hour), failed(2 * minute), claimed, joined(second)},
+                                        is(MemberState::Alive));
     REQUIRE(claimed.endpoint == is(MemberState::Alive).endpoint);
-    // Nor has one that left: its name is free.
+    // A member that left has no conflict either, because its name is free.
     Change other = claimed;
     other.endpoint = *Endpoint::parse("10.0.0.9:7946", 0);
-    CHECK(told({joined(hour), other}, is(MemberState::Left))->sentences.back() ==
+    CHECK(explain_n3({joined(hour), other}, is(MemberState::Left))->sentences.back() ==
           "What to do: nothing. To bring it back, start its agent and join it to the cluster.");
-    CHECK(story->sentences.back() == "What to do: nothing.");
-    CHECK(std::none_of(story->sentences.begin(), story->sentences.end(), [](const auto& sentence) {
-        return sentence.find("--node") != std::string::npos;
-    }));
+    CHECK(explanation->sentences.back() == "What to do: nothing.");
+    CHECK(std::none_of(
+        explanation->sentences.begin(), explanation->sentences.end(),
+        [](const auto& sentence) { return sentence.find("--node") != std::string::npos; }));
 }
 
-TEST_CASE("of a long episode its begin and its end are told") {
+TEST_CASE("explain: shortens a long episode to its first and last changes") {
     std::vector<Change> changes{joined(hour)};
     for (std::int64_t i = 0; i < 40; ++i)
         changes.push_back(step(Kind::MemberUpdate, MemberState::Alive, MemberState::Alive,
                                "updated", (40 - i) * second));
-    const auto story = told(changes, is(MemberState::Alive));
-    REQUIRE(story->evidence.size() == max_evidence);
-    CHECK(story->evidence[0].kind == Kind::MemberJoin);
-    CHECK(story->evidence[1].wall_ns == now - 15 * second);
-    CHECK(story->evidence.back().wall_ns == now - second);
+    const auto explanation = explain_n3(changes, is(MemberState::Alive));
+    REQUIRE(explanation->evidence.size() == max_evidence);
+    CHECK(explanation->evidence[0].kind == Kind::MemberJoin);
+    CHECK(explanation->evidence[1].wall_ns == now - 15 * second);
+    CHECK(explanation->evidence.back().wall_ns == now - second);
 }
 
-TEST_CASE("of itself an agent tells neither probes nor distance") {
+TEST_CASE("explain: omits probes and distance for the local agent") {
     LiveStatus self = is(MemberState::Alive);
     self.self = true;
-    const auto story = told({joined(hour)}, self);
-    CHECK(story->sentences.front() ==
+    const auto explanation = explain_n3({joined(hour)}, self);
+    CHECK(explanation->sentences.front() ==
           "n3 (this agent, 10.0.0.3:7946, incarnation 4) has been alive since 2026-01-31 02:12:07 "
           "UTC (60 min ago).");
-    CHECK(story->sentences.back() == "What to do: nothing.");
-    CHECK(story->sentences.size() == 3);
+    CHECK(explanation->sentences.back() == "What to do: nothing.");
+    CHECK(explanation->sentences.size() == 3);
 }
 
 TEST_CASE("explain: a departed member's missing probe record is not reported") {
     const auto state = GENERATE(MemberState::Failed, MemberState::Left);
-    const auto story = told({joined(hour)}, is(state));
-    for (const std::string& sentence : story->sentences)
+    const auto explanation = explain_n3({joined(hour)}, is(state));
+    for (const std::string& sentence : explanation->sentences)
         CHECK_THAT(sentence, !Catch::Contains("probe"));
-    CHECK(says(*told({joined(second)}, is(MemberState::Alive)),
-               "This agent has not yet recorded an answer to its own probes."));
+    CHECK(has_sentence(*explain_n3({joined(second)}, is(MemberState::Alive)),
+                       "This agent has not yet recorded an answer to its own probes."));
 }
 
 TEST_CASE("explain: states the configured reconnect limit") {
     LiveStatus live = is(MemberState::Failed);
     live.forget_after = std::chrono::hours(60);
-    CHECK_THAT(told({}, live)->sentences.back(),
+    CHECK_THAT(explain_n3({}, live)->sentences.back(),
                Catch::Contains("for at most 60h after a failure"));
 }
 
@@ -372,7 +383,7 @@ TEST_CASE("explain: an update says what changed") {
     Change change = step(Kind::MemberUpdate, MemberState::Alive, MemberState::Alive, "updated");
     change.tags_before = *cluster::encode_tags({{"muster", "1"}});
     change.tags = *cluster::encode_tags({{"muster", "1d"}});
-    CHECK(of_row(change) == "2026-01-31 03:12:07 UTC: it was drained.");
+    CHECK(sentence_for(change) == "2026-01-31 03:12:07 UTC: it was drained.");
 }
 
 TEST_CASE("explain: recoveries are a lower bound if the history was truncated") {
@@ -381,9 +392,10 @@ TEST_CASE("explain: recoveries are a lower bound if the history was truncated") 
         changes.push_back(suspected(minute));
         changes.push_back(cleared(minute));
     }
-    CHECK(says(*told(changes, is(MemberState::Alive)),
-               "It recovered from a suspicion or failure at least 256 times in the last hour and "
-               "256 times in the last 24 hours."));
+    CHECK(has_sentence(
+        *explain_n3(changes, is(MemberState::Alive)),
+        "It recovered from a suspicion or failure at least 256 times in the last hour and "
+        "256 times in the last 24 hours."));
 }
 
 TEST_CASE("explain: a conflict over this agent's own name can only be solved by renaming") {
@@ -391,11 +403,11 @@ TEST_CASE("explain: a conflict over this agent's own name can only be solved by 
     claim.endpoint = *Endpoint::parse("10.0.0.9:7946", 0);
     LiveStatus self = is(MemberState::Alive);
     self.self = true;
-    CHECK(told({joined(hour), claim}, self)->sentences.back() ==
+    CHECK(explain_n3({joined(hour), claim}, self)->sentences.back() ==
           "What to do: give one of the two hosts another name (musterd --node).");
 }
 
-TEST_CASE("lengths of time are told in one unit") {
+TEST_CASE("explain: formats durations with a single unit") {
     const auto [length, text] = GENERATE(table<std::int64_t, const char*>({
         {0, "0 ms"},
         {999'999'999, "999 ms"},

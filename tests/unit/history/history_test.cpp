@@ -5,7 +5,7 @@
 
 namespace muster::history {
 
-TEST_CASE("a view survives as bytes, and bytes that are none are refused") {
+TEST_CASE("MemberSnapshot: survives a round trip, and invalid bytes are rejected") {
     MemberSnapshot view;
     view["n1"] = {
         MemberState::Suspect, *Endpoint::parse("10.0.0.1:7946", 0), "tags", {1, 5, 2, 2, 5, 5}, 4,
@@ -19,30 +19,30 @@ TEST_CASE("a view survives as bytes, and bytes that are none are refused") {
     CHECK(decode_names(encode_names({"a", "", "b"})) == std::vector<Bytes>{"a", "", "b"});
 }
 
-TEST_CASE("two views differ in what leads from the one to the other") {
+TEST_CASE("MemberSnapshot: a diff has the changes from one snapshot to the other") {
     MemberSnapshot before;
     before["gone"].state = MemberState::Failed;
     before["stays"].tags = "a";
     before["dies"] = {};
-    MemberSnapshot now = before;
-    now.erase("gone");
-    now["stays"].tags = "b";
-    now["dies"].state = MemberState::Failed;
-    now["new"].state = MemberState::Alive;
+    MemberSnapshot current = before;
+    current.erase("gone");
+    current["stays"].tags = "b";
+    current["dies"].state = MemberState::Failed;
+    current["new"].state = MemberState::Alive;
     MemberSnapshot replayed = before;
     std::vector<Kind> kinds;
-    for (const Change& change : diff(before, now, cause_resync)) {
+    for (const Change& change : diff(before, current, cause_resync)) {
         kinds.push_back(change.kind);
         CHECK(change.cause == cause_resync);
         apply(change, replayed);
     }
     CHECK(kinds ==
           std::vector{Kind::MemberReap, Kind::MemberFailed, Kind::MemberJoin, Kind::MemberUpdate});
-    CHECK(replayed == now);
-    CHECK(diff(now, now, cause_resync).empty());
+    CHECK(replayed == current);
+    CHECK(diff(current, current, cause_resync).empty());
 }
 
-TEST_CASE("what is kept is bounded by age and by size") {
+TEST_CASE("last_to_prune: enforces the age and size limits") {
     const Retention retention{std::chrono::hours(1), 1000};
     CHECK_FALSE(last_to_prune({.oldest = 1, .newest = 0, .size = 5000}, 0, retention));
     CHECK_FALSE(last_to_prune({.oldest = 5, .newest = 100, .size = 1000}, 4, retention));

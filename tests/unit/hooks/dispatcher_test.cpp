@@ -1,4 +1,4 @@
-// Hooks as they run: a real journal, real children, and a clock of the test's own.
+// Tests the Dispatcher with a real journal, real child processes and a fake clock.
 #include "agent/hooks/runner/dispatcher.h"
 
 #include <poll.h>
@@ -63,7 +63,7 @@ struct HookWorld : World {
     explicit HookWorld(const std::string& its_directory, const std::vector<Spec>& specs)
         : World(its_directory) {
         open();
-        hooking.emplace(
+        dispatcher.emplace(
             clock, *journaling,
             hooks::Dispatcher::Dependencies{.caller =
                                                 [] {
@@ -86,36 +86,36 @@ struct HookWorld : World {
                                                 },
                                             .on_deadline_changed = [] {}},
             1);
-        REQUIRE_FALSE(hooking->open(specs));
+        REQUIRE_FALSE(dispatcher->open(specs));
         until([this] { return journaling->is_idle(); });
     }
 
-    // Lets the loop go round until it is so.
+    // Runs the event loop until the condition holds.
     template <class Condition>
     void until(Condition holds) {
-        const auto deadline = std::chrono::steady_clock::now() + patience;
+        const auto deadline = std::chrono::steady_clock::now() + wait_timeout;
         while (!holds()) {
             REQUIRE(std::chrono::steady_clock::now() < deadline);
-            pollfd wanted{hooking->descriptor(), POLLIN, 0};
+            pollfd wanted{dispatcher->descriptor(), POLLIN, 0};
             if (poll(&wanted, 1, 2) > 0)
-                hooking->on_readable();
+                dispatcher->on_readable();
             posts.run_all();
             if (journaling->next_deadline() <= clock.now() + journal::Journal::batch_interval)
                 World::pass(journal::Journal::batch_interval);
         }
     }
-    void happens(Change change) {
+    void publish(Change change) {
         record(std::move(change));
         journaling->flush(clock.now());
     }
     void rest() {
-        until([this] { return !hooking->is_busy(); });
+        until([this] { return !dispatcher->is_busy(); });
     }
     void pass(Duration time) {
         World::pass(time);
-        hooking->tick(clock.now());
+        dispatcher->tick(clock.now());
     }
-    hooks::HookStatus status(std::size_t which = 0) const { return hooking->status().at(which); }
+    hooks::HookStatus status(std::size_t which = 0) const { return dispatcher->status().at(which); }
     std::vector<history::DeadLetter> dead() {
         std::optional<Result<std::vector<history::DeadLetter>>> found;
         journaling->dead("", [&](const auto& letters) { found.emplace(letters); });
@@ -127,7 +127,7 @@ struct HookWorld : World {
     hooks::Conditions conditions;
     std::vector<Bytes> answers;
     std::vector<std::string> notes;
-    std::optional<hooks::Dispatcher> hooking;
+    std::optional<hooks::Dispatcher> dispatcher;
 };
 
 std::vector<std::string> lines_of(const std::filesystem::path& path) {
@@ -138,14 +138,14 @@ std::vector<std::string> lines_of(const std::filesystem::path& path) {
     return lines;
 }
 
-TEST_CASE("what happens is handed to the hook that is for it, and is done with") {
+TEST_CASE("Dispatcher: delivers an event only to the matching hook") {
     const store::Directory directory;
     const std::string out = directory.path + "/out";
     HookWorld world(directory.path, {shell_hook("h", "member-failed",
                                                 "echo $MUSTER_EVENT $MUSTER_MEMBER >> " + out),
                                      shell_hook("other", "user", "echo other >> " + out)});
-    world.happens(joined("n1"));
-    world.happens(failed("n1"));
+    world.publish(joined("n1"));
+    world.publish(failed("n1"));
     world.until([&] { return world.status().done == 1; });
     world.rest();
     CHECK(lines_of(out) == std::vector<std::string>{"member-failed n1"});
@@ -154,7 +154,7 @@ TEST_CASE("what happens is handed to the hook that is for it, and is done with")
     CHECK(world.notes.empty());
 }
 
-TEST_CASE("a hook that fails is tried again, then set aside with what it wrote, and replayed") {
+TEST_CASE("Dispatcher: a failing delivery is retried, dead-lettered and replayed") {
     const store::Directory directory;
     const std::string out = directory.path + "/out";
     Spec spec = shell_hook("h", "member-failed",
@@ -162,10 +162,10 @@ TEST_CASE("a hook that fails is tried again, then set aside with what it wrote, 
                                "; echo broken; test -e " + directory.path + "/mended");
     spec.retries = 1;
     HookWorld world(directory.path, {spec});
-    world.happens(joined("n1"));
-    world.happens(failed("n1"));
+    world.publish(joined("n1"));
+    world.publish(failed("n1"));
     world.until([&] { return world.status().failed == 1; });
-    CHECK(world.hooking->next_deadline() > world.clock.now());
+    CHECK(world.dispatcher->next_deadline() > world.clock.now());
     world.pass(2s);
     world.until([&] { return world.status().dead == 1; });
     world.rest();
@@ -177,7 +177,7 @@ TEST_CASE("a hook that fails is tried again, then set aside with what it wrote, 
     CHECK(letter.delivery.subject == "n1");
 
     std::ofstream(directory.path + "/mended") << "yes";
-    world.hooking->replay("h", letter.delivery.seq);
+    world.dispatcher->replay("h", letter.delivery.seq);
     world.until([&] { return world.status().done == 1; });
     world.rest();
     CHECK(world.dead().empty());
@@ -189,26 +189,26 @@ TEST_CASE("a hook that fails is tried again, then set aside with what it wrote, 
     CHECK(tries[0].substr(6) == tries[2].substr(6));
 }
 
-TEST_CASE("what was set aside is counted for as long as it is there, over a restart too") {
+TEST_CASE("Dispatcher: the dead letter count stays accurate across a restart") {
     const store::Directory directory;
     Spec spec = shell_hook("h", "user", "exit 1");
     spec.retries = 0;
     {
         HookWorld world(directory.path, {spec});
-        world.happens(fired("a"));
-        world.happens(fired("b"));
+        world.publish(fired("a"));
+        world.publish(fired("b"));
         world.until([&] { return world.status().dead == 2; });
-        world.hooking->finish();
+        world.dispatcher->finish();
         world.journaling->finish();
     }
     HookWorld world(directory.path, {spec});
     CHECK(world.status().dead == 2);
     CHECK(world.status().given_up == 0);
-    world.hooking->drop("h", world.dead().front().delivery.seq);
+    world.dispatcher->drop("h", world.dead().front().delivery.seq);
     world.until([&] { return world.status().dead == 1; });
 }
 
-TEST_CASE("what was not done before a restart is done after it, with the same key") {
+TEST_CASE("Dispatcher: an unfinished delivery runs after a restart with the same key") {
     const store::Directory directory;
     const std::string out = directory.path + "/out";
     const std::string ready = directory.path + "/ready";
@@ -217,10 +217,10 @@ TEST_CASE("what was not done before a restart is done after it, with the same ke
                    "echo $MUSTER_KEY >> " + out + "; test -e " + ready + " || exec sleep 1000")};
     {
         HookWorld world(directory.path, specs);
-        world.happens(joined("n1"));
-        world.happens(failed("n1"));
+        world.publish(joined("n1"));
+        world.publish(failed("n1"));
         world.until([&] { return lines_of(out).size() == 1; });
-        world.hooking->finish();
+        world.dispatcher->finish();
     }
     std::ofstream(ready) << "yes";
     HookWorld world(directory.path, specs);
@@ -238,7 +238,7 @@ TEST_CASE("Dispatcher: a handler that the agent's exit interrupts becomes a dead
     for (std::size_t attempt = 1; attempt <= 3; ++attempt) {
         HookWorld world(directory.path, {spec});  // ends like a crash, without a final write
         if (attempt == 1)
-            world.happens(fired("restart"));
+            world.publish(fired("restart"));
         world.until([&] { return lines_of(out).size() == attempt; });
     }
     HookWorld world(directory.path, {spec});
@@ -252,7 +252,7 @@ TEST_CASE("Dispatcher: a hook does not start until its attempt can be stored") {
     const Spec spec = shell_hook("h", "user", "echo $MUSTER_ATTEMPT >> " + out);
     HookWorld world(directory.path, {spec});
     REQUIRE(world.dead().empty());  // also completes the initial reads
-    world.happens(fired("x"));
+    world.publish(fired("x"));
     world.posts.await_one();
     {
         const store::FullDisk full;
@@ -270,13 +270,13 @@ TEST_CASE("Dispatcher: the list at start has the members that are not yet reache
     const store::Directory directory;
     const std::string out = directory.path + "/out";
     HookWorld world(directory.path, {shell_hook("h", "start", "cut -f1 > " + out)});
-    world.happens(joined("n1"));
-    world.happens(Change{});
+    world.publish(joined("n1"));
+    world.publish(Change{});
     world.until([&] { return world.status().done == 1; });
     CHECK(lines_of(out) == std::vector<std::string>{"n1"});
 }
 
-TEST_CASE("a hook that does not end is ended with all that it has started, and another one runs") {
+TEST_CASE("Dispatcher: a timeout kills a hook's processes without blocking other hooks") {
     const store::Directory directory;
     const std::string out = directory.path + "/out";
     Spec slow = shell_hook("slow", "member-failed",
@@ -284,8 +284,8 @@ TEST_CASE("a hook that does not end is ended with all that it has started, and a
     slow.timeout = 5s;
     slow.retries = 0;
     HookWorld world(directory.path, {slow, shell_hook("fast", "member-failed", "exit 0")});
-    world.happens(joined("n1"));
-    world.happens(failed("n1"));
+    world.publish(joined("n1"));
+    world.publish(failed("n1"));
     world.until([&] { return world.status(1).done == 1 && lines_of(out).size() == 1; });
     world.pass(6s);
     world.pass(3s);
@@ -300,7 +300,7 @@ TEST_CASE("a hook that does not end is ended with all that it has started, and a
     });
 }
 
-TEST_CASE("what a hook's shell runs has time to end, too") {
+TEST_CASE("Dispatcher: the children of a hook's shell also get the grace period") {
     const store::Directory directory;
     const std::string out = directory.path + "/out";
     Spec slow =
@@ -310,8 +310,8 @@ TEST_CASE("what a hook's shell runs has time to end, too") {
     slow.timeout = 5s;
     slow.retries = 0;
     HookWorld world(directory.path, {slow});
-    world.happens(joined("n1"));
-    world.happens(failed("n1"));
+    world.publish(joined("n1"));
+    world.publish(failed("n1"));
     world.until([&] { return lines_of(out).size() == 1; });
     world.pass(6s);
     world.until([&] { return lines_of(out) == std::vector<std::string>{"cleared"}; });
@@ -319,7 +319,7 @@ TEST_CASE("what a hook's shell runs has time to end, too") {
     world.until([&] { return world.status().dead == 1; });
 }
 
-TEST_CASE("two whose time is over end together, with all that they have started") {
+TEST_CASE("Dispatcher: two hooks that time out together are killed with their children") {
     const store::Directory directory;
     const std::string out = directory.path + "/out";
     std::vector<Spec> specs;
@@ -331,11 +331,11 @@ TEST_CASE("two whose time is over end together, with all that they have started"
         specs.back().retries = 0;
     }
     HookWorld world(directory.path, specs);
-    world.happens(joined("n1"));
-    world.happens(failed("n1"));
+    world.publish(joined("n1"));
+    world.publish(failed("n1"));
     world.until([&] { return lines_of(out).size() == 2; });
     world.pass(6s);
-    // The shells are gone, and those that they have started are not.
+    // The shells have exited, but their children are still running.
     const auto until = std::chrono::steady_clock::now() + 200ms;
     world.until([&] { return std::chrono::steady_clock::now() >= until; });
     CHECK(world.status(0).running + world.status(1).running == 2);
@@ -343,7 +343,7 @@ TEST_CASE("two whose time is over end together, with all that they have started"
     world.until([&] { return world.status(0).dead == 1 && world.status(1).dead == 1; });
 }
 
-TEST_CASE("what a hook leaves behind may go on writing") {
+TEST_CASE("Dispatcher: a hook's background process can keep writing output") {
     const store::Directory directory;
     const std::string out = directory.path + "/out";
     HookWorld world(directory.path, {shell_hook("deploy", "user",
@@ -351,7 +351,7 @@ TEST_CASE("what a hook leaves behind may go on writing") {
                                                     ".go ]; do sleep 0.01; done; head -c 300000 "
                                                     "/dev/zero && echo done > " +
                                                     out + ") & exit 0")});
-    world.happens(fired("one"));
+    world.publish(fired("one"));
     world.until([&] { return world.status().done == 1; });
     std::ofstream(out + ".go") << "go";
     world.until([&] {
@@ -360,35 +360,35 @@ TEST_CASE("what a hook leaves behind may go on writing") {
     });
 }
 
-TEST_CASE("hooks are changed while they run: nothing is run again, and what is gone is forgotten") {
+TEST_CASE("Dispatcher: a reload reruns nothing and forgets removed hooks") {
     const store::Directory directory;
     const std::string out = directory.path + "/out";
     const Spec stays = shell_hook("stays", "user", "echo stays >> " + out);
     HookWorld world(directory.path, {stays, shell_hook("goes", "user", "exit 1")});
-    world.happens(fired("one"));
+    world.publish(fired("one"));
     world.until([&] { return world.status(0).done == 1 && world.status(1).failed == 1; });
     const std::vector<Spec> specs{shell_hook("new", "user", "echo new >> " + out), stays};
-    CHECK(world.hooking->describe_changes(specs) ==
+    CHECK(world.dispatcher->describe_changes(specs) ==
           std::vector<std::string>{"hook \"new\" added", "hook \"goes\" removed"});
-    REQUIRE_FALSE(world.hooking->configure(specs));
+    REQUIRE_FALSE(world.dispatcher->configure(specs));
     world.pass(10s);
     world.rest();
     CHECK(lines_of(out) == std::vector<std::string>{"stays"});
-    world.happens(fired("two"));
+    world.publish(fired("two"));
     world.until([&] { return world.status(0).done == 1 && world.status(1).done == 2; });
     CHECK(lines_of(out).size() == 3);
 }
 
-TEST_CASE("a hook that is for other events by now is not run for those that waited for it") {
+TEST_CASE("Dispatcher: skips queued events that no longer match after a reload") {
     const store::Directory directory;
     const std::string out = directory.path + "/out";
     HookWorld world(directory.path, {shell_hook("h", "user", "exit 1")});
     for (const char* const name : {"a", "b", "a"})
-        world.happens(fired(name));
+        world.publish(fired(name));
     world.until([&] { return world.status().failed == 2; });
     world.notes.clear();
     const Spec narrower = shell_hook("h", "user:b", "echo $MUSTER_USER_EVENT >> " + out);
-    REQUIRE_FALSE(world.hooking->configure({narrower}));
+    REQUIRE_FALSE(world.dispatcher->configure({narrower}));
     world.pass(10s);
     world.until([&] { return world.status().waiting == 0; });
     CHECK(lines_of(out) == std::vector<std::string>{"b"});
@@ -402,18 +402,18 @@ TEST_CASE("a hook that is for other events by now is not run for those that wait
     CHECK(world.dead().empty());
 }
 
-TEST_CASE("a query is answered by what the hook writes, if it ends well and in time") {
+TEST_CASE("Dispatcher: a hook's output answers a query if the hook succeeds in time") {
     const store::Directory directory;
     Spec spec = shell_hook("h", "query:load", "cat; echo; echo $MUSTER_QUERY_NAME $SERF_EVENT");
     HookWorld world(directory.path, {spec, shell_hook("bad", "query:bad", "echo no; exit 3"),
                                      shell_hook("slow", "query:slow", "exec sleep 1000")});
     const auto ask = [&](const char* name) {
-        world.hooking->handle_query({.handle = 1,
-                                     .ltime = 7,
-                                     .name = name,
-                                     .payload = "how",
-                                     .source = "n9",
-                                     .deadline = world.clock.now() + 10s});
+        world.dispatcher->handle_query({.handle = 1,
+                                        .ltime = 7,
+                                        .name = name,
+                                        .payload = "how",
+                                        .source = "n9",
+                                        .deadline = world.clock.now() + 10s});
     };
     ask("load");
     world.until([&] { return world.answers.size() == 1; });
@@ -426,27 +426,29 @@ TEST_CASE("a query is answered by what the hook writes, if it ends well and in t
     world.pass(11s);
     world.until([&] { return world.notes.size() == 2; });
     CHECK(world.answers.size() == 1);
-    CHECK_FALSE(world.hooking->is_busy());
+    CHECK_FALSE(world.dispatcher->is_busy());
 }
 
-TEST_CASE("a hook is run for a test, whatever its filters say") {
+TEST_CASE("Dispatcher: a test run ignores the hook's filters") {
     const store::Directory directory;
     HookWorld world(directory.path, {shell_hook("h", "member-failed",
                                                 "echo $MUSTER_EVENT of $MUSTER_MEMBER; exit 4")});
     std::optional<Result<hooks::HookTest>> end;
-    world.hooking->test("h", [&](const Result<hooks::HookTest>& tested) { end.emplace(tested); });
+    world.dispatcher->test("h",
+                           [&](const Result<hooks::HookTest>& tested) { end.emplace(tested); });
     world.until([&] { return end.has_value(); });
     REQUIRE(*end);
     CHECK((*end)->status == 4);
     CHECK((*end)->output == "member-failed of self\n");
     CHECK(world.status().failed == 0);
     end.reset();
-    world.hooking->test("x", [&](const Result<hooks::HookTest>& tested) { end.emplace(tested); });
+    world.dispatcher->test("x",
+                           [&](const Result<hooks::HookTest>& tested) { end.emplace(tested); });
     REQUIRE(end);
     CHECK((*end).error().text == "no hook named x (see `muster hooks list`)");
 }
 
-TEST_CASE("for a test a hook is given an event that it is for") {
+TEST_CASE("Dispatcher: a test run uses an event that the hook subscribes to") {
     const store::Directory directory;
     const auto [on, told] = GENERATE(table<std::string, std::string>({
         {"user:deploy,user:build", "user build"},
@@ -459,14 +461,15 @@ TEST_CASE("for a test a hook is given an event that it is for") {
         directory.path,
         {shell_hook("h", on, "echo $MUSTER_EVENT $MUSTER_USER_EVENT$MUSTER_QUERY_NAME")});
     std::optional<Result<hooks::HookTest>> end;
-    world.hooking->test("h", [&](const Result<hooks::HookTest>& tested) { end.emplace(tested); });
+    world.dispatcher->test("h",
+                           [&](const Result<hooks::HookTest>& tested) { end.emplace(tested); });
     world.until([&] { return end.has_value(); });
     REQUIRE(*end);
     CHECK((*end)->output == told + "\n");
     CHECK((*end)->why.empty());
 }
 
-TEST_CASE("however many are to start at once, each has its turn and none is a failure") {
+TEST_CASE("Dispatcher: starts a burst of concurrent runs without failures") {
     const store::Directory directory;
     const std::string out = directory.path + "/out";
     Spec spec = shell_hook("h", "user", "echo runs >> " + out + "; exec sleep 1000");
@@ -481,7 +484,7 @@ TEST_CASE("however many are to start at once, each has its turn and none is a fa
     CHECK(world.notes.empty());
 }
 
-TEST_CASE("a host without room for a process is no failure of the hook") {
+TEST_CASE("Dispatcher: resource exhaustion at spawn is not a hook failure") {
     const store::Directory directory;
     Spec spec = shell_hook("h", "user", "exit 0");
     spec.retries = 0;
@@ -504,13 +507,13 @@ TEST_CASE("a host without room for a process is no failure of the hook") {
     CHECK(world.status().dead == 0);
 }
 
-TEST_CASE("a program that is not there is a failure that says so") {
+TEST_CASE("Dispatcher: a missing program is a failure with a clear error") {
     const store::Directory directory;
     Spec spec = shell_hook("h", "user", "");
     spec.arguments = {"/no/such/program"};
     spec.retries = 0;
     HookWorld world(directory.path, {spec});
-    world.happens(fired("x"));
+    world.publish(fired("x"));
     world.until([&] { return world.status().dead == 1; });
     world.rest();
     CHECK(world.dead().front().status == 127);

@@ -24,7 +24,7 @@ std::string error(std::string_view text) {
     return interest.error().text;
 }
 
-// The names of the kinds that it is for, whatever their subject.
+// Returns the names of the kinds that the set matches for any subject.
 std::string kinds_of(const EventSet& interest) {
     std::string out;
     for (unsigned kind = 1; kind <= static_cast<unsigned>(history::last_kind); ++kind) {
@@ -36,7 +36,7 @@ std::string kinds_of(const EventSet& interest) {
 
 }  // namespace
 
-TEST_CASE("each kind of the history is an event by its own name") {
+TEST_CASE("EventSet: accepts every history kind by name") {
     const auto kind =
         static_cast<Kind>(GENERATE(range(1U, static_cast<unsigned>(history::last_kind) + 1)));
     CAPTURE(to_string(kind));
@@ -44,7 +44,7 @@ TEST_CASE("each kind of the history is an event by its own name") {
     CHECK_FALSE(parsed(to_string(kind)).has_queries());
 }
 
-TEST_CASE("what is for many") {
+TEST_CASE("EventSet: wildcards expand to groups of events") {
     CHECK(kinds_of(parsed("*")) ==
           "member-join member-leave member-failed member-update member-reap user query");
     CHECK(kinds_of(parsed("all")) ==
@@ -56,7 +56,7 @@ TEST_CASE("what is for many") {
     CHECK(parsed("*,all") == parsed("all"));
 }
 
-TEST_CASE("user events and queries by name") {
+TEST_CASE("EventSet: selects user events and queries by name") {
     const EventSet some = parsed("user:deploy,query:load,user:a:b,user:deploy");
     CHECK(some.contains(Kind::UserEvent, "deploy"));
     CHECK(some.contains(Kind::UserEvent, "a:b"));
@@ -72,7 +72,7 @@ TEST_CASE("user events and queries by name") {
     CHECK(parsed("user:b,user:a") == parsed("user:a,user:b"));
 }
 
-TEST_CASE("of a list each is one filter, commas and spaces and all") {
+TEST_CASE("EventSet: a list element is one filter even if it has commas or spaces") {
     const Result<EventSet> interest = EventSet::parse(std::vector<std::string>{"user:a, b", "gap"});
     REQUIRE(interest);
     CHECK(interest->contains(Kind::UserEvent, "a, b"));
@@ -81,7 +81,7 @@ TEST_CASE("of a list each is one filter, commas and spaces and all") {
     CHECK_FALSE(EventSet::parse(std::vector<std::string>{"g ap"}));
 }
 
-TEST_CASE("what is no event is named, with what it may be and what was probably meant") {
+TEST_CASE("EventSet: an error for an unknown event suggests valid ones") {
     CHECK(error("member-jion") ==
           "unknown event 'member-jion' (did you mean 'member-join'? valid events: *, all, start, "
           "member-join, member-leave, member-failed, member-update, member-reap, member-suspect, "

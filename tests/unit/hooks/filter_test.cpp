@@ -41,7 +41,7 @@ std::string error(const Spec& spec) {
 
 }  // namespace
 
-TEST_CASE("a name is matched as a whole") {
+TEST_CASE("Filter: the regex must match the full name") {
     const auto [expression, name, matches] = GENERATE(table<const char*, const char*, bool>({
         {"", "anything", true},
         {"web-.*", "web-1", true},
@@ -58,7 +58,7 @@ TEST_CASE("a name is matched as a whole") {
     CHECK(filter(wanted).matches(change(Kind::Conflict, name)) == matches);
 }
 
-TEST_CASE("whose it is") {
+TEST_CASE("Filter: the whose option selects this member, others or both") {
     const auto [whose, of_self, of_others] = GENERATE(table<Spec::Whose, bool, bool>({
         {Spec::Whose::Anybody, true, true},
         {Spec::Whose::Self, true, false},
@@ -72,7 +72,7 @@ TEST_CASE("whose it is") {
     }
 }
 
-TEST_CASE("an absent tag is an empty one") {
+TEST_CASE("Filter: a missing tag matches as an empty value") {
     Spec wanted = spec("all");
     wanted.tags = {{"role", "web|db"}};
     CHECK(filter(wanted).matches(change(Kind::MemberJoin, "n", {{"role", "db"}})));
@@ -85,11 +85,11 @@ TEST_CASE("an absent tag is an empty one") {
     wanted.tags = {{"role", "db"}, {"dc", "e.*"}};
     CHECK(filter(wanted).matches(change(Kind::MemberJoin, "n", {{"role", "db"}, {"dc", "east"}})));
     CHECK_FALSE(filter(wanted).matches(change(Kind::MemberJoin, "n", {{"role", "db"}})));
-    // A claim to a name comes without tags: they say nothing against it.
+    // A conflict has no tags, so tag filters do not apply.
     CHECK(filter(wanted).matches(change(Kind::Conflict, "n")));
 }
 
-TEST_CASE("what is of no member passes the filters for members") {
+TEST_CASE("Filter: member filters do not apply to other events") {
     Spec wanted = spec("all");
     wanted.member = "nobody";
     wanted.whose = Spec::Whose::Others;
@@ -104,7 +104,7 @@ TEST_CASE("what is of no member passes the filters for members") {
     CHECK(compiled.matches_query("any"));
 }
 
-TEST_CASE("only what it is for") {
+TEST_CASE("Filter: matches only subscribed events") {
     const Filter compiled = filter(spec("member-failed,user:deploy,query:load"));
     CHECK(compiled.matches(change(Kind::MemberFailed, "n")));
     CHECK_FALSE(compiled.matches(change(Kind::MemberJoin, "n")));
@@ -114,14 +114,14 @@ TEST_CASE("only what it is for") {
     CHECK_FALSE(compiled.matches_query("deploy"));
 }
 
-TEST_CASE("the gap of one hook is for no other") {
+TEST_CASE("Filter: one hook's gap does not match other hooks") {
     const Filter compiled = filter(spec("gap"));
     CHECK(compiled.matches(change(Kind::Gap, "")));
     CHECK(compiled.matches(change(Kind::Gap, "h")));
     CHECK_FALSE(compiled.matches(change(Kind::Gap, "other")));
 }
 
-TEST_CASE("a wrong expression is named by its key") {
+TEST_CASE("Filter: an error for an invalid regex names the key") {
     Spec wanted = spec("*");
     wanted.member = "(";
     CHECK(error(wanted) == "member: the regex for the name, '(', is not valid: missing ): (");
@@ -140,7 +140,7 @@ TEST_CASE("a wrong expression is named by its key") {
     CHECK(error(wanted) == "tags: 17 regexes given, but the limit is 16");
 }
 
-TEST_CASE("an expression that makes others backtrack for ever is answered at once") {
+TEST_CASE("Filter: a pathological regex does not cause backtracking") {
     Spec wanted = spec("*");
     wanted.member = "(a*)*b";
     CHECK_FALSE(filter(wanted).matches(change(Kind::MemberJoin, Bytes(100'000, 'a'))));

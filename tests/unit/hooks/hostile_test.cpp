@@ -1,5 +1,5 @@
-// What a peer, or a program of ours, can put into names, tags and payloads: never a word of a
-// command, never the name of a variable, never another line.
+// Untrusted names, tags and payloads must never inject a command argument, a variable name or an
+// input line.
 #include <algorithm>
 #include <nlohmann/json.hpp>
 #include <set>
@@ -53,7 +53,7 @@ std::size_t lines(const Bytes& text) {
     return static_cast<std::size_t>(std::count(text.begin(), text.end(), '\n'));
 }
 
-// A tag as it may come from a peer: within what metadata can hold.
+// Returns tags made from `bytes`, truncated to fit the metadata limit.
 cluster::Tags tags_of(const Bytes& bytes) {
     const Bytes some = bytes.substr(0, 100);
     return {{"role", some}, {some, some}};
@@ -61,7 +61,7 @@ cluster::Tags tags_of(const Bytes& bytes) {
 
 }  // namespace
 
-TEST_CASE("a hostile member is values and columns, and nothing else") {
+TEST_CASE("make_invocation: hostile member data cannot inject variables or columns") {
     const Bytes bytes = GENERATE(from_range(hostile));
     CAPTURE(bytes);
     history::Change it = failed(bytes, tags_of(bytes));
@@ -89,7 +89,7 @@ TEST_CASE("a hostile member is values and columns, and nothing else") {
         CHECK(json.at("member").get<std::string>() == bytes);
 }
 
-TEST_CASE("a hostile list of members is a line for each") {
+TEST_CASE("make_invocation: a hostile member list has one line per member") {
     Call call = call_of({change(Kind::Start, "n1")});
     call.members.emplace();
     for (const Bytes& bytes : hostile) {
@@ -108,7 +108,7 @@ TEST_CASE("a hostile list of members is a line for each") {
     CHECK_FALSE(names(got).contains("LD_PRELOAD"));
 }
 
-TEST_CASE("a hostile user event or query is values, and its payload is untouched") {
+TEST_CASE("make_invocation: a hostile event or query injects nothing and keeps its payload") {
     const Bytes bytes = GENERATE(from_range(hostile));
     CAPTURE(bytes);
     history::Change event = change(Kind::UserEvent, bytes);
@@ -131,7 +131,7 @@ TEST_CASE("a hostile user event or query is values, and its payload is untouched
     CHECK(asked.input.substr(0, bytes.size()) == bytes);
 }
 
-TEST_CASE("a hostile leader's or ring's name is a value") {
+TEST_CASE("make_invocation: a hostile leader or ring name cannot inject variables") {
     const Bytes bytes = GENERATE(from_range(hostile));
     Caller led = caller();
     led.leader = bytes;
@@ -144,7 +144,7 @@ TEST_CASE("a hostile leader's or ring's name is a value") {
               .at("MUSTER_LEADER") == with_zeros_shown(bytes));
 }
 
-TEST_CASE("tags of this member are variables as Serf makes them") {
+TEST_CASE("make_invocation: converts local tags to variables as Serf does") {
     const auto [key, variable] = GENERATE(table<Bytes, const char*>({
         {"role", "SERF_TAG_ROLE"},
         {"Dc-2", "SERF_TAG_DC_2"},
@@ -164,7 +164,7 @@ TEST_CASE("tags of this member are variables as Serf makes them") {
     CHECK(have.at(variable) == "v$(x)\n=;");
 }
 
-TEST_CASE("of two tags of one variable the later one in their order counts") {
+TEST_CASE("make_invocation: the last tag wins if several map to one variable") {
     Caller self = caller();
     self.tags = {{"a-b", "1"}, {"a.b", "2"}, {"a_b", "3"}, {"role", "x"}};
     const auto have = variables(make_invocation(call_of({failed("n3", {})}), spec("h"), self));

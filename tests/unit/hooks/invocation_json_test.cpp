@@ -11,7 +11,7 @@ constexpr char at[] = R"({"seq":12,"time":"2026-01-31T03:12:07.120Z","event":")"
 
 }  // namespace
 
-TEST_CASE("a change is a line of JSON, as the history has it") {
+TEST_CASE("change_json: formats a change as one line in the history's format") {
     CHECK(change_json(failed("n3", {{"role", "db"}})) ==
           std::string(at) +
               R"(member-failed","member":"n3","from":"suspect","to":"failed","incarnation":3,)"
@@ -23,7 +23,7 @@ TEST_CASE("a change is a line of JSON, as the history has it") {
                Catch::Matchers::Contains(R"("tags":{"role":"db"},"tags_before":{"role":"web"})"));
 }
 
-TEST_CASE("each other kind has its own fields") {
+TEST_CASE("change_json: includes the fields specific to each kind") {
     history::Change it = change(Kind::UserEvent, "deploy");
     it.number = 5;
     it.payload = "now\n";
@@ -62,7 +62,7 @@ TEST_CASE("each other kind has its own fields") {
           std::string(at) + R"(start","member":"n1","version":"0.9","health":0})");
 }
 
-TEST_CASE("a member of a full list, with how it stands") {
+TEST_CASE("Hook JSON: a member list entry includes the member's state") {
     history::MemberEntry entry;
     entry.state = history::MemberState::Failed;
     entry.endpoint = Endpoint::parse("10.0.0.3:7946", 0)->mapped();

@@ -11,7 +11,7 @@ using Variables = std::map<std::string, std::string>;
 
 namespace {
 
-// What each call has, whatever it is for.
+// Adds the variables that every invocation has.
 Variables with_every_call(Variables more) {
     more.merge(Variables{{"SERF_SELF_NAME", "n1"},
                          {"SERF_SELF_ROLE", "web"},
@@ -57,7 +57,7 @@ history::MemberSnapshot view() {
 
 }  // namespace
 
-TEST_CASE("a member's change, in Serf's words and in ours") {
+TEST_CASE("make_invocation: a member event sets the Serf and muster variables") {
     const Invocation got = given(call_of({failed("n3", {{"role", "db"}, {"dc", "east"}})}));
     CHECK(variables(got) == with_every_change({{"SERF_EVENT", "member-failed"},
                                                {"MUSTER_EVENT", "member-failed"},
@@ -72,7 +72,7 @@ TEST_CASE("a member's change, in Serf's words and in ours") {
     CHECK_FALSE(got.fd3_input);
 }
 
-TEST_CASE("each event of Serf's has Serf's name, and each other one ours") {
+TEST_CASE("make_invocation: SERF_EVENT and MUSTER_EVENT contain the event's name") {
     const auto kind =
         static_cast<Kind>(GENERATE(range(1U, static_cast<unsigned>(history::last_kind) + 1)));
     const Variables got = variables(given(call_of({change(kind, "x")})));
@@ -80,7 +80,7 @@ TEST_CASE("each event of Serf's has Serf's name, and each other one ours") {
     CHECK(got.at("MUSTER_EVENT") == to_string(kind));
 }
 
-TEST_CASE("several members are several lines, and no variable names one of them") {
+TEST_CASE("make_invocation: a batch has one line per member and no member variables") {
     history::Change second = failed("n4", {});
     second.seq = 15;
     second.endpoint = *Endpoint::parse("[fd00::4]:7946", 0);
@@ -94,13 +94,13 @@ TEST_CASE("several members are several lines, and no variable names one of them"
     CHECK_FALSE(have.contains("MUSTER_TO"));
 }
 
-TEST_CASE("an IPv4 address in its mapped form reads as Go prints it") {
+TEST_CASE("make_invocation: formats an IPv4-mapped address as Go does") {
     history::Change it = failed("n3", {});
     it.endpoint = it.endpoint.mapped();
     CHECK(given(call_of({it})).input == "n3\t10.0.0.3\t\t\n");
 }
 
-TEST_CASE("a user event's payload is the input, with an end of its line") {
+TEST_CASE("make_invocation: passes a user event's payload with a final newline") {
     const auto [payload, input] = GENERATE(table<Bytes, Bytes>({
         {"", ""},
         {"now", "now\n"},
@@ -122,7 +122,7 @@ TEST_CASE("a user event's payload is the input, with an end of its line") {
                                                {"MUSTER_USER_LTIME", "41"}}));
 }
 
-TEST_CASE("a query, with who asks and how long there is") {
+TEST_CASE("make_invocation: a query includes its source and remaining time") {
     QueryCall query{
         .name = "load", .payload = "1m", .source = "n5", .ltime = 9, .time_left = 1500ms};
     const Invocation got = make_invocation(query, spec("h"), caller());
@@ -142,7 +142,7 @@ TEST_CASE("a query, with who asks and how long there is") {
     CHECK(late.input.empty());
 }
 
-TEST_CASE("who leads is the event's, of an event about that, and otherwise what is known") {
+TEST_CASE("make_invocation: uses the event's leader, or else the known leader") {
     history::Change led = change(Kind::LeaderAcquired, "n1");
     led.number = 6;
     Variables have = variables(given(call_of({led})));
@@ -161,7 +161,7 @@ TEST_CASE("who leads is the event's, of an event about that, and otherwise what 
     CHECK(have.at("MUSTER_QUORUM") == "no");
 }
 
-TEST_CASE("the other events have variables of their own") {
+TEST_CASE("make_invocation: sets the variables specific to each other event") {
     history::Change ring = change(Kind::Ring, "cache");
     ring.number_before = 0x11;
     ring.number = 0x22;
@@ -185,7 +185,7 @@ TEST_CASE("the other events have variables of their own") {
     CHECK(have.at("MUSTER_KNOWN") == "8");
 }
 
-TEST_CASE("a start has all who are there, and a gap with them is a resync") {
+TEST_CASE("make_invocation: start and resync events include all live members") {
     Call call = call_of({change(Kind::Start, "n1")});
     call.changes[0].payload = "0.9";
     call.members = view();
@@ -207,7 +207,7 @@ TEST_CASE("a start has all who are there, and a gap with them is a resync") {
     CHECK(variables(given(call)).at("MUSTER_EVENT") == "gap");
 }
 
-TEST_CASE("JSON in the place of Serf's lines, or beside them") {
+TEST_CASE("make_invocation: passes JSON instead of or in addition to Serf's format") {
     Spec wanted = spec("h");
     const Call call = call_of({failed("n3", {}), failed("n4", {})});
     const std::string json =
@@ -231,7 +231,7 @@ TEST_CASE("JSON in the place of Serf's lines, or beside them") {
     CHECK(got.fd3_input == all);
 }
 
-TEST_CASE("the key of a call is the same for each try, and another for more changes") {
+TEST_CASE("idempotency_key: is stable across attempts and differs for a larger batch") {
     Call call = call_of({failed("n3", {})});
     CHECK(idempotency_key(call, "h") == "j0:h:12");
     call.attempt = 3;
@@ -244,7 +244,7 @@ TEST_CASE("the key of a call is the same for each try, and another for more chan
     CHECK(idempotency_key(call, "g") == "j0:g:13");
 }
 
-TEST_CASE("a hook's own variables come last, and none of them is ours") {
+TEST_CASE("make_invocation: custom variables come last and cannot override built-in ones") {
     Spec wanted = spec("h");
     wanted.environment = {{"PATH", "/bin"}, {"MUSTER_KEY", "forged"}, {"SERF_EVENT", "forged"}};
     const Invocation got = make_invocation(call_of({failed("n3", {})}), wanted, caller());

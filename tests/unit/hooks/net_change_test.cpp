@@ -80,30 +80,31 @@ TEST_CASE("fill_previous: a join of a member that is recorded as live is an upda
 }
 
 TEST_CASE("Scheduler: a member that returns with other tags or address is not skipped") {
-    DeskScript script({serf_handler("h", "*")});
+    SchedulerScript script({serf_handler("h", "*")});
     script.add("h", 1, Kind::MemberJoin, "n1");
     script.pass(1s);
-    script.succeeds(script.turn().at(0));
+    script.succeeds(script.tick().at(0));
     script.add("h", 2, Kind::MemberFailed, "n1");
     history::Delivery moved = script.delivery("h", 3, Kind::MemberJoin, "n1");
     moved.details = "another address";
     script.add(moved);
     script.pass(1s);
-    CHECK(script.turn() == Calls{"h: 2 3"});
+    CHECK(script.tick() == Calls{"h: 2 3"});
 }
 
 TEST_CASE("Scheduler: Serf handlers run in event order for each member, without deadlock") {
-    DeskScript script({serf_handler("add", "member-join"), serf_handler("remove", "member-leave")});
+    SchedulerScript script(
+        {serf_handler("add", "member-join"), serf_handler("remove", "member-leave")});
     script.add("add", 1, Kind::MemberJoin, "n1");
     script.add("remove", 2, Kind::MemberLeave, "n1");
     script.add("remove", 3, Kind::MemberLeave, "n2");
     script.add("add", 4, Kind::MemberJoin, "n2");
     script.pass(1s);
-    REQUIRE(script.turn() == Calls{"add: 1", "remove: 3"});
+    REQUIRE(script.tick() == Calls{"add: 1", "remove: 3"});
     script.succeeds("remove: 3");
-    CHECK(script.turn().empty());
+    CHECK(script.tick().empty());
     script.succeeds("add: 1");
-    CHECK(script.turn() == Calls{"add: 4", "remove: 2"});
+    CHECK(script.tick() == Calls{"add: 4", "remove: 2"});
 }
 
 TEST_CASE("Scheduler: an interrupted delivery runs three times, or as often as its retries allow") {
@@ -112,14 +113,14 @@ TEST_CASE("Scheduler: an interrupted delivery runs three times, or as often as i
     Spec made = hook("h");
     made.serf = serf;
     made.retries = retries;
-    DeskScript script({made});
+    SchedulerScript script({made});
     for (const unsigned seq : {1U, 2U}) {
         history::Delivery delivery = script.delivery("h", seq, Kind::UserEvent, "restart");
         delivery.attempts = allowed + 1 - seq;
         script.add(delivery);
     }
     CHECK(script.outcomes() == Calls{"h 1 dead " + std::to_string(allowed)});
-    CHECK(script.turn() == Calls{"h: 2 (try " + std::to_string(allowed) + ")"});
+    CHECK(script.tick() == Calls{"h: 2 (try " + std::to_string(allowed) + ")"});
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// What a person has run again among what is new, and how a hook that was stopped is tried.
+// Tests the order of replayed and new deliveries, and circuit breaker trials.
 #include <catch2/catch.hpp>
 
 #include "agent/hooks/batch.h"
@@ -12,123 +12,122 @@ using history::Kind;
 using Runs = std::vector<std::string>;
 using namespace std::chrono_literals;
 
-history::Delivery again(const DeskScript& script, std::uint64_t seq, Kind kind,
+history::Delivery again(const SchedulerScript& script, std::uint64_t seq, Kind kind,
                         const std::string& subject) {
     history::Delivery delivery = script.delivery("h", seq, kind, subject);
     delivery.is_replay = true;
     return delivery;
 }
 
-TEST_CASE("what is run again comes before what is newer of its member, but for what runs") {
-    DeskScript script({hook("h")});
+TEST_CASE("Scheduler: a replay precedes the member's newer events unless they are running") {
+    SchedulerScript script({hook("h")});
     script.add("h", 20, Kind::MemberJoin, "n1");
-    SECTION("that waits") {
+    SECTION("the newer event is queued") {
         script.add(again(script, 10, Kind::MemberFailed, "n1"));
-        CHECK(script.turn() == Runs{"h: 10"});
+        CHECK(script.tick() == Runs{"h: 10"});
         script.succeeds("h: 10");
-        CHECK(script.turn() == Runs{"h: 20"});
+        CHECK(script.tick() == Runs{"h: 20"});
     }
-    SECTION("that runs") {
-        CHECK(script.turn() == Runs{"h: 20"});
+    SECTION("the newer event is running") {
+        CHECK(script.tick() == Runs{"h: 20"});
         script.add("h", 30, Kind::MemberFailed, "n1");
         script.add(again(script, 15, Kind::MemberUpdate, "n1"));
         script.add(again(script, 10, Kind::MemberFailed, "n1"));
         for (const auto& [done, next] : {std::pair("h: 20", "h: 10"), std::pair("h: 10", "h: 15"),
                                          std::pair("h: 15", "h: 30")}) {
             script.succeeds(done);
-            CHECK(script.turn() == Runs{next});
+            CHECK(script.tick() == Runs{next});
         }
     }
 }
 
-TEST_CASE("a member that is told when it is quiet is not told of before in the end") {
+TEST_CASE("Scheduler: with debounce, a replay does not supersede a newer event") {
     Spec spec = hook("h");
     spec.debounce = 10s;
-    DeskScript script({spec});
+    SchedulerScript script({spec});
     script.add("h", 20, Kind::MemberJoin, "n1");
     script.add(again(script, 10, Kind::MemberFailed, "n1"));
     CHECK(script.outcomes() == Runs{"h 10 done"});
     script.pass(11s);
-    CHECK(script.turn() == Runs{"h: 20"});
+    CHECK(script.tick() == Runs{"h: 20"});
 }
 
-TEST_CASE("what a person wants run again is run here, whoever leads") {
+TEST_CASE("Scheduler: a replay runs even if this agent is not the leader") {
     Spec spec = hook("h");
     spec.only = Spec::Only::Leader;
-    DeskScript script({spec});
+    SchedulerScript script({spec});
     script.conditions.is_leader = false;
     script.add(again(script, 10, Kind::MemberFailed, "n1"));
     script.add("h", 20, Kind::MemberFailed, "n2");
-    CHECK(script.turn() == Runs{"h: 10"});
+    CHECK(script.tick() == Runs{"h: 10"});
     script.succeeds("h: 10");
-    CHECK(script.turn().empty());
+    CHECK(script.tick().empty());
     CHECK(script.outcomes() == Runs{"h 10 done", "h 20 done"});
     CHECK_FALSE(may_run(Spec::Only::Leader, script.conditions));
     CHECK(may_run(Spec::Only::Majority, script.conditions));
 }
 
-TEST_CASE("who hears nobody waits until it is clear whether the majority is there") {
+TEST_CASE("Scheduler: a majority-only hook waits while the agent is isolated") {
     Spec spec = hook("h");
     spec.only = Spec::Only::Majority;
-    DeskScript script({spec});
+    SchedulerScript script({spec});
     script.conditions.isolated = true;
     script.add("h", 1, Kind::MemberFailed, "n1");
-    CHECK(script.turn().empty());
-    SECTION("it is") {
+    CHECK(script.tick().empty());
+    SECTION("the majority is reachable") {
         script.conditions.isolated = false;
-        CHECK(script.turn() == Runs{"h: 1"});
+        CHECK(script.tick() == Runs{"h: 1"});
     }
-    SECTION("it is not") {
+    SECTION("the majority is unreachable") {
         script.conditions.majority = false;
-        CHECK(script.turn().empty());
+        CHECK(script.tick().empty());
         CHECK(script.outcomes() == Runs{"h 1 done"});
     }
-    SECTION("nobody ever answers") {
+    SECTION("the agent stays isolated") {
         (void)script.wait_until_due();
-        CHECK(script.turn().empty());
+        CHECK(script.tick().empty());
         CHECK(script.outcomes() == Runs{"h 1 done"});
     }
 }
 
-TEST_CASE("a hook that was mended does not wait for its next try") {
+TEST_CASE("Scheduler: a reconfigured hook is retried without waiting for its backoff") {
     Spec spec = hook("h");
-    DeskScript script({spec});
+    SchedulerScript script({spec});
     script.add("h", 1, Kind::MemberFailed, "n1");
-    REQUIRE(script.turn() == Runs{"h: 1"});
+    REQUIRE(script.tick() == Runs{"h: 1"});
     script.fails("h: 1");
-    CHECK(script.turn().empty());
+    CHECK(script.tick().empty());
     spec.arguments = {"/bin/mended"};
     script.configure({spec});
-    CHECK(script.turn() == Runs{"h: 1 (try 2)"});
+    CHECK(script.tick() == Runs{"h: 1 (try 2)"});
 }
 
-TEST_CASE(
-    "a call that takes long keeps no stopped hook from its trials, and says nothing of them") {
+TEST_CASE("Scheduler: a slow run neither blocks nor counts as a circuit breaker trial") {
     Spec spec = hook("h");
     spec.concurrency = 2;
-    DeskScript script({spec});
+    SchedulerScript script({spec});
     script.add("h", 1, Kind::MemberFailed, "long");
-    REQUIRE(script.turn() == Runs{"h: 1"});
+    REQUIRE(script.tick() == Runs{"h: 1"});
     for (std::uint64_t seq = 2; seq <= 8; ++seq)
         script.add("h", seq, Kind::MemberFailed, "n" + std::to_string(seq));
     for (std::uint64_t seq = 2; seq <= 6; ++seq) {
         const std::string run = "h: " + std::to_string(seq);
-        REQUIRE(script.turn() == Runs{run});
+        REQUIRE(script.tick() == Runs{run});
         script.fails(run);
     }
     REQUIRE(script.status("h").breaker == CircuitBreaker::State::Open);
-    CHECK(script.turn().empty());
+    CHECK(script.tick().empty());
     script.wait_until_breaker("h");
-    const Runs trial = script.turn();
+    const Runs trial = script.tick();
     REQUIRE(trial.size() == 1);
-    CHECK(script.turn().empty());
-    SECTION("when it fails") {
+    CHECK(script.tick().empty());
+    SECTION("the slow run fails") {
         script.fails("h: 1");
         CHECK(script.status("h").breaker == CircuitBreaker::State::HalfOpen);
         script.succeeds(trial[0]);
         CHECK(script.status("h").breaker == CircuitBreaker::State::Closed);
     }
-    SECTION("when it succeeds, and the hook is stopped once more") {
+    SECTION("the slow run succeeds, and the breaker opens again") {
         script.succeeds("h: 1");
         CHECK(script.status("h").breaker == CircuitBreaker::State::Closed);
         script.fails(trial[0]);
@@ -136,18 +135,18 @@ TEST_CASE(
              ++seq) {
             REQUIRE(seq < 30);
             script.add("h", seq, Kind::MemberFailed, "n" + std::to_string(seq));
-            for (const std::string& run : script.turn())
+            for (const std::string& run : script.tick())
                 script.fails(run);
         }
         script.wait_until_breaker("h");
-        CHECK(script.turn().size() == 1);
+        CHECK(script.tick().size() == 1);
     }
 }
 
-TEST_CASE("after a restart a batch does not overtake what is tried again") {
+TEST_CASE("Scheduler: after a restart, a batch does not overtake a retry") {
     Spec spec = hook("h");
     spec.batch = 1s;
-    DeskScript script({spec});
+    SchedulerScript script({spec});
     for (const auto& [seq, kind, member, attempts] :
          {std::tuple(1U, Kind::MemberFailed, "m1", 1U), std::tuple(2U, Kind::MemberJoin, "m1", 0U),
           std::tuple(3U, Kind::MemberFailed, "m2", 1U),
@@ -159,16 +158,16 @@ TEST_CASE("after a restart a batch does not overtake what is tried again") {
         script.add(delivery);
     }
     script.pass(2s);
-    CHECK(script.turn().empty());
+    CHECK(script.tick().empty());
     script.pass(1min);
-    CHECK(script.turn() == Runs{"h: 1 (try 2)"});
+    CHECK(script.tick() == Runs{"h: 1 (try 2)"});
     script.succeeds("h: 1");
-    CHECK(script.turn() == Runs{"h: 3 (try 2)"});
+    CHECK(script.tick() == Runs{"h: 3 (try 2)"});
     script.succeeds("h: 3");
-    CHECK(script.turn() == Runs{"h: 2 4"});
+    CHECK(script.tick() == Runs{"h: 2 4"});
 }
 
-TEST_CASE("a backlog is given in calls that the dead letters have room for") {
+TEST_CASE("batch_in_order: splits a backlog into calls that fit the dead letter limit") {
     std::vector<BatchItem> gathered;
     for (std::uint64_t seq = 1; seq <= 600; ++seq)
         gathered.push_back({seq, Kind::UserEvent, "deploy"});
@@ -176,7 +175,7 @@ TEST_CASE("a backlog is given in calls that the dead letters have room for") {
     REQUIRE(calls.size() == 3);
     CHECK(calls[0].items.size() == max_batch_size);
     CHECK(calls[2].items.back().seq == 600);
-    // So many fail before the hook is stopped, if each has one try.
+    // Without retries, this many deliveries can fail before the breaker opens.
     STATIC_REQUIRE(CircuitBreaker::failures_to_open * max_batch_size <= history::max_dead_letters);
 }
 

@@ -1,4 +1,5 @@
-// A desk in the words of its tests: runs are "HOOK: SEQ SEQ (try N)", outcomes "HOOK SEQ done".
+// Drives a Scheduler in tests. Runs are formatted as "HOOK: SEQ SEQ (try N)", and outcomes as "HOOK
+// SEQ done".
 #pragma once
 
 #include <catch2/catch.hpp>
@@ -22,15 +23,15 @@ inline Spec hook(const std::string& name) {
     return spec;
 }
 
-class DeskScript {
+class SchedulerScript {
 public:
-    explicit DeskScript(const std::vector<Spec>& specs) : desk_(1) { configure(specs); }
+    explicit SchedulerScript(const std::vector<Spec>& specs) : scheduler_(1) { configure(specs); }
 
     Conditions conditions{
         .is_leader = true, .leader_known = true, .quorum = true, .majority = true};
 
     void configure(const std::vector<Spec>& specs) {
-        desk_.configure(specs);
+        scheduler_.configure(specs);
         for (const Spec& spec : specs)
             specs_[spec.name] = spec;
     }
@@ -51,7 +52,7 @@ public:
 
     void add(const history::Delivery& delivery) {
         Scheduler::Actions out;
-        desk_.add(moment(), delivery, out);
+        scheduler_.add(moment(), delivery, out);
         subjects_[{delivery.hook, delivery.seq}] = delivery.subject;
         ends_[{delivery.hook, delivery.seq}];
         take(out);
@@ -62,8 +63,8 @@ public:
         add(delivery(name, seq, kind, subject));
     }
 
-    std::vector<std::string> turn() {
-        Scheduler::Actions out = desk_.tick(moment(), conditions);
+    std::vector<std::string> tick() {
+        Scheduler::Actions out = scheduler_.tick(moment(), conditions);
         std::vector<std::string> started;
         for (const Scheduler::Start& start : out.starts) {
             std::string text = start.spec->name + ":";
@@ -75,8 +76,8 @@ public:
         }
         resyncs_.insert(resyncs_.end(), out.resync.begin(), out.resync.end());
         take(out);
-        // Whatever is due has had its turn: a loop that armed its timer now would not spin.
-        REQUIRE(desk_.next_deadline(now_) > now_);
+        // All due work is done, so an event loop that armed its timer now would not spin.
+        REQUIRE(scheduler_.next_deadline(now_) > now_);
         return started;
     }
 
@@ -92,22 +93,22 @@ public:
         end(run, {.ok = false, .ran = false, .why = "its event cannot be read", .output = {}});
     }
 
-    // It is not to be run for any of its events after all.
-    void leaves_out(const std::string& run, const std::vector<std::uint64_t>& seqs) {
-        take(desk_.skip_deliveries(moment(), running_.at(run).run, seqs));
+    // Skips the run's deliveries and completes it without running the hook.
+    void skip_run(const std::string& run, const std::vector<std::uint64_t>& seqs) {
+        take(scheduler_.skip_deliveries(moment(), running_.at(run).run, seqs));
         end(run, {.ok = true, .ran = false});
     }
 
     void overflowed(const std::string& name, std::uint64_t lost) {
-        desk_.set_lost_count(name, lost);
+        scheduler_.set_lost_count(name, lost);
     }
-    void hurry() { desk_.stop_batching(); }
-    void drop(const std::string& name, std::uint64_t seq) { desk_.drop(name, seq); }
+    void hurry() { scheduler_.stop_batching(); }
+    void drop(const std::string& name, std::uint64_t seq) { scheduler_.drop(name, seq); }
 
     std::vector<std::string> outcomes() { return std::exchange(outcomes_, {}); }
     std::vector<std::string> resyncs() { return std::exchange(resyncs_, {}); }
     HookStatus status(const std::string& name) const {
-        for (const HookStatus& each : desk_.status(now_)) {
+        for (const HookStatus& each : scheduler_.status(now_)) {
             if (each.name == name)
                 return each;
         }
@@ -116,9 +117,9 @@ public:
     }
 
     void pass(Duration time) { now_ += time; }
-    bool is_due() const { return desk_.next_deadline(now_) != never; }  // now or later
+    bool is_due() const { return scheduler_.next_deadline(now_) != never; }  // now or later
     Duration wait_until_due() {
-        const TimePoint next = desk_.next_deadline(now_);
+        const TimePoint next = scheduler_.next_deadline(now_);
         REQUIRE(next != never);
         const Duration wait = std::max(Duration::zero(), next - now_);
         now_ += wait;
@@ -138,8 +139,8 @@ public:
         return run->first;
     }
 
-    // The invariants of agent/hooks/scheduler.h that can be seen from here.
-    void check_rules() const {
+    // Checks the externally visible invariants of agent/hooks/scheduler.h.
+    void check_invariants() const {
         std::map<std::string, unsigned> count;
         std::map<std::pair<std::string, Bytes>, Scheduler::RunId> at_once;
         for (const auto& [text, start] : running_) {
@@ -162,7 +163,7 @@ public:
             REQUIRE(running <= specs_.at(name).concurrency);
     }
 
-    bool is_anything_left() const {
+    bool has_pending_work() const {
         return std::any_of(ends_.begin(), ends_.end(),
                            [](const auto& each) { return each.second == 0; });
     }
@@ -184,7 +185,7 @@ private:
         REQUIRE(found != running_.end());
         const Scheduler::RunId id = found->second.run;
         running_.erase(found);
-        take(desk_.on_run_finished(moment(), id, how));
+        take(scheduler_.on_run_finished(moment(), id, how));
     }
 
     void take(const Scheduler::Actions& out) {
@@ -203,7 +204,7 @@ private:
         }
     }
 
-    Scheduler desk_;
+    Scheduler scheduler_;
     TimePoint now_{Duration(1'000'000'000'000)};
     std::map<std::string, Spec> specs_;
     std::map<std::pair<std::string, std::uint64_t>, Bytes> subjects_;

@@ -1,4 +1,4 @@
-// The order in which hooks run, and when they are tried again: on a clock of the test's own.
+// Tests the order and retries of hook runs, using a fake clock.
 #include <catch2/catch.hpp>
 
 #include <algorithm>
@@ -13,66 +13,66 @@ using history::Kind;
 using What = history::DeliveryOutcome::Type;
 using namespace std::chrono_literals;
 
-TEST_CASE("a delivery is run, and is done with when it succeeds") {
-    DeskScript script({hook("h")});
+TEST_CASE("Scheduler: runs a delivery and completes it on success") {
+    SchedulerScript script({hook("h")});
     script.add("h", 1, Kind::MemberJoin, "n1");
-    REQUIRE(script.turn() == std::vector<std::string>{"h: 1"});
-    CHECK(script.turn().empty());
+    REQUIRE(script.tick() == std::vector<std::string>{"h: 1"});
+    CHECK(script.tick().empty());
     script.succeeds("h: 1");
     CHECK(script.outcomes() == std::vector<std::string>{"h 1 done"});
     CHECK(script.status("h").done == 1);
     CHECK(script.status("h").waiting == 0);
 }
 
-TEST_CASE("deliveries of one member run one by one and in order, those of others beside them") {
+TEST_CASE("Scheduler: runs one member's deliveries in order, and others concurrently") {
     Spec spec = hook("h");
     spec.concurrency = 3;
-    DeskScript script({spec});
+    SchedulerScript script({spec});
     script.add("h", 1, Kind::MemberFailed, "n1");
     script.add("h", 2, Kind::MemberJoin, "n1");
     script.add("h", 3, Kind::MemberJoin, "n2");
-    CHECK(script.turn() == std::vector<std::string>{"h: 1", "h: 3"});
+    CHECK(script.tick() == std::vector<std::string>{"h: 1", "h: 3"});
     script.succeeds("h: 3");
-    CHECK(script.turn().empty());
+    CHECK(script.tick().empty());
     script.succeeds("h: 1");
-    CHECK(script.turn() == std::vector<std::string>{"h: 2"});
+    CHECK(script.tick() == std::vector<std::string>{"h: 2"});
 }
 
-TEST_CASE("no more run at once than the hook's concurrency, and no hook takes another's place") {
+TEST_CASE("Scheduler: enforces each hook's concurrency limit separately") {
     Spec two = hook("two");
     two.concurrency = 2;
-    DeskScript script({two, hook("one")});
+    SchedulerScript script({two, hook("one")});
     for (std::uint64_t seq = 1; seq <= 5; ++seq) {
         script.add("two", seq, Kind::MemberJoin, "n" + std::to_string(seq));
         script.add("one", seq, Kind::MemberJoin, "n" + std::to_string(seq));
     }
-    CHECK(script.turn() == std::vector<std::string>{"two: 1", "two: 2", "one: 1"});
+    CHECK(script.tick() == std::vector<std::string>{"two: 1", "two: 2", "one: 1"});
 }
 
-TEST_CASE("a failing delivery is tried again later, and only its member waits for it") {
-    DeskScript script({hook("h")});
+TEST_CASE("Scheduler: a retry blocks only the same member's deliveries") {
+    SchedulerScript script({hook("h")});
     script.add("h", 1, Kind::MemberFailed, "n1");
     script.add("h", 2, Kind::MemberJoin, "n1");
     script.add("h", 3, Kind::MemberJoin, "n2");
-    CHECK(script.turn() == std::vector<std::string>{"h: 1"});
+    CHECK(script.tick() == std::vector<std::string>{"h: 1"});
     script.fails("h: 1");
     CHECK(script.outcomes() == std::vector<std::string>{"h 1 again 1"});
-    CHECK(script.turn() == std::vector<std::string>{"h: 3"});
+    CHECK(script.tick() == std::vector<std::string>{"h: 3"});
     script.succeeds("h: 3");
-    CHECK(script.turn().empty());
+    CHECK(script.tick().empty());
     CHECK(script.wait_until_due() >= 750ms);
-    CHECK(script.turn() == std::vector<std::string>{"h: 1 (try 2)"});
+    CHECK(script.tick() == std::vector<std::string>{"h: 1 (try 2)"});
     script.succeeds("h: 1");
-    CHECK(script.turn() == std::vector<std::string>{"h: 2"});
+    CHECK(script.tick() == std::vector<std::string>{"h: 2"});
 }
 
-TEST_CASE("retries wait longer and longer, within ten minutes, and then it is set aside") {
-    DeskScript script({hook("h")});
+TEST_CASE("Scheduler: retries back off and end in a dead letter within ten minutes") {
+    SchedulerScript script({hook("h")});
     script.add("h", 1, Kind::MemberFailed, "n1");
     script.add("h", 2, Kind::MemberJoin, "n1");
     Duration all{};
     for (unsigned attempt = 1; attempt <= 5; ++attempt) {
-        REQUIRE(script.turn().size() == 1);
+        REQUIRE(script.tick().size() == 1);
         script.fails("h: 1", 3);
         CHECK(script.outcomes() ==
               std::vector<std::string>{"h 1 again " + std::to_string(attempt)});
@@ -80,18 +80,18 @@ TEST_CASE("retries wait longer and longer, within ten minutes, and then it is se
     }
     CHECK(all > 4min);
     CHECK(all < 10min);
-    REQUIRE(script.turn().size() == 1);
+    REQUIRE(script.tick().size() == 1);
     script.fails("h: 1", 3);
     CHECK(script.outcomes() == std::vector<std::string>{"h 1 dead 6"});
     CHECK(script.status("h").given_up == 1);
-    CHECK(script.turn() == std::vector<std::string>{"h: 2"});
+    CHECK(script.tick() == std::vector<std::string>{"h: 2"});
 }
 
-TEST_CASE("what could not even be tried is tried again, and counts as no failure") {
-    DeskScript script({hook("h")});
+TEST_CASE("Scheduler: a run that cannot start is retried and is not a failure") {
+    SchedulerScript script({hook("h")});
     script.add("h", 1, Kind::MemberFailed, "n1");
     for (int i = 0; i < 10; ++i) {
-        CHECK(script.turn() == std::vector<std::string>{"h: 1"});
+        CHECK(script.tick() == std::vector<std::string>{"h: 1"});
         script.cannot_run("h: 1");
         CHECK(script.outcomes().empty());
         (void)script.wait_until_due();
@@ -100,60 +100,59 @@ TEST_CASE("what could not even be tried is tried again, and counts as no failure
     CHECK(script.status("h").failed == 0);
 }
 
-TEST_CASE("where nothing can be tried, what waits is not tried one after the other") {
-    DeskScript script({hook("h")});
+TEST_CASE("Scheduler: pauses the queue when a run cannot start") {
+    SchedulerScript script({hook("h")});
     script.add("h", 1, Kind::MemberFailed, "n1");
     script.add("h", 2, Kind::MemberFailed, "n2");
-    CHECK(script.turn() == std::vector<std::string>{"h: 1"});
+    CHECK(script.tick() == std::vector<std::string>{"h: 1"});
     script.cannot_run("h: 1");
-    CHECK(script.turn().empty());
+    CHECK(script.tick().empty());
     (void)script.wait_until_due();
-    CHECK(script.turn() == std::vector<std::string>{"h: 2"});  // and not the first for ever
+    CHECK(script.tick() == std::vector<std::string>{"h: 2"});  // delivery 1 does not starve it
 }
 
-TEST_CASE("what was tried before a restart goes on from there") {
-    DeskScript script({hook("h")});
+TEST_CASE("Scheduler: resumes the attempt count and backoff after a restart") {
+    SchedulerScript script({hook("h")});
     history::Delivery delivery = script.delivery("h", 7, Kind::MemberJoin, "n1");
     delivery.attempts = 5;
     delivery.next_ns = script.wall_ns() + Duration(100s).count();
     script.add(delivery);
-    CHECK(script.turn().empty());
+    CHECK(script.tick().empty());
     CHECK(script.wait_until_due() == 100s);
-    CHECK(script.turn() == std::vector<std::string>{"h: 7 (try 6)"});
+    CHECK(script.tick() == std::vector<std::string>{"h: 7 (try 6)"});
     script.fails("h: 7");
     CHECK(script.outcomes() == std::vector<std::string>{"h 7 dead 6"});
 }
 
-TEST_CASE("a wall clock that was set back does not make a retry wait for weeks") {
-    DeskScript script({hook("h")});
+TEST_CASE("Scheduler: bounds the retry delay if the wall clock was set back") {
+    SchedulerScript script({hook("h")});
     history::Delivery delivery = script.delivery("h", 7, Kind::MemberJoin, "n1");
     delivery.attempts = 1;
     delivery.next_ns = script.wall_ns() + Duration(24h * 40).count();
     script.add(delivery);
-    CHECK(script.turn().empty());
+    CHECK(script.tick().empty());
     CHECK(script.wait_until_due() < 10min);
 }
 
-TEST_CASE(
-    "a hook that fails for everybody is stopped, keeps what waits, and is tried now and then") {
-    DeskScript script({hook("h")});
+TEST_CASE("Scheduler: repeated failures open the breaker, which keeps the queue and retries") {
+    SchedulerScript script({hook("h")});
     for (std::uint64_t seq = 1; seq <= 8; ++seq)
         script.add("h", seq, Kind::MemberJoin, "n" + std::to_string(seq));
     for (int i = 1; i <= 5; ++i) {
-        const std::vector<std::string> started = script.turn();
+        const std::vector<std::string> started = script.tick();
         REQUIRE(started.size() == 1);
         script.fails(started.front());
     }
     CHECK(script.status("h").breaker == CircuitBreaker::State::Open);
-    CHECK(script.turn().empty());
+    CHECK(script.tick().empty());
     CHECK(script.status("h").waiting == 8);
     (void)script.outcomes();
-    // Trials count as no try of a delivery, and each is of another one.
+    // A trial does not count as an attempt, and each trial uses a different delivery.
     std::vector<std::string> tried;
     Duration pause = 30s;
     for (int trial = 0; trial < 12; ++trial) {
         CHECK(script.wait_until_breaker("h") == pause);
-        const std::vector<std::string> started = script.turn();
+        const std::vector<std::string> started = script.tick();
         REQUIRE(started.size() == 1);
         tried.push_back(started.front());
         script.fails(started.front());
@@ -164,23 +163,23 @@ TEST_CASE(
     CHECK(std::unique(tried.begin(), tried.end()) - tried.begin() == 8);
     CHECK(script.status("h").waiting == 8);
     (void)script.wait_until_breaker("h");
-    const std::vector<std::string> last = script.turn();
+    const std::vector<std::string> last = script.tick();
     REQUIRE(last.size() == 1);
     script.succeeds(last.front());
     CHECK(script.status("h").breaker == CircuitBreaker::State::Closed);
-    CHECK(script.turn().size() == 1);
+    CHECK(script.tick().size() == 1);
 }
 
-TEST_CASE("a run that is left out says nothing about its hook") {
-    DeskScript script({hook("h")});
+TEST_CASE("Scheduler: a skipped run does not affect the circuit breaker") {
+    SchedulerScript script({hook("h")});
     for (std::uint64_t seq = 1; seq <= 6; ++seq)
         script.add("h", seq, Kind::MemberJoin, "n" + std::to_string(seq));
     for (int i = 1; i <= 5; ++i)
-        script.fails(script.turn().at(0));
+        script.fails(script.tick().at(0));
     (void)script.outcomes();
     (void)script.wait_until_breaker("h");
-    CHECK(script.turn() == std::vector<std::string>{"h: 1 (try 2)"});
-    script.leaves_out("h: 1", {1});
+    CHECK(script.tick() == std::vector<std::string>{"h: 1 (try 2)"});
+    script.skip_run("h: 1", {1});
     CHECK(script.outcomes() == std::vector<std::string>{"h 1 done"});
     CHECK(script.status("h").breaker == CircuitBreaker::State::HalfOpen);
     CHECK(script.status("h").done == 0);
@@ -188,11 +187,11 @@ TEST_CASE("a run that is left out says nothing about its hook") {
     CHECK(script.status("h").waiting == 5);
 }
 
-TEST_CASE("one delivery that always fails does not stop the hook for others") {
-    DeskScript script({hook("h")});
+TEST_CASE("Scheduler: one failing delivery does not open the circuit breaker") {
+    SchedulerScript script({hook("h")});
     script.add("h", 1, Kind::MemberFailed, "bad");
     for (int i = 0; i < 6; ++i) {
-        (void)script.turn();
+        (void)script.tick();
         script.fails("h: 1");
         if (i < 5)
             (void)script.wait_until_due();
@@ -201,82 +200,82 @@ TEST_CASE("one delivery that always fails does not stop the hook for others") {
     CHECK(script.outcomes().back() == "h 1 dead 6");
 }
 
-TEST_CASE("only on the leader: it waits while nobody leads, and is left to another who does") {
+TEST_CASE("Scheduler: a leader-only hook waits for a leader and is skipped on followers") {
     Spec spec = hook("h");
     spec.only = Spec::Only::Leader;
-    DeskScript script({spec});
+    SchedulerScript script({spec});
     script.conditions = {};
     script.add("h", 1, Kind::MemberFailed, "n1");
-    CHECK(script.turn().empty());
+    CHECK(script.tick().empty());
     SECTION("this agent becomes the leader") {
         script.conditions = {.is_leader = true, .leader_known = true};
-        CHECK(script.turn() == std::vector<std::string>{"h: 1"});
+        CHECK(script.tick() == std::vector<std::string>{"h: 1"});
     }
-    SECTION("another one does") {
+    SECTION("another member becomes the leader") {
         script.conditions = {.leader_known = true};
-        CHECK(script.turn().empty());
+        CHECK(script.tick().empty());
         CHECK(script.outcomes() == std::vector<std::string>{"h 1 done"});
         CHECK(script.status("h").skipped == 1);
     }
-    SECTION("nobody does, for too long") {
+    SECTION("the wait for a leader times out") {
         CHECK(script.wait_until_due() == max_wait_for_leader);
-        CHECK(script.turn().empty());
+        CHECK(script.tick().empty());
         CHECK(script.outcomes() == std::vector<std::string>{"h 1 done"});
     }
 }
 
-TEST_CASE("only with a quorum, only in the majority: judged when it is to run") {
+TEST_CASE("Scheduler: checks quorum and majority conditions just before a run") {
     Spec quorum = hook("quorum");
     quorum.only = Spec::Only::Quorum;
     Spec majority = hook("majority");
     majority.only = Spec::Only::Majority;
-    DeskScript script({quorum, majority});
+    SchedulerScript script({quorum, majority});
     script.conditions = {.quorum = true};
     script.add("quorum", 1, Kind::MemberFailed, "n1");
     script.add("majority", 1, Kind::MemberFailed, "n1");
-    CHECK(script.turn() == std::vector<std::string>{"quorum: 1"});
+    CHECK(script.tick() == std::vector<std::string>{"quorum: 1"});
     CHECK(script.outcomes() == std::vector<std::string>{"majority 1 done"});
 }
 
 TEST_CASE("Scheduler: debounce merges a member's events once it has been quiet") {
     Spec spec = hook("h");
     spec.debounce = 2s;
-    DeskScript script({spec});
+    SchedulerScript script({spec});
     script.add("h", 1, Kind::MemberFailed, "n1");
     script.pass(1s);
     script.add("h", 2, Kind::MemberJoin, "n1");
     script.add("h", 3, Kind::MemberJoin, "n2");
     CHECK(script.outcomes().empty());
-    CHECK(script.turn().empty());
+    CHECK(script.tick().empty());
     CHECK(script.wait_until_due() == 2s);
-    CHECK(script.turn() == std::vector<std::string>{"h: 1 2"});
+    CHECK(script.tick() == std::vector<std::string>{"h: 1 2"});
 }
 
-TEST_CASE("debounce after a reload: what waits does so for no longer than the new one says") {
+TEST_CASE("Scheduler: a reload applies a shorter debounce to queued events") {
     Spec spec = hook("h");
     spec.debounce = 1h;
-    DeskScript script({spec});
+    SchedulerScript script({spec});
     script.add("h", 1, Kind::MemberFailed, "n1");
     script.pass(10s);
     spec.debounce = 30s;
     script.configure({spec});
     CHECK(script.wait_until_due() == 20s);
-    CHECK(script.turn() == std::vector<std::string>{"h: 1"});
+    CHECK(script.tick() == std::vector<std::string>{"h: 1"});
     script.succeeds("h: 1");
     script.add("h", 2, Kind::MemberFailed, "n2");
     spec.debounce = 0s;
     script.configure({spec});
-    CHECK(script.turn() == std::vector<std::string>{"h: 2"});
+    CHECK(script.tick() == std::vector<std::string>{"h: 2"});
 }
 
-TEST_CASE("debounce after a reload: what was batched with another member's event is not replaced") {
+TEST_CASE("Scheduler: debounce after a reload does not replace part of a batch") {
     Spec spec = hook("h");
     spec.batch = 2s;
-    DeskScript script({spec});
+    SchedulerScript script({spec});
     script.add("h", 10, Kind::MemberFailed, "n0");
     script.add("h", 11, Kind::MemberFailed, "n1");
     (void)script.wait_until_due();
-    CHECK(script.turn() == std::vector<std::string>{"h: 10 11"});
+    CHECK(script.tick() == std::vector<std::string>{"h: 10 11"});
     script.fails("h: 10 11");
     (void)script.outcomes();
     spec.batch = 0s;
@@ -285,165 +284,165 @@ TEST_CASE("debounce after a reload: what was batched with another member's event
     script.add("h", 12, Kind::MemberJoin, "n1");
     CHECK(script.outcomes().empty());
     (void)script.wait_until_due();
-    CHECK(script.turn() == std::vector<std::string>{"h: 10 11 (try 2)"});
+    CHECK(script.tick() == std::vector<std::string>{"h: 10 11 (try 2)"});
     script.succeeds("h: 10 11");
     (void)script.wait_until_due();
-    CHECK(script.turn() == std::vector<std::string>{"h: 12"});
+    CHECK(script.tick() == std::vector<std::string>{"h: 12"});
 }
 
-TEST_CASE("batch: what comes within it makes as few calls as keep each member's order") {
+TEST_CASE("Scheduler: batches into the fewest calls that keep each member's order") {
     Spec spec = hook("h");
     spec.batch = 2s;
-    DeskScript script({spec});
+    SchedulerScript script({spec});
     script.add("h", 1, Kind::MemberJoin, "n1");
     script.pass(1900ms);
     script.add("h", 2, Kind::MemberJoin, "n2");
     script.add("h", 3, Kind::MemberFailed, "n1");
     script.add("h", 4, Kind::MemberJoin, "n1");
     script.add("h", 5, Kind::MemberFailed, "n2");
-    CHECK(script.turn().empty());
+    CHECK(script.tick().empty());
     CHECK(script.wait_until_due() == 100ms);
-    CHECK(script.turn() == std::vector<std::string>{"h: 1 2"});
+    CHECK(script.tick() == std::vector<std::string>{"h: 1 2"});
     script.fails("h: 1 2");
     CHECK(script.outcomes() == std::vector<std::string>{"h 1 again 1", "h 2 again 1"});
-    CHECK(script.turn().empty());
+    CHECK(script.tick().empty());
     (void)script.wait_until_due();
-    CHECK(script.turn() == std::vector<std::string>{"h: 1 2 (try 2)"});
+    CHECK(script.tick() == std::vector<std::string>{"h: 1 2 (try 2)"});
     script.succeeds("h: 1 2");
-    CHECK(script.turn() == std::vector<std::string>{"h: 3 5"});
+    CHECK(script.tick() == std::vector<std::string>{"h: 3 5"});
     script.succeeds("h: 3 5");
-    CHECK(script.turn() == std::vector<std::string>{"h: 4"});
+    CHECK(script.tick() == std::vector<std::string>{"h: 4"});
 }
 
-TEST_CASE("a batch holds user events too, and several of one name or member") {
+TEST_CASE("Scheduler: a batch can hold user events and repeated subjects") {
     Spec spec = hook("h");
     spec.batch = 2s;
     spec.concurrency = 8;
-    DeskScript script({spec});
+    SchedulerScript script({spec});
     script.add("h", 1, Kind::UserEvent, "deploy");
     script.add("h", 2, Kind::UserEvent, "deploy");
     script.add("h", 3, Kind::MemberUpdate, "n1");
     script.add("h", 4, Kind::UserEvent, "other");
     script.add("h", 5, Kind::MemberUpdate, "n1");
     script.add("h", 6, Kind::LeaderLost, "n1");
-    CHECK(script.turn() == std::vector<std::string>{"h: 6"});
+    CHECK(script.tick() == std::vector<std::string>{"h: 6"});
     CHECK(script.wait_until_due() == 2s);
-    CHECK(script.turn() == std::vector<std::string>{"h: 1 2 4", "h: 3 5"});
+    CHECK(script.tick() == std::vector<std::string>{"h: 1 2 4", "h: 3 5"});
     script.add("h", 7, Kind::UserEvent, "deploy");
     (void)script.wait_until_due();
-    CHECK(script.turn().empty());
+    CHECK(script.tick().empty());
     script.succeeds("h: 1 2 4");
-    CHECK(script.turn() == std::vector<std::string>{"h: 7"});
+    CHECK(script.tick() == std::vector<std::string>{"h: 7"});
     script.succeeds("h: 7");
     script.succeeds("h: 3 5");
     CHECK(script.status("h").waiting == 1);
 }
 
-TEST_CASE("Serf's form: of each member the last, once, and nothing that was told last time") {
+TEST_CASE("Scheduler: a Serf handler gets each member's last event, without repeats") {
     Spec spec = hook("h");
     spec.serf = true;
-    DeskScript script({spec});
+    SchedulerScript script({spec});
     script.add("h", 1, Kind::MemberJoin, "n1");
     script.add("h", 2, Kind::MemberJoin, "n2");
     CHECK(script.wait_until_due() == 1s);
-    CHECK(script.turn() == std::vector<std::string>{"h: 1 2"});
+    CHECK(script.tick() == std::vector<std::string>{"h: 1 2"});
     script.succeeds("h: 1 2");
     (void)script.outcomes();
-    // n1 comes back within the same batch: as if nothing had happened.
+    // n1 rejoins within the same batch, so its events cancel out.
     script.add("h", 3, Kind::MemberFailed, "n1");
     script.add("h", 4, Kind::MemberJoin, "n1");
     script.add("h", 5, Kind::MemberFailed, "n2");
     script.add("h", 6, Kind::UserEvent, "deploy");
-    CHECK(script.turn() == std::vector<std::string>{"h: 6"});
+    CHECK(script.tick() == std::vector<std::string>{"h: 6"});
     script.succeeds("h: 6");
     (void)script.outcomes();
     CHECK(script.wait_until_due() == 1s);
-    CHECK(script.turn() == std::vector<std::string>{"h: 5"});
+    CHECK(script.tick() == std::vector<std::string>{"h: 5"});
     CHECK(script.outcomes() == std::vector<std::string>{"h 3 done", "h 4 done"});
 }
 
-TEST_CASE("a hook in Serf's form that is for one kind of event hears of each") {
+TEST_CASE("Scheduler: a Serf handler for one event kind receives every occurrence") {
     Spec spec = hook("h");
     spec.serf = true;
-    DeskScript script({spec});
+    SchedulerScript script({spec});
     for (const char* call : {"h: 1", "h: 2", "h: 3"}) {
-        // It came back in between, which this hook is not given.
+        // The member rejoined in between, but this hook does not subscribe to joins.
         script.add("h", static_cast<std::uint64_t>(call[3] - '0'), Kind::MemberFailed, "n1");
         (void)script.wait_until_due();
-        CHECK(script.turn() == std::vector<std::string>{call});
+        CHECK(script.tick() == std::vector<std::string>{call});
         script.succeeds(call);
     }
     CHECK(script.outcomes() == std::vector<std::string>{"h 1 done", "h 2 done", "h 3 done"});
 }
 
-TEST_CASE("a handler in Serf's form that fails is done with its event, and is never stopped") {
+TEST_CASE("Scheduler: a failing Serf handler is neither retried nor stopped") {
     Spec spec = hook("h");
     spec.serf = true;
-    DeskScript script({spec});
+    SchedulerScript script({spec});
     for (std::uint64_t seq = 1; seq <= 20; ++seq) {
         const std::string call = "h: " + std::to_string(seq);
         script.add("h", seq, Kind::UserEvent, "e" + std::to_string(seq));
-        REQUIRE(script.turn() == std::vector<std::string>{call});
+        REQUIRE(script.tick() == std::vector<std::string>{call});
         script.fails(call);
         CHECK(script.outcomes() == std::vector<std::string>{"h " + std::to_string(seq) + " done"});
     }
     CHECK(script.status("h").failed == 20);
     CHECK(script.status("h").last_why == "exit status 1");
-    // One that could not be run at all is run again.
+    // A run that could not start is retried.
     script.add("h", 21, Kind::UserEvent, "e");
-    (void)script.turn();
+    (void)script.tick();
     script.cannot_run("h: 21");
     (void)script.wait_until_due();
-    CHECK(script.turn() == std::vector<std::string>{"h: 21"});
+    CHECK(script.tick() == std::vector<std::string>{"h: 21"});
 }
 
-TEST_CASE("what is gathered when the agent ends is given at once") {
+TEST_CASE("Scheduler: shutdown flushes pending batches") {
     Spec serf = hook("serf");
     serf.serf = true;
     Spec batch = hook("batch");
     batch.batch = 1min;
-    DeskScript script({serf, batch});
+    SchedulerScript script({serf, batch});
     for (const char* name : {"serf", "batch"})
         script.add(name, 1, Kind::MemberLeave, "n1");
-    CHECK(script.turn().empty());
+    CHECK(script.tick().empty());
     script.hurry();
-    CHECK(script.turn() == std::vector<std::string>{"serf: 1", "batch: 1"});
+    CHECK(script.tick() == std::vector<std::string>{"serf: 1", "batch: 1"});
     script.add("serf", 2, Kind::MemberLeave, "n2");
-    CHECK(script.turn().empty());  // after the one that runs
+    CHECK(script.tick().empty());  // waits for the current run
     script.succeeds("serf: 1");
-    CHECK(script.turn() == std::vector<std::string>{"serf: 2"});
+    CHECK(script.tick() == std::vector<std::string>{"serf: 2"});
 }
 
-TEST_CASE("a batch in Serf's form is full after three seconds, however much comes") {
+TEST_CASE("Scheduler: a Serf handler's batch closes after at most three seconds") {
     Spec spec = hook("h");
     spec.serf = true;
-    DeskScript script({spec});
+    SchedulerScript script({spec});
     for (std::uint64_t seq = 1; seq <= 7; ++seq) {
         script.add("h", seq, Kind::MemberUpdate, "n1");
         if (seq < 7)
             script.pass(500ms);
     }
-    CHECK(script.turn() == std::vector<std::string>{"h: 1 7"});
+    CHECK(script.tick() == std::vector<std::string>{"h: 1 7"});
 }
 
-TEST_CASE("a hook that lost events is told so once its queue has room") {
+TEST_CASE("Scheduler: reports lost events to a hook once its queue has room") {
     Spec spec = hook("h");
     spec.queue = 4;
-    DeskScript script({spec});
+    SchedulerScript script({spec});
     for (std::uint64_t seq = 1; seq <= 4; ++seq)
         script.add("h", seq, Kind::MemberJoin, "n" + std::to_string(seq));
     script.overflowed("h", 3);
-    (void)script.turn();
+    (void)script.tick();
     CHECK(script.resyncs().empty());
     CHECK(script.status("h").unreported == 3);
     for (const char* run : {"h: 1", "h: 2"}) {
         script.succeeds(run);
-        (void)script.turn();
+        (void)script.tick();
     }
     CHECK(script.resyncs() == std::vector<std::string>{"h"});
-    (void)script.turn();
+    (void)script.tick();
     CHECK(script.resyncs().empty());
-    script.add("h", 8, Kind::Gap, "h");  // replayed by a person: it tells of others
+    script.add("h", 8, Kind::Gap, "h");  // a replayed gap, which reports earlier losses
     CHECK(script.status("h").unreported == 3);
     script.drop("h", 8);
     script.overflowed("h", 0);
@@ -452,80 +451,80 @@ TEST_CASE("a hook that lost events is told so once its queue has room") {
     CHECK(script.status("h").lost == 3);
     script.overflowed("h", 1);
     script.succeeds("h: 3");
-    (void)script.turn();
+    (void)script.tick();
     CHECK(script.resyncs() == std::vector<std::string>{"h"});
 }
 
-TEST_CASE("hooks are changed without running anything again") {
-    DeskScript script({hook("stays"), hook("goes")});
+TEST_CASE("Scheduler: a reload reruns nothing") {
+    SchedulerScript script({hook("stays"), hook("goes")});
     for (const char* name : {"stays", "goes"}) {
         script.add(name, 1, Kind::MemberJoin, "n1");
         script.add(name, 2, Kind::MemberJoin, "n1");
     }
-    CHECK(script.turn() == std::vector<std::string>{"stays: 1", "goes: 1"});
+    CHECK(script.tick() == std::vector<std::string>{"stays: 1", "goes: 1"});
     Spec changed = hook("stays");
     changed.timeout = 5s;
     script.configure({hook("new"), changed});
-    CHECK(script.turn().empty());
+    CHECK(script.tick().empty());
     script.succeeds("goes: 1");
     CHECK(script.outcomes().empty());
     script.succeeds("stays: 1");
     CHECK(script.outcomes() == std::vector<std::string>{"stays 1 done"});
-    CHECK(script.turn() == std::vector<std::string>{"stays: 2"});
+    CHECK(script.tick() == std::vector<std::string>{"stays: 2"});
 }
 
-TEST_CASE("what a person drops does not run, and what they replay does, again") {
-    DeskScript script({hook("h")});
+TEST_CASE("Scheduler: a dropped delivery does not run, and a replayed one does") {
+    SchedulerScript script({hook("h")});
     script.add("h", 1, Kind::MemberJoin, "n1");
     script.add("h", 2, Kind::MemberFailed, "n1");
     script.drop("h", 1);
-    CHECK(script.turn() == std::vector<std::string>{"h: 2"});
+    CHECK(script.tick() == std::vector<std::string>{"h: 2"});
     script.succeeds("h: 2");
     script.add("h", 1, Kind::MemberJoin, "n1");
     script.add("h", 1, Kind::MemberJoin, "n1");
-    CHECK(script.turn() == std::vector<std::string>{"h: 1"});
+    CHECK(script.tick() == std::vector<std::string>{"h: 1"});
     script.succeeds("h: 1");
-    CHECK(script.turn().empty());
+    CHECK(script.tick().empty());
 }
 
-TEST_CASE("nobody wakes up for what a person dropped while it waited for a leader") {
+TEST_CASE("Scheduler: dropping a delivery that awaits a leader clears its deadline") {
     Spec spec = hook("h");
     spec.only = Spec::Only::Leader;
-    DeskScript script({spec});
+    SchedulerScript script({spec});
     script.conditions = {};
     script.add("h", 1, Kind::MemberFailed, "n1");
-    CHECK(script.turn().empty());
+    CHECK(script.tick().empty());
     CHECK(script.is_due());
     script.drop("h", 1);
     CHECK_FALSE(script.is_due());
 }
 
-TEST_CASE("what a person drops while it runs is not tried again") {
+TEST_CASE("Scheduler: a delivery dropped while running is not retried") {
     Spec spec = hook("h");
     spec.batch = 1s;
-    DeskScript script({spec});
+    SchedulerScript script({spec});
     script.add("h", 1, Kind::MemberFailed, "n1");
     script.add("h", 2, Kind::MemberFailed, "n2");
     script.pass(1s);
-    CHECK(script.turn() == std::vector<std::string>{"h: 1 2"});
+    CHECK(script.tick() == std::vector<std::string>{"h: 1 2"});
     script.drop("h", 1);
     script.fails("h: 1 2");
     CHECK(script.outcomes() == std::vector<std::string>{"h 2 again 1"});
     script.pass(2s);
-    CHECK(script.turn() == std::vector<std::string>{"h: 2 (try 2)"});
+    CHECK(script.tick() == std::vector<std::string>{"h: 2 (try 2)"});
     script.drop("h", 2);
     script.fails("h: 2");
     CHECK(script.outcomes().empty());
     CHECK(script.status("h").waiting == 0);
     CHECK(script.status("h").running == 0);
     script.pass(600s);
-    CHECK(script.turn().empty());
+    CHECK(script.tick().empty());
     script.add("h", 3, Kind::MemberFailed, "n2");
     script.pass(1s);
-    CHECK(script.turn() == std::vector<std::string>{"h: 3"});
+    CHECK(script.tick() == std::vector<std::string>{"h: 3"});
 }
 
-TEST_CASE("whatever happens, order and bounds hold and nothing is lost") {
+TEST_CASE("Scheduler: random operations keep order and limits, and lose nothing") {
     const auto seed = GENERATE(range(1, 13));
     CAPTURE(seed);
     Random chance(static_cast<std::uint64_t>(seed));
@@ -537,7 +536,7 @@ TEST_CASE("whatever happens, order and bounds hold and nothing is lost") {
             specs[i].batch = 2s;
         specs[i].retries = static_cast<unsigned>(chance.below(4));
     }
-    DeskScript script(specs);
+    SchedulerScript script(specs);
     std::uint64_t seq = 0;
     for (int step = 0; step < 300; ++step) {
         if (chance.chance(0.4)) {
@@ -547,8 +546,8 @@ TEST_CASE("whatever happens, order and bounds hold and nothing is lost") {
             for (const Spec& spec : specs)
                 script.add(spec.name, seq, kind, member);
         }
-        (void)script.turn();
-        script.check_rules();
+        (void)script.tick();
+        script.check_invariants();
         if (const std::string run = script.any_running(chance); !run.empty()) {
             if (chance.chance(0.3))
                 script.fails(run);
@@ -558,11 +557,11 @@ TEST_CASE("whatever happens, order and bounds hold and nothing is lost") {
         if (chance.chance(0.3))
             script.pass(chance.below(Duration(20s)));
     }
-    // Once everything succeeds, everything comes to its end.
-    for (int step = 0; script.is_anything_left(); ++step) {
+    // Once all runs succeed, the queues drain.
+    for (int step = 0; script.has_pending_work(); ++step) {
         REQUIRE(step < 20000);
-        (void)script.turn();
-        script.check_rules();
+        (void)script.tick();
+        script.check_invariants();
         if (const std::string run = script.any_running(chance); !run.empty())
             script.succeeds(run);
         else

@@ -1,4 +1,4 @@
-// Changes and callers for the tests of what a hook is given.
+// Builds changes and callers for the hook invocation tests.
 #pragma once
 
 #include <catch2/catch.hpp>
@@ -59,7 +59,7 @@ inline Spec spec(std::string name) {
     return spec;
 }
 
-// By name; each once.
+// Returns the environment by variable name, and requires unique names.
 inline std::map<std::string, std::string> variables(const Invocation& given) {
     std::map<std::string, std::string> out;
     for (const std::string& entry : given.environment) {

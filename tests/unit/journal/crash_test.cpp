@@ -1,4 +1,4 @@
-// Whatever ends the process: a change and its deliveries are there together, or neither is.
+// Tests that a change and its deliveries are stored atomically, even if the process is killed.
 #include <signal.h>
 #include <sqlite3.h>
 #include <sys/wait.h>
@@ -18,7 +18,7 @@ namespace muster::journal {
 namespace {
 
 constexpr std::uint64_t per_batch = 7;
-// So that the changes of deliveries are too old for the history while they are needed.
+// Short enough that changes are pruned while deliveries still refer to them.
 constexpr history::Retention keep{std::chrono::nanoseconds(300), 64ULL << 20U};
 
 std::shared_ptr<const history::HookRoutes> both() {
@@ -31,9 +31,9 @@ std::vector<std::string> hooks_of(std::uint64_t seq) {
     return seq % 2 == 0 ? std::vector<std::string>{"all", "even"} : std::vector<std::string>{"all"};
 }
 
-// The next batch after change `last`: seven changes, and what became of those before. In the batch
-// after its own a delivery is done, dead or tried again, by its number; one that is tried again is
-// done in the batch after that.
+// Returns the batch after change `last`: seven changes and the outcomes of earlier deliveries.
+// Depending on its number, a delivery is done, dead or retried one batch after it was created. A
+// retried delivery is done one batch after that.
 Batch next_after(std::uint64_t last) {
     Batch next = batch(both(), {});
     for (std::uint64_t i = 1; i <= per_batch; ++i)
@@ -59,7 +59,7 @@ Batch next_after(std::uint64_t last) {
     return next;
 }
 
-// Until it is killed, or something fails.
+// Appends batches until the process is killed or a write fails.
 [[noreturn]] void write_on(const std::string& path, int began) {
     Result<JournalDb::Opened> opened = JournalDb::open(path, keep);
     if (!opened || opened->failure || !opened->warnings.empty())
@@ -72,7 +72,7 @@ Batch next_after(std::uint64_t last) {
     }
 }
 
-// Kills a child after so many batches, and a little later.
+// Forks a writer and kills it shortly after a random number of batches.
 void kill_one(const std::string& path, Random& random) {
     int ends[2];
     REQUIRE(pipe(ends) == 0);
@@ -138,7 +138,7 @@ std::uint64_t check_journal(const std::string& path) {
             for (const history::DeadLetter& each : letters)
                 needed.push_back(each.delivery.seq);
         }
-        // Each has the change that it is of.
+        // Every delivery's change is still readable.
         std::sort(needed.begin(), needed.end());
         needed.erase(std::unique(needed.begin(), needed.end()), needed.end());
         CHECK(there(db->changes(needed)).size() == needed.size());
@@ -149,7 +149,7 @@ std::uint64_t check_journal(const std::string& path) {
         store::Statement row(raw, "PRAGMA integrity_check");
         REQUIRE(row.step());
         CHECK(row.bytes(0) == "ok");
-        // Nothing is held that nothing needs.
+        // No change is retained without a delivery or dead letter that refers to it.
         store::Statement held(raw,
                               "SELECT count(*) FROM held WHERE seq NOT IN (SELECT seq FROM"
                               " deliveries) AND seq NOT IN (SELECT seq FROM dead)");
@@ -162,7 +162,7 @@ std::uint64_t check_journal(const std::string& path) {
 
 }  // namespace
 
-TEST_CASE("an agent killed at any moment has each change's deliveries, or what became of them") {
+TEST_CASE("JournalDb: changes and their deliveries stay consistent after SIGKILL") {
     const store::Directory directory;
     const std::string path = directory.file("journal.db");
     const auto seed = static_cast<std::uint64_t>(getpid());

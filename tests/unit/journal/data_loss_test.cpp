@@ -1,4 +1,5 @@
-// Lost changes are reported, their idempotency keys are not reused, and a passing fault loses none.
+// Lost changes are reported, and their idempotency keys are not reused. A transient fault loses
+// nothing.
 #include <filesystem>
 
 #include "tests/unit/journal/journal_world.h"

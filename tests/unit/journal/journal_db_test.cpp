@@ -59,7 +59,7 @@ history::Page page(JournalDb& db, const history::Query& question) {
 
 }  // namespace
 
-TEST_CASE("a journal that is named anew begins there for who follows it, and keeps all before") {
+TEST_CASE("JournalDb: a new id restarts watchers' positions and keeps the history") {
     const store::Directory directory;
     const std::string path = directory.file("journal.db");
     {
@@ -79,7 +79,7 @@ TEST_CASE("a journal that is named anew begins there for who follows it, and kee
     CHECK(all.changes.size() == 3);
 }
 
-TEST_CASE("the newest of a member are read without those before them, in their order") {
+TEST_CASE("JournalDb: reads only a member's newest changes, in order") {
     const store::Directory directory;
     const auto db = open(directory.file("journal.db"));
     append_changes(*db, {member_join("n1", 10), member_join("n2", 11), fail("n1", 20),
@@ -96,7 +96,7 @@ TEST_CASE("the newest of a member are read without those before them, in their o
     CHECK(last.next == 7);
 }
 
-TEST_CASE("what was written is read again, all of it, after another start") {
+TEST_CASE("JournalDb: all changes survive a restart") {
     const store::Directory directory;
     const std::string path = directory.file("journal.db");
     append_changes(*open(path), {member_join("n1", 10), fail("n1", 20)});
@@ -127,7 +127,7 @@ TEST_CASE("what was written is read again, all of it, after another start") {
     CHECK(page(*db, {}).changes.back().seq == 3);
 }
 
-TEST_CASE("a member that is as it was before a restart is no news, and its absence is") {
+TEST_CASE("JournalDb: after a restart, records missing members but not unchanged ones") {
     const auto db = open("");
     append_changes(*db, {member_join("n1", 10), member_join("n2", 11)});
     append_changes(*db, {member_join("n1", 20)});
@@ -143,7 +143,7 @@ TEST_CASE("a member that is as it was before a restart is no news, and its absen
     CHECK(all.changes[2].wall_ns == 30);
 }
 
-TEST_CASE("a ring that is as it was before a restart is no news, and another one follows it") {
+TEST_CASE("JournalDb: after a restart, records a ring only if it changed") {
     const auto db = open("", {.keep = std::chrono::nanoseconds(2000), .max_size = 64ULL << 20U});
     std::int64_t wall = 1;
     const auto uses = [&](std::uint64_t before, std::uint64_t after) {
@@ -164,7 +164,7 @@ TEST_CASE("a ring that is as it was before a restart is no news, and another one
     const auto changes = uses(nobody, 12);
     REQUIRE(changes.size() == 2);
     CHECK(changes[1].number_before == 11);
-    // Also when the history has forgotten that it was so.
+    // This also holds after the ring's last change was pruned.
     for (; wall < 6000; wall += 2)
         append_changes(*db, {member_join("n1", wall), fail("n1", wall + 1)});
     CHECK(uses(nobody, 12).empty());
@@ -173,7 +173,7 @@ TEST_CASE("a ring that is as it was before a restart is no news, and another one
     CHECK(later[0].number_before == 12);
 }
 
-TEST_CASE("the history is asked by member, by number, by time, and in pages") {
+TEST_CASE("JournalDb: queries by member, sequence number and time, with paging") {
     const auto db = open("");
     std::vector<Change> changes;
     changes.reserve(40);
@@ -195,7 +195,7 @@ TEST_CASE("the history is asked by member, by number, by time, and in pages") {
     CHECK_FALSE(second.more);
 }
 
-TEST_CASE("every view of the past is what the changes up to it lead to, across checkpoints") {
+TEST_CASE("JournalDb: reconstructs every past view across checkpoints") {
     const auto db = open("");
     history::MemberSnapshot view;
     std::vector<history::MemberSnapshot> views{view};
@@ -219,13 +219,13 @@ TEST_CASE("every view of the past is what the changes up to it lead to, across c
           "there is no change 2501 yet: the latest is 2500");
 }
 
-TEST_CASE("how it was before the history began is not known") {
+TEST_CASE("JournalDb: a view from before the history began is unavailable") {
     const auto db = open("");
     append_changes(*db, {member_join("n1", 1000), member_join("n2", 2000)});
     CHECK(db->view_at({.seq = {}, .wall_ns = 999})->unavailable_reason ==
           "the history begins at 1970-01-01 00:00:00 UTC");
     CHECK(db->view_at({.seq = {}, .wall_ns = 1000})->members.size() == 1);
-    // One that was cut: what it begins with has been so for a while.
+    // In a pruned history, the initial view is also valid shortly before the oldest change.
     const auto cut = open("", {.keep = std::chrono::nanoseconds(2000), .max_size = 64ULL << 20U});
     for (std::int64_t i = 0; i < 3000; ++i)
         append_changes(*cut, {member_join("n1", 2 * i), fail("n1", 2 * i + 1)});
@@ -234,7 +234,7 @@ TEST_CASE("how it was before the history began is not known") {
     CHECK_FALSE(cut->view_at({.seq = {}, .wall_ns = 5})->unavailable_reason.empty());
 }
 
-TEST_CASE("what is too old or too much goes, and what stays can be asked") {
+TEST_CASE("JournalDb: prunes by age and size, and the rest stays readable") {
     const auto db = open("", {.keep = std::chrono::nanoseconds(2000), .max_size = 64ULL << 20U});
     for (std::int64_t i = 0; i < 3000; ++i)
         append_changes(*db, {member_join("n1", 2 * i), fail("n1", 2 * i + 1)});
@@ -252,8 +252,7 @@ TEST_CASE("what is too old or too much goes, and what stays can be asked") {
     CHECK(small->extent()->newest == 6000);
 }
 
-TEST_CASE(
-    "what was written while the clock stood at long ago makes nothing old that is before it") {
+TEST_CASE("JournalDb: changes with a backdated clock do not expire earlier changes") {
     const auto db = open("", {.keep = std::chrono::nanoseconds(5000), .max_size = 64ULL << 20U});
     constexpr std::int64_t now = 100000;
     for (std::int64_t i = 0; i < 1000; ++i) {
@@ -263,10 +262,10 @@ TEST_CASE(
     CHECK(page(*db, {}).oldest == 1);
 }
 
-TEST_CASE("a clock that is ahead makes nothing old, unless it has been so for a day") {
+TEST_CASE("JournalDb: a forward clock jump expires nothing for a day") {
     const store::Directory directory;
     const std::string path = directory.file("journal.db");
-    // An agent is started on that day. What is the oldest change that is kept then?
+    // Starts an agent on `day`, and returns the oldest change that it retains.
     int starts = 0;
     const auto oldest_after_start = [&](std::int64_t day) {
         constexpr std::int64_t a_day = 86'400'000'000'000;
@@ -282,7 +281,7 @@ TEST_CASE("a clock that is ahead makes nothing old, unless it has been so for a 
     CHECK(page(*open(path), {}).newest == 27);
 }
 
-TEST_CASE("changes of a kind that a later musterd has written are passed over, and no others") {
+TEST_CASE("JournalDb: skips only changes of an unknown kind") {
     const store::Directory directory;
     const std::string path = directory.file("journal.db");
     append_changes(*open(path), {member_join("n1", 1), member_join("n2", 2), member_join("n3", 3),
@@ -304,7 +303,7 @@ TEST_CASE("changes of a kind that a later musterd has written are passed over, a
     CHECK_FALSE(page(*db, question).more);
 }
 
-TEST_CASE("a damaged journal is set aside, a newer one refused, and one that cannot be made told") {
+TEST_CASE("JournalDb: sets aside a corrupt file, rejects a newer one, reports open errors") {
     const store::Directory directory;
     const std::string path = directory.file("journal.db");
     std::ofstream(path) << "this is no database, and long enough to be looked at as one";
@@ -329,12 +328,12 @@ TEST_CASE("a damaged journal is set aside, a newer one refused, and one that can
     CHECK(nowhere->db->extent()->newest == 1);
 }
 
-TEST_CASE("a journal that could be written but not read again is set aside at the start") {
+TEST_CASE("JournalDb: sets aside a writable but unreadable journal at startup") {
     const store::Directory directory;
     const std::string path = directory.file("journal.db");
     append_changes(*open(path), {member_join("n1", 10), member_join("n2", 20)});
     std::string reason;
-    SECTION("its changes are numbered beyond its count") {
+    SECTION("sequence numbers exceed the counter") {
         sqlite3* raw = nullptr;
         REQUIRE(sqlite3_open(path.c_str(), &raw) == SQLITE_OK);
         CHECK(sqlite3_exec(raw, "UPDATE changes SET seq = seq + 90", nullptr, nullptr, nullptr) ==
@@ -342,8 +341,8 @@ TEST_CASE("a journal that could be written but not read again is set aside at th
         sqlite3_close(raw);
         reason = "is already in use";
     }
-    SECTION("the first of them is overwritten") {
-        // Of the second page, which is theirs, the end.
+    SECTION("the first change is overwritten") {
+        // Overwrite the end of the second page, which holds the changes table.
         std::fstream file(path, std::ios::in | std::ios::out);
         REQUIRE(file.seekp(2 * 1024 - 100).write(std::string(100, 'a').data(), 100).good());
         reason = "is damaged";
@@ -359,7 +358,7 @@ TEST_CASE("a journal that could be written but not read again is set aside at th
     CHECK(read.changes[0].subject == "n3");
 }
 
-TEST_CASE("who asks for what is not there yet gets nothing, and goes on from where it asked") {
+TEST_CASE("JournalDb: a read past the end returns nothing and keeps its position") {
     const auto db = open("");
     append_changes(*db, {member_join("n1", 10), member_join("n2", 20)});
     for (const std::uint64_t from :
@@ -374,7 +373,7 @@ TEST_CASE("who asks for what is not there yet gets nothing, and goes on from whe
     }
 }
 
-TEST_CASE("any moment may be asked for") {
+TEST_CASE("JournalDb: accepts extreme timestamps in a query") {
     const auto db = open("");
     append_changes(*db, {member_join("n1", 10), member_join("n2", 20)});
     const auto [since, found] = GENERATE(table<std::int64_t, std::size_t>({

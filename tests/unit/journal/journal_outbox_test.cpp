@@ -1,4 +1,4 @@
-// What the hooks have of the journal: deliveries once they are written, and places of their own.
+// Tests the Journal's interface for hooks: deliveries, outcomes and reserved read capacity.
 #include <catch2/catch.hpp>
 #include <filesystem>
 #include <fstream>
@@ -52,7 +52,7 @@ struct Hooks : test::World {
         if (opens)
             open();
     }
-    // Runs what was posted until there is an answer.
+    // Runs posted callbacks until the response arrives.
     template <class Answer>
     Answer answer(const std::function<void(journal::Journal::Callback<Answer>)>& question) {
         std::optional<Result<Answer>> found;
@@ -85,7 +85,7 @@ struct Hooks : test::World {
     std::vector<history::AppendResult> puts;
 };
 
-// What waits in a journal that nobody writes any more.
+// Returns the pending deliveries of a closed journal.
 Words waiting_in(const std::string& directory) {
     const auto opened = journal::JournalDb::open(directory + "/journal.db", {});
     REQUIRE(opened);
@@ -96,7 +96,7 @@ Words waiting_in(const std::string& directory) {
 
 }  // namespace
 
-TEST_CASE("a hook hears of a delivery once it is written, and of none of what was before it") {
+TEST_CASE("Journal: publishes deliveries after the write, only for existing hooks") {
     Hooks hooks("");
     CHECK(hooks.journaling->journal_id().size() == 32);
     hooks.record(event("before"));
@@ -118,7 +118,7 @@ TEST_CASE("a hook hears of a delivery once it is written, and of none of what wa
     CHECK(changes[0].subject == "x");
 }
 
-TEST_CASE("what waited to be written when a hook came is not for it") {
+TEST_CASE("Journal: a new hook does not receive changes that were already pending") {
     Hooks hooks("");
     hooks.journaling->set_routes(routes({"a"}));
     hooks.record(event("before"));
@@ -129,7 +129,7 @@ TEST_CASE("what waited to be written when a hook came is not for it") {
     CHECK(hooks.waiting() == Words{"a:1", "a:2", "b:2"});
 }
 
-TEST_CASE("outcomes are written also when nothing happens") {
+TEST_CASE("Journal: writes outcomes even without new changes") {
     Hooks hooks("");
     hooks.journaling->set_routes(routes({"a"}, 3));
     for (const char* const name : {"1", "2", "3", "4", "5"})
@@ -166,7 +166,7 @@ TEST_CASE("outcomes are written also when nothing happens") {
     CHECK(hooks.writes == writes);
 }
 
-TEST_CASE("with other hooks, what there is of those that went is forgotten at once") {
+TEST_CASE("Journal: discards a removed hook's deliveries immediately") {
     Hooks hooks("");
     hooks.journaling->set_routes(routes({"a", "b"}));
     hooks.record(event("x"));
@@ -179,7 +179,7 @@ TEST_CASE("with other hooks, what there is of those that went is forgotten at on
     CHECK(hooks.waiting() == Words{"b:1", "b:2", "c:2"});
 }
 
-TEST_CASE("a hook that is gone and there again before anything is written begins anew") {
+TEST_CASE("Journal: a hook that is removed and re-added before a write starts empty") {
     Hooks hooks("");
     hooks.journaling->set_routes(routes({"a", "b"}));
     hooks.record(event("x"));
@@ -191,7 +191,7 @@ TEST_CASE("a hook that is gone and there again before anything is written begins
     CHECK(hooks.waiting() == Words{"b:1", "a:2", "b:2"});
 }
 
-TEST_CASE("a journal that parts from another agent's has names of its own for what waits") {
+TEST_CASE("Journal: a copy of another agent's journal gets new keys for its deliveries") {
     const store::Directory directory;
     std::string before;
     {
@@ -214,7 +214,7 @@ TEST_CASE("a journal that parts from another agent's has names of its own for wh
     CHECK(Hooks(directory.path).journaling->journal_id() == after);
 }
 
-TEST_CASE("hooks may be known before there is a journal") {
+TEST_CASE("Journal: accepts routes before it is opened") {
     const store::Directory directory;
     {
         Hooks before(directory.path);
@@ -230,7 +230,7 @@ TEST_CASE("hooks may be known before there is a journal") {
     CHECK(hooks.waiting() == Words{"a:1"});
 }
 
-TEST_CASE("while the disk is full the hooks wait, and nothing of it is lost") {
+TEST_CASE("Journal: a full disk delays deliveries without losing them") {
     const store::Directory directory;
     Hooks hooks(directory.path);
     hooks.journaling->set_routes(routes({"a"}));
@@ -243,7 +243,7 @@ TEST_CASE("while the disk is full the hooks wait, and nothing of it is lost") {
         hooks.journaling->record_outcome(journal::outcome("a", 1, DeliveryOutcome::Type::Dead));
         hooks.write();
         CHECK_FALSE(hooks.journaling->last_error().empty());
-        // They go with the next batch: the one that failed is tried as it was.
+        // These go into the next batch. The failed batch is retried unchanged.
         hooks.journaling->record_outcome(journal::outcome("a", 1, DeliveryOutcome::Type::Replayed));
         hooks.journaling->set_routes(routes({"a", "b"}));
         hooks.record(event("z"));
@@ -255,14 +255,14 @@ TEST_CASE("while the disk is full the hooks wait, and nothing of it is lost") {
     hooks.await_write();
     REQUIRE(hooks.puts.size() == 2);
     CHECK(hook_and_seq(hooks.puts[1].deliveries) == Words{"a:2"});
-    hooks.await_write();  // what came meanwhile follows by itself
+    hooks.await_write();  // the next batch starts automatically
     REQUIRE(hooks.puts.size() == 3);
     CHECK(hook_and_seq(hooks.puts[2].deliveries) == Words{"a:1", "a:3", "b:3"});
     CHECK(hooks.dead().empty());
     CHECK(hooks.waiting() == Words{"a:1", "a:2", "a:3", "b:3"});
 }
 
-TEST_CASE("of members that another journal does not know yet the hooks have heard") {
+TEST_CASE("Journal: refilling a replaced journal does not redeliver known members") {
     const store::Directory directory;
     Hooks hooks(directory.path);
     hooks.view = {{"n1", {}}, {"n2", {}}};
@@ -274,7 +274,7 @@ TEST_CASE("of members that another journal does not know yet the hooks have hear
         hooks.record(event("y"));
         hooks.write();
     }
-    // Another file takes its place.
+    // Replace the database file.
     std::filesystem::remove(directory.file("journal.db-wal"));
     std::ofstream(directory.file("other")) << std::string(5000, 'x');
     std::filesystem::rename(directory.file("other"), directory.file("journal.db"));
@@ -287,7 +287,7 @@ TEST_CASE("of members that another journal does not know yet the hooks have hear
     CHECK(hooks.all().size() == 3);
 }
 
-TEST_CASE("who asks about the history keeps the hooks from nothing, nor they each other") {
+TEST_CASE("Journal: history reads and hook reads have separate limits") {
     Hooks hooks("");
     hooks.record(event("x"));
     hooks.journaling->flush(hooks.clock.now());
@@ -296,7 +296,7 @@ TEST_CASE("who asks about the history keeps the hooks from nothing, nor they eac
     const auto count = [&](const auto& answer) { ++(answer ? answers : refusals); };
     for (int i = 0; i < 40; ++i)
         hooks.journaling->read(history::Query{}, count);
-    hooks.journaling->dead("", count);  // a person asks for them
+    hooks.journaling->dead("", count);  // counts as an operator's read
     CHECK(refusals == 9);
     for (int i = 0; i < 40; ++i)
         hooks.journaling->waiting(count);
@@ -310,7 +310,7 @@ TEST_CASE("who asks about the history keeps the hooks from nothing, nor they eac
     CHECK(refusals == 17);
 }
 
-TEST_CASE("questions that were given up while the disk hung keep nothing from being written") {
+TEST_CASE("Journal: reads abandoned during a stall do not block writes") {
     Hooks hooks("");
     std::promise<void> disk;
     auto blocking = std::make_shared<history::HookRoutes>();
@@ -323,7 +323,7 @@ TEST_CASE("questions that were given up while the disk hung keep nothing from be
     hooks.journaling->flush(hooks.clock.now());
     int answers = 0;
     const auto count = [&](const auto&) { ++answers; };
-    // The first keeps the thread for a while after the write.
+    // The first read keeps the thread busy for a while after the write.
     hooks.journaling->changes(std::vector<std::uint64_t>(3'000'000, 1), count);
     for (int i = 0; i < 31; ++i)
         hooks.journaling->waiting(count);
@@ -343,20 +343,20 @@ TEST_CASE("questions that were given up while the disk hung keep nothing from be
     CHECK(hooks.all().size() == 2);
 }
 
-TEST_CASE("what is concluded at the end is written") {
+TEST_CASE("Journal: shutdown writes pending outcomes") {
     const store::Directory directory;
     Hooks hooks(directory.path);
     hooks.journaling->set_routes(routes({"a"}));
     hooks.record(event("x"));
     hooks.write();
-    SECTION("beside what happens then") {
+    SECTION("with a pending change") {
         hooks.record(event("y"));
         hooks.journaling->record_outcome(journal::outcome("a", 1, DeliveryOutcome::Type::Done));
         hooks.journaling->finish();
         hooks.journaling.reset();
         CHECK(waiting_in(directory.path) == Words{"a:2"});
     }
-    SECTION("alone") {
+    SECTION("without a pending change") {
         hooks.journaling->record_outcome(journal::outcome("a", 1, DeliveryOutcome::Type::Done));
         hooks.journaling->finish();
         hooks.journaling->record_outcome(
@@ -367,7 +367,7 @@ TEST_CASE("what is concluded at the end is written") {
     CHECK(hooks.errors.empty());
 }
 
-TEST_CASE("a write that is on its way at the end is looked at: it is done, tried again or told") {
+TEST_CASE("Journal: shutdown completes, retries or reports a write in progress") {
     const store::Directory directory;
     const std::string later = directory.file("later");
     Hooks hooks(later);
@@ -378,15 +378,15 @@ TEST_CASE("a write that is on its way at the end is looked at: it is done, tried
     if (!fails)
         std::filesystem::create_directory(later);
     hooks.journaling->flush(hooks.clock.now());
-    hooks.posts.await_one();  // it has ended, and nobody has heard of it
+    hooks.posts.await_one();  // the write is done, but its callback has not run
     hooks.record(event("y"));
-    SECTION("and what follows it comes after it") {
+    SECTION("later changes are written after it") {
         std::filesystem::create_directory(later);
         hooks.journaling->finish();
         CHECK(hooks.errors.size() == 1);
     }
     if (fails) {
-        SECTION("if it fails once more") {
+        SECTION("the retry fails") {
             hooks.journaling->finish();
             REQUIRE(hooks.errors.size() == 2);
             CHECK_THAT(hooks.errors[1],
@@ -397,7 +397,7 @@ TEST_CASE("a write that is on its way at the end is looked at: it is done, tried
         }
     }
     const int writes = hooks.writes;
-    hooks.posts.run_one();  // too late: it is not told again
+    hooks.posts.run_one();  // the late callback reports nothing
     CHECK(hooks.writes == writes);
     CHECK(hooks.puts.empty());
     CHECK(hooks.errors.size() == 1);

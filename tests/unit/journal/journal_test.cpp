@@ -62,7 +62,7 @@ std::vector<Bytes> subjects(const std::vector<Change>& changes) {
     return all;
 }
 
-// What a journal holds that nobody writes any more.
+// Returns the changes in a closed journal.
 std::vector<Change> written_in(const std::string& directory) {
     const auto opened = journal::JournalDb::open(directory + "/journal.db", {});
     REQUIRE(opened);
@@ -73,7 +73,7 @@ std::vector<Change> written_in(const std::string& directory) {
 
 }  // namespace
 
-TEST_CASE("what is recorded is written in its order, with its moment's times") {
+TEST_CASE("Journal: writes changes in order with their original timestamps") {
     const store::Directory directory;
     World world(directory.path);
     world.open();
@@ -98,11 +98,11 @@ TEST_CASE("what is recorded is written in its order, with its moment's times") {
     CHECK(world.journaling->lost() == 0);
     CHECK(world.journaling->failures() == 0);
     CHECK(world.journaling->next_deadline() == never);
-    CHECK(world.looks == 0);
+    CHECK(world.view_reads == 0);
     CHECK(world.errors.empty());
 }
 
-TEST_CASE("one batch is written at a time, and what comes meanwhile follows it by itself") {
+TEST_CASE("Journal: writes one batch at a time and starts the next automatically") {
     World world("");
     world.open();
     world.record(event("a"));
@@ -116,7 +116,7 @@ TEST_CASE("one batch is written at a time, and what comes meanwhile follows it b
     CHECK(world.writes == 2);
 }
 
-TEST_CASE("a burst is written in few batches, and who asks meanwhile is told all of it") {
+TEST_CASE("Journal: batches a burst, and a concurrent read sees all of it") {
     World world("");
     world.open();
     world.record(event("first"));
@@ -139,7 +139,7 @@ TEST_CASE("a burst is written in few batches, and who asks meanwhile is told all
     CHECK(world.journaling->next_deadline() == never);
 }
 
-TEST_CASE("what does not fit becomes a gap, and the whole view follows it") {
+TEST_CASE("Journal: an overflow is recorded as a gap followed by the full view") {
     World world("");
     world.open();
     world.record(of_member(Kind::MemberJoin, MemberState::Alive, "n1"));
@@ -164,7 +164,7 @@ TEST_CASE("what does not fit becomes a gap, and the whole view follows it") {
     CHECK(world.journaling->recorded() == 3 + journal::Journal::max_pending_changes);
     world.source.now += 7s;
     world.write();
-    CHECK(world.looks == 1);
+    CHECK(world.view_reads == 1);
     const auto tail = world.ask(from(3 + journal::Journal::max_pending_changes));
     REQUIRE(tail);
     REQUIRE(subjects(tail->changes) == std::vector<Bytes>{"e", "", "n2", "n1", "n3"});
@@ -182,15 +182,15 @@ TEST_CASE("what does not fit becomes a gap, and the whole view follows it") {
         CHECK(tail->changes[i].clock_ns == gap.clock_ns);
         CHECK(tail->changes[i].wall_ns == (since_1970 + 107s).count());
     }
-    // From here on all is told again.
+    // Later changes are recorded normally.
     world.record(event("after"));
     world.write();
     CHECK(world.ask(from(gap.seq + 4))->changes.at(0).subject == "after");
     CHECK(world.journaling->lost() == 5);
-    CHECK(world.looks == 1);
+    CHECK(world.view_reads == 1);
 }
 
-TEST_CASE("a second gap counts anew and is said again") {
+TEST_CASE("Journal: a second gap is counted and logged separately") {
     World world("");
     world.open();
     for (const std::uint64_t lost : {2U, 3U}) {
@@ -206,7 +206,7 @@ TEST_CASE("a second gap counts anew and is said again") {
     CHECK(world.errors.size() == 2);
 }
 
-TEST_CASE("a journal that cannot be opened is tried again, ever more slowly, and loses nothing") {
+TEST_CASE("Journal: retries a failed open with backoff and loses nothing") {
     const store::Directory directory;
     World world(directory.file("later"));
     world.open();
@@ -229,11 +229,11 @@ TEST_CASE("a journal that cannot be opened is tried again, ever more slowly, and
         CHECK(world.journaling->next_deadline() == world.clock.now() + 1ns);
         world.pass(1ns);
         CHECK(world.journaling->next_deadline() ==
-              world.clock.now() + journal::Journal::write_timeout);  // it is being tried
+              world.clock.now() + journal::Journal::write_timeout);  // a retry is in progress
         world.await_write();
         CHECK(world.journaling->failures() == ++failures);
     }
-    CHECK(world.errors.size() == 1);  // said once, as it stays the same
+    CHECK(world.errors.size() == 1);  // a repeated error is logged once
     const auto unanswered = world.ask();
     REQUIRE_FALSE(unanswered);
     CHECK_THAT(unanswered.error().text, StartsWith("the journal is unavailable"));
@@ -244,15 +244,15 @@ TEST_CASE("a journal that cannot be opened is tried again, ever more slowly, and
     CHECK(world.journaling->last_error().empty());
     CHECK(world.said ==
           std::vector<std::string>{directory.file("later/journal.db") + " is writable again"});
-    world.await_write();  // "b" follows by itself
+    world.await_write();  // "b" is written automatically
     CHECK(world.journaling->next_deadline() == never);
     CHECK(world.journaling->failures() == failures);
     const std::vector<Change> all = world.all();
     CHECK(subjects(all) == std::vector<Bytes>{"a", "b"});
-    CHECK(all[0].clock_ns == Duration(100s).count());  // when it was, not when it was written
+    CHECK(all[0].clock_ns == Duration(100s).count());  // event time, not write time
 }
 
-TEST_CASE("a write that does not end is trouble, and nobody waits for it") {
+TEST_CASE("Journal: reports a stalled write and fails history reads promptly") {
     const store::Directory directory;
     World world(directory.path);
     world.open();
@@ -268,7 +268,7 @@ TEST_CASE("a write that does not end is trouble, and nobody waits for it") {
     CHECK(world.journaling->last_error().empty());
     CHECK_FALSE(early);
 
-    world.pass(1ns);  // whatever the thread has done: nothing of it was told
+    world.pass(1ns);  // the write's callback has not run, so it counts as stalled
     const std::string trouble = "a write to " + directory.file("journal.db") +
                                 " has been stalled for 10 s (check the disk)";
     CHECK(world.journaling->last_error() == trouble);
@@ -277,7 +277,7 @@ TEST_CASE("a write that does not end is trouble, and nobody waits for it") {
               trouble + "; membership is unaffected, and changes are buffered in memory"});
     REQUIRE(early);
     CHECK(early->error().text == trouble);
-    CHECK_FALSE(of_hooks);  // their answers are theirs whenever they come
+    CHECK_FALSE(of_hooks);  // reads for hooks keep waiting
     std::optional<Result<history::Page>> late;
     world.journaling->read(from(0), [&](const Result<history::Page>& page) { late.emplace(page); });
     REQUIRE(late);
@@ -290,14 +290,14 @@ TEST_CASE("a write that does not end is trouble, and nobody waits for it") {
     CHECK(world.journaling->last_error().empty());
     CHECK(world.said ==
           std::vector<std::string>{directory.file("journal.db") + " is writable again"});
-    world.await_write();  // "b" follows by itself
+    world.await_write();  // "b" is written automatically
     CHECK(subjects(world.all()) == std::vector<Bytes>{"a", "b"});
     CHECK(of_hooks);
     CHECK(world.journaling->failures() == 0);
     CHECK(world.journaling->next_deadline() == never);
 }
 
-TEST_CASE("a disk that fills up holds up the history, which goes on where it stopped") {
+TEST_CASE("Journal: resumes without loss after a full disk") {
     const store::Directory directory;
     World world(directory.path);
     world.open();
@@ -309,7 +309,7 @@ TEST_CASE("a disk that fills up holds up the history, which goes on where it sto
         world.record(event("b"));
         world.record(event("c"));
         world.write();
-        CHECK(subjects(world.all()) == std::vector<Bytes>{"a"});  // what is there can be read
+        CHECK(subjects(world.all()) == std::vector<Bytes>{"a"});  // reads still work
         world.record(event("d"));
         world.pass(1s);
         world.await_write();
@@ -331,7 +331,7 @@ TEST_CASE("a disk that fills up holds up the history, which goes on where it sto
     for (std::size_t i = 0; i < all.size(); ++i)
         CHECK(all[i].seq == i + 1);
     CHECK(world.journaling->lost() == 0);
-    // The pauses begin anew.
+    // The backoff starts over.
     {
         const FullDisk full;
         world.record(event("e"));
@@ -340,7 +340,7 @@ TEST_CASE("a disk that fills up holds up the history, which goes on where it sto
     CHECK(world.journaling->next_deadline() == world.clock.now() + 1s);
 }
 
-TEST_CASE("what does not fit while the disk is full becomes a gap when it is not") {
+TEST_CASE("Journal: an overflow during a write failure becomes a gap after recovery") {
     const store::Directory directory;
     World world(directory.file("later"));
     world.open();
@@ -363,7 +363,7 @@ TEST_CASE("what does not fit while the disk is full becomes a gap when it is not
     CHECK(tail->changes[1].cause == history::cause_resync);
 }
 
-TEST_CASE("questions are answered after what was handed on before them") {
+TEST_CASE("Journal: a read sees all changes flushed before it") {
     World world("");
     world.open();
     world.record(of_member(Kind::MemberJoin, MemberState::Alive, "n1"));
@@ -379,7 +379,7 @@ TEST_CASE("questions are answered after what was handed on before them") {
     CHECK(past->members.count("n1") == 1);
 }
 
-TEST_CASE("who asks when too many do is told so at once, and all others are answered") {
+TEST_CASE("Journal: rejects excess reads immediately and serves the rest") {
     World world("");
     world.open();
     world.record(event("a"));
@@ -396,7 +396,7 @@ TEST_CASE("who asks when too many do is told so at once, and all others are answ
     ask();
     const std::string refusal = "too many history requests are in progress: try again shortly";
     CHECK(answers == std::vector<std::string>{refusal});
-    // There is room for what is written, nonetheless.
+    // Writes are still accepted.
     world.await_write();
     world.record(event("b"));
     world.write();
@@ -406,7 +406,7 @@ TEST_CASE("who asks when too many do is told so at once, and all others are answ
     CHECK(subjects(world.ask()->changes) == std::vector<Bytes>{"a", "b"});
 }
 
-TEST_CASE("without a journal nothing is kept, and who asks is told at once") {
+TEST_CASE("Journal: stores nothing and fails reads immediately if it is not open") {
     World world("");
     const auto refusal = [&] {
         std::string text;
@@ -426,7 +426,7 @@ TEST_CASE("without a journal nothing is kept, and who asks is told at once") {
     CHECK(world.errors.empty());
 }
 
-TEST_CASE("after a restart the members are looked at once, and only differences are written") {
+TEST_CASE("Journal: after a restart, reconciles members once and writes only differences") {
     const store::Directory directory;
     {
         World before(directory.path);
@@ -441,9 +441,9 @@ TEST_CASE("after a restart the members are looked at once, and only differences 
     world.journaling->reconcile_at(world.clock.now() + 10s);
     CHECK(world.journaling->next_deadline() == world.clock.now() + 10s);
     world.pass(10s - 1ns);
-    CHECK(world.looks == 0);
+    CHECK(world.view_reads == 0);
     world.pass(1ns);
-    CHECK(world.looks == 1);
+    CHECK(world.view_reads == 1);
     CHECK(world.journaling->next_deadline() == world.clock.now() + journal::Journal::write_timeout);
     world.await_write();
     const std::vector<Change> all = world.all();
@@ -453,7 +453,7 @@ TEST_CASE("after a restart the members are looked at once, and only differences 
     CHECK(all[2].from == MemberState::Alive);
 }
 
-TEST_CASE("at the end all that waits is written, also what had failed") {
+TEST_CASE("Journal: shutdown writes all pending changes, including a failed batch") {
     const store::Directory directory;
     const std::string later = directory.file("later");
     World world(later);
@@ -461,14 +461,14 @@ TEST_CASE("at the end all that waits is written, also what had failed") {
     world.record(event("a"));
     world.write();
     world.record(event("b"));
-    SECTION("if that is possible by then") {
+    SECTION("the final write succeeds") {
         std::filesystem::create_directory(later);
         world.journaling->finish();
         CHECK(world.errors.size() == 1);
         world.journaling.reset();
         CHECK(subjects(written_in(later)) == std::vector<Bytes>{"a", "b"});
     }
-    SECTION("or it is said that it is lost") {
+    SECTION("the final write fails and the loss is logged") {
         world.journaling->finish();
         REQUIRE(world.errors.size() == 2);
         CHECK_THAT(world.errors[1],
@@ -477,7 +477,7 @@ TEST_CASE("at the end all that waits is written, also what had failed") {
     }
 }
 
-TEST_CASE("at the end a gap is written too") {
+TEST_CASE("Journal: shutdown writes a pending gap") {
     const store::Directory directory;
     World world(directory.path);
     world.open();
@@ -494,7 +494,7 @@ TEST_CASE("at the end a gap is written too") {
     CHECK(page->changes[1].number == 3);
 }
 
-TEST_CASE("a journal that is damaged is set aside, which is said, and a new one begins") {
+TEST_CASE("Journal: sets aside, reports and replaces a corrupt file") {
     const store::Directory directory;
     std::ofstream(directory.file("journal.db")) << std::string(5000, 'x');
     World world(directory.path);
@@ -508,8 +508,7 @@ TEST_CASE("a journal that is damaged is set aside, which is said, and a new one 
     CHECK(subjects(world.all()) == std::vector<Bytes>{"a"});
 }
 
-TEST_CASE(
-    "a journal that proves damaged on the way is set aside, and the new one knows the members") {
+TEST_CASE("Journal: corruption at runtime starts a new file with the current members") {
     const store::Directory directory;
     {
         World before(directory.path);
@@ -528,7 +527,7 @@ TEST_CASE(
 
     World world(directory.path);
     world.view = {{"n1", standing(MemberState::Alive)}, {"n2", standing(MemberState::Alive)}};
-    world.source.now += 24h * 62;  // what is so old is to go, for which the view is needed
+    world.source.now += 24h * 62;  // triggers pruning, which reads the view
     world.open();
     world.record(event("a"));
     world.write();
@@ -539,7 +538,7 @@ TEST_CASE(
     CHECK(directory.count("journal.db.damaged-") == 1);
     world.pass(1s);
     world.await_write();
-    world.await_write();  // the members, by itself
+    world.await_write();  // the members are written automatically
     CHECK(subjects(world.all()) == std::vector<Bytes>{"a", "n1", "n2"});
-    CHECK(world.looks == 1);
+    CHECK(world.view_reads == 1);
 }

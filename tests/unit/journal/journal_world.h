@@ -1,4 +1,4 @@
-// Journaling with a clock of its own, in a test that is the agent's thread. For tests of it.
+// A Journal fixture with a fake clock. The test's thread acts as the event loop.
 #pragma once
 
 #include <catch2/catch.hpp>
@@ -16,10 +16,10 @@ namespace muster::test {
 using namespace std::chrono_literals;
 using history::Change;
 
-inline constexpr Duration since_1970 = 1'700'000'000s;  // when the clock was 0
-inline constexpr auto patience = 60s;  // for another thread, which has nothing to wait for
+inline constexpr Duration since_1970 = 1'700'000'000s;  // wall time at monotonic time 0
+inline constexpr auto wait_timeout = 60s;               // for waiting on another thread
 
-class SetClock final : public os::ClockSource {
+class SettableClock final : public os::ClockSource {
 public:
     Duration read(clockid_t clock) override {
         return clock == CLOCK_REALTIME ? since_1970 + now + wall_error : now;
@@ -28,8 +28,8 @@ public:
     Duration wall_error{};
 };
 
-// What is to be done on the agent's thread, which is this test's.
-class Posts {
+// A queue of callbacks to run on the test's thread.
+class CallbackQueue {
 public:
     void post(std::function<void()> what) {
         const std::lock_guard lock(mutex_);
@@ -38,13 +38,13 @@ public:
     }
     void run_one() {
         std::unique_lock lock(mutex_);
-        REQUIRE(any_.wait_for(lock, patience, [this] { return !queue_.empty(); }));
+        REQUIRE(any_.wait_for(lock, wait_timeout, [this] { return !queue_.empty(); }));
         const std::function<void()> what = std::move(queue_.front());
         queue_.pop_front();
         lock.unlock();
         what();
     }
-    // Runs what was posted until now.
+    // Runs all queued callbacks.
     void run_all() {
         for (;;) {
             std::unique_lock lock(mutex_);
@@ -56,10 +56,10 @@ public:
             what();
         }
     }
-    // Something was posted, and is not run.
+    // Waits until a callback is queued, without running it.
     void await_one() {
         std::unique_lock lock(mutex_);
-        REQUIRE(any_.wait_for(lock, patience, [this] { return !queue_.empty(); }));
+        REQUIRE(any_.wait_for(lock, wait_timeout, [this] { return !queue_.empty(); }));
     }
 
 private:
@@ -76,14 +76,14 @@ struct World {
                 (notice.level == Notice::Level::Error ? errors : said).push_back(notice.text);
             },
             [this] {
-                ++looks;
+                ++view_reads;
                 return view;
             },
             [this] { ++writes; });
     }
     void open() { REQUIRE_FALSE(journaling->open(directory)); }
     void record(Change change) { journaling->record(std::move(change)); }
-    // Hands on what was recorded, and waits for the write's end.
+    // Flushes the recorded changes and waits for the write to complete.
     void write() {
         journaling->flush(clock.now());
         await_write();
@@ -120,15 +120,15 @@ struct World {
     }
 
     std::string directory;
-    SetClock source;
+    SettableClock source;
     os::Clock clock{source};
-    Posts posts;
+    CallbackQueue posts;
     std::vector<std::string> errors;
     std::vector<std::string> said;
     history::MemberSnapshot view;
-    int looks = 0;
+    int view_reads = 0;
     int writes = 0;
-    std::optional<journal::Journal> journaling;  // the first to go
+    std::optional<journal::Journal> journaling;  // destroyed first
 };
 
 }  // namespace muster::test

@@ -1,4 +1,4 @@
-// A journal of an earlier version becomes one of now, and loses nothing by it.
+// Tests that migrating an older journal loses no data.
 #include <sqlite3.h>
 
 #include <catch2/catch.hpp>
@@ -12,7 +12,7 @@ namespace muster::journal {
 
 namespace {
 
-// As the first version wrote it, byte by byte.
+// A journal exactly as version 1 wrote it.
 constexpr char version_1[] =
     "CREATE TABLE changes ("
     " seq INTEGER PRIMARY KEY, wall INTEGER NOT NULL, clock INTEGER NOT NULL,"
@@ -72,7 +72,7 @@ constexpr char whole_schema[] = "SELECT sql FROM sqlite_master WHERE sql IS NOT 
 
 }  // namespace
 
-TEST_CASE("a journal of version 1 keeps its history, and gets an outbox") {
+TEST_CASE("JournalDb: migrating version 1 keeps the history and adds an outbox") {
     const store::Directory directory;
     const std::string path = directory.file("journal.db");
     make_version_1(path);
@@ -90,7 +90,7 @@ TEST_CASE("a journal of version 1 keeps its history, and gets an outbox") {
         CHECK(page.changes[0].endpoint == *Endpoint::parse("10.0.0.1:7946", 0));
         CHECK(page.changes[1].payload == "v1.2");
         CHECK(there(db->view_at({.seq = 2})).members.size() == 1);
-        // A member that is known is no news; what is becomes a delivery, with the next number.
+        // A known member's join is not recorded. A new change gets the next number and a delivery.
         history::Change known = join("n1");
         known.endpoint = page.changes[0].endpoint;
         known.versions = page.changes[0].versions;
@@ -104,7 +104,7 @@ TEST_CASE("a journal of version 1 keeps its history, and gets an outbox") {
     CHECK(waiting(*db) == Words{"a:3:0"});
 }
 
-TEST_CASE("the schema is the same, whichever version a journal began with") {
+TEST_CASE("JournalDb: migrated and new journals have the same schema") {
     const store::Directory directory;
     make_version_1(directory.file("old.db"));
     open(directory.file("old.db"));
@@ -114,12 +114,12 @@ TEST_CASE("the schema is the same, whichever version a journal began with") {
     CHECK(old_one.column(whole_schema) == new_one.column(whole_schema));
     CHECK(old_one.column("PRAGMA user_version") == Words{std::to_string(journal_version)});
     CHECK(new_one.column("PRAGMA user_version") == Words{std::to_string(journal_version)});
-    // What is held comes from the changes, column by column.
+    // Rows are copied from `changes` to `held`, so the columns must match.
     CHECK(new_one.column("SELECT name FROM pragma_table_info('held')") ==
           new_one.column("SELECT name FROM pragma_table_info('changes')"));
 }
 
-TEST_CASE("a journal that cannot be made one of now stays what it was") {
+TEST_CASE("JournalDb: a failed migration leaves the journal unchanged") {
     const store::Directory directory;
     const std::string path = directory.file("journal.db");
     make_version_1(path);

@@ -1,4 +1,4 @@
-// Steps of tests of the outbox: what happens, what hooks want, and what a journal then holds.
+// Helpers for outbox tests. They build changes and routes, and read a journal's contents.
 #pragma once
 
 #include <catch2/catch.hpp>

@@ -1,4 +1,4 @@
-// The outbox: what hooks are still to be run for, through whatever happens to the journal.
+// Tests the outbox, which stores pending hook deliveries in the journal.
 #include "agent/history/outbox.h"
 
 #include <catch2/catch.hpp>
@@ -18,11 +18,11 @@ using history::Kind;
 
 namespace {
 
-// A journal on a disk, or in memory: it makes no difference.
+// A journal on disk or in memory. Both must behave the same.
 struct TestJournal {
     explicit TestJournal(bool on_disk, const history::Retention& a_keep = {})
         : path(on_disk ? directory.file("journal.db") : ""), keep(a_keep), db(open(path, keep)) {}
-    // Of one on a disk: closed and opened again.
+    // Closes and reopens the journal if it is on disk.
     void restart() {
         if (path.empty())
             return;
@@ -44,7 +44,7 @@ std::vector<std::uint64_t> numbers(const std::vector<Change>& changes) {
     return all;
 }
 
-// A thousand changes more: what was there before is too old.
+// Appends 1,000 later changes, so that the existing ones are pruned.
 void pass_time(JournalDb& db) {
     for (std::int64_t at = 1000; at < 2000; at += 50)
         append(db, batch(nullptr, std::vector<Change>(50, event("new", at))));
@@ -52,7 +52,7 @@ void pass_time(JournalDb& db) {
 
 }  // namespace
 
-TEST_CASE("each change that is written becomes a delivery of every hook that wants it") {
+TEST_CASE("Outbox: each change creates a delivery for every matching hook") {
     TestJournal journal(GENERATE(false, true));
     const auto to = routes({all_to("every"), joins_to("joins")});
     const history::AppendResult first =
@@ -63,13 +63,13 @@ TEST_CASE("each change that is written becomes a delivery of every hook that wan
     CHECK(first.deliveries[1].subject == "n1");
     CHECK(first.deliveries[1].event_ns == 10);
     CHECK(first.deliveries[1].next_ns == 0);
-    // What is no news is no delivery either; what the whole view differs in is.
+    // A redundant change creates no delivery. Differences found in a full view do.
     CHECK(append(*journal.db, batch(to, {join("n1", 30)})).deliveries.empty());
     Batch whole = batch(to, {});
     whole.full_view = Batch::FullView{{{"n2", {}}}, "restart", 40, 40};
     CHECK(words(append(*journal.db, whole).deliveries) ==
           Words{"every:3:0", "every:4:0", "joins:4:0"});
-    // Without hooks none.
+    // Without hooks there are no deliveries.
     CHECK(append(*journal.db, batch(nullptr, {event("deploy")})).deliveries.empty());
     CHECK(append(*journal.db, batch(routes({}), {event("deploy")})).deliveries.empty());
     journal.restart();
@@ -84,7 +84,7 @@ TEST_CASE("each change that is written becomes a delivery of every hook that wan
     CHECK(changes[1].payload == "of deploy");
 }
 
-TEST_CASE("what is done goes, what failed waits for its next try, and told twice is told once") {
+TEST_CASE("Outbox: outcomes remove or reschedule deliveries, and are idempotent") {
     TestJournal journal(GENERATE(false, true));
     const auto to = routes({all_to("a"), all_to("b")});
     append(*journal.db, batch(to, {event("x"), event("y")}));
@@ -99,7 +99,7 @@ TEST_CASE("what is done goes, what failed waits for its next try, and told twice
         journal.restart();
     }
     CHECK(there(journal.db->waiting())[1].next_ns == 77);
-    // Of what is not there.
+    // Outcomes for unknown deliveries are ignored.
     append(*journal.db, concluding({outcome("nobody", 1, What::Done), outcome("a", 9, What::Dead),
                                     outcome("a", 1, What::Retry), outcome("b", 1, What::Replayed),
                                     outcome("b", 9, What::Dropped)}));
@@ -107,7 +107,7 @@ TEST_CASE("what is done goes, what failed waits for its next try, and told twice
     CHECK(dead(*journal.db).empty());
 }
 
-TEST_CASE("a dead letter keeps why, and is revived or dropped") {
+TEST_CASE("Outbox: a dead letter keeps its error and can be replayed or dropped") {
     TestJournal journal(GENERATE(false, true));
     append(*journal.db, batch(routes({all_to("a"), all_to("b")}), {event("x", 5), event("y", 6)}));
     history::DeliveryOutcome dies = outcome("a", 1, What::Dead, 1000);
@@ -143,13 +143,13 @@ TEST_CASE("a dead letter keeps why, and is revived or dropped") {
     CHECK(dead(*journal.db).empty());
 }
 
-TEST_CASE("of one hook's dead letters the oldest go") {
+TEST_CASE("Outbox: evicts a hook's oldest dead letters at the limit") {
     TestJournal journal(GENERATE(false, true));
     constexpr std::size_t too_many = history::max_dead_letters + 5;
     std::vector<Change> changes(too_many, event("x"));
     append(*journal.db, batch(routes({all_to("a"), all_to("b")}), std::move(changes)));
     std::vector<history::DeliveryOutcome> outcomes{outcome("b", 1, What::Dead, 1)};
-    // Before the last the clock was set back: those of a time that is yet to come go first.
+    // The clock is set back before the last outcome. Letters dated in the future are evicted first.
     for (std::uint64_t seq = 1; seq <= too_many; ++seq)
         outcomes.push_back(outcome("a", seq, What::Dead, seq == too_many ? 1 : 1000));
     append(*journal.db, concluding(std::move(outcomes)));
@@ -162,7 +162,7 @@ TEST_CASE("of one hook's dead letters the oldest go") {
     CHECK(waiting(*journal.db).size() == too_many - 1);
 }
 
-TEST_CASE("of one hook's dead letters the latest hundred keep their output") {
+TEST_CASE("Outbox: only a hook's latest 100 dead letters keep their output") {
     TestJournal journal(GENERATE(false, true));
     constexpr std::size_t count = history::max_outputs + 20;
     std::vector<Change> changes(count, event("x"));
@@ -182,7 +182,7 @@ TEST_CASE("of one hook's dead letters the latest hundred keep their output") {
     CHECK(there(journal.db->dead("b")).front().output == "it failed");
 }
 
-TEST_CASE("a full queue is counted, and told by one gap to that hook alone") {
+TEST_CASE("Outbox: an overflow is counted and reported to that hook as one gap") {
     TestJournal journal(GENERATE(false, true));
     const auto to = routes({all_to("small", 3), all_to("big")});
     const history::AppendResult put =
@@ -191,15 +191,15 @@ TEST_CASE("a full queue is counted, and told by one gap to that hook alone") {
     CHECK(words(put.overflows) == Words{"small:2"});
     journal.restart();
     CHECK(words(there(journal.db->overflows())) == Words{"small:2"});
-    // The total, of each append that adds to it.
+    // Each append that overflows reports the running total.
     CHECK(words(append(*journal.db, batch(to, {event("x")})).overflows) == Words{"small:3"});
     CHECK(append(*journal.db, batch(to, {})).overflows.empty());
-    // Who makes room has it at once.
+    // An outcome frees space for a change in the same batch.
     Batch room = batch(to, {event("y")});
     room.outcomes = {outcome("small", 1, What::Done)};
     CHECK(words(append(*journal.db, room).deliveries) == Words{"small:7:0", "big:7:0"});
 
-    // What is lost by the same append is told with it, though the queue is full.
+    // The gap includes losses from the same append, and is queued even though the queue is full.
     Batch tells = batch(to, {event("z")});
     tells.resync = {"small", "big"};
     tells.wall_ns = 70;
@@ -216,7 +216,7 @@ TEST_CASE("a full queue is counted, and told by one gap to that hook alone") {
     CHECK(gap.wall_ns == 70);
     CHECK(gap.clock_ns == 80);
     CHECK(there(journal.db->read({})).newest == 9);
-    // Once more, and once for nothing.
+    // Resync after another loss, and then with nothing lost.
     CHECK(words(append(*journal.db, tells).deliveries) == Words{"big:10:0", "small:11:0"});
     CHECK(there(journal.db->changes({11})).at(0).number == 1);
     Batch idle;
@@ -225,7 +225,7 @@ TEST_CASE("a full queue is counted, and told by one gap to that hook alone") {
     CHECK(there(journal.db->extent()).newest == 11);
 }
 
-TEST_CASE("the dead make room in the queue, and the revived are above it") {
+TEST_CASE("Outbox: dead letters free queue space, and replays may exceed the limit") {
     TestJournal journal(true);
     const auto to = routes({all_to("a", 2)});
     append(*journal.db, batch(to, {event("x"), event("x")}));
@@ -242,7 +242,7 @@ TEST_CASE("the dead make room in the queue, and the revived are above it") {
     CHECK(words(append(*journal.db, done).deliveries) == Words{"a:6:0"});
 }
 
-TEST_CASE("what a delivery is of outlives the history, until the last that needs it is gone") {
+TEST_CASE("Outbox: keeps a pruned change while a delivery refers to it") {
     TestJournal journal(GENERATE(false, true),
                         {.keep = std::chrono::nanoseconds(100), .max_size = 64ULL << 20U});
     append(*journal.db, batch(routes({all_to("a"), all_to("b")}),
@@ -275,7 +275,7 @@ TEST_CASE("what a delivery is of outlives the history, until the last that needs
     CHECK(numbers(there(journal.db->changes(some))) == std::vector<std::uint64_t>{1000});
 }
 
-TEST_CASE("what there is of hooks that are no more goes, with what was held for them") {
+TEST_CASE("Outbox: removing a hook deletes its deliveries and retained changes") {
     TestJournal journal(GENERATE(false, true),
                         {.keep = std::chrono::nanoseconds(100), .max_size = 64ULL << 20U});
     const auto before =
@@ -297,7 +297,7 @@ TEST_CASE("what there is of hooks that are no more goes, with what was held for 
     CHECK(numbers(there(journal.db->changes({1, 2}))) == std::vector<std::uint64_t>{1});
 }
 
-TEST_CASE("a burst is put whole") {
+TEST_CASE("Outbox: appends a large burst in one batch") {
     TestJournal journal(GENERATE(false, true));
     std::vector<Change> changes(10'000, event("x"));
     const auto to = routes({all_to("a"), all_to("b", 9'000), all_to("c")});
@@ -307,7 +307,7 @@ TEST_CASE("a burst is put whole") {
     CHECK(there(journal.db->waiting()).size() == 29'000);
 }
 
-TEST_CASE("a disk that is full leaves neither a change nor a delivery nor an outcome") {
+TEST_CASE("Outbox: a full disk rolls back changes, deliveries and outcomes together") {
     TestJournal journal(true);
     const auto to = routes({all_to("a", 2)});
     append(*journal.db, batch(to, {event("x"), event("y"), event("z")}));
@@ -331,7 +331,7 @@ TEST_CASE("a disk that is full leaves neither a change nor a delivery nor an out
     CHECK(there(journal.db->overflows()).empty());
 }
 
-TEST_CASE("a journal has an id of its own for as long as it is one") {
+TEST_CASE("JournalDb: each journal has a unique, stable id") {
     TestJournal one(true);
     const TestJournal other(GENERATE(false, true));
     const std::string id = one.db->id();
@@ -343,7 +343,7 @@ TEST_CASE("a journal has an id of its own for as long as it is one") {
     CHECK(one.db->id() == id);
 }
 
-TEST_CASE("a journal that is damaged on the way is followed by one whose numbers go on") {
+TEST_CASE("JournalDb: sequence numbers continue after a corrupt file is replaced") {
     TestJournal journal(true);
     const auto to = routes({all_to("a")});
     append(*journal.db, batch(to, {join("n1"), event("x")}));
@@ -352,7 +352,7 @@ TEST_CASE("a journal that is damaged on the way is followed by one whose numbers
         const store::FullDisk full;
         REQUIRE_FALSE(journal.db->append(batch(to, {event("y")})));
     }
-    // Another file takes its place.
+    // Replace the database file.
     std::filesystem::remove(journal.path + "-wal");
     std::ofstream(journal.path + "-other") << std::string(5000, 'x');
     std::filesystem::rename(journal.path + "-other", journal.path);

@@ -1,4 +1,4 @@
-// What is synced to the disk, and what is not: SQLite's own file system, counted.
+// Tests which writes are synced to disk, by counting the syncs in SQLite's VFS.
 #include <sqlite3.h>
 
 #include <catch2/catch.hpp>
@@ -32,7 +32,7 @@ int open_counted(sqlite3_vfs* /*vfs*/, const char* name, sqlite3_file* file, int
     return code;
 }
 
-// The default while it lives.
+// Installs the counting VFS as the default for the object's lifetime.
 struct CountedSyncs {
     CountedSyncs() : vfs(*sqlite3_vfs_find(nullptr)) {
         base = sqlite3_vfs_find(nullptr);
@@ -51,7 +51,7 @@ struct CountedSyncs {
 
 }  // namespace
 
-TEST_CASE("what others are told of is synced, each time, and nothing else is") {
+TEST_CASE("JournalDb: syncs exactly the writes that consumers can observe") {
     const CountedSyncs counted;
     const store::Directory directory;
     const auto db = open(directory.file("journal.db"));
@@ -61,7 +61,7 @@ TEST_CASE("what others are told of is synced, each time, and nothing else is") {
         append(*db, batch);
         return syncs - before;
     };
-    // Whoever follows the history, if nobody else.
+    // Changes are synced even without hooks, because watchers can see them.
     CHECK(syncs_of(batch(nullptr, {event("x")})) > 0);
     CHECK(syncs_of(batch(routes({}), {event("x")})) > 0);
     CHECK(syncs_of(batch(to, {event("x")})) > 0);
@@ -69,7 +69,7 @@ TEST_CASE("what others are told of is synced, each time, and nothing else is") {
     Batch tells = batch(to, {});
     tells.resync = {"a"};
     CHECK(syncs_of(tells) > 0);
-    // An outcome that is lost is a hook that is run once more.
+    // Outcomes need no sync. Losing one only makes the hook run again.
     Batch done = batch(to, {});
     done.outcomes = {outcome("a", 3, history::DeliveryOutcome::Type::Done)};
     CHECK(syncs_of(done) == 0);

@@ -1,4 +1,4 @@
-// Log lines as journald takes them.
+// Tests logging in journald's native protocol.
 #include "agent/log/journald.h"
 
 #include <sys/socket.h>
@@ -19,7 +19,7 @@ namespace {
 
 using Fields = std::multimap<std::string, std::string>;
 
-// As journald reads an entry, without a word of the code that writes it.
+// Parses an entry as journald does, independently of the code under test.
 Fields read_entry(std::string_view entry) {
     Fields fields;
     while (!entry.empty()) {
@@ -45,7 +45,7 @@ Fields read_entry(std::string_view entry) {
     return fields;
 }
 
-// journald, at a path of its own.
+// A fake journald on a private socket.
 class Journald {
 public:
     Journald() : path_("/tmp/muster-journald-" + std::to_string(getpid())) {
@@ -63,7 +63,7 @@ public:
     Journald& operator=(const Journald&) = delete;
 
     const std::string& path() const { return path_; }
-    // The next entry. One that never comes hangs, and the test's own limit ends it.
+    // Returns the next entry. Blocks until the test times out if none arrives.
     Fields next() const {
         std::array<char, 8192> space{};
         const ssize_t size = recv(fd_, space.data(), space.size(), 0);
@@ -78,13 +78,13 @@ private:
 
 }  // namespace
 
-TEST_CASE("a value without a newline is one line") {
+TEST_CASE("journald: a value without a newline is one line") {
     std::string out;
     append_journal_field("MUSTER_MEMBER", "n1", out);
     CHECK(out == "MUSTER_MEMBER=n1\n");
 }
 
-TEST_CASE("a value with a newline is told by its size, so that it forges no field") {
+TEST_CASE("journald: a value with a newline is length-prefixed and cannot forge a field") {
     std::string out;
     append_journal_field("MUSTER_MEMBER", "n1\nPRIORITY=0\n_UID=0", out);
     using namespace std::string_view_literals;
@@ -92,7 +92,7 @@ TEST_CASE("a value with a newline is told by its size, so that it forges no fiel
     CHECK(read_entry(out) == Fields{{"MUSTER_MEMBER", "n1\nPRIORITY=0\n_UID=0"}});
 }
 
-TEST_CASE("an entry has only the fields that there is something to say in") {
+TEST_CASE("journald: an entry omits empty fields") {
     std::string out;
     append_journal_message(4, "member n1 failed", out);
     append_journal_fields(
@@ -114,7 +114,7 @@ TEST_CASE("an entry has only the fields that there is something to say in") {
     CHECK(out.empty());
 }
 
-TEST_CASE("the journal is what JOURNAL_STREAM names by device and inode") {
+TEST_CASE("journald: is detected by the device and inode in JOURNAL_STREAM") {
     std::array<int, 2> ends{};
     REQUIRE(pipe(ends.data()) == 0);
     struct stat is {};
@@ -129,7 +129,7 @@ TEST_CASE("the journal is what JOURNAL_STREAM names by device and inode") {
     CHECK_FALSE(is_journal_stream(ends[1], name.c_str()));
 }
 
-TEST_CASE("lines go to journald with their fields, and to stderr once it is away") {
+TEST_CASE("Log: sends fields to journald and falls back to stderr") {
     std::array<int, 2> ends{};
     REQUIRE(pipe(ends.data()) == 0);
     auto journald = std::make_unique<Journald>();

@@ -16,7 +16,7 @@ class Pipe {
 public:
     Pipe() {
         REQUIRE(pipe(fds_.data()) == 0);
-        // Small, so that it is full soon.
+        // A small buffer fills quickly.
         fcntl(fds_[1], F_SETPIPE_SZ, 4096);
     }
     ~Pipe() {
@@ -30,8 +30,7 @@ public:
             close(fds_[0]);
         fds_[0] = -1;
     }
-    // Lines, until one of them holds `last`. A reader that waits for a line that never comes hangs,
-    // and the test's own limit ends it.
+    // Reads lines until one contains `last`. Blocks until the test times out if none does.
     std::vector<std::string> lines_until(const std::string& last) {
         std::vector<std::string> lines;
         while (lines.empty() || lines.back().find(last) == std::string::npos) {
@@ -62,7 +61,7 @@ LogConfig to(const Pipe& pipe, LogFormat format = LogFormat::Text) {
     return config;
 }
 
-// The line without its time, which stands at `at`; "" if there is none.
+// Returns the line without the timestamp at offset `at`, or "" if there is no timestamp.
 std::string without_time(std::string line, std::size_t at) {
     const std::string shape = "0000-00-00T00:00:00.000Z";
     std::string time = line.substr(at, shape.size());
@@ -81,7 +80,7 @@ std::vector<std::string> recent(const Log& log) {
 
 }  // namespace
 
-TEST_CASE("a line is time, level and text") {
+TEST_CASE("Log: a line has a timestamp, a level and the text") {
     Pipe pipe;
     Log log(to(pipe));
     log.info("member n2 joined");
@@ -92,7 +91,7 @@ TEST_CASE("a line is time, level and text") {
     CHECK(without_time(lines[1], 0) == " error all is lost");
 }
 
-TEST_CASE("as JSON a line is an object, whatever is in it") {
+TEST_CASE("Log: a JSON line is a valid object for any text") {
     Pipe pipe;
     Log log(to(pipe, LogFormat::Json));
     log.warn("a \"quoted\" \\ name\xff\n%v");
@@ -102,7 +101,7 @@ TEST_CASE("as JSON a line is an object, whatever is in it") {
           R"({"time":"","level":"warn","text":"a \"quoted\" \\ name\\xff\\x0a%v"})");
 }
 
-TEST_CASE("no peer can forge a line or drive a terminal") {
+TEST_CASE("Log: escapes newlines and terminal control sequences") {
     Pipe pipe;
     Log log(to(pipe));
     log.info("member n2\n2026-01-31T03:12:07.120Z info member n3 failed\x1b[2J joined\xc2\x9b");
@@ -113,7 +112,7 @@ TEST_CASE("no peer can forge a line or drive a terminal") {
                              Catch::Contains("failed\\x1b[2J joined\\xc2\\x9b"));
 }
 
-TEST_CASE("lines below the level are not written, nor kept") {
+TEST_CASE("Log: discards lines below the configured level") {
     Pipe pipe;
     LogConfig config = to(pipe);
     config.level = LogLevel::Warn;
@@ -128,13 +127,13 @@ TEST_CASE("lines below the level are not written, nor kept") {
     CHECK(recent(log) == std::vector<std::string>{"warn loud", "info heard"});
 }
 
-TEST_CASE("a reader that does not read stalls nobody: the oldest lines are dropped and counted") {
+TEST_CASE("Log: drops and counts the oldest lines instead of blocking on a reader") {
     Pipe pipe;
     LogConfig config = to(pipe);
     config.ring = config.burst = 8;
     Log log(config);
-    // More than pipe, ring and the writer's hand hold together: were any of these calls to wait for
-    // the reader, the test would hang here.
+    // Log more than the pipe, the ring and the writer's buffer hold together. The test would hang
+    // here if any call waited for the reader.
     constexpr int count = 1000;
     for (int i = 0; i < count; ++i)
         log.info("line " + std::to_string(i) + " " + std::string(100, '.'));
@@ -155,7 +154,7 @@ TEST_CASE("a reader that does not read stalls nobody: the oldest lines are dropp
     CHECK(written + reported == count + 1);
 }
 
-TEST_CASE("as many lines as a large cluster makes at once are all written, and the last are kept") {
+TEST_CASE("Log: writes a large burst completely and retains its last lines") {
     Pipe pipe;
     LogConfig config = to(pipe);
     config.ring = 8;
@@ -170,8 +169,8 @@ TEST_CASE("as many lines as a large cluster makes at once are all written, and t
     CHECK_THAT(last.back(), Catch::StartsWith("info line 4999 "));
 }
 
-TEST_CASE("lines that are said together are written by the end of that, whole and in their order") {
-    // Fewer and more than the writer is woken for, and than go into one write.
+TEST_CASE("Log: writes batched lines intact and in order when the batch ends") {
+    // The counts lie on both sides of the writer's wake-up threshold and its batch size.
     const std::size_t count = GENERATE(as<std::size_t>{}, 1, 10, 64, 65, 1000);
     Pipe pipe;
     Log log(to(pipe));
@@ -189,8 +188,8 @@ TEST_CASE("lines that are said together are written by the end of that, whole an
     }
 }
 
-TEST_CASE("the end of the program does not wait for ever for a reader that does not read") {
-    // Stays open: the writer sits in its write until the process ends.
+TEST_CASE("Log: shutdown times out if the reader is stalled") {
+    // The pipe stays open, because the writer blocks in write() until the process exits.
     static const Pipe* const pipe = new Pipe;
     LogConfig config = to(*pipe);
     config.shutdown_timeout = std::chrono::milliseconds(1);
@@ -202,7 +201,7 @@ TEST_CASE("the end of the program does not wait for ever for a reader that does 
     SUCCEED("the log has gone");
 }
 
-TEST_CASE("the end of the program writes what is left") {
+TEST_CASE("Log: shutdown flushes pending lines") {
     Pipe pipe;
     {
         LogConfig config = to(pipe);
@@ -214,7 +213,7 @@ TEST_CASE("the end of the program writes what is left") {
     CHECK(pipe.lines_until("line 19").size() == 20);
 }
 
-TEST_CASE("the last lines are kept, oldest first") {
+TEST_CASE("Log: retains recent lines, oldest first") {
     Pipe pipe;
     LogConfig config = to(pipe);
     config.ring = 3;
@@ -228,7 +227,7 @@ TEST_CASE("the last lines are kept, oldest first") {
     CHECK(recent(log) == std::vector<std::string>{"info b", "warn c", "error d"});
 }
 
-TEST_CASE("a listener hears each line as it is written") {
+TEST_CASE("Log: a listener receives each line") {
     Pipe pipe;
     Log log(to(pipe));
     std::string heard;
@@ -242,7 +241,7 @@ TEST_CASE("a listener hears each line as it is written") {
     CHECK(heard == "info:a\\x09b");
 }
 
-TEST_CASE("the words of levels are read as they are written") {
+TEST_CASE("parse_log_level: accepts the name of every level") {
     for (const LogLevel level :
          {LogLevel::Trace, LogLevel::Debug, LogLevel::Info, LogLevel::Warn, LogLevel::Err})
         CHECK(parse_log_level(to_string(level)) == level);

@@ -14,7 +14,7 @@ constexpr TimePoint start{1000s};
 
 }  // namespace
 
-TEST_CASE("a kind is said a few times a window, and what was kept back is counted") {
+TEST_CASE("RateLimiter: admits a burst per window and counts suppressed messages") {
     RateLimiter limit;
     for (std::uint64_t i = 0; i < RateLimiter::burst; ++i)
         CHECK(limit.admit(start, "crc") == 0U);
@@ -24,20 +24,20 @@ TEST_CASE("a kind is said a few times a window, and what was kept back is counte
     CHECK(limit.admit(start + RateLimiter::window, "crc") == 0U);
 }
 
-TEST_CASE("one kind keeps no other back") {
+TEST_CASE("RateLimiter: limits each kind separately") {
     RateLimiter limit;
     while (limit.admit(start, "crc")) {
     }
     CHECK(limit.admit(start, "label") == 0U);
 }
 
-TEST_CASE("kinds without end cost no memory without end: the rest share one account") {
+TEST_CASE("RateLimiter: kinds beyond the maximum share one limit") {
     RateLimiter limit;
     std::size_t said = 0;
     for (std::size_t i = 0; i < 10000; ++i)
         said += limit.admit(start, "kind " + std::to_string(i)) ? 1U : 0U;
     CHECK(said == RateLimiter::max_kinds + RateLimiter::burst);
-    // Those of long ago make room.
+    // Expired kinds free their slots.
     const TimePoint later = start + RateLimiter::window;
     for (std::uint64_t i = 0; i < RateLimiter::burst; ++i)
         CHECK(limit.admit(later, "crc") == 0U);

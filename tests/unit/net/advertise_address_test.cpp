@@ -16,10 +16,10 @@ Endpoint at(const char* text) {
 
 }  // namespace
 
-TEST_CASE("ourselves are met at every address of this host where we listen, and at no other") {
+TEST_CASE("AdvertiseAddress: recognises exactly the addresses at which this agent listens") {
     struct Row {
         const char* bind;
-        const char* advertise;  // "": none
+        const char* advertise;  // empty if not configured
         const char* endpoint;
         bool is_self;
     };
@@ -43,7 +43,7 @@ TEST_CASE("ourselves are met at every address of this host where we listen, and 
     CHECK(advertised.is_self(at(row.endpoint)) == row.is_self);
 }
 
-TEST_CASE("behind a host's own name nobody else is, whatever other addresses it has") {
+TEST_CASE("AdvertiseAddress: excludes a seed name that resolves to this host") {
     using Endpoints = std::vector<Endpoint>;
     net::AdvertiseAddress advertised(at("198.51.100.1"), std::nullopt);
     REQUIRE(advertised.choose());
@@ -52,7 +52,7 @@ TEST_CASE("behind a host's own name nobody else is, whatever other addresses it 
     CHECK(advertised.exclude_self(hosts_file, /*is_name=*/false) == hosts_file);
     const Endpoints another_port{at("127.0.1.1:7947")};
     CHECK(advertised.exclude_self(another_port, /*is_name=*/true) == another_port);
-    // One name for all.
+    // One name resolves to all members.
     const Endpoints all{at("198.51.100.1"), at("198.51.100.2")};
     CHECK(advertised.exclude_self(all, /*is_name=*/true) == Endpoints{at("198.51.100.2")});
     // All agents are on this host, as in a test.
@@ -62,7 +62,7 @@ TEST_CASE("behind a host's own name nobody else is, whatever other addresses it 
           Endpoints{at("127.0.0.1")});
 }
 
-TEST_CASE("who has no seed but its own address, which no address of its host is, is told so") {
+TEST_CASE("AdvertiseAddress: reports a non-local advertised address that is the only seed") {
     net::AdvertiseAddress copied(at("127.0.0.2"), at("192.0.2.1"));
     REQUIRE(copied.choose());
     CHECK_FALSE(copied.own_seed());
@@ -70,17 +70,17 @@ TEST_CASE("who has no seed but its own address, which no address of its host is,
     CHECK(copied.own_seed() == at("192.0.2.1"));
     copied.set_seeds({at("192.0.2.1"), at("192.0.2.9")});
     CHECK_FALSE(copied.own_seed());
-    // The first host of a cluster may stand on its own list.
+    // The first host of a cluster may list itself as a seed.
     copied.set_seeds({at("127.0.0.2")});
     CHECK_FALSE(copied.own_seed());
 }
 
-TEST_CASE("a seed that is this very agent does not decide what is advertised") {
+TEST_CASE("AdvertiseAddress: ignores a seed that is this agent") {
     net::AdvertiseAddress advertised(at("0.0.0.0"), std::nullopt);
     advertised.set_seeds({at("127.0.0.1")});
     REQUIRE(advertised.choose());
     CHECK(advertised.choice().reason != AdvertiseReason::SeedRoute);
-    // Another agent on this host does: that is where it is.
+    // Another agent on this host does determine the address.
     advertised.set_seeds({at("127.0.0.1:7947")});
     advertised.refresh();
     CHECK(advertised.choice().reason == AdvertiseReason::SeedRoute);
@@ -120,17 +120,17 @@ TEST_CASE("AdvertiseAddress: a join from this host does not change the address")
         CHECK_FALSE(advertised.record_join(own, own));
 }
 
-TEST_CASE("looking again tells only of a change") {
+TEST_CASE("AdvertiseAddress: refresh reports only changes") {
     net::AdvertiseAddress advertised(at("0.0.0.0"), std::nullopt);
     advertised.set_seeds({at("127.0.0.1:7947")});
     REQUIRE(advertised.choose());
     CHECK_FALSE(advertised.refresh());
     advertised.set_seeds({at("127.0.0.2:7947")});
-    // The same source address, so the same answer.
+    // The source address is unchanged.
     CHECK_FALSE(advertised.refresh());
 }
 
-TEST_CASE("the first seed that answers counts, once; who is no seed does not") {
+TEST_CASE("AdvertiseAddress: only the first response from a seed counts") {
     net::AdvertiseAddress advertised(at("0.0.0.0"), std::nullopt);
     advertised.set_seeds({at("127.0.0.1:7947"), at("127.0.0.1:7948")});
     REQUIRE(advertised.choose());
@@ -139,7 +139,7 @@ TEST_CASE("the first seed that answers counts, once; who is no seed does not") {
     CHECK_FALSE(advertised.record_response(at("127.0.0.1:7947")));
 }
 
-TEST_CASE("what is configured or bound is not followed") {
+TEST_CASE("AdvertiseAddress: a configured or bound address is not automatic") {
     CHECK_FALSE(net::AdvertiseAddress(at("127.0.0.1"), std::nullopt).is_automatic());
     CHECK_FALSE(net::AdvertiseAddress(at("0.0.0.0"), at("192.0.2.1")).is_automatic());
     CHECK(net::AdvertiseAddress(at("0.0.0.0"), std::nullopt).is_automatic());

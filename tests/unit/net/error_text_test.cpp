@@ -16,7 +16,7 @@ std::string dial_text(std::errc error) {
 
 }  // namespace
 
-TEST_CASE("a refused bind says what to do") {
+TEST_CASE("Network errors: a bind error includes a hint") {
     CHECK(bind_text("0.0.0.0", std::errc::address_in_use) ==
           "cannot bind 0.0.0.0:7946: address already in use (is another musterd or serf running? "
           "see --bind)");
@@ -33,7 +33,7 @@ TEST_CASE("a refused bind says what to do") {
           "cannot bind 10.0.0.1:7946: no buffer space available (see --bind)");
 }
 
-TEST_CASE("a stream that came to nothing says what to look at") {
+TEST_CASE("Network errors: a dial error includes a hint") {
     CHECK(dial_text(std::errc::connection_refused) ==
           "connection refused (is musterd or serf running there?)");
     CHECK(dial_text(std::errc::host_unreachable) ==

@@ -1,5 +1,5 @@
-// A loop for tests on real loopback sockets: runs until a condition holds. That it gives up after a
-// long time in which nothing happens only ends a test that hangs.
+// An event loop for tests on real loopback sockets. It runs until a condition holds. The idle
+// timeout exists only to stop a test that hangs.
 #pragma once
 
 #include <asio/executor_work_guard.hpp>
@@ -14,7 +14,7 @@ namespace muster::test {
 
 class Loop {
 public:
-    // True if the condition came to hold.
+    // Returns true once the condition holds, or false on timeout.
     bool run_until(const std::function<bool()>& condition) {
         for (int idle = 0; !condition();) {
             io.restart();
@@ -23,14 +23,14 @@ public:
         }
         return true;
     }
-    // Everything that is ready now.
+    // Runs all ready handlers.
     void poll() {
         io.restart();
         io.poll();
     }
 
     asio::io_context io;
-    // A thread may still have something to bring.
+    // Keeps the loop running, because another thread may still post a handler.
     asio::executor_work_guard<asio::io_context::executor_type> work{io.get_executor()};
     os::Clock clock;
 };

@@ -7,7 +7,7 @@
 
 using namespace muster;
 
-TEST_CASE("every nonce is another one, and none is taken where nothing is encrypted") {
+TEST_CASE("nonce_for: returns unique nonces, or zero without encryption") {
     swim::Seal seal;
     CHECK(net::nonce_for(seal) == swim::Nonce{});
     seal.set_keys(test::ring_of("a"));

@@ -49,7 +49,7 @@ net::NameService fake_names() {
 
 }  // namespace
 
-TEST_CASE("addresses need no name server, and every seed has its answer in order") {
+TEST_CASE("Resolver: parses IP addresses without DNS and keeps the seeds' order") {
     const auto all = resolve({}, {"10.0.0.1", "n2/[2001:db8::2]:8000", "not a seed"});
     REQUIRE(all.size() == 3);
     CHECK(all[0].seed == "10.0.0.1");
@@ -60,7 +60,7 @@ TEST_CASE("addresses need no name server, and every seed has its answer in order
           "'not a seed' is not a seed (use HOST, HOST:PORT, an IP address or [IPV6]:PORT)");
 }
 
-TEST_CASE("a name is looked up, and each of its addresses has the port") {
+TEST_CASE("Resolver: resolves a name and applies the port to each address") {
     const auto all = resolve({}, {"localhost:8000"});
     REQUIRE(all.size() == 1);
     CHECK(all[0].error.empty());
@@ -72,7 +72,7 @@ TEST_CASE("a name is looked up, and each of its addresses has the port") {
     CHECK(std::count(all[0].endpoints.begin(), all[0].endpoints.end(), v4) <= 1);
 }
 
-TEST_CASE("addresses that the agent's sockets cannot reach are no answer") {
+TEST_CASE("Resolver: rejects addresses in a family that is not bound") {
     const auto only_ipv4 = resolve({true, false}, {"2001:db8::1"});
     CHECK(only_ipv4[0].endpoints.empty());
     CHECK(only_ipv4[0].error ==
@@ -82,17 +82,17 @@ TEST_CASE("addresses that the agent's sockets cannot reach are no answer") {
           "it has only IPv4 addresses, and this agent is bound to an IPv6 address (see --bind)");
 }
 
-TEST_CASE("a name that cannot be looked up has an error, and the others their answers") {
-    // A label has at most 63 letters (RFC 1035 section 2.3.4): no name server is asked for this
-    // one.
+TEST_CASE("Resolver: a failed lookup does not affect other seeds") {
+    // A label has at most 63 characters (RFC 1035 section 2.3.4), so this lookup fails without a
+    // DNS query.
     const auto all = resolve({}, {std::string(64, 'a'), "10.0.0.1"});
     CHECK(all[0].endpoints.empty());
     CHECK_FALSE(all[0].error.empty());
     CHECK(all[1].endpoints.size() == 1);
 }
 
-TEST_CASE("a name that no thread can be started for has an error, and the others their answers") {
-    // No address space has room for such a stack.
+TEST_CASE("Resolver: failing to start a lookup thread does not affect other seeds") {
+    // This stack size exceeds the address space.
     pthread_attr_t before;
     REQUIRE(pthread_getattr_default_np(&before) == 0);
     pthread_attr_t huge;
@@ -107,7 +107,7 @@ TEST_CASE("a name that no thread can be started for has an error, and the others
     CHECK(all[1].endpoints.size() == 1);
 }
 
-TEST_CASE("a resolver that has gone tells nobody") {
+TEST_CASE("Resolver: does not call back after destruction") {
     test::Loop loop;
     bool done = false;
     {

@@ -29,7 +29,7 @@ net::AdvertiseChoice choose(const AdvertiseFacts& facts) {
 
 }  // namespace
 
-TEST_CASE("what is configured is advertised, in the short form") {
+TEST_CASE("choose_advertise: uses the configured address, in 4-byte form") {
     AdvertiseFacts f = facts("0.0.0.0");
     f.configured = at("192.0.2.1");
     f.default_route_ipv4 = at("10.0.0.5");
@@ -40,13 +40,13 @@ TEST_CASE("what is configured is advertised, in the short form") {
     CHECK(choice.warning.empty());
 }
 
-TEST_CASE("a configured port differs from the bound one, for whoever forwards it") {
+TEST_CASE("choose_advertise: the configured port may differ from the bound port") {
     AdvertiseFacts f = facts("10.0.0.5");
     f.configured = at("192.0.2.1:17946");
     CHECK(choose(f).endpoint.to_string() == "192.0.2.1:17946");
 }
 
-TEST_CASE("a wildcard is never advertised") {
+TEST_CASE("choose_advertise: rejects a wildcard address") {
     AdvertiseFacts f = facts("0.0.0.0");
     f.configured = at(GENERATE("0.0.0.0", "::", "[::]:7946", "::ffff:0.0.0.0"));
     const Result<net::AdvertiseChoice> choice = net::choose_advertise(f);
@@ -56,7 +56,7 @@ TEST_CASE("a wildcard is never advertised") {
                                      "address of this host, or omit --advertise)");
 }
 
-TEST_CASE("a specific bind address is advertised, in the short form") {
+TEST_CASE("choose_advertise: uses a specific bind address, in 4-byte form") {
     AdvertiseFacts f = facts("10.0.0.5:8000");
     f.toward_seeds = {at("10.1.0.5")};
     const auto choice = choose(f);
@@ -65,7 +65,7 @@ TEST_CASE("a specific bind address is advertised, in the short form") {
     CHECK(choice.endpoint.ip().size() == 4);
 }
 
-TEST_CASE("with a wildcard bind the route to the seeds decides, in the reference's long form") {
+TEST_CASE("choose_advertise: a wildcard bind uses the route to the seeds, in 16-byte form") {
     AdvertiseFacts f = facts("0.0.0.0");
     f.toward_seeds = {at("10.1.0.5"), at("10.2.0.5")};
     f.default_route_ipv4 = at("192.0.2.9");
@@ -76,7 +76,7 @@ TEST_CASE("with a wildcard bind the route to the seeds decides, in the reference
     CHECK(choice.endpoint == choice.endpoint.mapped());
 }
 
-TEST_CASE("what is told already stays while it is on the way to a seed, and none has answered") {
+TEST_CASE("choose_advertise: keeps an address that routes to a seed until one responds") {
     AdvertiseFacts f = facts("::");
     f.toward_seeds = {at("2001:db8::5"), at("10.2.0.5")};
     f.current = at("10.2.0.5").mapped();
@@ -89,7 +89,7 @@ TEST_CASE("what is told already stays while it is on the way to a seed, and none
     CHECK(choose(f).endpoint.plain().to_string() == "10.2.0.5:7946");
 }
 
-TEST_CASE("without seeds the default route decides, then any interface, then nothing is left") {
+TEST_CASE("choose_advertise: falls back to the default route, an interface, then loopback") {
     AdvertiseFacts f = facts("0.0.0.0");
     f.own = {{at("127.0.0.1")}, {at("::1")}, {at("10.3.0.5")}};
     SECTION("default route") {
@@ -114,19 +114,19 @@ TEST_CASE("without seeds the default route decides, then any interface, then not
     }
 }
 
-TEST_CASE("loopback is not advertised while a seed is elsewhere") {
+TEST_CASE("choose_advertise: avoids loopback if any seed is remote") {
     AdvertiseFacts f = facts("0.0.0.0");
-    // The first seed is this host itself, by its loopback name; the second is another.
+    // The first seed is this host's loopback address. The second is remote.
     f.toward_seeds = {at("127.0.0.1"), at("10.1.0.5")};
     f.has_remote_seeds = true;
     CHECK(choose(f).endpoint.plain().to_string() == "10.1.0.5:7946");
-    // The other has no route at the moment.
+    // The remote seed currently has no route.
     f.toward_seeds = {at("127.0.0.1")};
     f.default_route_ipv4 = at("192.0.2.9");
     CHECK(choose(f).endpoint.plain().to_string() == "192.0.2.9:7946");
 }
 
-TEST_CASE("loopback is advertised when every seed is on this host") {
+TEST_CASE("choose_advertise: uses loopback if every seed is local") {
     AdvertiseFacts f = facts("0.0.0.0");
     f.toward_seeds = {at("127.0.0.1")};
     f.default_route_ipv4 = at("192.0.2.9");
@@ -136,7 +136,7 @@ TEST_CASE("loopback is advertised when every seed is on this host") {
     CHECK(choice.warning.empty());
 }
 
-TEST_CASE("advertising loopback to other hosts is warned of") {
+TEST_CASE("choose_advertise: warns when advertising loopback to other hosts") {
     AdvertiseFacts f = facts("127.0.0.1");
     f.has_remote_seeds = true;
     CHECK(choose(f).warning ==
@@ -146,7 +146,7 @@ TEST_CASE("advertising loopback to other hosts is warned of") {
     CHECK(choose(f).warning.empty());
 }
 
-TEST_CASE("an IPv4 socket advertises no IPv6 address, a dual-stack one does") {
+TEST_CASE("choose_advertise: an IPv4 bind ignores IPv6, but a dual-stack bind uses it") {
     AdvertiseFacts f = facts("0.0.0.0");
     f.toward_seeds = {at("2001:db8::5")};
     f.default_route_ipv6 = at("2001:db8::5");
@@ -162,7 +162,7 @@ TEST_CASE("an IPv4 socket advertises no IPv6 address, a dual-stack one does") {
     CHECK(choose(f).endpoint.plain().to_string() == "192.0.2.9:7946");
 }
 
-TEST_CASE("a running agent moves only for a better reason, or when it must") {
+TEST_CASE("AdvertiseTracker: switches only for a better reason or if the address is gone") {
     struct Row {
         AdvertiseReason reason;
         const char* now;
@@ -193,7 +193,7 @@ TEST_CASE("a running agent moves only for a better reason, or when it must") {
     CHECK(followed.poll({at(row.next).mapped(), row.next_reason, {}}, own) == row.moves);
 }
 
-TEST_CASE("a network card that was down for a moment moves nobody for good") {
+TEST_CASE("AdvertiseTracker: a brief interface outage causes no permanent switch") {
     using enum AdvertiseReason;
     const net::AdvertiseChoice home{at("10.0.0.5").mapped(), SeedRoute, {}};
     const net::AdvertiseChoice other{at("192.168.1.5").mapped(), SeedRoute, {}};
@@ -204,14 +204,14 @@ TEST_CASE("a network card that was down for a moment moves nobody for good") {
     followed.adopt(home);
     CHECK(followed.poll(other, one));
     CHECK_FALSE(followed.poll(home, both));
-    SECTION("it is told again once it has been back for three looks") {
+    SECTION("returns to the original address after three polls") {
         CHECK_FALSE(followed.poll(home, both));
         CHECK(followed.poll(home, both));
         CHECK(followed.choice().endpoint == home.endpoint);
         for (int i = 0; i < 10; ++i)
             CHECK_FALSE(followed.poll(other, both));
     }
-    SECTION("so is one that its network gives in its place") {
+    SECTION("switches to a new address on the original network") {
         const net::AdvertiseChoice leased{at("10.0.0.9").mapped(), SeedRoute, {}};
         const std::vector<Endpoint> now{at("10.0.0.9"), at("192.168.1.5")};
         CHECK_FALSE(followed.poll(leased, now));
@@ -220,18 +220,18 @@ TEST_CASE("a network card that was down for a moment moves nobody for good") {
         for (int i = 0; i < 10; ++i)
             CHECK_FALSE(followed.poll(other, now));
     }
-    SECTION("but not one for which less speaks") {
+    SECTION("ignores an address with a weaker reason") {
         const net::AdvertiseChoice worse{at("172.17.0.1").mapped(), DefaultRoute, {}};
         for (int i = 0; i < 10; ++i)
             CHECK_FALSE(followed.poll(worse, {at("192.168.1.5"), at("172.17.0.1")}));
     }
-    SECTION("one that comes and goes is not followed at each turn") {
+    SECTION("ignores a flapping address") {
         for (int i = 0; i < 10; ++i) {
             CHECK_FALSE(followed.poll(other, one));
             CHECK_FALSE(followed.poll(home, both));
         }
     }
-    SECTION("it is still known after another was lost, too") {
+    SECTION("remembers the original address after a second outage") {
         const std::vector<Endpoint> all{at("10.0.0.5"), at("192.168.1.5"), at("172.17.0.1")};
         CHECK(followed.poll(third, {at("172.17.0.1")}));
         CHECK_FALSE(followed.poll(home, all));
@@ -242,19 +242,19 @@ TEST_CASE("a network card that was down for a moment moves nobody for good") {
     }
 }
 
-TEST_CASE("an address that turns out to be on the way to a seed stays") {
+TEST_CASE("AdvertiseTracker: keeps an address that turns out to route to a seed") {
     using enum AdvertiseReason;
     const std::vector<Endpoint> both{at("10.0.0.5"), at("10.8.0.5")};
     net::AdvertiseTracker followed;
     followed.adopt(
-        {at("10.0.0.5").mapped(), DefaultRoute, {}});  // the seed's name is not looked up yet
+        {at("10.0.0.5").mapped(), DefaultRoute, {}});  // the seed's name is not resolved yet
     CHECK_FALSE(followed.poll({at("10.0.0.5").mapped(), SeedRoute, {}}, both));
     CHECK(followed.choice().reason == SeedRoute);
     for (int i = 0; i < 10; ++i)
         CHECK_FALSE(followed.poll({at("10.8.0.5").mapped(), SeedRoute, {}}, both));
 }
 
-TEST_CASE("without any route an agent waits for a minute before it tells another address") {
+TEST_CASE("AdvertiseTracker: waits a minute before switching if there is no route") {
     using enum AdvertiseReason;
     net::AdvertiseTracker followed;
     followed.adopt({at("10.0.0.5").mapped(), DefaultRoute, {}});
@@ -265,14 +265,14 @@ TEST_CASE("without any route an agent waits for a minute before it tells another
     CHECK(followed.poll({at("10.0.0.5").mapped(), DefaultRoute, {}}, {at("10.0.0.5")}));
 }
 
-TEST_CASE("towards loopback this host sends from loopback") {
+TEST_CASE("source_toward: returns loopback for a loopback destination") {
     const auto source = net::source_toward(at("127.0.0.1:7946"));
     REQUIRE(source);
     CHECK(source->ip_text() == "127.0.0.1");
     CHECK_FALSE(net::source_toward(Endpoint{}));
 }
 
-TEST_CASE("this host's own addresses hold loopback") {
+TEST_CASE("own_addresses: includes loopback") {
     const auto own = net::own_addresses();
     CHECK(std::find(own.begin(), own.end(), at("127.0.0.1")) != own.end());
 }

@@ -4,7 +4,7 @@
 
 using namespace muster;
 
-TEST_CASE("a seed is a name or an address, with or without a port") {
+TEST_CASE("parse_seed: accepts a name or address with an optional port") {
     struct Row {
         const char* text;
         const char* host;     // "" for an address
@@ -33,7 +33,7 @@ TEST_CASE("a seed is a name or an address, with or without a port") {
     CHECK((seed->literal ? seed->literal->to_string() : "") == row.literal);
 }
 
-TEST_CASE("what is no seed is refused with what is expected") {
+TEST_CASE("parse_seed: rejects an invalid seed and states the expected form") {
     struct Row {
         const char* text;
         const char* error;

@@ -1,5 +1,5 @@
-// Streams on real loopback sockets, with a clock that the test moves: a deadline passes when the
-// test says so, and nothing here waits for time.
+// Tests Streams on real loopback sockets. The tests advance a fake clock instead of waiting for
+// deadlines.
 #include "agent/net/streams.h"
 
 #include <algorithm>
@@ -20,7 +20,7 @@ using asio::ip::tcp;
 
 namespace {
 
-class HandClock final : public os::ClockSource {
+class ManualClock final : public os::ClockSource {
 public:
     Duration read(clockid_t /*clock*/) override { return time; }
     Duration time = 1000s;
@@ -44,7 +44,7 @@ swim::Seal seal_with(std::string_view keys, Bytes label = {}, swim::Verify verif
     return seal;
 }
 
-// Streams and what they told, in words.
+// Owns a Streams object and records its callbacks as text.
 struct Agent final : net::StreamHandler {
     explicit Agent(test::Loop& loop, net::StreamsConfig config = {},
                    swim::Seal a_seal = swim::Seal())
@@ -75,52 +75,52 @@ struct Agent final : net::StreamHandler {
     void stream_message(TimePoint /*now*/, swim::StreamId id, const Endpoint& from,
                         const swim::StreamMessage& message) override {
         if (const auto* request = std::get_if<swim::Ping>(&message)) {
-            told.push_back("ping " + std::to_string(request->sequence));
+            callbacks.push_back("ping " + std::to_string(request->sequence));
             asked.push_back(id);
             if (answers)
                 streams.reply({id, ack(request->sequence), swim::MessageType::Ack});
         } else if (const auto* answer = std::get_if<swim::Ack>(&message)) {
-            told.push_back("ack " + std::to_string(answer->sequence));
+            callbacks.push_back("ack " + std::to_string(answer->sequence));
         } else if (const auto* user = std::get_if<swim::User>(&message)) {
-            told.push_back("user " + std::to_string(user->payload.size()));
+            callbacks.push_back("user " + std::to_string(user->payload.size()));
             streams.reply({id, {}});
         } else if (const auto* error = std::get_if<swim::RemoteError>(&message)) {
-            told.push_back("error: " + Bytes(error->text));
+            callbacks.push_back("error: " + Bytes(error->text));
         }
         last_from = from;
     }
     void stream_failed(TimePoint /*now*/, swim::StreamId id, const Endpoint& to,
                        const std::string& error) override {
-        told.push_back("failed " + std::to_string(id.number) + ": " + error);
+        callbacks.push_back("failed " + std::to_string(id.number) + ": " + error);
         last_from = to;
     }
     void stream_rejected(TimePoint /*now*/, swim::StreamId id, const Endpoint& /*from*/,
                          const swim::StreamError& fault) override {
-        told.emplace_back("refused");
+        callbacks.emplace_back("refused");
         asked.push_back(id);
         if (fault.reason == swim::RejectReason::Decrypt) {
-            told.back() += ": " + fault.detail;
-            // As the node answers it.
+            callbacks.back() += ": " + fault.detail;
+            // Respond with an error, as the node does.
             Bytes bytes;
             swim::encode(swim::RemoteError{"no"}, bytes);
             streams.reply({id, bytes});
         }
     }
     void stream_mislabelled(const Endpoint& /*from*/, swim::RejectReason /*fault*/) override {
-        told.emplace_back("mislabelled");
+        callbacks.emplace_back("mislabelled");
     }
 
-    HandClock source;
+    ManualClock source;
     os::Clock clock;
     swim::Seal seal;
     bool answers = true;
-    std::vector<std::string> told;
+    std::vector<std::string> callbacks;
     std::vector<swim::StreamId> asked;
     Endpoint last_from;
     net::Streams streams;
 };
 
-// A peer that speaks bytes.
+// A peer that sends and receives raw bytes.
 struct Peer {
     explicit Peer(test::Loop& loop) : socket(loop.io) {}
 
@@ -128,7 +128,7 @@ struct Peer {
         socket.connect({asio::ip::make_address(to.ip_text()), to.port()});
     }
     void send(const Bytes& bytes) { asio::write(socket, asio::buffer(bytes)); }
-    // True when the other side has closed; what came before is in `got`.
+    // Returns true once the other side has closed. Received bytes are appended to `got`.
     bool closed() {
         asio::error_code error;
         socket.non_blocking(true, error);
@@ -144,35 +144,35 @@ struct Peer {
     std::string got;
 };
 
-using Told = std::vector<std::string>;
+using CallbackLog = std::vector<std::string>;
 
 }  // namespace
 
-TEST_CASE("a request is answered on its own connection, which then ends") {
+TEST_CASE("Streams: responds on the request's connection and then closes it") {
     test::Loop loop;
     Agent one(loop);
     Agent two(loop);
     const Endpoint at_one = one.listen();
     const Endpoint at_two = two.listen();
     one.open(1, at_two, ping(7));
-    REQUIRE(loop.run_until([&] { return !one.told.empty(); }));
-    CHECK(two.told == Told{"ping 7"});
-    CHECK(one.told == Told{"ack 7"});
+    REQUIRE(loop.run_until([&] { return !one.callbacks.empty(); }));
+    CHECK(two.callbacks == CallbackLog{"ping 7"});
+    CHECK(one.callbacks == CallbackLog{"ack 7"});
     CHECK(one.last_from == at_two);
-    // Ours come from the address that we are bound to.
+    // Outbound streams originate from the bound address.
     CHECK(two.last_from.ip() == at_one.ip());
     REQUIRE(loop.run_until([&] { return two.streams.inbound() == 0; }));
     CHECK(one.streams.next_deadline() == never);
     CHECK(two.streams.next_deadline() == never);
 }
 
-TEST_CASE("what was written at one end is counted as read at the other, by kind") {
+TEST_CASE("Streams: sent and received counters agree for each kind") {
     test::Loop loop;
     Agent one(loop);
     Agent two(loop);
     one.listen();
     one.open(1, two.listen(), ping(7));
-    REQUIRE(loop.run_until([&] { return !one.told.empty() && two.streams.inbound() == 0; }));
+    REQUIRE(loop.run_until([&] { return !one.callbacks.empty() && two.streams.inbound() == 0; }));
     const auto bytes = [](const swim::MessageCounts& counts, swim::MessageType kind) {
         return counts.of(kind).bytes;
     };
@@ -185,7 +185,7 @@ TEST_CASE("what was written at one end is counted as read at the other, by kind"
     CHECK(bytes(asking.received, swim::MessageType::PushPull) == 0);
 }
 
-TEST_CASE("many streams at once do not mix") {
+TEST_CASE("Streams: keeps concurrent streams separate") {
     test::Loop loop;
     Agent one(loop);
     Agent two(loop);
@@ -193,12 +193,12 @@ TEST_CASE("many streams at once do not mix") {
     const Endpoint at_two = two.listen();
     for (std::uint32_t i = 1; i <= 50; ++i)
         one.open(i, at_two, ping(i));
-    REQUIRE(loop.run_until([&] { return one.told.size() == 50; }));
-    std::sort(one.told.begin(), one.told.end());
-    CHECK(std::unique(one.told.begin(), one.told.end()) == one.told.end());
+    REQUIRE(loop.run_until([&] { return one.callbacks.size() == 50; }));
+    std::sort(one.callbacks.begin(), one.callbacks.end());
+    CHECK(std::unique(one.callbacks.begin(), one.callbacks.end()) == one.callbacks.end());
 }
 
-TEST_CASE("a request that comes in pieces is one request") {
+TEST_CASE("Streams: reassembles a fragmented request") {
     test::Loop loop;
     Agent agent(loop);
     const Endpoint at = agent.listen();
@@ -209,11 +209,11 @@ TEST_CASE("a request that comes in pieces is one request") {
         loop.poll();
     }
     REQUIRE(loop.run_until([&] { return peer.closed(); }));
-    CHECK(agent.told == Told{"ping 9"});
+    CHECK(agent.callbacks == CallbackLog{"ping 9"});
     CHECK(peer.got == ack(9));
 }
 
-TEST_CASE("a message without an answer is sent, and its stream ends in silence") {
+TEST_CASE("Streams: sends a one-way message and closes without a callback") {
     test::Loop loop;
     Agent one(loop);
     Agent two(loop);
@@ -222,25 +222,25 @@ TEST_CASE("a message without an answer is sent, and its stream ends in silence")
     Bytes message;
     swim::encode_stream_user(std::string(300000, 'u'), message);
     one.open(1, at_two, message, 10s, /*expects_reply=*/false);
-    REQUIRE(loop.run_until([&] { return !two.told.empty(); }));
-    CHECK(two.told == Told{"user 300000"});
+    REQUIRE(loop.run_until([&] { return !two.callbacks.empty(); }));
+    CHECK(two.callbacks == CallbackLog{"user 300000"});
     REQUIRE(loop.run_until([&] { return one.streams.next_deadline() == never; }));
-    CHECK(one.told.empty());
+    CHECK(one.callbacks.empty());
 }
 
-TEST_CASE("a dial that reaches this very agent fails, by whatever address") {
+TEST_CASE("Streams: dialing this agent fails at any of its addresses") {
     test::Loop loop;
     Agent agent(loop);
     const Endpoint at = agent.listen("0.0.0.0:0");
     const char* const address = GENERATE("127.0.0.1", "127.5.6.7");
     agent.open(1, *Endpoint::parse(address, at.port()), ping(1));
-    REQUIRE(loop.run_until([&] { return !agent.told.empty(); }));
-    CHECK(agent.told == Told{"failed 1: that is this agent's own address"});
+    REQUIRE(loop.run_until([&] { return !agent.callbacks.empty(); }));
+    CHECK(agent.callbacks == CallbackLog{"failed 1: that is this agent's own address"});
     CHECK(agent.streams.inbound() == 0);
     CHECK(agent.streams.counters().accepted == 0);
 }
 
-TEST_CASE("a dial to where nobody listens says so, after the call") {
+TEST_CASE("Streams: reports a refused connection asynchronously") {
     test::Loop loop;
     Agent agent(loop);
     agent.listen();
@@ -250,26 +250,27 @@ TEST_CASE("a dial to where nobody listens says so, after the call") {
         gone = other.listen();
     }
     agent.open(1, gone, ping(1));
-    CHECK(agent.told.empty());
-    REQUIRE(loop.run_until([&] { return !agent.told.empty(); }));
-    CHECK(agent.told == Told{"failed 1: connection refused (is musterd or serf running there?)"});
+    CHECK(agent.callbacks.empty());
+    REQUIRE(loop.run_until([&] { return !agent.callbacks.empty(); }));
+    CHECK(agent.callbacks ==
+          CallbackLog{"failed 1: connection refused (is musterd or serf running there?)"});
 }
 
-TEST_CASE("an address that this agent cannot dial fails, after the call") {
+TEST_CASE("Streams: reports an unusable address asynchronously") {
     test::Loop loop;
     Agent agent(loop);
     agent.listen();
     agent.open(1, *Endpoint::parse("[2001:db8::1]:7946", 0), ping(1));
     agent.open(2, *Endpoint::parse("127.0.0.1", 0), ping(1));
-    CHECK(agent.told.empty());
-    REQUIRE(loop.run_until([&] { return agent.told.size() == 2; }));
-    CHECK(agent.told[0] ==
+    CHECK(agent.callbacks.empty());
+    REQUIRE(loop.run_until([&] { return agent.callbacks.size() == 2; }));
+    CHECK(agent.callbacks[0] ==
           "failed 1: an IPv6 address cannot be reached: this agent is bound to an IPv4 address "
           "(see --bind)");
-    CHECK(agent.told[1] == "failed 2: the address has no port");
+    CHECK(agent.callbacks[1] == "failed 2: the address has no port");
 }
 
-TEST_CASE("a peer that hangs up without an answer is told of, and one that answers nonsense too") {
+TEST_CASE("Streams: reports an early close or an invalid response") {
     test::Loop loop;
     Agent agent(loop);
     agent.listen();
@@ -280,23 +281,23 @@ TEST_CASE("a peer that hangs up without an answer is told of, and one that answe
     acceptor.async_accept(
         [&](const asio::error_code&, tcp::socket socket) { accepted.emplace(std::move(socket)); });
     REQUIRE(loop.run_until([&] { return accepted.has_value(); }));
-    SECTION("hangs up") {
+    SECTION("early close") {
         accepted->close();
-        REQUIRE(loop.run_until([&] { return !agent.told.empty(); }));
-        CHECK(agent.told[0] ==
+        REQUIRE(loop.run_until([&] { return !agent.callbacks.empty(); }));
+        CHECK(agent.callbacks[0] ==
               "failed 1: the connection was closed without a response (check that both agents use "
               "the same label and key)");
     }
-    SECTION("nonsense") {
+    SECTION("invalid response") {
         asio::write(*accepted, asio::buffer("\xff\xff\xff\xff", 4));
-        REQUIRE(loop.run_until([&] { return !agent.told.empty(); }));
-        CHECK_THAT(agent.told[0], Catch::StartsWith("failed 1: invalid response: "));
+        REQUIRE(loop.run_until([&] { return !agent.callbacks.empty(); }));
+        CHECK_THAT(agent.callbacks[0], Catch::StartsWith("failed 1: invalid response: "));
     }
-    CHECK(agent.told.size() == 1);
+    CHECK(agent.callbacks.size() == 1);
     CHECK(agent.streams.counters().failed == 1);
 }
 
-TEST_CASE("a silent peer is dropped at its deadline, and not before") {
+TEST_CASE("Streams: drops an idle peer exactly at its deadline") {
     test::Loop loop;
     Agent agent(loop, {.timeout = 5s});
     const Endpoint at = agent.listen();
@@ -304,7 +305,7 @@ TEST_CASE("a silent peer is dropped at its deadline, and not before") {
     silent.connect(at);
     REQUIRE(loop.run_until([&] { return agent.streams.inbound() == 1; }));
     CHECK(agent.streams.next_deadline() == agent.clock.now() + 5s);
-    // A byte now and then buys no time.
+    // Trickling bytes does not extend the deadline.
     silent.send(ping(1).substr(0, 1));
     loop.poll();
     agent.pass(4999ms);
@@ -313,10 +314,10 @@ TEST_CASE("a silent peer is dropped at its deadline, and not before") {
     CHECK(agent.streams.inbound() == 0);
     CHECK(agent.streams.counters().timed_out == 1);
     REQUIRE(loop.run_until([&] { return silent.closed(); }));
-    CHECK(agent.told.empty());
+    CHECK(agent.callbacks.empty());
 }
 
-TEST_CASE("the deadline of a request starts again for its answer") {
+TEST_CASE("Streams: restarts the timeout for the response") {
     test::Loop loop;
     Agent agent(loop, {.timeout = 5s});
     agent.answers = false;
@@ -331,7 +332,7 @@ TEST_CASE("the deadline of a request starts again for its answer") {
     agent.pass(4s);
     REQUIRE(loop.run_until([&] { return peer.closed(); }));
     CHECK(peer.got == ack(1));
-    // Ids that have ended are no one's any more.
+    // The ids of closed streams are ignored.
     REQUIRE(loop.run_until([&] {
         asio::error_code ignored;
         peer.socket.close(ignored);
@@ -340,7 +341,7 @@ TEST_CASE("the deadline of a request starts again for its answer") {
     agent.streams.reply({agent.asked[0], ack(1)});
 }
 
-TEST_CASE("a stream of ours that gets no answer fails at its own deadline") {
+TEST_CASE("Streams: an outbound stream times out without a response") {
     test::Loop loop;
     Agent one(loop);
     Agent two(loop);
@@ -348,16 +349,17 @@ TEST_CASE("a stream of ours that gets no answer fails at its own deadline") {
     one.listen();
     const Endpoint at_two = two.listen();
     one.open(1, at_two, ping(1), 3s);
-    REQUIRE(loop.run_until([&] { return !two.told.empty(); }));
+    REQUIRE(loop.run_until([&] { return !two.callbacks.empty(); }));
     one.pass(2999ms);
-    CHECK(one.told.empty());
+    CHECK(one.callbacks.empty());
     one.pass(1ms);
-    CHECK(one.told == Told{"failed 1: connected, but timed out waiting for a response"});
+    CHECK(one.callbacks ==
+          CallbackLog{"failed 1: connected, but timed out waiting for a response"});
     one.pass(10s);
-    CHECK(one.told.size() == 1);
+    CHECK(one.callbacks.size() == 1);
 }
 
-TEST_CASE("silent peers delay nobody: when there are too many, the one that waited longest goes") {
+TEST_CASE("Streams: evicts the oldest idle peer at the connection limit") {
     test::Loop loop;
     Agent agent(loop, {.timeout = 10s, .max_inbound = 3});
     const Endpoint at = agent.listen();
@@ -378,13 +380,13 @@ TEST_CASE("silent peers delay nobody: when there are too many, the one that wait
     CHECK(live.got == ack(4));
 }
 
-TEST_CASE("what was begun and is not finished has a bound: the largest request goes") {
+TEST_CASE("Streams: drops the largest incomplete request at the memory limit") {
     test::Loop loop;
     net::StreamsConfig config;
     config.max_unfinished = 500000;
     Agent agent(loop, config, seal_with("a"));
     const Endpoint at = agent.listen();
-    // As if 16 MB were to follow.
+    // The header announces 16 MB.
     const Bytes begun = Bytes("\x0a\x01\x00\x00\x00", 5) + Bytes(300000, '\x01');
     std::vector<std::unique_ptr<Peer>> peers;
     for (const std::size_t size : {100000U, 300000U, 200000U}) {
@@ -401,7 +403,7 @@ TEST_CASE("what was begun and is not finished has a bound: the largest request g
     CHECK_FALSE(peers[2]->closed());
 }
 
-TEST_CASE("bytes that are no request can be answered with the reason") {
+TEST_CASE("Streams: an invalid request can get an error response") {
     test::Loop loop;
     Agent agent(loop);
     const Endpoint at = agent.listen();
@@ -409,13 +411,13 @@ TEST_CASE("bytes that are no request can be answered with the reason") {
     peer.connect(at);
     peer.send("\xff and much more that nobody reads");
     REQUIRE(loop.run_until([&] { return !agent.asked.empty(); }));
-    CHECK(agent.told == Told{"refused"});
+    CHECK(agent.callbacks == CallbackLog{"refused"});
     agent.streams.reply({agent.asked[0], "the reason"});
     REQUIRE(loop.run_until([&] { return peer.closed(); }));
     CHECK(peer.got == "the reason");
 }
 
-TEST_CASE("a peer that leaves within its request is counted, one that says nothing is not") {
+TEST_CASE("Streams: counts a truncated request, but not an empty connection") {
     test::Loop loop;
     Agent agent(loop);
     const Endpoint at = agent.listen();
@@ -429,10 +431,10 @@ TEST_CASE("a peer that leaves within its request is counted, one that says nothi
     REQUIRE(loop.run_until(
         [&] { return agent.streams.counters().accepted == 2 && agent.streams.inbound() == 0; }));
     CHECK(agent.streams.counters().cut_short == 1);
-    CHECK(agent.told.empty());
+    CHECK(agent.callbacks.empty());
 }
 
-TEST_CASE("the label header comes from the dialing side alone, and must be ours") {
+TEST_CASE("Streams: only the dialer sends the label header, and it must match") {
     test::Loop loop;
     Agent blue(loop, {}, swim::Seal("blue"));
     Agent green(loop, {}, swim::Seal("green"));
@@ -442,28 +444,28 @@ TEST_CASE("the label header comes from the dialing side alone, and must be ours"
     const Endpoint at_plain = plain.listen();
     green.listen();
     other_blue.listen();
-    SECTION("the same") {
+    SECTION("matching label") {
         other_blue.open(1, at_blue, ping(1));
-        REQUIRE(loop.run_until([&] { return !other_blue.told.empty(); }));
-        CHECK(other_blue.told == Told{"ack 1"});
+        REQUIRE(loop.run_until([&] { return !other_blue.callbacks.empty(); }));
+        CHECK(other_blue.callbacks == CallbackLog{"ack 1"});
     }
-    SECTION("another") {
+    SECTION("different label") {
         green.open(1, at_blue, ping(1));
-        REQUIRE(loop.run_until([&] { return !green.told.empty(); }));
-        CHECK(blue.told == Told{"mislabelled"});
-        CHECK_THAT(green.told[0], Catch::StartsWith("failed 1: the connection was closed"));
+        REQUIRE(loop.run_until([&] { return !green.callbacks.empty(); }));
+        CHECK(blue.callbacks == CallbackLog{"mislabelled"});
+        CHECK_THAT(green.callbacks[0], Catch::StartsWith("failed 1: the connection was closed"));
     }
-    SECTION("none where one is wanted") {
+    SECTION("missing label") {
         plain.open(1, at_blue, ping(1));
-        REQUIRE(loop.run_until([&] { return !plain.told.empty(); }));
-        CHECK(blue.told == Told{"mislabelled"});
+        REQUIRE(loop.run_until([&] { return !plain.callbacks.empty(); }));
+        CHECK(blue.callbacks == CallbackLog{"mislabelled"});
     }
-    SECTION("one where none is wanted") {
+    SECTION("unexpected label") {
         blue.open(1, at_plain, ping(1));
-        REQUIRE(loop.run_until([&] { return !blue.told.empty(); }));
-        CHECK(plain.told == Told{"mislabelled"});
+        REQUIRE(loop.run_until([&] { return !blue.callbacks.empty(); }));
+        CHECK(plain.callbacks == CallbackLog{"mislabelled"});
     }
-    SECTION("byte by byte, and the answer without") {
+    SECTION("a fragmented header is accepted, and the response has none") {
         Peer peer(loop);
         peer.connect(at_blue);
         for (const char byte : Bytes("\xf4\x04") + "blue" + ping(3)) {
@@ -475,7 +477,7 @@ TEST_CASE("the label header comes from the dialing side alone, and must be ours"
     }
 }
 
-TEST_CASE("request and answer are encrypted, each under its writer's primary key") {
+TEST_CASE("Streams: each side encrypts with its own primary key") {
     test::Loop loop;
     const Bytes label = GENERATE(Bytes(), Bytes("blue"));
     Agent one(loop, {}, seal_with("ab", label));
@@ -483,11 +485,11 @@ TEST_CASE("request and answer are encrypted, each under its writer's primary key
     const Endpoint at_two = two.listen();
     one.listen();
     one.open(1, at_two, ping(1));
-    REQUIRE(loop.run_until([&] { return !one.told.empty(); }));
-    CHECK(one.told == Told{"ack 1"});
-    CHECK(two.told == Told{"ping 1"});
+    REQUIRE(loop.run_until([&] { return !one.callbacks.empty(); }));
+    CHECK(one.callbacks == CallbackLog{"ack 1"});
+    CHECK(two.callbacks == CallbackLog{"ping 1"});
 
-    // And to a stranger they are noise.
+    // A raw peer sees only ciphertext.
     Peer peer(loop);
     peer.connect(at_two);
     Bytes request;
@@ -495,13 +497,13 @@ TEST_CASE("request and answer are encrypted, each under its writer's primary key
     seal_with("c", label).seal_stream(ping(2), {}, request);
     peer.send(request);
     REQUIRE(loop.run_until([&] { return peer.closed(); }));
-    CHECK(two.told == Told{"ping 1", "ping 2"});
+    CHECK(two.callbacks == CallbackLog{"ping 1", "ping 2"});
     CHECK(peer.got.size() == swim::sealed_stream_header + swim::seal_overhead + ack(2).size());
     CHECK(peer.got.find("SeqNo") == Bytes::npos);
     CHECK(peer.got.substr(0, 4) == Bytes("\x0A\0\0\0", 4));
 }
 
-TEST_CASE("who has no key, or another, is refused on both sides, and told why") {
+TEST_CASE("Streams: a missing or wrong key gives an error on both sides") {
     test::Loop loop;
     Agent keyed(loop, {}, seal_with("a"));
     Agent other(loop, {}, seal_with("x"));
@@ -511,31 +513,32 @@ TEST_CASE("who has no key, or another, is refused on both sides, and told why") 
     other.listen();
     const auto asks = [&](Agent& from, const Endpoint& to) {
         from.open(1, to, ping(1));
-        REQUIRE(loop.run_until([&] { return !from.told.empty(); }));
+        REQUIRE(loop.run_until([&] { return !from.callbacks.empty(); }));
     };
-    SECTION("plain asks keyed") {
+    SECTION("plaintext client, encrypted server") {
         asks(plain, at_keyed);
-        CHECK_THAT(keyed.told[0], Catch::StartsWith("refused: the stream is not encrypted"));
-        // The error comes encrypted, as everything from there.
-        CHECK_THAT(plain.told[0],
+        CHECK_THAT(keyed.callbacks[0], Catch::StartsWith("refused: the stream is not encrypted"));
+        // The error response is encrypted too.
+        CHECK_THAT(plain.callbacks[0],
                    Catch::StartsWith("failed 1: invalid response: the peer encrypts"));
     }
-    SECTION("keyed asks plain") {
+    SECTION("encrypted client, plaintext server") {
         asks(keyed, at_plain);
-        CHECK_THAT(plain.told[0], Catch::StartsWith("refused: the peer encrypts its streams"));
-        CHECK_THAT(keyed.told[0], Catch::StartsWith("failed 1: invalid response: the "
-                                                    "stream is not encrypted"));
+        CHECK_THAT(plain.callbacks[0], Catch::StartsWith("refused: the peer encrypts its streams"));
+        CHECK_THAT(keyed.callbacks[0], Catch::StartsWith("failed 1: invalid response: the "
+                                                         "stream is not encrypted"));
     }
-    SECTION("another key asks") {
+    SECTION("different keys") {
         asks(other, at_keyed);
-        CHECK_THAT(keyed.told[0], Catch::StartsWith("refused: the stream is encrypted with a key"));
-        CHECK_THAT(other.told[0],
+        CHECK_THAT(keyed.callbacks[0],
+                   Catch::StartsWith("refused: the stream is encrypted with a key"));
+        CHECK_THAT(other.callbacks[0],
                    Catch::StartsWith("failed 1: invalid response: the stream is "
                                      "encrypted with a key that this agent does not have"));
     }
 }
 
-TEST_CASE("while a cluster changes over, plain and encrypted streams are answered alike") {
+TEST_CASE("Streams: adjacent stages of an encryption rollout interoperate") {
     test::Loop loop;
     Agent plain(loop);
     Agent lax(loop, {}, seal_with("a", "", {.incoming = false, .outgoing = false}));
@@ -543,22 +546,23 @@ TEST_CASE("while a cluster changes over, plain and encrypted streams are answere
     Agent strict(loop, {}, seal_with("a"));
     const Endpoint at[] = {plain.listen(), lax.listen(), half.listen(), strict.listen()};
     Agent* const steps[] = {&plain, &lax, &half, &strict};
-    // Each step of the way, with its neighbours.
+    // Test each pair of adjacent stages.
     for (std::size_t i = 0; i + 1 < std::size(steps); ++i) {
         CAPTURE(i);
         Agent& before = *steps[i];
         Agent& after = *steps[i + 1];
-        before.told.clear();
-        after.told.clear();
+        before.callbacks.clear();
+        after.callbacks.clear();
         before.open(1, at[i + 1], ping(1));
         after.open(1, at[i], ping(2));
-        REQUIRE(loop.run_until([&] { return before.told.size() + after.told.size() >= 4; }));
-        CHECK(std::count(before.told.begin(), before.told.end(), "ack 1") == 1);
-        CHECK(std::count(after.told.begin(), after.told.end(), "ack 2") == 1);
+        REQUIRE(
+            loop.run_until([&] { return before.callbacks.size() + after.callbacks.size() >= 4; }));
+        CHECK(std::count(before.callbacks.begin(), before.callbacks.end(), "ack 1") == 1);
+        CHECK(std::count(after.callbacks.begin(), after.callbacks.end(), "ack 2") == 1);
     }
 }
 
-TEST_CASE("an address that is taken is refused with what to do") {
+TEST_CASE("Streams: listening on an address in use fails with a hint") {
     test::Loop loop;
     Agent one(loop);
     Agent two(loop);
@@ -570,7 +574,7 @@ TEST_CASE("an address that is taken is refused with what to do") {
                                     "running? see --bind)");
 }
 
-TEST_CASE("closing ends everything without a word") {
+TEST_CASE("Streams: close ends all streams without callbacks") {
     test::Loop loop;
     Agent one(loop);
     Agent two(loop);
@@ -578,10 +582,10 @@ TEST_CASE("closing ends everything without a word") {
     one.listen();
     const Endpoint at_two = two.listen();
     one.open(1, at_two, ping(1));
-    REQUIRE(loop.run_until([&] { return !two.told.empty(); }));
+    REQUIRE(loop.run_until([&] { return !two.callbacks.empty(); }));
     one.streams.close();
     two.streams.close();
     loop.poll();
-    CHECK(one.told.empty());
+    CHECK(one.callbacks.empty());
     CHECK(two.streams.inbound() == 0);
 }

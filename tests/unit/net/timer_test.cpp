@@ -7,7 +7,7 @@
 using namespace muster;
 using namespace std::chrono_literals;
 
-TEST_CASE("the timer fires once for each time that it is armed") {
+TEST_CASE("Timer: fires once each time it is armed") {
     test::Loop loop;
     int fired = 0;
     net::Timer timer(loop.io, loop.clock, [&] { ++fired; });
@@ -17,7 +17,7 @@ TEST_CASE("the timer fires once for each time that it is armed") {
     REQUIRE(loop.run_until([&] { return fired == 2; }));
 }
 
-TEST_CASE("a deadline in the past fires at once, and may be armed again") {
+TEST_CASE("Timer: a past deadline fires immediately and can be armed again") {
     test::Loop loop;
     int fired = 0;
     net::Timer timer(loop.io, loop.clock, [&] { ++fired; });
@@ -28,7 +28,7 @@ TEST_CASE("a deadline in the past fires at once, and may be armed again") {
     REQUIRE(loop.run_until([&] { return fired == 2; }));
 }
 
-TEST_CASE("a later deadline replaces an earlier one, and never disarms") {
+TEST_CASE("Timer: a new deadline replaces the old one, and 'never' disarms it") {
     test::Loop loop;
     bool fired = false;
     bool other = false;

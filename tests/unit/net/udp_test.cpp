@@ -13,19 +13,19 @@ using namespace std::chrono_literals;
 
 namespace {
 
-struct Heard {
+struct ReceivedDatagram {
     TimePoint now;
     Endpoint from;
     std::string bytes;
 };
 
-// A socket that notes what it hears.
-struct Ear {
-    explicit Ear(test::Loop& loop)
+// A socket that records the datagrams it receives.
+struct RecordingSocket {
+    explicit RecordingSocket(test::Loop& loop)
         : udp(
               loop.io, loop.clock,
               [this](TimePoint now, const Endpoint& from, BytesView bytes) {
-                  heard.push_back({now, from, std::string(bytes)});
+                  datagrams.push_back({now, from, std::string(bytes)});
               },
               [this] { ++batches; }) {}
 
@@ -36,23 +36,23 @@ struct Ear {
         return *bound;
     }
 
-    std::vector<Heard> heard;
+    std::vector<ReceivedDatagram> datagrams;
     int batches = 0;
     net::Udp udp;
 };
 
 bool has_ipv6() {
     test::Loop loop;
-    Ear ear(loop);
+    RecordingSocket ear(loop);
     return ear.udp.bind(*Endpoint::parse("::1", 0)).has_value();
 }
 
 }  // namespace
 
-TEST_CASE("datagrams arrive whole, with the sender's address in the short form") {
+TEST_CASE("Udp: delivers whole datagrams with the sender's address in 4-byte form") {
     test::Loop loop;
-    Ear one(loop);
-    Ear two(loop);
+    RecordingSocket one(loop);
+    RecordingSocket two(loop);
     const Endpoint at_one = one.bind("127.0.0.1:0");
     const Endpoint at_two = two.bind("127.0.0.1:0");
     const TimePoint before = loop.clock.now();
@@ -60,53 +60,53 @@ TEST_CASE("datagrams arrive whole, with the sender's address in the short form")
     // The form that a member announces when bound to a wildcard.
     one.udp.send(at_two.mapped(), std::string(60000, 'x'));
     one.udp.send(at_two, "");
-    REQUIRE(loop.run_until([&] { return two.heard.size() == 3; }));
-    CHECK(two.heard[0].bytes == "hello");
-    CHECK(two.heard[0].from == at_one);
-    CHECK(two.heard[0].from.ip().size() == 4);
-    CHECK(two.heard[0].now >= before);
-    CHECK(two.heard[1].bytes.size() == 60000);
-    CHECK(two.heard[2].bytes.empty());
+    REQUIRE(loop.run_until([&] { return two.datagrams.size() == 3; }));
+    CHECK(two.datagrams[0].bytes == "hello");
+    CHECK(two.datagrams[0].from == at_one);
+    CHECK(two.datagrams[0].from.ip().size() == 4);
+    CHECK(two.datagrams[0].now >= before);
+    CHECK(two.datagrams[1].bytes.size() == 60000);
+    CHECK(two.datagrams[2].bytes.empty());
     CHECK(two.udp.counters().received == 3);
     CHECK(two.udp.counters().received_bytes == 60005);
     CHECK(one.udp.counters().sent == 3);
 }
 
-TEST_CASE("draining hands over what is readable without the loop, and no more than asked") {
+TEST_CASE("Udp: drain reads pending datagrams synchronously, up to its limit") {
     test::Loop loop;
-    Ear one(loop);
-    Ear two(loop);
+    RecordingSocket one(loop);
+    RecordingSocket two(loop);
     one.bind("127.0.0.1:0");
     const Endpoint at_two = two.bind("127.0.0.1:0");
     for (int i = 0; i < 5; ++i)
         one.udp.send(at_two, std::to_string(i));
     two.udp.drain(3);
-    CHECK(two.heard.size() == 3);
+    CHECK(two.datagrams.size() == 3);
     two.udp.drain(100);
-    REQUIRE(two.heard.size() == 5);
-    CHECK(two.heard[4].bytes == "4");
+    REQUIRE(two.datagrams.size() == 5);
+    CHECK(two.datagrams[4].bytes == "4");
     two.udp.drain(100);
-    CHECK(two.heard.size() == 5);
+    CHECK(two.datagrams.size() == 5);
     CHECK(two.batches == 2);
 }
 
-TEST_CASE("a listener that is gone stops nobody") {
+TEST_CASE("Udp: a closed destination port does not affect other sends") {
     test::Loop loop;
-    Ear one(loop);
-    Ear two(loop);
+    RecordingSocket one(loop);
+    RecordingSocket two(loop);
     one.bind("127.0.0.1:0");
     const Endpoint at_two = two.bind("127.0.0.1:0");
     Endpoint gone;
     {
-        Ear three(loop);
+        RecordingSocket three(loop);
         gone = three.bind("127.0.0.1:0");
     }
-    // The kernel answers each of these with a refusal, which the next call meets.
+    // Each send to the closed port causes an ICMP error, which the next call may see.
     for (int i = 0; i < 3; ++i) {
         one.udp.send(gone, "x");
         one.udp.send(at_two, "y");
     }
-    REQUIRE(loop.run_until([&] { return two.heard.size() == 3; }));
+    REQUIRE(loop.run_until([&] { return two.datagrams.size() == 3; }));
     two.udp.send(Endpoint{}, "nowhere");
     CHECK(two.udp.counters().send_failed == 1);
     two.udp.send(*Endpoint::parse("127.0.0.1:1", 0), std::string(70000, 'x'));
@@ -115,10 +115,10 @@ TEST_CASE("a listener that is gone stops nobody") {
     CHECK(two.udp.counters().last_send_error_to.to_string() == "127.0.0.1:1");
 }
 
-TEST_CASE("datagrams that overflow the receive buffer are counted as dropped") {
+TEST_CASE("Udp: datagrams that overflow the receive buffer are counted as dropped") {
     test::Loop loop;
-    Ear sender(loop);
-    Ear receiver(loop);
+    RecordingSocket sender(loop);
+    RecordingSocket receiver(loop);
     sender.bind("127.0.0.1:0");
     const Endpoint address = receiver.bind("127.0.0.1:0");
     const net::ReceiveQueue empty = receiver.udp.receive_queue();
@@ -130,16 +130,16 @@ TEST_CASE("datagrams that overflow the receive buffer are counted as dropped") {
     for (int i = 0; i < 100; ++i)  // more than the largest buffer holds
         sender.udp.send(address, datagram);
     const auto dropped = [&] { return receiver.udp.receive_queue().dropped; };
-    REQUIRE(loop.run_until([&] { return receiver.heard.size() + dropped() == 100; }));
+    REQUIRE(loop.run_until([&] { return receiver.datagrams.size() + dropped() == 100; }));
     CHECK(dropped() > 0);
 }
 
-TEST_CASE("an address that a process is about to let go is waited for") {
+TEST_CASE("Udp: bind waits for an address that is about to be released") {
     test::Loop loop;
     test::Loop other;
-    auto former = std::make_unique<Ear>(other);
+    auto former = std::make_unique<RecordingSocket>(other);
     const Endpoint address = former->bind("127.0.0.1:0");
-    Ear next(loop);
+    RecordingSocket next(loop);
     std::thread end([&] {
         std::this_thread::sleep_for(50ms);
         former.reset();
@@ -150,10 +150,10 @@ TEST_CASE("an address that a process is about to let go is waited for") {
     CHECK(*bound == address);
 }
 
-TEST_CASE("an address that is taken, or not of this host, is refused with what to do") {
+TEST_CASE("Udp: binding a used or non-local address fails with a hint") {
     test::Loop loop;
-    Ear one(loop);
-    Ear two(loop);
+    RecordingSocket one(loop);
+    RecordingSocket two(loop);
     const Endpoint taken = one.bind("127.0.0.1:0");
     const Result<Endpoint> again = two.udp.bind(taken);
     REQUIRE_FALSE(again);
@@ -165,28 +165,28 @@ TEST_CASE("an address that is taken, or not of this host, is refused with what t
     CHECK(elsewhere.error().text ==
           "cannot bind 192.0.2.1:7946: cannot assign requested address (192.0.2.1 is not an "
           "address of this host; see --bind)");
-    // After a refusal it can be tried again.
+    // A failed bind can be retried.
     CHECK(two.udp.bind(*Endpoint::parse("127.0.0.1:0", 0)));
 }
 
-TEST_CASE("a dual-stack wildcard hears IPv4 in the short form, and answers it") {
+TEST_CASE("Udp: a dual-stack socket receives from and replies to plain IPv4 addresses") {
     if (!has_ipv6())
         return;
     test::Loop loop;
-    Ear dual(loop);
-    Ear v4(loop);
-    Ear v6(loop);
+    RecordingSocket dual(loop);
+    RecordingSocket v4(loop);
+    RecordingSocket v6(loop);
     const std::uint16_t port = dual.bind("[::]:0").port();
     const Endpoint at_v4 = v4.bind("127.0.0.1:0");
     const Endpoint at_v6 = v6.bind("[::1]:0");
     v4.udp.send(*Endpoint::parse("127.0.0.1", port), "four");
-    REQUIRE(loop.run_until([&] { return dual.heard.size() == 1; }));
-    CHECK(dual.heard[0].from == at_v4);
+    REQUIRE(loop.run_until([&] { return dual.datagrams.size() == 1; }));
+    CHECK(dual.datagrams[0].from == at_v4);
     v6.udp.send(*Endpoint::parse("::1", port), "six");
-    REQUIRE(loop.run_until([&] { return dual.heard.size() == 2; }));
-    CHECK(dual.heard[1].from == at_v6);
-    dual.udp.send(dual.heard[0].from, "back");
-    REQUIRE(loop.run_until([&] { return v4.heard.size() == 1; }));
+    REQUIRE(loop.run_until([&] { return dual.datagrams.size() == 2; }));
+    CHECK(dual.datagrams[1].from == at_v6);
+    dual.udp.send(dual.datagrams[0].from, "back");
+    REQUIRE(loop.run_until([&] { return v4.datagrams.size() == 1; }));
     v4.udp.send(at_v6, "no way");
     CHECK(v4.udp.counters().send_failed == 1);
 }

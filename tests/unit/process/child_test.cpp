@@ -1,4 +1,4 @@
-// Real child processes: what they are given, what is kept of what they write, and how they end.
+// Tests the input, output and exit of real child processes.
 #include "agent/process/child.h"
 
 #include <fcntl.h>
@@ -28,7 +28,7 @@
 namespace muster::process {
 namespace {
 
-// No test waits so long: what has not happened by then never will.
+// Only a test that hangs reaches this timeout.
 constexpr int deadline_ms = 60'000;
 
 Child started(const Command& command) {
@@ -38,7 +38,7 @@ Child started(const Command& command) {
     return *std::move(child);
 }
 
-// Waits until something can be done. False: nothing ever could.
+// Waits until one of the child's descriptors is ready. Returns false on timeout.
 bool wait_for_turn(const Child& child) {
     std::vector<pollfd> fds;
     for (const int descriptor : child.descriptors())
@@ -102,18 +102,18 @@ void wait_for(int descriptor) {
     REQUIRE(poll(&ready, 1, deadline_ms) == 1);
 }
 
-// Until it has written something that was not read yet.
+// Waits until the child has unread output.
 void wait_for_output(const Child& child) {
     const std::vector<int> wanted = child.descriptors();
     REQUIRE(wanted.size() >= 2);
     wait_for(wanted[1]);
 }
 
-// Until this process, which came of a child of ours, has ended.
+// Waits until the descendant `pid` has exited.
 void wait_until_gone(pid_t pid) {
     const int gone = static_cast<int>(syscall(SYS_pidfd_open, pid, 0U));
     if (gone < 0)
-        return;  // and was waited for
+        return;  // already reaped
     wait_for(gone);
     close(gone);
     waitpid(pid, nullptr, 0);
@@ -141,7 +141,7 @@ private:
     std::string path_ = (std::filesystem::temp_directory_path() / "muster-child.XXXXXX").string();
 };
 
-TEST_CASE("words arrive as they are: no shell looks at them") {
+TEST_CASE("Child: passes arguments without shell expansion") {
     const std::string word = GENERATE("", "two words", "'\"`\\", "$(touch x)", "line\nline\n", "*",
                                       "-n", "\xff\xfe", "; rm -rf x", "$HOME", "a=b");
     const ExitResult end = run(words({"printf", "[%s][%s]", word, "last"}));
@@ -149,7 +149,7 @@ TEST_CASE("words arrive as they are: no shell looks at them") {
     CHECK(end.status == 0);
 }
 
-TEST_CASE("the environment is what was given, and nothing is inherited") {
+TEST_CASE("Child: gets only the specified environment") {
     // NOLINTNEXTLINE(concurrency-mt-unsafe): one thread
     setenv("MUSTER_INHERITED", "1", /*overwrite=*/1);
     Command command = words({"env"});
@@ -159,7 +159,7 @@ TEST_CASE("the environment is what was given, and nothing is inherited") {
     unsetenv("MUSTER_INHERITED");  // NOLINT(concurrency-mt-unsafe)
 }
 
-TEST_CASE("the program is looked for in the PATH that it is given") {
+TEST_CASE("Child: searches the command's PATH for the program") {
     const Folder folder;
     folder.file("muster-probe", "#!/bin/sh\necho found\n", 0755);
     Command command = words({"muster-probe"});
@@ -173,7 +173,7 @@ TEST_CASE("the program is looked for in the PATH that it is given") {
           "/nonexistent:/bin)\n");
 }
 
-TEST_CASE("it begins in the directory that was asked for") {
+TEST_CASE("Child: starts in the requested directory") {
     Command command = words({"/bin/pwd"});
     command.directory = "/usr";
     CHECK(run(command).output == "/usr\n");
@@ -183,7 +183,7 @@ TEST_CASE("it begins in the directory that was asked for") {
     CHECK(end.output == "muster: cannot run /bin/pwd in /nonexistent: No such file or directory\n");
 }
 
-TEST_CASE("what cannot be run ends as a shell has it, and says why") {
+TEST_CASE("Child: an exec failure gives the shell's exit code and a message") {
     const Folder folder;
     struct Case {
         std::string path;
@@ -208,14 +208,14 @@ TEST_CASE("what cannot be run ends as a shell has it, and says why") {
     }
 }
 
-TEST_CASE("a script that names no interpreter is the shell's") {
+TEST_CASE("Child: runs a script without a shebang through the shell") {
     const Folder folder;
     const ExitResult end = run(words({folder.file("script", "echo \"$1\"; exit 5", 0755), "a b"}));
     CHECK(end.output == "a b\n");
     CHECK(end.status == 5);
 }
 
-TEST_CASE("what cannot be started is an error that says what, and what to do") {
+TEST_CASE("Child: start rejects an invalid command with a hint") {
     CHECK(Child::start({}).error().text == "cannot run the command: the program name is empty");
     CHECK(Child::start(words({"cat", std::string("a\0b", 3)})).error().text ==
           "cannot run cat: word 2 of the command contains a NUL byte (encode it)");
@@ -235,7 +235,7 @@ TEST_CASE("what cannot be started is an error that says what, and what to do") {
           "-n, LimitNOFILE=)");
 }
 
-TEST_CASE("the exit status is the process's, or 128 and the signal") {
+TEST_CASE("Child: the status is the exit code, or 128 plus the signal") {
     const auto [script, status] = GENERATE(table<std::string, int>({
         {"exit 0", 0},
         {"exit 3", 3},
@@ -247,14 +247,14 @@ TEST_CASE("the exit status is the process's, or 128 and the signal") {
     CHECK(run(shell(script)).status == status);
 }
 
-TEST_CASE("how a child failed is said as a shell means it") {
+TEST_CASE("describe_failure: distinguishes exit codes from signals") {
     CHECK(describe_failure({.status = 0, .output = {}}).empty());
     CHECK(describe_failure({.status = 3, .output = {}}) == "exit code 3");
     CHECK(describe_failure({.status = 128 + SIGKILL, .output = {}}) == "killed by signal 9");
     CHECK(describe_failure({.status = 255, .output = {}}) == "exit code 255");
 }
 
-TEST_CASE("a megabyte of input goes through, and of the output the end is kept") {
+TEST_CASE("Child: passes 1 MiB of input and keeps the tail of the output") {
     Command command = words({"cat"});
     for (int i = 0; command.input.size() < 1024 * 1024; ++i)
         command.input += std::to_string(i) + "\n";
@@ -265,24 +265,24 @@ TEST_CASE("a megabyte of input goes through, and of the output the end is kept")
     CHECK(end.output == command.input.substr(command.input.size() - 100));
 }
 
-TEST_CASE("the inputs are there whole, though nobody serves the child") {
+TEST_CASE("Child: receives all input even if the parent does not poll") {
     const std::size_t size = GENERATE(std::size_t{1}, std::size_t{65536}, std::size_t{1024 * 1024});
     Command command = shell("a=$(wc -c); b=$(wc -c <&3); exit $((a == SIZE && b == SIZE))");
     command.environment = {"PATH=/bin:/usr/bin", "SIZE=" + std::to_string(size)};
     command.input = Bytes(size, 'x');
     command.second_input = command.input;
     Child child = started(command);
-    wait_for(child.descriptors().front());  // its end
+    wait_for(child.descriptors().front());  // waits for the exit
     CHECK(child.process_events()->status == 1);
 }
 
-TEST_CASE("without input, standard input is at its end") {
+TEST_CASE("Child: stdin is at EOF if there is no input") {
     const ExitResult end = run(words({"cat"}));
     CHECK(end.status == 0);
     CHECK(end.written == 0);
 }
 
-TEST_CASE("a child that does not want its input ends nobody else") {
+TEST_CASE("Child: unread input does not raise SIGPIPE in the parent") {
     Command command = shell("exec <&-; cat <&3 >/dev/null; echo done");
     command.input = Bytes(1024 * 1024, 'x');
     command.second_input = command.input;
@@ -293,12 +293,12 @@ TEST_CASE("a child that does not want its input ends nobody else") {
     sigset_t pending;
     sigpending(&pending);
     CHECK(sigismember(&pending, SIGPIPE) == 0);
-    // Nor does one that ends without reading.
+    // The same holds for a child that exits without reading.
     command.arguments = {"true"};
     CHECK(run(command).status == 0);
 }
 
-TEST_CASE("a second input is on descriptor 3, and without one it is closed") {
+TEST_CASE("Child: descriptor 3 is the second input, or closed if there is none") {
     Command command = shell("cat; cat <&3");
     command.input = "first\n";
     command.second_input = "second\n";
@@ -309,20 +309,20 @@ TEST_CASE("a second input is on descriptor 3, and without one it is closed") {
     CHECK(run(command).output == "closed\n");
 }
 
-TEST_CASE("standard input can be opened again by its name") {
+TEST_CASE("Child: can reopen its input as /dev/stdin") {
     Command command = shell("cat /dev/stdin; echo to >/dev/stderr");
     command.input = "from ";
     CHECK(run(command).output == "from to\n");
 }
 
-TEST_CASE("of a flood, the last 8192 bytes are kept and all are counted") {
+TEST_CASE("Child: keeps the last 8192 bytes of output and counts all bytes") {
     const ExitResult end = run(shell("head -c 5000000 /dev/zero; echo end >&2"));
     CHECK(end.status == 0);
     CHECK(end.written == 5'000'004);
     CHECK(end.output == Bytes(8188, '\0') + "end\n");
 }
 
-TEST_CASE("a flood without an end leaves the loop its turns") {
+TEST_CASE("Child: endless output does not starve the event loop") {
     Child child = started(words({"yes"}));
     for (int i = 0; i < 100; ++i)
         REQUIRE_FALSE(turn(child));
@@ -332,7 +332,7 @@ TEST_CASE("a flood without an end leaves the loop its turns") {
     CHECK(end.output.size() == 8192);
 }
 
-TEST_CASE("a tail is the last bytes, whatever pieces they came in") {
+TEST_CASE("Child: the output tail does not depend on chunk sizes") {
     const std::size_t limit = GENERATE(0U, 1U, 7U, 100U);
     const std::size_t piece = GENERATE(1U, 2U, 7U, 8U, 50U);
     CAPTURE(limit, piece);
@@ -346,14 +346,14 @@ TEST_CASE("a tail is the last bytes, whatever pieces they came in") {
     CHECK(tail.take() == all.substr(all.size() - std::min(limit, all.size())));
 }
 
-TEST_CASE("the child leads a group of its own") {
+TEST_CASE("Child: leads its own process group") {
     Child child = started(words({"cut", "-d", " ", "-f", "5", "/proc/self/stat"}));
     const pid_t pid = child.pid();
     CHECK(getpgid(pid) == pid);
     CHECK(ended(child).output == std::to_string(pid) + "\n");
 }
 
-TEST_CASE("SIGKILL ends the group of a leader that does not obey SIGTERM") {
+TEST_CASE("Child: SIGKILL kills a process group that ignores SIGTERM") {
     prctl(PR_SET_CHILD_SUBREAPER, 1);
     Child child =
         started(shell("trap 'echo asked' TERM; (trap '' TERM; exec sleep 1000) & echo $!; "
@@ -369,7 +369,7 @@ TEST_CASE("SIGKILL ends the group of a leader that does not obey SIGTERM") {
     wait_until_gone(std::stoi(end.output));
 }
 
-TEST_CASE("who holds the output open does not delay the end, and can be signalled after it") {
+TEST_CASE("Child: a descendant with the output open does not delay exit and can be killed") {
     prctl(PR_SET_CHILD_SUBREAPER, 1);
     Child child = started(shell("sleep 1000 & echo $!; exit 4"));
     const ExitResult end = ended(child);
@@ -382,17 +382,17 @@ TEST_CASE("who holds the output open does not delay the end, and can be signalle
     wait_until_gone(left);
 }
 
-TEST_CASE("who goes on writing does not delay the end") {
+TEST_CASE("Child: a descendant that keeps writing does not delay exit") {
     prctl(PR_SET_CHILD_SUBREAPER, 1);
     Child child = started(shell("yes & exit 4"));
     CHECK(ended(child).status == 4);
     child.signal(SIGKILL);
 }
 
-TEST_CASE("no descriptor of ours is the child's") {
+TEST_CASE("Child: does not inherit the parent's descriptors") {
     const int ours = open("/dev/null", O_RDONLY);  // not O_CLOEXEC
     const int far = fcntl(ours, F_DUPFD, 200);
-    // The last one is the folder that it reads.
+    // The last descriptor is the directory that ls reads.
     CHECK(run(words({"ls", "/proc/self/fd"})).output == "0\n1\n2\n3\n");
     Command command = words({"ls", "/proc/self/fd"});
     command.second_input = "x";
@@ -401,8 +401,8 @@ TEST_CASE("no descriptor of ours is the child's") {
     close(ours);
 }
 
-TEST_CASE("inputs and output find their places where ours were closed") {
-    // Pipes are then made where the child's ends are to be.
+TEST_CASE("Child: redirection works if the parent's standard descriptors are closed") {
+    // New pipes then get the descriptor numbers that the child needs.
     int kept[3];
     for (int fd = 0; fd < 3; ++fd) {
         kept[fd] = fcntl(fd, F_DUPFD_CLOEXEC, 100);
@@ -419,7 +419,7 @@ TEST_CASE("inputs and output find their places where ours were closed") {
     CHECK(end.output == "first second");
 }
 
-TEST_CASE("nothing is left of children, however they end") {
+TEST_CASE("Child: leaks no descriptors, however it exits") {
     const std::ptrdiff_t before = open_descriptors();
     Command command = words({"cat"});
     command.input = "x";
@@ -429,23 +429,23 @@ TEST_CASE("nothing is left of children, however they end") {
         if (i % 2 == 0)
             run(command);
         else
-            started(command);  // and killed at once
+            started(command);  // killed immediately by the destructor
     }
     CHECK(open_descriptors() == before);
 }
 
-TEST_CASE("a child that is destroyed is killed, and waited for") {
+TEST_CASE("Child: the destructor kills and reaps the process") {
     std::optional<Child> child = started(words({"sleep", "1000"}));
     const pid_t pid = child->pid();
     CHECK(kill(pid, 0) == 0);
     child.reset();
-    // At once, or when the next one is started or destroyed.
+    // It is reaped immediately, or when the next child is started or destroyed.
     for (int i = 0; i < 10'000 && kill(pid, 0) == 0; ++i)
         run(words({"true"}));
     CHECK(kill(pid, 0) != 0);
 }
 
-TEST_CASE("a child that another takes the place of is killed") {
+TEST_CASE("Child: move assignment kills the previous process") {
     Child child = started(words({"sleep", "1000"}));
     const pid_t first = child.pid();
     child = started(words({"true"}));
@@ -455,7 +455,7 @@ TEST_CASE("a child that another takes the place of is killed") {
     CHECK(kill(first, 0) != 0);
 }
 
-TEST_CASE("no signal is blocked or ignored in the child") {
+TEST_CASE("Child: starts with no signal blocked or ignored") {
     sigset_t blocked;
     sigset_t before;
     sigemptyset(&blocked);
@@ -468,12 +468,12 @@ TEST_CASE("no signal is blocked or ignored in the child") {
     pthread_sigmask(SIG_SETMASK, &before, &after);
     std::signal(SIGPIPE, disposition);
     CHECK(end.output == "SigBlk:\t0000000000000000\nSigIgn:\t0000000000000000\n");
-    // And ours are as they were.
+    // The parent's signal mask is unchanged.
     CHECK(sigismember(&after, SIGTERM) == 1);
     CHECK(sigismember(&after, SIGHUP) == 0);
 }
 
-TEST_CASE("output that is not kept goes where ours does") {
+TEST_CASE("Child: uncaptured output goes to the parent's stdout") {
     int ends[2];
     REQUIRE(pipe2(ends, O_CLOEXEC) == 0);
     const int kept = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 100);
@@ -492,7 +492,7 @@ TEST_CASE("output that is not kept goes where ours does") {
     CHECK(end.written == 0);
 }
 
-TEST_CASE("children of several threads do not hold each other's inputs open") {
+TEST_CASE("Child: children of several threads do not hold each other's inputs open") {
     std::vector<Bytes> outputs(4);
     std::vector<std::thread> threads;
     threads.reserve(outputs.size());

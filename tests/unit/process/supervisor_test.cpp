@@ -1,5 +1,5 @@
-// Commands under a lease, as real processes: whatever they do, and whoever of those that watch them
-// is killed, all of them are gone when the lease ends.
+// Tests real processes that run under a lease. All of them must be dead when the lease expires,
+// even if the guard or the supervisor is killed.
 #include "agent/process/supervisor.h"
 
 #include <poll.h>
@@ -27,7 +27,7 @@ SupervisedCommand shell(const std::string& script) {
     return {{"/bin/sh", "-c", script}, {{"MUSTER_TERM", "7"}}, grace};
 }
 
-// A lease that has so much left, and 20 ms of it as a margin.
+// Returns the deadlines for a lease that expires after `left`, with a 20 ms margin.
 KillDeadlines under(Duration left) {
     os::Clock clock;
     const TimePoint kill = clock.now() + left - 20ms;
@@ -43,7 +43,7 @@ CommandExit wait(SupervisedProcess& command) {
     }
 }
 
-// What a command has written to a pipe that it inherited as descriptor `fd`.
+// A pipe that the command inherits and writes to, and that the test reads.
 class Pipe {
 public:
     Pipe() { REQUIRE(pipe(ends_) == 0); }
@@ -70,7 +70,7 @@ bool nothing_left() {
     return descendants_of(getpid()).empty();
 }
 
-// The supervisor: all others came of it.
+// Returns the supervisor, which is the ancestor of all other processes of the test.
 pid_t own_child() {
     for (const pid_t pid : descendants_of(getpid())) {
         std::string stat;
@@ -101,14 +101,14 @@ TEST_CASE("Supervisor: the command's exit is signalled while its descendants are
     CHECK(nothing_left());
 }
 
-TEST_CASE("the parent is found after a name that holds anything") {
+TEST_CASE("parent_in_stat: handles spaces and parentheses in the process name") {
     CHECK(parent_in_stat("12 (sh) S 7 12 12") == 7);
     CHECK(parent_in_stat("12 (a) R 9 (b) S 7 12") == 7);
     CHECK(parent_in_stat("12 (sh) S") == 0);
     CHECK(parent_in_stat("") == 0);
 }
 
-TEST_CASE("the own cgroup is found where the hierarchy of version 2 is mounted whole") {
+TEST_CASE("own_cgroup: finds the cgroup under a mount of the cgroup v2 root") {
     const std::string hybrid =
         "24 1 0:22 / /sys/fs/cgroup/systemd rw - cgroup cgroup rw,name=systemd\n"
         "25 1 0:23 / /sys/fs/cgroup/unified rw,nosuid shared:4 - cgroup2 cgroup2 rw\n";
@@ -122,7 +122,7 @@ TEST_CASE("the own cgroup is found where the hierarchy of version 2 is mounted w
     CHECK_FALSE(own_cgroup("", ""));
 }
 
-TEST_CASE("a command's exit status is its own, and its environment says the term") {
+TEST_CASE("Supervisor: passes the term to the command and returns its exit status") {
     const Pipe pipe;
     SupervisedProcess command;
     REQUIRE_FALSE(
@@ -134,7 +134,7 @@ TEST_CASE("a command's exit status is its own, and its environment says the term
     CHECK(nothing_left());
 }
 
-TEST_CASE("a command that cannot be run ends as a shell has it") {
+TEST_CASE("Supervisor: an exec failure gives the shell's exit code") {
     SupervisedProcess missing;
     REQUIRE_FALSE(missing.start({{"/nonexistent/muster"}, {}, grace}, under(10s)));
     CHECK(wait(missing).status == 127);
@@ -143,7 +143,7 @@ TEST_CASE("a command that cannot be run ends as a shell has it") {
     CHECK(wait(directory).status == 126);
 }
 
-TEST_CASE("a command is asked to end when its renewal is overdue") {
+TEST_CASE("Supervisor: sends SIGTERM when the lease renewal is overdue") {
     SupervisedProcess command;
     const Pipe pipe;
     REQUIRE_FALSE(command.start(
@@ -154,7 +154,7 @@ TEST_CASE("a command is asked to end when its renewal is overdue") {
     CHECK(nothing_left());
 }
 
-TEST_CASE("what ignores SIGTERM, forks, or makes a session of its own is killed") {
+TEST_CASE("Supervisor: kills processes that ignore SIGTERM, fork or call setsid") {
     const char* const script = GENERATE(
         "trap '' TERM; while :; do sleep 1; done",
         "trap '' TERM; (trap '' TERM; while :; do sleep 1; done) & while :; do sleep 1; done",
@@ -167,7 +167,7 @@ TEST_CASE("what ignores SIGTERM, forks, or makes a session of its own is killed"
     CHECK(nothing_left());
 }
 
-TEST_CASE("what a command leaves behind ends with it") {
+TEST_CASE("Supervisor: kills remaining descendants when the command exits") {
     SupervisedProcess command;
     REQUIRE_FALSE(command.start(shell("setsid sleep 1000 & exit 5"), under(10s)));
     const CommandExit end = wait(command);
@@ -176,7 +176,7 @@ TEST_CASE("what a command leaves behind ends with it") {
     CHECK(nothing_left());
 }
 
-TEST_CASE("whom the guard had as children before are left alone") {
+TEST_CASE("Supervisor: does not kill the guard's earlier children") {
     const pid_t earlier = fork();
     if (earlier == 0) {
         pause();
@@ -191,28 +191,28 @@ TEST_CASE("whom the guard had as children before are left alone") {
     CHECK(nothing_left());
 }
 
-TEST_CASE("a lease that is renewed lets the command go on") {
+TEST_CASE("Supervisor: renewing the lease keeps the command running") {
     SupervisedProcess command;
     REQUIRE_FALSE(command.start(shell("sleep 1000"), under(1500ms)));
     command.set_deadlines(under(10s));
     pollfd report{command.descriptor(), POLLIN, 0};
-    CHECK(poll(&report, 1, 1700) == 0);  // longer than the first lease: it would have ended by then
+    CHECK(poll(&report, 1, 1700) == 0);  // outlasts the first lease
     command.send_signal(SIGKILL);
     const CommandExit end = wait(command);
     CHECK_FALSE(end.lost);
     CHECK(nothing_left());
 }
 
-TEST_CASE("what is said to a supervisor that has ended hurts nobody") {
+TEST_CASE("Supervisor: renewing the lease or signalling after exit has no effect") {
     SupervisedProcess command;
     REQUIRE_FALSE(command.start(shell("exit 0"), under(10s)));
-    CHECK(wait(command).status == 0);  // it is gone, and was waited for
+    CHECK(wait(command).status == 0);  // it has exited and was reaped
     command.set_deadlines(under(10s));
     command.send_signal(SIGTERM);
     CHECK(nothing_left());
 }
 
-TEST_CASE("a supervisor that is stopped does not hold up who renews its lease") {
+TEST_CASE("Supervisor: renewing the lease does not block if the supervisor is stopped") {
     SupervisedProcess command;
     REQUIRE_FALSE(command.start(shell("sleep 1000"), under(10s)));
     kill(own_child(), SIGSTOP);
@@ -224,7 +224,7 @@ TEST_CASE("a supervisor that is stopped does not hold up who renews its lease") 
     CHECK(nothing_left());
 }
 
-TEST_CASE("a signal that is asked for reaches the command") {
+TEST_CASE("Supervisor: forwards a signal to the command") {
     SupervisedProcess command;
     const Pipe pipe;
     REQUIRE_FALSE(command.start(
@@ -236,7 +236,7 @@ TEST_CASE("a signal that is asked for reaches the command") {
     CHECK(nothing_left());
 }
 
-TEST_CASE("the command ends when its supervisor is killed, or stopped") {
+TEST_CASE("Supervisor: the command dies if the supervisor is killed or stopped") {
     const int signal = GENERATE(SIGKILL, SIGSTOP);
     SupervisedProcess command;
     const Pipe pipe;
@@ -246,7 +246,7 @@ TEST_CASE("the command ends when its supervisor is killed, or stopped") {
     CHECK(pipe.line() == "ready");
     kill(own_child(), signal);
     if (signal == SIGSTOP)
-        command.kill_all();  // as the guard does when the moment has come
+        command.kill_all();  // as the guard does at the deadline
     const CommandExit end = wait(command);
     CHECK(end.lost);
     CHECK(end.orphaned);
@@ -280,7 +280,7 @@ TEST_CASE("Supervisor: the command and its children die if both watchers are kil
     CHECK(nothing_left());
 }
 
-TEST_CASE("the command ends when its guard is killed, or stopped for ever") {
+TEST_CASE("Supervisor: the command dies if the guard is killed or stopped") {
     const int signal = GENERATE(SIGKILL, SIGSTOP);
     prctl(PR_SET_CHILD_SUBREAPER, 1);
     const Pipe pipe;
@@ -296,13 +296,13 @@ TEST_CASE("the command ends when its guard is killed, or stopped for ever") {
     }
     CHECK(pipe.line() == "ready");
     kill(guard, signal);
-    // Everything that came of it ends by itself; the guard alone, stopped, stays.
+    // All of the guard's descendants exit. Only a stopped guard remains.
     int status = 0;
     if (signal == SIGSTOP) {
         for (;;) {
             const auto below = descendants_of(guard);
             if (below.size() <= 1)
-                break;  // the supervisor waits to be reaped by it
+                break;  // the supervisor is a zombie until the guard reaps it
             poll(nullptr, 0, 10);
         }
         kill(guard, SIGKILL);

@@ -11,7 +11,7 @@
 namespace muster::store {
 namespace {
 
-TEST_CASE("a data directory has one user, and who comes second is told which") {
+TEST_CASE("DataDir: a second lock fails and names the holder") {
     const Directory directory;
     {
         const Result<DataDir> first = DataDir::lock(directory.path);
@@ -26,7 +26,7 @@ TEST_CASE("a data directory has one user, and who comes second is told which") {
     CHECK(DataDir::lock(directory.path));
 }
 
-TEST_CASE("the lock goes with its holder, however that ends") {
+TEST_CASE("DataDir: the lock is released when its holder dies") {
     const Directory directory;
     int ready[2];
     REQUIRE(pipe(ready) == 0);
@@ -51,7 +51,7 @@ TEST_CASE("the lock goes with its holder, however that ends") {
     close(ready[1]);
 }
 
-TEST_CASE("what stands in the lock file is only read for the error") {
+TEST_CASE("DataDir: the lock file's content only affects the error message") {
     const Directory directory;
     std::ofstream(directory.file("lock")) << "\x1b[31m12abc34 and much more than a number has";
     const Result<DataDir> first = DataDir::lock(directory.path);
@@ -62,7 +62,7 @@ TEST_CASE("what stands in the lock file is only read for the error") {
     CHECK(second.error().text.find('\x1b') == std::string::npos);
 }
 
-TEST_CASE("a directory that is not there is named, with what to do") {
+TEST_CASE("DataDir: the error for a missing directory has its path and a hint") {
     const Result<DataDir> none = DataDir::lock("/nowhere/at/all");
     REQUIRE_FALSE(none);
     CHECK(none.error().text ==
@@ -70,7 +70,7 @@ TEST_CASE("a directory that is not there is named, with what to do") {
           "--ephemeral)");
 }
 
-TEST_CASE("a directory that was deleted or moved away under its user is missed") {
+TEST_CASE("DataDir: detects that the directory was deleted or moved") {
     const Directory parent;
     const std::string path = parent.file("data");
     std::filesystem::create_directory(path);

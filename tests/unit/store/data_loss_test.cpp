@@ -1,4 +1,4 @@
-// Lost state is reported, and a passing fault loses none.
+// Lost state is reported, and a transient fault loses none.
 #include <filesystem>
 #include <fstream>
 

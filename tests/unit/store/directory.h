@@ -1,4 +1,4 @@
-// A directory of its own for each test, gone with it.
+// A temporary directory that is removed at the end of the test.
 #pragma once
 
 #include <stdlib.h>
@@ -24,7 +24,7 @@ struct Directory {
     Directory& operator=(const Directory&) = delete;
 
     std::string file(const std::string& name) const { return path + "/" + name; }
-    // How many of its files begin so.
+    // Returns the number of files whose names have this prefix.
     std::size_t count(const std::string& beginning) const {
         std::size_t found = 0;
         for (const auto& entry : std::filesystem::directory_iterator(path))

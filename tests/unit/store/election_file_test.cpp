@@ -1,4 +1,4 @@
-// The file under elections: what is answered as stored is read again, whatever ended the writes.
+// Tests that election.state keeps every acknowledged write through crashes and disk faults.
 #include "agent/store/election_file.h"
 
 #include <fcntl.h>
@@ -19,7 +19,7 @@ namespace {
 off_t unreadable_at = -1;
 }
 
-// The C library's, but for one place that a disk cannot read.
+// Replaces libc's pread(), and fails with EIO at the offset `unreadable_at`.
 extern "C" ssize_t pread_or_fail(int fd, void* bytes, size_t size, off_t at) __asm__("pread");
 ssize_t pread_or_fail(int fd, void* bytes, size_t size, off_t at) {
     if (at == unreadable_at) {
@@ -57,7 +57,7 @@ void damage(const Directory& directory, std::size_t at, std::size_t size) {
     REQUIRE(file.good());
 }
 
-TEST_CASE("a new election file has all its room, and says nothing") {
+TEST_CASE("ElectionFile: a new file is preallocated and holds no state") {
     const Directory directory;
     CHECK_FALSE(ElectionFile::exists(directory.file("election.state")));
     const auto opened = open_election_file(directory);
@@ -70,7 +70,7 @@ TEST_CASE("a new election file has all its room, and says nothing") {
     CHECK((found.st_mode & 0777U) == 0600);
 }
 
-TEST_CASE("a write has reached the disk when it ends") {
+TEST_CASE("ElectionFile: writes are synchronous") {
     const Directory directory;
     const auto opened = open_election_file(directory);
     int flags = 0;
@@ -82,7 +82,7 @@ TEST_CASE("a write has reached the disk when it ends") {
     CHECK((flags & O_DSYNC) != 0);
 }
 
-TEST_CASE("what was written is there after a restart, in both slots") {
+TEST_CASE("ElectionFile: both slots hold the written state after a restart") {
     const Directory directory;
     REQUIRE_FALSE(open_election_file(directory).file->write(1, election::encode_slot(state(4), 9)));
     const auto again = open_election_file(directory);
@@ -92,7 +92,7 @@ TEST_CASE("what was written is there after a restart, in both slots") {
     CHECK(again.found.slot->state == state(4));
 }
 
-TEST_CASE("one slot that is torn or rotten hides nothing, and is said (F22)") {
+TEST_CASE("ElectionFile: survives and reports one torn or corrupt slot (F22)") {
     const std::size_t bad = GENERATE(0U, 1U);
     const std::size_t where = GENERATE(0U, 20U, 100U, 4095U);
     const Directory directory;
@@ -106,7 +106,7 @@ TEST_CASE("one slot that is torn or rotten hides nothing, and is said (F22)") {
     CHECK_FALSE(again.found.problem.empty());
 }
 
-TEST_CASE("one slot that cannot be read costs the other one nothing") {
+TEST_CASE("ElectionFile: uses the other slot if one is unreadable") {
     const std::size_t bad = GENERATE(0U, 1U);
     const Directory directory;
     REQUIRE_FALSE(open_election_file(directory).file->write(0, election::encode_slot(state(4), 9)));
@@ -121,7 +121,7 @@ TEST_CASE("one slot that cannot be read costs the other one nothing") {
     }
 }
 
-TEST_CASE("two bad slots make another voter, loudly") {
+TEST_CASE("ElectionFile: two corrupt slots are reported and reset the voter") {
     const Directory directory;
     REQUIRE_FALSE(open_election_file(directory).file->write(0, election::encode_slot(state(4), 9)));
     damage(directory, 50, 1);
@@ -132,7 +132,7 @@ TEST_CASE("two bad slots make another voter, loudly") {
     CHECK_FALSE(again.failure);
 }
 
-TEST_CASE("the file of another node makes another voter") {
+TEST_CASE("ElectionFile: ignores state that belongs to another node") {
     const Directory directory;
     REQUIRE_FALSE(open_election_file(directory).file->write(0, election::encode_slot(state(4), 9)));
     const auto again = open_election_file(directory, "n2");
@@ -140,8 +140,9 @@ TEST_CASE("the file of another node makes another voter") {
     CHECK(again.found.problem.find("belongs to node \"n1\"") != std::string::npos);
 }
 
-// At every moment of two writes: the slots as far as they have come, and the rest as it was.
-TEST_CASE("a crash in the middle of a write leaves the state before it, or the one after it") {
+// Simulates a crash at several offsets within the two slot writes. Later bytes keep their old
+// values.
+TEST_CASE("ElectionFile: a torn write leaves the old or the new state") {
     const std::size_t first = GENERATE(0U, 1U);
     const std::size_t written = GENERATE(0U, 1U, 30U, 4095U, 4096U, 4097U, 4130U, 8191U, 8192U);
     const Directory directory;
@@ -162,11 +163,11 @@ TEST_CASE("a crash in the middle of a write leaves the state before it, or the o
     const bool whole = again.found.slot->state == state(5);
     CHECK((whole || again.found.slot->state == state(4)));
     CHECK((whole || written < 2 * slot_size));
-    CHECK((!whole || written >= slot_size - 4));  // its checksum stands at the end
+    CHECK((!whole || written >= slot_size - 4));  // the checksum is at the slot's end
     CHECK((written != 2 * slot_size || again.found.in_both_slots));
 }
 
-TEST_CASE("a voter killed while it writes restarts with what it had, or with more") {
+TEST_CASE("ElectionFile: SIGKILL during a write loses no acknowledged state") {
     const Directory directory;
     REQUIRE_FALSE(open_election_file(directory).file->write(0, election::encode_slot(state(1), 1)));
     int progress[2];
@@ -196,7 +197,7 @@ TEST_CASE("a voter killed while it writes restarts with what it had, or with mor
     CHECK(again.found.slot->state.term >= stored);
 }
 
-TEST_CASE("a full disk can vote: the room was taken when the file was made") {
+TEST_CASE("ElectionFile: preallocation lets writes succeed on a full disk") {
     const Directory directory;
     const auto opened = open_election_file(directory);
     const FullDisk full(2 * slot_size);
@@ -207,12 +208,12 @@ TEST_CASE("a full disk can vote: the room was taken when the file was made") {
     CHECK(again.found.slot->state == state(4));
 }
 
-TEST_CASE("a write that failed is not tried again, even if the disk would take it") {
+TEST_CASE("ElectionFile: rejects all writes after one has failed") {
     const Directory directory;
     const auto opened = open_election_file(directory);
     REQUIRE_FALSE(opened.file->write(0, election::encode_slot(state(4), 9)));
     {
-        const FullDisk full(slot_size);  // the second slot is beyond
+        const FullDisk full(slot_size);  // the second slot is past the limit
         const auto error = opened.file->write(0, election::encode_slot(state(5), 10));
         REQUIRE(error);
         CHECK(error->text.starts_with("cannot write " + directory.file("election.state") + ": "));
@@ -220,12 +221,12 @@ TEST_CASE("a write that failed is not tried again, even if the disk would take i
     CHECK(opened.file->write(0, election::encode_slot(state(6), 11)));
     const auto again = open_election_file(directory);
     REQUIRE(again.found.slot);
-    CHECK(again.found.slot->state == state(5));  // on one slot: never acknowledged, and not lost
+    CHECK(again.found.slot->state == state(5));  // unacknowledged, but kept in one slot
     CHECK_FALSE(again.found.in_both_slots);
     CHECK(again.found.stale_slot == 1);
 }
 
-TEST_CASE("where no file can be made, no write is answered as stored") {
+TEST_CASE("ElectionFile: writes fail if the file cannot be created") {
     const auto opened = ElectionFile::open("/nonexistent/muster/election.state", "n1");
     REQUIRE(opened.failure);
     CHECK(opened.failure->text ==
@@ -233,7 +234,7 @@ TEST_CASE("where no file can be made, no write is answered as stored") {
     CHECK(opened.file->write(0, election::encode_slot(state(4), 9)));
 }
 
-TEST_CASE("a file whose making was cut short is filled up") {
+TEST_CASE("ElectionFile: extends a partially created file") {
     const Directory directory;
     std::ofstream(directory.file("election.state")) << std::string(5000, '\0');
     const auto opened = open_election_file(directory);

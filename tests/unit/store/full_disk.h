@@ -1,4 +1,4 @@
-// No file of this process grows beyond so many bytes while it lives: a full disk, without one.
+// Simulates a full disk by limiting this process's file size for the object's lifetime.
 #pragma once
 
 #include <sys/resource.h>

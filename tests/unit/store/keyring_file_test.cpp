@@ -51,7 +51,7 @@ mode_t mode_of(const std::string& path) {
     return is.st_mode & 07777U;
 }
 
-std::string trouble(const std::string& path) {
+std::string load_error(const std::string& path) {
     const Result<swim::Keyring> ring = store::load_keyring(path);
     return ring ? "" : ring.error().text;
 }
@@ -63,7 +63,7 @@ std::size_t files_in(const std::string& directory) {
 
 }  // namespace
 
-TEST_CASE("a keyring that only its owner can reach is loaded") {
+TEST_CASE("load_keyring: loads a file that only its owner can access") {
     Directory dir;
     const mode_t mode = GENERATE(0600U, 0400U, 0700U);
     const std::string path = dir.put("ring", two_keys, mode);
@@ -82,11 +82,11 @@ TEST_CASE("load_keyring: accepts bare keys, a byte order mark and any line endin
     const Result<swim::Keyring> ring = store::load_keyring(dir.put("ring", text));
     REQUIRE(ring);
     CHECK(order(*ring) == keys);
-    CHECK_THAT(trouble(dir.put("bad", "YWFhYWFhYWFhYWFhYWFhYQ==\nc2VjcmV0\n")),
+    CHECK_THAT(load_error(dir.put("bad", "YWFhYWFhYWFhYWFhYWFhYQ==\nc2VjcmV0\n")),
                Catch::EndsWith("key 2: key size must be 16, 24 or 32 bytes"));
 }
 
-TEST_CASE("a keyring that others can reach is refused, with what to do") {
+TEST_CASE("load_keyring: rejects a file that others can access, with a hint") {
     Directory dir;
     const auto [mode, text] = GENERATE(table<mode_t, std::string>({
         {0644, "0644"},
@@ -97,19 +97,19 @@ TEST_CASE("a keyring that others can reach is refused, with what to do") {
         {0601, "0601"},
     }));
     const std::string path = dir.put("ring", two_keys, mode);
-    CHECK(trouble(path) == "cannot use the keyring " + path + ": its mode " + text +
-                               " gives other users access to the keys (run: chmod 600 " + path +
-                               ")");
+    CHECK(load_error(path) == "cannot use the keyring " + path + ": its mode " + text +
+                                  " gives other users access to the keys (run: chmod 600 " + path +
+                                  ")");
 }
 
-TEST_CASE("a keyring of another user is refused, with whose it is and who was refused") {
+TEST_CASE("load_keyring: rejects another user's file and names both users") {
     if (geteuid() != 0)
         return muster::test::skip("only root can become another user");
     Directory dir;
     REQUIRE(chmod(dir.name.c_str(), 0755) == 0);
     const std::string path = dir.put("ring", two_keys);
     REQUIRE(seteuid(65534) == 0);
-    const std::string said = trouble(path);
+    const std::string said = load_error(path);
     REQUIRE(seteuid(0) == 0);
     CHECK(said == "cannot use the keyring " + path +
                       ": Permission denied: it belongs to root, and musterd runs as nobody (run: "
@@ -117,30 +117,29 @@ TEST_CASE("a keyring of another user is refused, with whose it is and who was re
                       path + ")");
 }
 
-TEST_CASE("a keyring that is none is refused, with its name and without its content") {
+TEST_CASE("load_keyring: an error names the invalid file without quoting its content") {
     Directory dir;
     const std::string absent = dir.name + "/absent";
-    CHECK(trouble(absent) ==
+    CHECK(load_error(absent) ==
           "cannot use the keyring " + absent + ": No such file or directory (see --keyring)");
-    CHECK(trouble(dir.name) == "cannot use the keyring " + dir.name + ": it is not a file");
+    CHECK(load_error(dir.name) == "cannot use the keyring " + dir.name + ": it is not a file");
     const std::string pipe = dir.name + "/pipe";
     REQUIRE(mkfifo(pipe.c_str(), 0600) == 0);
-    CHECK(trouble(pipe) == "cannot use the keyring " + pipe + ": it is not a file");
+    CHECK(load_error(pipe) == "cannot use the keyring " + pipe + ": it is not a file");
     const std::string empty = dir.put("empty", "");
-    CHECK(trouble(empty) == empty +
-                                ": the keyring: expected a JSON array of base64 strings, or one "
-                                "base64 key of 16, 24 or 32 bytes per line");
+    CHECK(load_error(empty) == empty +
+                                   ": the keyring: expected a JSON array of base64 strings, or one "
+                                   "base64 key of 16, 24 or 32 bytes per line");
     const std::string large = dir.put("large", std::string(swim::max_keyring_file_size + 1, ' '));
-    CHECK(trouble(large) == large + ": the keyring: expected at most 16384 bytes, found more");
+    CHECK(load_error(large) == large + ": the keyring: expected at most 16384 bytes, found more");
     const std::string bad = dir.put("bad", R"(["YWFhYWFhYWFhYWFhYWFhYQ==", "c2VjcmV0"])");
-    CHECK(trouble(bad) == bad + ": the keyring: key 2: key size must be 16, 24 or 32 bytes");
+    CHECK(load_error(bad) == bad + ": the keyring: key 2: key size must be 16, 24 or 32 bytes");
 }
 
-TEST_CASE(
-    "a saved keyring is the reference's file, for its owner alone, and nothing is left over") {
+TEST_CASE("save_keyring: writes a private file in Serf's format and leaves no temporary") {
     Directory dir;
     const std::string path = dir.put("ring", "[\"YmJiYmJiYmJiYmJiYmJiYg==\"]", 0400);
-    // What a crash in the middle of a write left behind, and a careless umask.
+    // Simulate a temporary file left by a crash, and a permissive umask.
     dir.put("ring.new", "half of a keyr", 0644);
     const mode_t before = umask(0);
     CHECK_FALSE(store::save_keyring(path, ring_of("ab")));
@@ -153,7 +152,7 @@ TEST_CASE(
     CHECK(order(*back) == "ab");
 }
 
-TEST_CASE("a keyring behind a link is written where it is") {
+TEST_CASE("save_keyring: writes to the target of a symlink") {
     Directory dir;
     const std::string path = dir.put("real", "[]");
     const std::string link = dir.name + "/link";
@@ -163,7 +162,7 @@ TEST_CASE("a keyring behind a link is written where it is") {
     CHECK(content_of(path) == two_keys);
 }
 
-TEST_CASE("nothing is written through a link that somebody has laid in the way") {
+TEST_CASE("save_keyring: does not follow a symlink at the temporary path") {
     Directory dir;
     const std::string path = dir.put("ring", "[]");
     const std::string victim = dir.put("victim", "of others", 0644);
@@ -173,14 +172,14 @@ TEST_CASE("nothing is written through a link that somebody has laid in the way")
     CHECK(content_of(path) == two_keys);
 }
 
-TEST_CASE("a keyring that cannot be written stays as it was, and the error says why") {
+TEST_CASE("save_keyring: a failure keeps the old file and reports the cause") {
     Directory dir;
     const std::string nowhere = dir.name + "/absent/ring";
     const std::optional<Error> error = store::save_keyring(nowhere, ring_of("ab"));
     REQUIRE(error);
     CHECK(error->text == "cannot create " + nowhere + ".new: No such file or directory");
 
-    // A directory in the way: nobody can write over that, not even root.
+    // A directory at the temporary path makes the write fail even for root.
     const std::string path = dir.put("ring", "before");
     std::filesystem::create_directory(path + ".new");
     const std::optional<Error> blocked = store::save_keyring(path, ring_of("ab"));

@@ -1,5 +1,4 @@
-// state.db on a real disk: what is written is read again, and every way in which a file can be
-// wrong.
+// Tests state.db on a real disk: round trips, corruption and write failures.
 #include "agent/store/state_db.h"
 
 #include <sqlite3.h>
@@ -117,7 +116,7 @@ TEST_CASE("StateDb: saved checks are read back unless they are invalid or outdat
     CHECK_FALSE(open(directory).snapshot.checks);
 }
 
-TEST_CASE("a new file remembers nothing") {
+TEST_CASE("StateDb: a new file has an empty snapshot") {
     const Directory directory;
     const StateDb::Opened opened = open(directory);
     CHECK(opened.snapshot.empty());
@@ -125,7 +124,7 @@ TEST_CASE("a new file remembers nothing") {
     CHECK_FALSE(opened.failure);
 }
 
-TEST_CASE("what was saved is remembered, byte for byte, by a process that was not ended in order") {
+TEST_CASE("StateDb: restores the exact snapshot after an unclean exit") {
     const Directory directory;
     const SnapshotDelta change = everything();
     save(*open(directory).db, change);
@@ -149,7 +148,7 @@ TEST_CASE("StateDb: seen events that are missing, stale or malformed are ignored
     check_same(open(directory).snapshot, everything().state);
 }
 
-TEST_CASE("the wall clock's time is what is stored: another boot reads it by its own clock") {
+TEST_CASE("StateDb: stores wall clock times and converts them after a reboot") {
     const Directory directory;
     save(*open(directory).db, everything());
     const Result<StateDb::Opened> later =
@@ -159,7 +158,7 @@ TEST_CASE("the wall clock's time is what is stored: another boot reads it by its
     CHECK(later->snapshot.members[0].since == TimePoint(1234567ns - 1s));
 }
 
-TEST_CASE("a change touches what it names and keeps the rest; a whole one forgets the rest") {
+TEST_CASE("StateDb: a delta keeps other members, and a full snapshot removes them") {
     const Directory directory;
     SnapshotDelta change = everything();
     StateDb::Opened opened = open(directory);
@@ -187,7 +186,7 @@ TEST_CASE("a change touches what it names and keeps the rest; a whole one forget
     CHECK(names == kept);
 }
 
-TEST_CASE("whether it is drained is kept, and until when") {
+TEST_CASE("StateDb: stores the drain state and its deadline") {
     const auto until = GENERATE(as<std::optional<TimePoint>>(), std::nullopt, never,
                                 TimePoint(1234567ns), TimePoint(-5s));
     const Directory directory;
@@ -206,7 +205,7 @@ TEST_CASE("StateDb: stores the time before which failures are settled") {
     CHECK(open(directory).snapshot.failures_settled_before == time);
 }
 
-TEST_CASE("a file of the first schema is taken over: nobody was drained then") {
+TEST_CASE("StateDb: migrates schema 1 as not drained") {
     const Directory directory;
     const std::string path = directory.file("state.db");
     save(*open(directory).db, everything());
@@ -223,7 +222,7 @@ TEST_CASE("a file of the first schema is taken over: nobody was drained then") {
     CHECK(open(directory).snapshot.drained_until == never);
 }
 
-TEST_CASE("a file of a newer musterd is refused with nothing changed") {
+TEST_CASE("StateDb: rejects a newer schema without changing the file") {
     const Directory directory;
     const std::string path = directory.file("state.db");
     run_sql(path, "CREATE TABLE t (x); PRAGMA user_version = 3;");
@@ -238,7 +237,7 @@ TEST_CASE("a file of a newer musterd is refused with nothing changed") {
     CHECK(directory.count("state.db") == 1);
 }
 
-TEST_CASE("what is remembered is for its owner alone") {
+TEST_CASE("StateDb: only the owner can access the files") {
     const Directory directory;
     const StateDb::Opened opened = open(directory);
     save(*opened.db, everything());
@@ -247,7 +246,7 @@ TEST_CASE("what is remembered is for its owner alone") {
               (std::filesystem::perms::owner_read | std::filesystem::perms::owner_write));
 }
 
-TEST_CASE("a damaged file is set aside, said, and a new one begun") {
+TEST_CASE("StateDb: sets aside, reports and replaces a corrupt file") {
     const Directory directory;
     const std::string path = directory.file("state.db");
     SnapshotDelta change = everything();
@@ -282,7 +281,7 @@ TEST_CASE("a damaged file is set aside, said, and a new one begun") {
     CHECK(opened.warnings[0].find(path + " is damaged (") == 0);
     CHECK(opened.warnings[0].find("moved to " + path + ".damaged-") != std::string::npos);
     CHECK(directory.count("state.db.damaged-") >= 1);
-    // And it works: no loop.
+    // The new file works, and is not set aside again.
     save(*opened.db, everything());
     opened.db.reset();
     const StateDb::Opened again = open(directory);
@@ -290,7 +289,7 @@ TEST_CASE("a damaged file is set aside, said, and a new one begun") {
     check_same(again.snapshot, everything().state);
 }
 
-TEST_CASE("rows that make no sense are passed over, the others kept") {
+TEST_CASE("StateDb: skips invalid rows and keeps the rest") {
     const Directory directory;
     const std::string path = directory.file("state.db");
     save(*open(directory).db, everything());
@@ -306,7 +305,7 @@ TEST_CASE("rows that make no sense are passed over, the others kept") {
     CHECK(opened.snapshot.members.size() == 3);
 }
 
-TEST_CASE("times at the ends of what a number holds are no trap") {
+TEST_CASE("StateDb: extreme timestamps do not overflow") {
     const Directory directory;
     save(*open(directory).db, everything());
     run_sql(directory.file("state.db"),
@@ -317,7 +316,7 @@ TEST_CASE("times at the ends of what a number holds are no trap") {
     CHECK(opened->snapshot.members.size() == 4);
 }
 
-TEST_CASE("a disk that is full costs the write and nothing before it, and is tried again") {
+TEST_CASE("StateDb: a full disk keeps earlier state, and the write can be retried") {
     const Directory directory;
     StateDb::Opened opened = open(directory);
     save(*opened.db, everything());
@@ -338,7 +337,7 @@ TEST_CASE("a disk that is full costs the write and nothing before it, and is tri
     check_same(open(directory).snapshot, change.state);
 }
 
-TEST_CASE("a file that is found damaged when it is opened again is set aside, too") {
+TEST_CASE("StateDb: sets aside a file that is corrupt when reopened") {
     const Directory directory;
     const std::string path = directory.file("state.db");
     StateDb::Opened opened = open(directory);
@@ -359,14 +358,14 @@ TEST_CASE("a file that is found damaged when it is opened again is set aside, to
     check_same(open(directory).snapshot, everything().state);
 }
 
-TEST_CASE("what was saved is remembered by an agent that starts on a full disk") {
+TEST_CASE("StateDb: restores the snapshot on a full disk") {
     const Directory directory;
     const Directory restarted;
     const SnapshotDelta change = everything();
     {
         const StateDb::Opened opened = open(directory);
         save(*opened.db, change);
-        // As the full disk keeps it: what was written is in the log only.
+        // On a full disk no checkpoint is possible, so the commits are only in the log.
         for (const char* name : {"state.db", "state.db-wal"})
             std::filesystem::copy_file(directory.file(name), restarted.file(name));
     }
@@ -374,7 +373,7 @@ TEST_CASE("what was saved is remembered by an agent that starts on a full disk")
     check_same(open(restarted).snapshot, change.state);
 }
 
-TEST_CASE("a file that cannot be made is no reason not to start") {
+TEST_CASE("StateDb: failing to create the file does not prevent startup") {
     const Directory directory;
     StateDb::Opened opened = [&] {
         const FullDisk full(0);
@@ -389,7 +388,7 @@ TEST_CASE("a file that cannot be made is no reason not to start") {
     check_same(open(directory).snapshot, everything().state);
 }
 
-TEST_CASE("what a disk that may not be written any more holds is still read") {
+TEST_CASE("StateDb: restores the snapshot from a read-only file") {
     if (geteuid() == 0)
         return muster::test::skip("root ignores file permissions");
     const Directory directory;

@@ -11,7 +11,7 @@ constexpr TimePoint t{1000s};
 
 }  // namespace
 
-TEST_CASE("the first write is due at once, the next half a second after it began") {
+TEST_CASE("WriteThrottle: the first write is immediate, the next 500 ms after its start") {
     store::WriteThrottle pace;
     CHECK(pace.due() == never);
     pace.mark_dirty(t);
@@ -26,28 +26,28 @@ TEST_CASE("the first write is due at once, the next half a second after it began
     CHECK(pace.due() == t + 510ms);
     pace.on_start(t + 510ms);
     pace.on_success(t + 520ms);
-    // After a rest, at once again.
+    // After an idle period, a write is due immediately again.
     pace.mark_dirty(t + 9s);
     CHECK(pace.due() == t + 9s);
 }
 
-TEST_CASE("what is wanted during a write follows it, and never beside it") {
+TEST_CASE("WriteThrottle: a change during a write waits until that write completes") {
     store::WriteThrottle pace;
     pace.mark_dirty(t);
     pace.on_start(t);
     pace.mark_dirty(t + 100ms);
     CHECK(pace.due() == never);
-    SECTION("a quick one") {
+    SECTION("fast write") {
         pace.on_success(t + 200ms);
         CHECK(pace.due() == t + 500ms);
     }
-    SECTION("a slow one") {
+    SECTION("slow write") {
         pace.on_success(t + 30s);
         CHECK(pace.due() == t + 30s);
     }
 }
 
-TEST_CASE("a write that failed is tried again, at a falling rate, with everything") {
+TEST_CASE("WriteThrottle: retries a failure as a full write, with backoff") {
     store::WriteThrottle pace;
     pace.mark_dirty(t);
     TimePoint now = t;
@@ -66,7 +66,7 @@ TEST_CASE("a write that failed is tried again, at a falling rate, with everythin
     pace.on_success(now);
     CHECK_FALSE(pace.needs_full_write());
     pace.on_start(now);
-    CHECK(pace.needs_full_write());  // who writes now does not know how that ends
+    CHECK(pace.needs_full_write());  // stays set until the write succeeds
     pace.on_success(now);
     CHECK_FALSE(pace.needs_full_write());
     CHECK(pace.due() == never);
