@@ -8,7 +8,7 @@ muster_test(sim_parts_tests
     LIBS muster_sim)
 
 # Whole nodes in the simulated world. MUSTER_SIM_SEEDS=N runs more seeds of each scenario.
-add_library(muster_storm STATIC aftermath.cpp leaders.cpp storm.cpp storm_run.cpp)
+add_library(muster_storm STATIC recovery_checker.cpp leaders.cpp storm.cpp storm_run.cpp)
 target_link_libraries(muster_storm PUBLIC muster_sim)
 set_target_properties(muster_storm PROPERTIES UNITY_BUILD ${MUSTER_UNITY})
 add_library(muster_sim_vocabulary STATIC sim.cpp)
@@ -20,13 +20,13 @@ muster_test(sim_tests
     events_test.cpp
     gossip_test.cpp
     heal_test.cpp
-    hidden_test.cpp
+    trace_test.cpp
     hold_test.cpp
     join_test.cpp
     leave_test.cpp
     machine_test.cpp
     majority_test.cpp
-    memory_test.cpp
+    snapshot_test.cpp
     guarantees_test.cpp
     queries_test.cpp
     readdress_test.cpp
@@ -42,7 +42,7 @@ muster_test(sim_tests
     updates_test.cpp
     LIBS muster_sim_vocabulary
     APART rules_test storm_test queries_test ring_test seal_test detection_test machine_test
-        memory_test gossip_test scenarios_test events_test join_test leave_test hold_test)
+        snapshot_test gossip_test scenarios_test events_test join_test leave_test hold_test)
 
 # Whole nodes that elect a leader.
 muster_test(leader_sim_tests leader_test.cpp leader_lost_test.cpp LIBS muster_sim_vocabulary)
@@ -50,7 +50,7 @@ foreach(name sim_tests leader_sim_tests)
     muster_link_first(${name} muster_swim muster_cluster muster_election muster_node muster_sim)
 endforeach()
 
-# Storms by the thousand, without a test framework: tests/sim/run.sh.
+# Runs thousands of storms without a test framework. See tests/sim/run.sh.
 add_executable(storms storms.cpp)
 target_link_libraries(storms PRIVATE muster_storm muster_lock_sim muster_options)
 add_subdirectory(election)

@@ -1,4 +1,4 @@
-// A host's clock: exact in both directions, for every rate, and never back.
+// A host's clock is monotonic, and converts exactly to and from true time at every rate.
 #include "agent/sim/clock.h"
 
 #include <catch2/catch.hpp>
@@ -12,14 +12,14 @@ using namespace std::chrono_literals;
 
 constexpr TimePoint boot{};
 
-TEST_CASE("a clock without drift shows the world's time, from elsewhere") {
+TEST_CASE("Clock: without drift it shows true time plus an offset") {
     const Clock clock(5h);
     CHECK(clock.local(boot + 7s) == boot + 5h + 7s);
     CHECK(clock.world(boot + 5h + 7s) == boot + 7s);
     CHECK(clock.world(never) == never);
 }
 
-TEST_CASE("a drift adds up to the nanosecond, in both directions") {
+TEST_CASE("Clock: positive and negative drift accumulate to the nanosecond") {
     const auto [drift, shown] = GENERATE(table<DriftPpb, Duration>({
         {0, 1000s},
         {50'000, 1000s + 50ms},
@@ -33,7 +33,7 @@ TEST_CASE("a drift adds up to the nanosecond, in both directions") {
     CHECK(clock.local(boot + 1000s) == boot + shown);
 }
 
-TEST_CASE("whoever wakes when a clock says so has not come early, and not a nanosecond late") {
+TEST_CASE("Clock: a local deadline converts to the earliest true time that reaches it") {
     Random random(3);
     for (int i = 0; i < 2000; ++i) {
         Clock clock(random.below(Duration(1000h)));
@@ -47,7 +47,7 @@ TEST_CASE("whoever wakes when a clock says so has not come early, and not a nano
     }
 }
 
-TEST_CASE("a change of rate and a leap move nothing that was shown before, and nothing back") {
+TEST_CASE("Clock: rate changes and jumps keep past readings and never go backwards") {
     Random random(4);
     Clock clock(1h);
     TimePoint now = boot;
@@ -63,7 +63,7 @@ TEST_CASE("a change of rate and a leap move nothing that was shown before, and n
             clock.leap(now, by);
             CHECK(clock.local(now) == last + by);
             last += by;
-            // What it showed before, or never: that is now.
+            // A past or skipped reading converts to the current time.
             CHECK(clock.world(last - 1ns) == now);
         }
     }

@@ -1,4 +1,4 @@
-// Network coordinates: distances between members become what their round trips are.
+// Network coordinates: estimated distances converge to the round-trip times.
 #include <algorithm>
 #include <cmath>
 
@@ -26,7 +26,7 @@ void lay_cables(Sim& sim) {
     }
 }
 
-// How far the estimates are off, each as a share of the true round trip; the worst last.
+// Returns the relative errors of the estimates, in ascending order.
 std::vector<double> errors(const Sim& sim) {
     std::vector<double> all;
     for (HostId a = 0; a < hosts; ++a) {
@@ -48,7 +48,7 @@ std::vector<double> errors(const Sim& sim) {
     return all;
 }
 
-TEST_CASE("estimated round trips converge to those of the network") {
+TEST_CASE("Coordinates: estimated round-trip times converge to the real ones") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
     sim.start(hosts);
@@ -63,7 +63,7 @@ TEST_CASE("estimated round trips converge to those of the network") {
     }
 }
 
-TEST_CASE("a member that is erased stands nowhere any more") {
+TEST_CASE("Coordinates: an erased member has no coordinate") {
     Sim sim{1};
     sim.start(4);
     sim.run_for(30s);

@@ -1,10 +1,10 @@
-// Who is silent is found out, in time and not before; who is not, is left alone.
+// Failure detection: silent members are detected within the bounds, and healthy ones stay alive.
 #include <set>
 
 #include "agent/cluster/flap_damper.h"
 #include "swim/formulas.h"
 #include "swim/wire/codec.h"
-#include "tests/sim/aftermath.h"
+#include "tests/sim/recovery_checker.h"
 #include "tests/sim/sim.h"
 
 namespace muster::sim {
@@ -12,8 +12,7 @@ namespace {
 
 constexpr Duration off = 0s;
 
-// Every statement about members is lost on its way; probes are answered all the same, over streams
-// if need be.
+// Drops every membership update. Probes still succeed, over TCP if necessary.
 void lose_gossip(Sim& sim) {
     sim.filter([](const SentDatagram& passage) { return gossips(passage.packet); });
 }
@@ -25,7 +24,7 @@ void accuse(Sim& sim, HostId at, HostId accused, HostId by) {
     sim.inject(at, sim.endpoint(by), packet);
 }
 
-TEST_CASE("a killed member is reported failed by all within the bound, and not before the least") {
+TEST_CASE("Detection: all report a killed member failed within the lower and upper bounds") {
     const auto seed = GENERATE(from_range(seeds(5)));
     const std::size_t n = GENERATE(std::size_t{2}, std::size_t{3}, std::size_t{5}, std::size_t{12});
     CAPTURE(n);
@@ -44,7 +43,7 @@ TEST_CASE("a killed member is reported failed by all within the bound, and not b
     CHECK(sim.count(Status::Failed) == n - 1);
 }
 
-TEST_CASE("a suspicion that nobody confirms runs for its longest, each confirmation shortens it") {
+TEST_CASE("Suspicion: the timeout starts at its maximum, and confirmations shorten it") {
     // Five members: k = 2, from 24 s down to 4 s (memberlist.md section 8.5).
     const auto [accusers, lifetime] = GENERATE(table<HostId, Duration>({
         {1, 24s}, {2, 11381ms}, {3, 4s}, {4, 4s},  // beyond k: no further effect
@@ -56,12 +55,12 @@ TEST_CASE("a suspicion that nobody confirms runs for its longest, each confirmat
     Sim sim{7, options};
     sim.start(6);
     sim.kill(5);
-    sim.run_for(4min);  // until five entries are left: n is what the tables hold
+    sim.run_for(4min);  // until five entries remain, because n is the table size
     lose_gossip(sim);
     for (HostId by = 1; by <= accusers; ++by) {
         accuse(sim, 0, 4, by == 4 ? 0 : by);
     }
-    accuse(sim, 0, 4, 1);  // again by the first: no confirmation
+    accuse(sim, 0, 4, 1);  // a repeat by the first reporter is not a confirmation
     CHECK(sim.sees(0, 4).suspect);
     sim.run_for(lifetime - 1ms);
     CHECK(sim.sees(0, 4, Status::Alive));
@@ -69,7 +68,7 @@ TEST_CASE("a suspicion that nobody confirms runs for its longest, each confirmat
     CHECK(sim.sees(0, 4, Status::Failed));
 }
 
-TEST_CASE("in a cluster too small to confirm, a suspicion runs for its shortest") {
+TEST_CASE("Suspicion: a cluster too small for confirmations uses the minimum timeout") {
     Options options = lan();
     options.node.swim.push_pull_interval = off;
     Sim sim{7, options};
@@ -82,12 +81,12 @@ TEST_CASE("in a cluster too small to confirm, a suspicion runs for its shortest"
     CHECK(sim.sees(0, 2, Status::Failed));
 }
 
-TEST_CASE("a member that refutes in time is never declared dead") {
+TEST_CASE("Suspicion: a member that refutes in time is never declared dead") {
     const auto seed = GENERATE(from_range(seeds(5)));
-    const std::uint32_t ahead = GENERATE(0U, 100U);  // of its incarnation: somebody lies
+    const std::uint32_t ahead = GENERATE(0U, 100U);  // added to the real incarnation
     CAPTURE(ahead);
     Options options = lan();
-    options.node.cluster.hold_out = false;  // so many accusations in so short a time are an illness
+    options.node.cluster.hold_out = false;  // this many suspicions would cause a hold
     Sim sim{seed, options};
     sim.start(5);
     Random random(seed);
@@ -99,7 +98,7 @@ TEST_CASE("a member that refutes in time is never declared dead") {
         const auto at = static_cast<HostId>(random.below(4));
         sim.inject(at, sim.endpoint(by), packet);
         CHECK(sim.sees(at, 4).suspect);
-        // 24 s without a confirmation, of which there is none.
+        // Without confirmations, the timeout is 24 s.
         CHECK(sim.run_until([&] { return !sim.sees(at, 4).suspect; }, 23s));
         CHECK(sim.node(4).incarnation() == accused + 1);
         sim.settle(repair);
@@ -156,7 +155,7 @@ TEST_CASE("Suspicion: a member that only heard of a suspicion notifies the suspe
     CHECK(sim.count(4, Status::Failed) == 0);
 }
 
-TEST_CASE("on one member's word a suspicion takes twice as long, while others are heard") {
+TEST_CASE("Suspicion: an unconfirmed one takes twice as long while other members respond") {
     const auto seed = GENERATE(from_range(seeds(3)));
     const bool waits = GENERATE(true, false);
     CAPTURE(waits);
@@ -167,7 +166,7 @@ TEST_CASE("on one member's word a suspicion takes twice as long, while others ar
     options.node.swim.push_pull_interval = off;
     Sim sim{seed, options};
     sim.start(5);
-    // n0 never hears that n4 has refuted.
+    // n0 never receives n4's refutation.
     sim.filter([](const SentDatagram& passage) {
         return passage.to == HostId{0} && gossips(passage.packet);
     });
@@ -186,7 +185,7 @@ TEST_CASE("on one member's word a suspicion takes twice as long, while others ar
     CHECK(sim.first(0, 4, Status::Failed) != never);
 }
 
-TEST_CASE("who learns of a suspicion by an exchange of state does not confirm it") {
+TEST_CASE("Suspicion: a member that learns of it by push/pull does not confirm it") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Options options = lan();
     options.node.swim.accuse_first = false;
@@ -194,14 +193,14 @@ TEST_CASE("who learns of a suspicion by an exchange of state does not confirm it
     options.node.swim.push_pull_interval = off;
     Sim sim{seed, options};
     sim.start(5);
-    // Nobody hears n0, and n0 does not hear that n4 refutes.
+    // n0's gossip reaches no member, and n0 does not receive n4's refutation.
     sim.filter([](const SentDatagram& passage) {
         return gossips(passage.packet) &&
                (passage.from == 0 ||
                 (passage.to == HostId{0} && carries<swim::Alive>(passage.packet)));
     });
     accuse(sim, 0, 4, 0);
-    sim.run_for(12s);  // with one confirmation its time would be up
+    sim.run_for(12s);  // one confirmation would have expired the suspicion
     sim.join(1, {0});
     REQUIRE(sim.run_until([&] { return sim.sees(1, 4).suspect; }, 1s));
     sim.run_for(1s);
@@ -209,7 +208,7 @@ TEST_CASE("who learns of a suspicion by an exchange of state does not confirm it
     CHECK(sim.sees(0, 4, Status::Alive));
 }
 
-TEST_CASE("who is cut off from everybody judges alone, and waits for nobody") {
+TEST_CASE("Suspicion: an isolated member does not wait for confirmations") {
     const auto seed = GENERATE(from_range(seeds(3)));
     const auto judged = [&](bool second_opinion) {
         Options options = lan();
@@ -228,9 +227,8 @@ TEST_CASE("who is cut off from everybody judges alone, and waits for nobody") {
     CHECK(judged(true) == judged(false));
 }
 
-// The Rapid paper's troubles (Suresh et al., ATC 2018, section 7.2), in small.
-TEST_CASE(
-    "holds: a member with a faulty link is removed at most twice, and stays out until its repair") {
+// The faults of the Rapid paper (Suresh et al., ATC 2018, section 7.2), at a smaller scale.
+TEST_CASE("Holds: a member with a bad link is removed at most twice, and until it recovers") {
     const auto seed = GENERATE(from_range(seeds(2)));
     const auto trouble = GENERATE(values<std::string>({"loses what it sends", "is sent", "flips"}));
     CAPTURE(trouble);
@@ -263,7 +261,7 @@ TEST_CASE(
     sim.settle(1min);
 }
 
-TEST_CASE("where many members are half broken it is the network, and few are held out for it") {
+TEST_CASE("Holds: few members are held out when many are degraded") {
     const auto seed = GENERATE(from_range(seeds(2)));
     constexpr HostId all = 30;
     constexpr HostId well = 20;
@@ -288,7 +286,7 @@ TEST_CASE("where many members are half broken it is the network, and few are hel
     CHECK(most == cluster::outage_size(all) - 1);
 }
 
-TEST_CASE("where all must refute again and again nobody is held out for it") {
+TEST_CASE("Holds: no member is held out when all have to refute repeatedly") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
     sim.start(10);
@@ -308,14 +306,14 @@ TEST_CASE("where all must refute again and again nobody is held out for it") {
     CHECK(held == 0);
 }
 
-TEST_CASE("who was not looking when a suspicion ended still hears the refutation first") {
+TEST_CASE("Suspicion: a member paused past the timeout still receives the refutation first") {
     const auto seed = GENERATE(from_range(seeds(5)));
     const bool sleeps = GENERATE(true, false);
     CAPTURE(sleeps);
     Sim sim{seed};
     sim.start(5);
     sim.run_for(5s + Random(seed).below(Duration(1s)));
-    // Its longest is 24 s. The answer to the accusation is lost, or still on its way.
+    // The maximum timeout is 24 s. The refutation is lost or still in flight.
     accuse(sim, 0, 4, 1);
     REQUIRE(sim.sees(0, 4).suspect);
     if (sleeps) {
@@ -326,14 +324,14 @@ TEST_CASE("who was not looking when a suspicion ended still hears the refutation
         sim.leap(0, 30s);
     }
     CHECK(sim.sees(0, 4, Status::Alive));
-    // One probe interval of looking is enough.
+    // Running for one probe interval is enough.
     CHECK(sim.run_until([&] { return !sim.sees(0, 4).suspect; }, 1s));
     CHECK(sim.sees(0, 4, Status::Alive));
     sim.settle(repair);
     CHECK(sim.count(4, Status::Failed) == 0);
 }
 
-TEST_CASE("a healthy member is not declared failed for lost packets") {
+TEST_CASE("Detection: packet loss does not make a healthy member fail") {
     const auto [n, loss] = GENERATE(table<std::size_t, double>({
         {5, 0.1},
         {20, 0.1},
@@ -362,7 +360,7 @@ TEST_CASE("a healthy member is not declared failed for lost packets") {
     CHECK(failed == 0);
 }
 
-TEST_CASE("a pair that cannot talk one way is saved by relays") {
+TEST_CASE("Detection: indirect probes get past a one-way block") {
     const auto seed = GENERATE(from_range(seeds(3)));
     const bool relays = GENERATE(true, false);
     CAPTURE(relays);
@@ -377,7 +375,7 @@ TEST_CASE("a pair that cannot talk one way is saved by relays") {
     CHECK((suspicions == 0) == relays);
 }
 
-TEST_CASE("a host whose datagrams alone are blocked is saved by stream pings") {
+TEST_CASE("Detection: TCP pings keep a host alive whose UDP is blocked") {
     const auto seed = GENERATE(from_range(seeds(3)));
     const bool stream_pings = GENERATE(true, false);
     CAPTURE(stream_pings);
@@ -392,7 +390,7 @@ TEST_CASE("a host whose datagrams alone are blocked is saved by stream pings") {
     CHECK((sim.count(Status::Failed) == 0) == stream_pings);
 }
 
-TEST_CASE("nacks keep the awareness of a prober low that only found a dead member") {
+TEST_CASE("Awareness: nacks keep the score low when the probed member is dead") {
     const auto seed = GENERATE(from_range(seeds(3)));
     const bool nacks = GENERATE(true, false);
     const auto profile = GENERATE(swim::Profile::Lan, swim::Profile::Wan);
@@ -416,7 +414,7 @@ TEST_CASE("nacks keep the awareness of a prober low that only found a dead membe
     }
 }
 
-TEST_CASE("a host that hears little notices that it is sick, and its cluster does not suffer") {
+TEST_CASE("Awareness: a host with inbound loss raises its score and does not harm the cluster") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
     sim.start(8);
@@ -441,7 +439,7 @@ TEST_CASE("a host that hears little notices that it is sick, and its cluster doe
     CHECK(sim.converged());
 }
 
-// The packet of the buddy system: a ping, and the news that its receiver is suspected.
+// Returns whether this is a buddy system packet: a ping plus a suspicion of its receiver.
 bool is_buddy(const Sim& sim, const SentDatagram& passage, HostId accused) {
     swim::PacketReader reader;
     reader.decode(passage.packet);
@@ -454,13 +452,13 @@ bool is_buddy(const Sim& sim, const SentDatagram& passage, HostId accused) {
            suspect->node == sim.name(accused) && suspect->from == sim.name(passage.from);
 }
 
-TEST_CASE("a suspected member learns of it with the very probe") {
+TEST_CASE("Suspicion: a probe of the suspect carries the suspect message") {
     Options options = lan();
     options.node.swim.push_pull_interval = off;
     options.node.swim.accuse_first = false;
     Sim sim{3, options};
     sim.start(5);
-    // Only such packets bring the news; n4 does not get to refute.
+    // Only buddy packets deliver the suspicion, and n4 cannot refute it.
     sim.filter([&](const SentDatagram& passage) {
         return gossips(passage.packet) && !is_buddy(sim, passage, 4);
     });
@@ -475,12 +473,12 @@ TEST_CASE("a suspected member learns of it with the very probe") {
     CHECK(sim.node(4).stats().refutations >= 1);
 }
 
-TEST_CASE("an accusation is sent to the accused first") {
+TEST_CASE("Suspicion: the suspect is notified first") {
     const auto seed = GENERATE(from_range(seeds(5)));
     Sim sim{seed};
     sim.start(6);
     sim.cut_off(5);
-    std::vector<std::vector<HostId>> told(6);  // by accuser: to whom its own accusation went
+    std::vector<std::vector<HostId>> told(6);  // per reporter, the recipients of its suspicion
     sim.tap([&](const SentDatagram& passage) {
         const bool own = carries<swim::Suspect>(passage.packet, [&](const swim::Suspect& suspect) {
             return suspect.node == sim.name(5) && suspect.from == sim.name(passage.from);
@@ -505,7 +503,7 @@ TEST_CASE("an accusation is sent to the accused first") {
     CHECK(accusers >= 1);
 }
 
-TEST_CASE("an accusation is repeated to the accused, until it has refuted") {
+TEST_CASE("Suspicion: the suspect is notified repeatedly until it refutes") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Options options = lan();
     options.node.swim.push_pull_interval = off;
@@ -515,7 +513,7 @@ TEST_CASE("an accusation is repeated to the accused, until it has refuted") {
     sim.cut_off(4);
     const auto suspected = [&] { return sim.count(4, MemberEvent::Kind::Suspect) > 0; };
     REQUIRE(sim.run_until(suspected, 5s));
-    // What was said of it at first is lost, and from now on only its accuser speaks of it.
+    // The first suspect messages were lost. From now on only the reporter sends any.
     sim.run_for(1s);
     sim.filter([&](const SentDatagram& passage) {
         return passage.to == HostId{4} && gossips(passage.packet) && !is_buddy(sim, passage, 4);
@@ -526,8 +524,8 @@ TEST_CASE("an accusation is repeated to the accused, until it has refuted") {
     CHECK(sim.node(4).stats().refutations >= 1);
 }
 
-// As a cron job does. An incarnation that grows while nothing changes is that of who refutes.
-TEST_CASE("a member that is given the same tags again and again is well") {
+// A cron job may do this. A higher incarnation with no change would look like a refutation.
+TEST_CASE("Holds: setting the same tags repeatedly does not count as refuting") {
     const auto seed = GENERATE(from_range(seeds(2)));
     Sim sim{seed};
     sim.start(5);

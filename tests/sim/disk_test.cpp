@@ -1,4 +1,4 @@
-// A simulated disk alone: what it answers, when, and what a crash leaves.
+// The simulated disk: write results, their timing, and what survives a crash.
 #include "agent/sim/disk.h"
 
 #include <catch2/catch.hpp>
@@ -10,8 +10,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-struct Bench {
-    explicit Bench(std::uint64_t seed = 1) : random(seed) {}
+struct DiskFixture {
+    explicit DiskFixture(std::uint64_t seed = 1) : random(seed) {}
 
     void write(std::uint64_t ticket, Bytes key, Bytes value) {
         take(disk.write(now, {ticket, std::move(key), std::move(value)}, random));
@@ -19,7 +19,7 @@ struct Bench {
     void set(const DiskHealth& health) { take(disk.set_health(now, health, random)); }
     void take(Disk::Due next) { due = next ? next : due; }
 
-    // Until nothing is due any more.
+    // Runs until no event is pending.
     void run() {
         while (due) {
             now = *due;
@@ -40,8 +40,8 @@ struct Bench {
 
 using Tickets = std::vector<std::uint64_t>;
 
-TEST_CASE("a healthy disk stores in order, each after a while, the newest value of a key") {
-    Bench bench;
+TEST_CASE("Disk: writes complete in order after a delay, and the newest value wins") {
+    DiskFixture bench;
     bench.write(1, "vote", "a");
     bench.write(2, "term", "7");
     bench.write(3, "vote", "b");
@@ -55,8 +55,8 @@ TEST_CASE("a healthy disk stores in order, each after a while, the newest value 
     CHECK(bench.now <= TimePoint() + 15ms);
 }
 
-TEST_CASE("a slow disk answers late") {
-    Bench bench;
+TEST_CASE("Disk: a slow disk completes writes late") {
+    DiskFixture bench;
     bench.set({.delay_min = 5s, .delay_mean = 5s});
     bench.write(1, "k", "v");
     bench.run();
@@ -64,8 +64,8 @@ TEST_CASE("a slow disk answers late") {
     CHECK(bench.stored == Tickets{1});
 }
 
-TEST_CASE("a full disk fails what does not fit, and still replaces what does") {
-    Bench bench;
+TEST_CASE("Disk: a full disk fails writes that do not fit, but accepts replacements that do") {
+    DiskFixture bench;
     bench.set({.capacity = 8});
     bench.write(1, "a", "1234");
     bench.write(2, "b", "1234");
@@ -77,8 +77,8 @@ TEST_CASE("a full disk fails what does not fit, and still replaces what does") {
     CHECK(bench.disk.records() == Disk::Records{{"a", "1234567"}});
 }
 
-TEST_CASE("a failing disk fails as often as it is set to, and keeps what was there") {
-    Bench bench;
+TEST_CASE("Disk: writes fail at the configured rate and keep the old value") {
+    DiskFixture bench;
     bench.write(1, "k", "old");
     bench.run();
     bench.set({.failure = 1.0});
@@ -88,8 +88,8 @@ TEST_CASE("a failing disk fails as often as it is set to, and keeps what was the
     CHECK(bench.disk.records() == Disk::Records{{"k", "old"}});
 }
 
-TEST_CASE("a stuck disk answers nothing until it is free again, then everything, in order") {
-    Bench bench;
+TEST_CASE("Disk: a stuck disk completes no write until it recovers, then all in order") {
+    DiskFixture bench;
     bench.write(1, "a", "1");
     bench.set({.stuck = true});
     bench.write(2, "b", "2");
@@ -101,10 +101,10 @@ TEST_CASE("a stuck disk answers nothing until it is free again, then everything,
     CHECK(bench.stored == Tickets{1, 2});
 }
 
-TEST_CASE("a crash never takes what was answered, and leaves any beginning of what was not") {
+TEST_CASE("Disk: a crash keeps acknowledged writes and any prefix of the others") {
     std::set<Disk::Records> left;
     for (std::uint64_t seed = 1; seed <= 100; ++seed) {
-        Bench bench(seed);
+        DiskFixture bench(seed);
         bench.write(1, "a", "1");
         bench.run();
         bench.write(2, "b", "2");
@@ -118,11 +118,10 @@ TEST_CASE("a crash never takes what was answered, and leaves any beginning of wh
                                           {{"a", "1"}, {"b", "2"}, {"c", "3"}}});
 }
 
-TEST_CASE(
-    "a disk that lies loses in a crash what it answered, the newest first; a flush ends that") {
+TEST_CASE("Disk: a lying disk loses its newest acknowledged writes in a crash unless flushed") {
     std::set<Disk::Records> left;
     for (std::uint64_t seed = 1; seed <= 200; ++seed) {
-        Bench bench(seed);
+        DiskFixture bench(seed);
         bench.set({.lies = true});
         bench.write(1, "a", "1");
         bench.run();
@@ -137,15 +136,14 @@ TEST_CASE(
     CHECK(left == std::set<Disk::Records>{{{"a", "1"}}, {{"a", "2"}}, {{"a", "2"}, {"b", "3"}}});
 }
 
-TEST_CASE(
-    "the end of the process alone takes nothing that was answered, even by a disk that lies") {
-    Bench bench;
+TEST_CASE("Disk: a process exit loses no acknowledged write, even on a lying disk") {
+    DiskFixture bench;
     bench.set({.lies = true});
     bench.write(1, "a", "1");
     bench.run();
     bench.disk.abandon(bench.random);
     CHECK(bench.disk.records() == Disk::Records{{"a", "1"}});
-    // It was in the kernel's memory: the machine may still lose it.
+    // The data is only in the page cache, so a machine crash can still lose it.
     std::size_t lost = 0;
     for (std::uint64_t seed = 1; seed <= 50; ++seed) {
         Disk disk = bench.disk;

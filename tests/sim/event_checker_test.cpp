@@ -1,4 +1,4 @@
-// The ledger's rules, each broken once on purpose by a node that is made up.
+// A fake node violates each of EventChecker's rules.
 #include "agent/sim/event_checker.h"
 
 #include <catch2/catch.hpp>
@@ -16,9 +16,9 @@ Endpoint address(unsigned last) {
     return *Endpoint::parse("10.0.0." + std::to_string(last) + ":7946", 0);
 }
 
-// What a node says about itself, "me", and one other, "n1".
-struct Speaker {
-    Speaker() {
+// A fake node that reports on itself ("me") and one other member ("n1").
+struct FakeNode {
+    FakeNode() {
         ledger.set_name_count(2);
         said("me", Kind::Join, Status::None, Status::Alive);
         said("n1", Kind::Join, Status::None, Status::Alive);
@@ -84,13 +84,13 @@ struct Speaker {
 
 using Said = std::vector<std::string>;
 
-TEST_CASE("a node that says what it shows gives no cause for complaint") {
-    Speaker node;
+TEST_CASE("EventChecker: accepts events that match the member list") {
+    FakeNode node;
     node.said("n1", Kind::Suspect, Status::Alive, Status::Alive);
     node.said("n1", Kind::Failed, Status::Alive, Status::Failed);
     node.look();
     node.said("n1", Kind::Join, Status::Failed, Status::Alive, 2);
-    node.member("n1").status = Status::Leaving;  // an intent: no event
+    node.member("n1").status = Status::Leaving;  // an intent causes no event
     node.look();
     node.said("n1", Kind::Leave, Status::Leaving, Status::Left, 2);
     node.look();
@@ -99,25 +99,25 @@ TEST_CASE("a node that says what it shows gives no cause for complaint") {
     CHECK(node.complaints().empty());
 }
 
-TEST_CASE("a status that no event announced is noticed") {
-    Speaker node;
+TEST_CASE("EventChecker: detects a status change without an event") {
+    FakeNode node;
     node.member("n1").status = Status::Failed;
     node.look();
     CHECK(node.complaints() == Said{"n1: it is failed, its events ended at alive"});
 }
 
-TEST_CASE("an event that starts elsewhere than the last one ended is noticed") {
-    Speaker node;
+TEST_CASE("EventChecker: detects an event that does not start from the previous status") {
+    FakeNode node;
     node.said("n1", Kind::Leave, Status::Failed, Status::Left);
     CHECK(node.complaints() == Said{"n1: an event starts at failed, the last one ended at alive"});
 }
 
-TEST_CASE("an incarnation that goes back is noticed, unless the member was reaped or moved") {
-    Speaker node;
+TEST_CASE("EventChecker: detects a lower incarnation unless the member was reaped or moved") {
+    FakeNode node;
     node.said("n1", Kind::Update, Status::Alive, Status::Alive, 5);
     node.look();
     node.member("n1").incarnation = 4;
-    SECTION("as it is") {
+    SECTION("with no other change") {
         node.look();
         CHECK(node.complaints() == Said{"n1: its incarnation went back from 5 to 4"});
     }
@@ -133,15 +133,15 @@ TEST_CASE("an incarnation that goes back is noticed, unless the member was reape
         node.said("n1", Kind::Join, Status::Failed, Status::Alive, 3);
         node.look();
         CHECK(node.complaints().empty());
-        // Of its return that is excused, and of nothing after it.
+        // The exemption covers only the return itself.
         node.member("n1").incarnation = 2;
         node.look();
         CHECK(node.complaints() == Said{"n1: its incarnation went back from 3 to 2"});
     }
 }
 
-TEST_CASE("a member that a join's partner holds out departs when it is first seen") {
-    Speaker node;
+TEST_CASE("EventChecker: a member that the join peer holds out departs when first seen") {
+    FakeNode node;
     const auto begins_again = [&](Duration after) {
         node.ledger.set_name_count(3);
         MemberView& held = node.member("n2");
@@ -164,16 +164,16 @@ TEST_CASE("a member that a join's partner holds out departs when it is first see
     }
 }
 
-TEST_CASE("a member that left and is back in its old life is noticed") {
-    Speaker node;
+TEST_CASE("EventChecker: detects a left member that returns without a restart") {
+    FakeNode node;
     node.said("n1", Kind::Leave, Status::Alive, Status::Left);
     node.look();
     node.said("n1", Kind::Join, Status::Left, Status::Alive);
     CHECK(node.complaints() == Said{"n1: it had left, and is back without a new life"});
 }
 
-TEST_CASE("an index that stands still or goes back is noticed") {
-    Speaker node;
+TEST_CASE("EventChecker: detects an index that does not increase") {
+    FakeNode node;
     --node.index;
     node.said("n1", Kind::Update, Status::Alive, Status::Alive);
     CHECK(node.complaints() == Said{"n1: an event's index does not rise"});
@@ -181,8 +181,8 @@ TEST_CASE("an index that stands still or goes back is noticed") {
     CHECK(node.complaints() == Said{": its index went back"});
 }
 
-TEST_CASE("a node that takes itself for gone, or does not list itself, is noticed") {
-    Speaker node;
+TEST_CASE("EventChecker: detects a node that lists itself as departed or not at all") {
+    FakeNode node;
     SECTION("gone") {
         node.said("me", Kind::Failed, Status::Alive, Status::Failed);
         node.look();
@@ -195,16 +195,16 @@ TEST_CASE("a node that takes itself for gone, or does not list itself, is notice
     }
 }
 
-TEST_CASE("a member that is gone and suspect is noticed") {
-    Speaker node;
+TEST_CASE("EventChecker: detects a member that is both departed and suspect") {
+    FakeNode node;
     node.said("n1", Kind::Failed, Status::Alive, Status::Failed);
     node.member("n1").suspect = true;
     node.look();
     CHECK(node.complaints() == Said{"n1: it is gone and suspect"});
 }
 
-TEST_CASE("counts that are not those of the list are noticed") {
-    Speaker node;
+TEST_CASE("EventChecker: detects counts that differ from the member list") {
+    FakeNode node;
     NodeStats stats = node.counted();
     --stats.alive;
     ++stats.failed;
@@ -212,8 +212,8 @@ TEST_CASE("counts that are not those of the list are noticed") {
     CHECK(node.complaints() == Said{": it counts other members than it lists"});
 }
 
-TEST_CASE("a user event that is told twice is noticed") {
-    Speaker node;
+TEST_CASE("EventChecker: detects a user event that is delivered twice") {
+    FakeNode node;
     std::vector<cluster::IncomingEvent> events{
         {7, "deploy", "v1", false}, {7, "deploy", "v2", false}, {8, "deploy", "v1", false}};
     node.ledger.observe(events);
@@ -223,8 +223,8 @@ TEST_CASE("a user event that is told twice is noticed") {
     CHECK(node.complaints() == Said{": it is told twice of the user event deploy"});
 }
 
-TEST_CASE("queues and tables that outgrow their limits are noticed") {
-    Speaker node;
+TEST_CASE("EventChecker: detects queues and tables that exceed their limits") {
+    FakeNode node;
     NodeStats stats = node.counted();
     stats.event_queue = 11;
     stats.member_queue = 3;

@@ -28,7 +28,7 @@ void send_many(Sim& sim, HostId host, std::size_t count) {
     sim.run_for(30s);
 }
 
-TEST_CASE("event loss: a restarted member receives an unseen event with an old Lamport time") {
+TEST_CASE("Event loss: a restarted member receives an unseen event with an old Lamport time") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed, with_snapshots()};
     sim.start(3);
@@ -47,7 +47,7 @@ TEST_CASE("event loss: a restarted member receives an unseen event with an old L
     CHECK(sim.node(1).stats().missed_events == 0);
 }
 
-TEST_CASE("event loss: a restarted member does not reuse the time of a coalesced event") {
+TEST_CASE("Event loss: a restarted member does not reuse the time of a coalesced event") {
     const auto seed = GENERATE(from_range(seeds(3)));
     // A member that is cut off relies on its snapshot. Any other learns the time from its peer.
     const bool is_cut_off = GENERATE(false, true);
@@ -72,7 +72,7 @@ TEST_CASE("event loss: a restarted member does not reuse the time of a coalesced
     CHECK(deliveries(sim, 0, "deploy") == 2);
 }
 
-TEST_CASE("event loss: a member that returns counts what it missed, and can send at once") {
+TEST_CASE("Event loss: a member that returns counts what it missed, and can send at once") {
     const auto seed = GENERATE(from_range(seeds(2)));
     const bool restarts = GENERATE(false, true);
     CAPTURE(restarts);
@@ -102,7 +102,7 @@ TEST_CASE("event loss: a member that returns counts what it missed, and can send
     CHECK(sim.node(3).stats().missed_events == 0);
 }
 
-TEST_CASE("event loss: a starting member defers a bounded number of events for a bounded time") {
+TEST_CASE("Event loss: a starting member defers a bounded number of events for a bounded time") {
     Sim sim{1, with_snapshots()};
     sim.start(2);
     sim.run_for(10s);

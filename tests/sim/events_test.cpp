@@ -1,4 +1,4 @@
-// User events: told to everybody, once, whatever the network does.
+// User events are delivered to every member exactly once, despite network faults.
 #include <map>
 
 #include "agent/sim/invariants.h"
@@ -8,8 +8,8 @@
 namespace muster::sim {
 namespace {
 
-// How often `host` was told of an event of this name since the world began, over all its lives.
-std::size_t told(const Sim& sim, HostId host, BytesView name) {
+// Returns how often `host` delivered an event with this name, over all its runs.
+std::size_t times_delivered(const Sim& sim, HostId host, BytesView name) {
     std::size_t times = 0;
     for (const cluster::IncomingEvent& event : sim.host(host).user_events) {
         times += one_if(event.name == name);
@@ -19,7 +19,7 @@ std::size_t told(const Sim& sim, HostId host, BytesView name) {
 
 bool all_told(const Sim& sim, BytesView name) {
     for (HostId host = 0; host < sim.size(); ++host) {
-        if (told(sim, host, name) == 0) {
+        if (times_delivered(sim, host, name) == 0) {
             return false;
         }
     }
@@ -29,7 +29,7 @@ bool all_told(const Sim& sim, BytesView name) {
 void check_told_once(const Sim& sim, BytesView name) {
     for (HostId host = 0; host < sim.size(); ++host) {
         CAPTURE(host, name);
-        CHECK(told(sim, host, name) == 1);
+        CHECK(times_delivered(sim, host, name) == 1);
     }
 }
 
@@ -46,17 +46,17 @@ bool gossips_event(BytesView packet, BytesView name) {
     return carries_event(packet, name) && !carries<swim::User>(packet, is_repair);
 }
 
-TEST_CASE("an event reaches most within a second, its sender at once, and all by and by") {
+TEST_CASE("User events: one reaches its sender at once, most in a second, and all eventually") {
     std::size_t soon = 0;
     const auto run = seeds(5);
     for (const std::uint64_t seed : run) {
         Sim sim{seed};
         sim.start(12);
         REQUIRE(sim.user_event(3, "deploy", "v1"));
-        CHECK(told(sim, 3, "deploy") == 1);
+        CHECK(times_delivered(sim, 3, "deploy") == 1);
         sim.run_for(1s);
         for (HostId host = 0; host < 12; ++host) {
-            soon += told(sim, host, "deploy");
+            soon += times_delivered(sim, host, "deploy");
         }
         sim.run_for(repair);
         check_told_once(sim, "deploy");
@@ -65,7 +65,7 @@ TEST_CASE("an event reaches most within a second, its sender at once, and all by
     CHECK(soon * 100 >= 12 * run.size() * 95);
 }
 
-TEST_CASE("events that one member fires together are told in their order") {
+TEST_CASE("User events: a burst from one member is delivered in order") {
     Sim sim{1};
     sim.start(2);
     const std::vector<Bytes> fired{"v1", "v2", "v3", "v4", "v5"};
@@ -80,8 +80,8 @@ TEST_CASE("events that one member fires together are told in their order") {
     CHECK(heard == fired);
 }
 
-// In a packet the longest comes first.
-TEST_CASE("events of any length that are fired together are told in their order") {
+// A packet carries the longest message first.
+TEST_CASE("User events: a burst of mixed sizes is delivered in order") {
     const std::vector<Bytes> payloads =
         GENERATE(std::vector<Bytes>{"a longer payload", "", "short"},
                  std::vector<Bytes>{"", "short", "a longer payload"});
@@ -103,8 +103,8 @@ TEST_CASE("events of any length that are fired together are told in their order"
     }
 }
 
-// The next ten seconds' packets are so full of their tags that no such event fits beside them.
-TEST_CASE("an event does not wait until members have told all of themselves") {
+// For ten seconds, tag updates fill the packets and leave no room for an event of this size.
+TEST_CASE("User events: a backlog of tag updates does not delay an event") {
     std::size_t soon = 0;
     const auto run = seeds(3);
     for (const std::uint64_t seed : run) {
@@ -117,15 +117,15 @@ TEST_CASE("an event does not wait until members have told all of themselves") {
         REQUIRE(sim.user_event(3, "deploy", std::string(400, 'x')));
         sim.run_for(2s);
         for (HostId host = 0; host < sim.size(); ++host) {
-            soon += told(sim, host, "deploy");
+            soon += times_delivered(sim, host, "deploy");
         }
     }
     CAPTURE(soon, run.size());
     CHECK(soon * 100 >= 40 * run.size() * 95);
 }
 
-// Members forget an event when 512 others have followed, and gossip carries only so many.
-TEST_CASE("an event that is taken reaches all, however many are fired") {
+// Members forget an event after 512 newer ones, and gossip has limited throughput.
+TEST_CASE("User events: every accepted event reaches all members, even in a flood") {
     const auto [senders, size, pause] = GENERATE(table<HostId, std::size_t, Duration>({
         {1, 10, 0ms},
         {1, 100, 5ms},
@@ -153,8 +153,8 @@ TEST_CASE("an event that is taken reaches all, however many are fired") {
     CHECK(sim.user_event(0, "later", ""));
 }
 
-// The first ones wait behind all that come later, and each of these has a better claim to a packet.
-TEST_CASE("events that are taken one after the other, without end, hold up none of before") {
+// Newer events have priority, so the first ones wait behind all later ones.
+TEST_CASE("User events: a continuous stream does not starve earlier events") {
     for (const std::uint64_t seed : seeds(20)) {
         CAPTURE(seed);
         Sim sim{seed};
@@ -206,7 +206,7 @@ TEST_CASE("User events: a flood is throttled before the oldest queued event beco
     CHECK(newer_at_last_copy <= 3 * buffer / 4);
 }
 
-TEST_CASE("who is alone may fire any number of events") {
+TEST_CASE("User events: a lone member can send any number of events") {
     Sim sim{1};
     sim.start(1);
     for (int i = 0; i < 2000; ++i) {
@@ -214,7 +214,7 @@ TEST_CASE("who is alone may fire any number of events") {
     }
 }
 
-TEST_CASE("under loss and duplication every event is told to all, and once") {
+TEST_CASE("User events: delivery is exactly once under loss and duplication") {
     const auto seed = GENERATE(from_range(seeds(5)));
     Sim sim{seed};
     const Invariants invariants(sim);
@@ -238,7 +238,7 @@ TEST_CASE("under loss and duplication every event is told to all, and once") {
     CHECK_THAT(invariants.broken(), Catch::Equals(std::vector<std::string>{}));
 }
 
-TEST_CASE("what happened on one side of a partition is told on the other after it heals, once") {
+TEST_CASE("User events: the other side of a partition receives them once after it heals") {
     const auto seed = GENERATE(from_range(seeds(5)));
     Sim sim{seed};
     const Invariants invariants(sim);
@@ -248,8 +248,8 @@ TEST_CASE("what happened on one side of a partition is told on the other after i
     REQUIRE(sim.user_event(4, "there", ""));
     sim.run_for(2min);
     for (HostId host = 0; host < 6; ++host) {
-        CHECK(told(sim, host, "here") == (host < 3 ? 1 : 0));
-        CHECK(told(sim, host, "there") == (host < 3 ? 0 : 1));
+        CHECK(times_delivered(sim, host, "here") == (host < 3 ? 1 : 0));
+        CHECK(times_delivered(sim, host, "there") == (host < 3 ? 0 : 1));
     }
     sim.heal();
     sim.settle(10min);
@@ -259,10 +259,10 @@ TEST_CASE("what happened on one side of a partition is told on the other after i
     CHECK_THAT(invariants.broken(), Catch::Equals(std::vector<std::string>{}));
 }
 
-// While somebody is missing, agents join their seeds again and again.
-TEST_CASE("who joins its seeds again misses no event of the other side") {
+// Agents keep rejoining their seeds while a member is missing.
+TEST_CASE("User events: a member that rejoins its seeds misses none from the other side") {
     const auto seed = GENERATE(from_range(seeds(3)));
-    // The second: n0 has been joined by others, and never reached a seed itself.
+    // In the second case, others joined n0, which never reached a seed itself.
     const auto [here, there, listed] = GENERATE(table<Hosts, Hosts, Hosts>({
         {{0, 1, 2}, {3, 4, 5}, {0, 3}},
         {{0}, {1, 2}, {0, 1}},
@@ -289,7 +289,7 @@ TEST_CASE("who joins its seeds again misses no event of the other side") {
     check_told_once(sim, "there");
 }
 
-TEST_CASE("a person's join mends a partition without a loss of events") {
+TEST_CASE("User events: none is lost when a manual join heals a partition") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
     sim.start(4);
@@ -306,24 +306,24 @@ TEST_CASE("a person's join mends a partition without a loss of events") {
     check_told_once(sim, "there");
 }
 
-TEST_CASE("who misses all gossip of an event is told of it by an exchange") {
+TEST_CASE("User events: push/pull delivers an event that gossip missed") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
     sim.start(5);
     sim.filter([](const SentDatagram& passage) { return carries<swim::User>(passage.packet); });
     for (HostId host = 0; host < 4; ++host) {
-        sim.block(host, 4, Traffic::Streams);  // an exchange may be due at once
+        sim.block(host, 4, Traffic::Streams);  // a push/pull may be due immediately
     }
     REQUIRE(sim.user_event(0, "deploy", "v1"));
     sim.run_for(1s);
-    CHECK(told(sim, 4, "deploy") == 0);
+    CHECK(times_delivered(sim, 4, "deploy") == 0);
     sim.heal();
     CHECK(sim.run_until([&] { return all_told(sim, "deploy"); }, repair));
     sim.run_for(repair);
     check_told_once(sim, "deploy");
 }
 
-TEST_CASE("a new member is not told of what happened before it joined") {
+TEST_CASE("User events: a new member receives none from before its join") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
     sim.start(4);
@@ -340,12 +340,12 @@ TEST_CASE("a new member is not told of what happened before it joined") {
     REQUIRE(sim.user_event(0, "after", ""));
     sim.run_for(repair);
     for (const HostId host : {HostId{4}, seeded, fetched}) {
-        CHECK(told(sim, host, "before") == 0);
-        CHECK(told(sim, host, "after") == 1);
+        CHECK(times_delivered(sim, host, "before") == 0);
+        CHECK(times_delivered(sim, host, "after") == 1);
     }
 }
 
-TEST_CASE("nor is one that has met nobody in its earlier life, or comes back with an empty disk") {
+TEST_CASE("User events: a restart without saved peers or with an empty disk replays none") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Options options = lan();
     options.disks = true;
@@ -356,24 +356,24 @@ TEST_CASE("nor is one that has met nobody in its earlier life, or comes back wit
     const HostId newcomer = sim.add();
     sim.boot(newcomer);
     sim.run_for(10s);
-    sim.set_seeds(newcomer, {0});  // the first start had none
+    sim.set_seeds(newcomer, {0});  // the first run had no seeds
     sim.restart(newcomer);
     sim.settle(repair);
-    CHECK(told(sim, newcomer, "before") == 0);
-    // The others look for who has failed: nobody joins.
+    CHECK(times_delivered(sim, newcomer, "before") == 0);
+    // The others reconnect to the failed member, so there is no join.
     sim.kill(3);
     REQUIRE(sim.run_until([&] { return sim.all_see(3, Status::Failed); }, 1min));
     sim.copy_disk(sim.add(), 3);
-    const std::size_t heard = told(sim, 3, "before");
+    const std::size_t heard = times_delivered(sim, 3, "before");
     sim.boot(3);
     sim.settle(3min);
-    CHECK(told(sim, 3, "before") == heard);
+    CHECK(times_delivered(sim, 3, "before") == heard);
 }
 
-TEST_CASE("a member that remembers its earlier life is told what happened between the two, once") {
+TEST_CASE("User events: a member with a snapshot receives those from its downtime once") {
     const auto seed = GENERATE(from_range(seeds(3)));
     const bool has_seeds = GENERATE(true, false);
-    const Duration look_up = GENERATE(0ms, 20ms, 5s);  // an address is no name: it takes no time
+    const Duration look_up = GENERATE(0ms, 20ms, 5s);  // 0 for a literal address
     CAPTURE(has_seeds, look_up.count());
     Options options = lan();
     options.disks = true;
@@ -397,7 +397,7 @@ TEST_CASE("a member that remembers its earlier life is told what happened betwee
     check_told_once(sim, "between");
 }
 
-TEST_CASE("a member that is killed at once after an event is not told of it again") {
+TEST_CASE("User events: one received just before a kill is not delivered again") {
     for (const std::uint64_t seed : seeds(5)) {
         CAPTURE(seed);
         Options options = lan();
@@ -407,12 +407,12 @@ TEST_CASE("a member that is killed at once after an event is not told of it agai
         sim.run_for(repair);
         for (const char* name : {"first", "second", "third"}) {
             REQUIRE(sim.user_event(1, name, ""));
-            while (told(sim, 3, name) == 0) {
+            while (times_delivered(sim, 3, name) == 0) {
                 sim.run_for(10ms);
             }
             sim.restart(3);
             sim.run_for(
-                100ms);  // long enough to hear from the others, and too short to write again
+                100ms);  // long enough to receive from the others, but too short for another write
         }
         sim.run_for(repair);
         check_told_once(sim, "first");
@@ -421,9 +421,8 @@ TEST_CASE("a member that is killed at once after an event is not told of it agai
     }
 }
 
-TEST_CASE(
-    "an event that is held back while its agent is restarted is told in the next life, once") {
-    const bool later = GENERATE(false, true);  // one that is told at once comes after it
+TEST_CASE("User events: one that is pending during a restart is delivered once afterwards") {
+    const bool later = GENERATE(false, true);  // whether an uncoalesced event follows
     CAPTURE(later);
     for (const std::uint64_t seed : seeds(10)) {
         Options options = lan();
@@ -435,7 +434,7 @@ TEST_CASE(
             REQUIRE(sim.user_event(2, "other", ""));
         }
         sim.run_for(900ms);
-        REQUIRE(told(sim, 3, "deploy") == 0);
+        REQUIRE(times_delivered(sim, 3, "deploy") == 0);
         sim.restart(3);
         sim.run_for(repair);
         check_told_once(sim, "deploy");
@@ -445,8 +444,9 @@ TEST_CASE(
     }
 }
 
-TEST_CASE("a burst that may be coalesced is told as its last event") {
-    // Not by an exchange, which does not say that it may be: so, here and there, as it was.
+TEST_CASE("User events: a coalesced burst is delivered as its last event") {
+    // Push/pull does not carry the coalesce flag, so a few members may deliver the events
+    // uncoalesced.
     std::size_t once = 0;
     const auto run = seeds(3);
     for (const std::uint64_t seed : run) {
@@ -459,8 +459,8 @@ TEST_CASE("a burst that may be coalesced is told as its last event") {
         sim.run_for(10s);
         for (HostId host = 0; host < 6; ++host) {
             CAPTURE(host);
-            REQUIRE(told(sim, host, "deploy") >= 1);
-            once += one_if(told(sim, host, "deploy") == 1 &&
+            REQUIRE(times_delivered(sim, host, "deploy") >= 1);
+            once += one_if(times_delivered(sim, host, "deploy") == 1 &&
                            sim.host(host).user_events.back().payload == "v4");
         }
     }
@@ -484,7 +484,7 @@ TEST_CASE("User events: each member gossips an event four times, and sends more 
             return one_is_missed && sent.to == HostId{8};
         }
         if (sent.to && carries_event(sent.packet, "deploy")) {
-            CHECK(told(sim, *sent.to, "deploy") == 0);
+            CHECK(times_delivered(sim, *sent.to, "deploy") == 0);
             ++repaired;
         }
         return false;

@@ -1,4 +1,4 @@
-// How news spreads: at once, within its budget, and in spite of everything.
+// Updates spread promptly, within the retransmit limit and despite faults.
 #include <map>
 
 #include "swim/formulas.h"
@@ -9,7 +9,7 @@
 namespace muster::sim {
 namespace {
 
-// How long until `share` of the others know the tags that n0 sets now.
+// Sets tags on n0, and returns the time until `share` of the other members have them.
 Duration spread(Sim& sim, std::size_t count, const Bytes& value) {
     const TimePoint begin = sim.now();
     sim.set_tags(0, {{"turn", value}});
@@ -26,7 +26,7 @@ Duration spread(Sim& sim, std::size_t count, const Bytes& value) {
     return sim.now() - begin;
 }
 
-TEST_CASE("news reaches most members long before the next tick of gossip, and all soon after") {
+TEST_CASE("Gossip: an update reaches most members before the next tick, and all soon after") {
     const bool at_once = GENERATE(true, false);
     CAPTURE(at_once);
     Options options = lan();
@@ -51,7 +51,7 @@ TEST_CASE("news reaches most members long before the next tick of gossip, and al
     }
 }
 
-TEST_CASE("no member sends a piece of news more often than its limit") {
+TEST_CASE("Gossip: no member exceeds the retransmit limit for an update") {
     const auto seed = GENERATE(from_range(seeds(3)));
     const std::size_t n = GENERATE(std::size_t{5}, std::size_t{9}, std::size_t{20});
     CAPTURE(n);
@@ -80,8 +80,8 @@ TEST_CASE("no member sends a piece of news more often than its limit") {
     }
 }
 
-TEST_CASE("S1 a receiver that loses everything for a moment learns by gossip all the same") {
-    // All copies in the first moments, and this would hold for none of the seeds.
+TEST_CASE("Gossip: an update reaches a receiver that briefly loses all packets (S1)") {
+    // If all copies were sent immediately, this would fail for every seed.
     std::size_t learned = 0;
     const auto run = seeds(40);
     for (const std::uint64_t seed : run) {
@@ -101,7 +101,7 @@ TEST_CASE("S1 a receiver that loses everything for a moment learns by gossip all
     CHECK(learned * 10 >= run.size() * 8);
 }
 
-TEST_CASE("S1 a receiver that is stopped for 200 ms does not miss all copies") {
+TEST_CASE("Gossip: a receiver that is paused for 200 ms does not miss all copies (S1)") {
     std::size_t learned = 0;
     const auto run = seeds(20);
     for (const std::uint64_t seed : run) {
@@ -120,8 +120,8 @@ TEST_CASE("S1 a receiver that is stopped for 200 ms does not miss all copies") {
     CHECK(learned * 10 >= run.size() * 9);
 }
 
-TEST_CASE("S7 a refutation never waits for a disk ticket") {
-    // The world answers no ticket at all, as a disk that is stuck.
+TEST_CASE("Gossip: a refutation never waits for a disk write (S7)") {
+    // The world completes no write, like a stuck disk.
     Sim sim{1};
     sim.start(5);
     std::optional<TimePoint> refuted;
@@ -142,7 +142,7 @@ TEST_CASE("S7 a refutation never waits for a disk ticket") {
     CHECK(*refuted - accused <= 1ms);
 }
 
-TEST_CASE("changed tags reach all, whatever they become") {
+TEST_CASE("Gossip: every tag change reaches all members") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
     sim.start(8);
@@ -153,14 +153,14 @@ TEST_CASE("changed tags reach all, whatever they become") {
     sim.set_tags(3, {});
     sim.settle(repair);
     CHECK(sim.count(3, MemberEvent::Kind::Update) == 16);
-    // What does not fit is refused, and changes nothing.
+    // Oversized tags are rejected and change nothing.
     const std::uint32_t before = sim.node(3).incarnation();
     CHECK_FALSE(sim.set_tags(3, {{"k", Bytes(600, 'x')}}).has_value());
     CHECK(sim.node(3).incarnation() == before);
     CHECK(sim.node(3).tags().empty());
 }
 
-TEST_CASE("push/pull alone makes all members agree when all gossip is lost") {
+TEST_CASE("Gossip: push/pull alone converges when all gossip is lost") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
     sim.start(8);
@@ -175,7 +175,7 @@ TEST_CASE("push/pull alone makes all members agree when all gossip is lost") {
     CHECK(sim.count(Status::Failed) == 0);
 }
 
-TEST_CASE("duplicated and reordered packets change nothing") {
+TEST_CASE("Gossip: duplicated and reordered packets have no effect") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
     sim.start(8);
@@ -196,7 +196,7 @@ TEST_CASE("duplicated and reordered packets change nothing") {
     CHECK(sim.count(Status::Failed) == 0);
 }
 
-TEST_CASE("streams that break in the middle only delay agreement") {
+TEST_CASE("Gossip: broken streams only delay convergence") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
     sim.start(6);
@@ -206,7 +206,7 @@ TEST_CASE("streams that break in the middle only delay agreement") {
     sim.settle(15min);
 }
 
-TEST_CASE("a host that handles each message late is no reason to declare anybody failed") {
+TEST_CASE("Gossip: a host that handles every message late causes no failure reports") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
     sim.start(8);

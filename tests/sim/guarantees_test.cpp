@@ -1,4 +1,4 @@
-// What a cluster promises: kept in ordinary runs, and each noticed when it is broken on purpose.
+// The cluster's guarantees hold in normal runs, and each deliberate violation is detected.
 #include "agent/sim/guarantees.h"
 
 #include "agent/sim/bounds.h"
@@ -15,7 +15,7 @@ bool mentions(const Sentences& sentences, const std::string& words) {
     return !sentences.empty() && sentences.front().find(words) != std::string::npos;
 }
 
-TEST_CASE("an ordinary cluster keeps its promises through a death and a partition") {
+TEST_CASE("Guarantees: a normal cluster meets them through a crash and a partition") {
     for (const std::uint64_t seed : seeds(4)) {
         Sim sim{seed};
         Guarantees promises(sim, lan().node.swim);
@@ -36,7 +36,7 @@ TEST_CASE("an ordinary cluster keeps its promises through a death and a partitio
     }
 }
 
-TEST_CASE("members that do not probe break completeness, and that is noticed, for each pair once") {
+TEST_CASE("Guarantees: disabled probes violate completeness, once for each pair of members") {
     Sim sim{1};
     Guarantees promises(sim, lan().node.swim);
     for (int i = 0; i < 3; ++i) {
@@ -58,7 +58,7 @@ TEST_CASE("members that do not probe break completeness, and that is noticed, fo
     CHECK(mentions(promises.broken(), "holds n2 for alive still"));
 }
 
-TEST_CASE("a member that is cut off in secret breaks accuracy, unless it is excused") {
+TEST_CASE("Guarantees: an undeclared isolation violates accuracy unless the host is exempt") {
     const bool excused = GENERATE(false, true);
     Sim sim{1};
     Guarantees promises(sim, lan().node.swim);
@@ -66,7 +66,7 @@ TEST_CASE("a member that is cut off in secret breaks accuracy, unless it is excu
     promises.expect_accuracy();
     if (excused) {
         for (HostId host = 0; host < sim.size(); ++host) {
-            promises.exempt(host);  // it cannot be heard, so it hears no answers, and accuses all
+            promises.exempt(host);  // its probes are lost, so it suspects every member
         }
     }
     sim.filter([](const SentDatagram& passage) { return passage.from == 1; });
@@ -81,7 +81,7 @@ TEST_CASE("a member that is cut off in secret breaks accuracy, unless it is excu
     }
 }
 
-TEST_CASE("a partition that never heals breaks convergence, and only after the bound") {
+TEST_CASE("Guarantees: a permanent partition violates convergence only after the bound") {
     Sim sim{1};
     Guarantees promises(sim, lan().node.swim);
     sim.start(4);
@@ -96,7 +96,7 @@ TEST_CASE("a partition that never heals breaks convergence, and only after the b
     CHECK_FALSE(promises.agreed_after().has_value());
 }
 
-TEST_CASE("large clusters are looked at as well: what only a walk can find is found") {
+TEST_CASE("Guarantees: a violation that needs a full scan is found in a large cluster too") {
     Options options = lan();
     options.keep_events = false;
     Sim sim{1, options};
@@ -109,7 +109,7 @@ TEST_CASE("large clusters are looked at as well: what only a walk can find is fo
     }
     sim.run_for(20s);
     CHECK(invariants.broken().empty());
-    // A member that nobody has ever heard of, by a datagram out of nowhere: one name too many.
+    // An injected datagram announces a member that does not exist.
     Bytes packet;
     swim::encode(swim::Alive{.incarnation = 1,
                              .node = "ghost",

@@ -5,9 +5,8 @@
 namespace muster::sim {
 namespace {
 
-TEST_CASE(
-    "a partition heals by itself, shorter and longer than anything is remembered on the wire") {
-    // Gossip to the dead ends after 30 s; a failed member is reported, here, for 10 minutes.
+TEST_CASE("Healing: a partition heals both before and after its members are reaped") {
+    // Gossip to the dead ends after 30 s. In this test, a failed member is listed for 10 minutes.
     const auto [length, bound] = GENERATE(table<Duration, Duration>({
         {3s, 30s},
         {20s, 90s},
@@ -37,7 +36,7 @@ TEST_CASE(
     CHECK_THAT(invariants.broken(), Catch::Equals(std::vector<std::string>{}));
 }
 
-TEST_CASE("two halves of a larger cluster are one again within seconds") {
+TEST_CASE("Healing: two halves of a larger cluster merge within seconds") {
     const auto seed = GENERATE(from_range(seeds(5)));
     Sim sim{seed};
     sim.start(30);
@@ -48,7 +47,8 @@ TEST_CASE("two halves of a larger cluster are one again within seconds") {
     sim.partition(one, other);
     sim.run_for(1min);
     sim.heal();
-    // Fifteen returned at each, whose news was sent eight times: whom it missed is tried again.
+    // Each member sees fifteen return, and each update is sent eight times. Members that it missed
+    // are retried.
     sim.run_for(8s);
     for (HostId host = 0; host < 30; ++host) {
         INFO(sim.name(host));
@@ -56,7 +56,7 @@ TEST_CASE("two halves of a larger cluster are one again within seconds") {
     }
 }
 
-TEST_CASE("a partition of two halves of one member each heals, too") {
+TEST_CASE("Healing: a partition of a two-member cluster heals") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
     sim.start(2);
@@ -68,7 +68,7 @@ TEST_CASE("a partition of two halves of one member each heals, too") {
     sim.settle(15min);
 }
 
-TEST_CASE("S2 a kept dead entry does not accuse the next life of its member") {
+TEST_CASE("Healing: a retained dead entry casts no suspicion on the restarted member (S2)") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
     sim.start(5);
@@ -84,7 +84,7 @@ TEST_CASE("S2 a kept dead entry does not accuse the next life of its member") {
     const TimePoint restarted = sim.now();
     sim.join(4, {0});
     sim.settle(repair);
-    // Reaped on the wire: the name was free.
+    // SWIM had reaped the member, so the name was free.
     CHECK(sim.sees(0, 4).incarnation == 1);
     sim.run_for(5min);
     CHECK(sim.sees(0, 4).incarnation == 1);
@@ -99,14 +99,14 @@ TEST_CASE("S2 a kept dead entry does not accuse the next life of its member") {
     }
 }
 
-TEST_CASE("S6 a host that was stopped reads its sockets before its timers, and accuses nobody") {
+TEST_CASE("Healing: a resumed host reads its sockets before its timers and suspects none (S6)") {
     const auto seed = GENERATE(from_range(seeds(8)));
     const Duration stopped = GENERATE(600ms, 3s, 40s);
     CAPTURE(stopped.count());
     Sim sim{seed};
     sim.start(5);
     sim.run_for(Random(seed).below(Duration(1s)));
-    // A suspicion runs when it stops; the refutation waits in its socket.
+    // The host is paused during a suspicion, and the refutation waits in its socket.
     const TimePoint stop = sim.now();
     sim.pause(0);
     sim.run_for(stopped);

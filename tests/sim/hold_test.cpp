@@ -28,7 +28,7 @@ std::optional<HoldReason> hold_reason(const Sim& sim, HostId observer, HostId su
     return sim.node(observer).member(sim.name(subject))->hold_reason;
 }
 
-TEST_CASE("holds: restarts do not count as refutations") {
+TEST_CASE("Holds: restarts do not count as refutations") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed, saving_snapshots()};
     sim.start(4);
@@ -43,7 +43,7 @@ TEST_CASE("holds: restarts do not count as refutations") {
     CHECK(sim.run_until([&] { return sim.all_see(3, Status::Alive); }, 5s));
 }
 
-TEST_CASE("holds: a crash loop is named, and released within a minute of its last start") {
+TEST_CASE("Holds: a crash loop is named, and released within a minute of its last start") {
     const auto seed = GENERATE(from_range(seeds(3)));
     const bool detected = GENERATE(false, true);  // whether each crash is detected as a failure
     const Duration hold_time = GENERATE(Duration(30s), Duration(5min));
@@ -66,7 +66,7 @@ TEST_CASE("holds: a crash loop is named, and released within a minute of its las
     CHECK(sim.run_until([&] { return sim.all_see(3, Status::Alive); }, 60s - 1500ms));
 }
 
-TEST_CASE("holds: repeated joins without a restart are not a crash loop") {
+TEST_CASE("Holds: repeated joins without a restart are not a crash loop") {
     Sim sim{GENERATE(from_range(seeds(2)))};
     sim.start(4);
     for (int i = 0; i < 20; ++i) {
@@ -80,7 +80,7 @@ bool is_in_own_ring(const Sim& sim, HostId host) {
     return sim.node(host).rings().all().front().in_use()->find(sim.name(host)) != ring::no_rank;
 }
 
-TEST_CASE("holds: a paused member is back within 3 s, unless it keeps pausing") {
+TEST_CASE("Holds: a paused member is back within 3 s, unless it keeps pausing") {
     const auto seed = GENERATE(from_range(seeds(2)));
     const std::size_t size = GENERATE(2U, 3U, 8U);
     const bool suspends = GENERATE(false, true);  // a suspended machine loses its packets
@@ -105,7 +105,7 @@ TEST_CASE("holds: a paused member is back within 3 s, unless it keeps pausing") 
     CHECK(is_back_after_pause());
 }
 
-TEST_CASE("holds: a pause does not end a hold that began before it") {
+TEST_CASE("Holds: a pause does not end a hold that began before it") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Options options = lan();
     options.node.cluster.hold_time = 2min;
@@ -120,7 +120,7 @@ TEST_CASE("holds: a pause does not end a hold that began before it") {
     CHECK(sim.sees(0, 2, Status::Failed));
 }
 
-TEST_CASE("holds: a held-out member finds out, and leaves its own ring until it is released") {
+TEST_CASE("Holds: a held-out member finds out, and leaves its own ring until it is released") {
     const auto seed = GENERATE(from_range(seeds(3)));
     const std::size_t size = GENERATE(3U, 12U);
     CAPTURE(size);
@@ -143,7 +143,7 @@ TEST_CASE("holds: a held-out member finds out, and leaves its own ring until it 
     CHECK(is_in_own_ring(sim, 2));
 }
 
-TEST_CASE("holds: a member with a bad link finds out, and misleads no healthy member") {
+TEST_CASE("Holds: a member with a bad link finds out, and misleads no healthy member") {
     const auto seed = GENERATE(from_range(seeds(2)));
     const std::size_t size = GENERATE(3U, 12U);
     const bool inbound = GENERATE(false, true);
@@ -163,7 +163,7 @@ TEST_CASE("holds: a member with a bad link finds out, and misleads no healthy me
     CHECK_FALSE(misled);
 }
 
-TEST_CASE("holds: equal sides of a healed partition both keep their keys") {
+TEST_CASE("Holds: equal sides of a healed partition both keep their keys") {
     const auto seed = GENERATE(from_range(seeds(3)));
     const bool pairs = GENERATE(false, true);
     Sim sim{seed};
@@ -178,7 +178,7 @@ TEST_CASE("holds: equal sides of a healed partition both keep their keys") {
     CHECK_FALSE(gave_up);
 }
 
-TEST_CASE("holds: a release on any agent ends the hold on all") {
+TEST_CASE("Holds: a release on any agent ends the hold on all") {
     const auto seed = GENERATE(from_range(seeds(3)));
     const HostId operator_host = GENERATE(0U, 7U);
     CAPTURE(operator_host);

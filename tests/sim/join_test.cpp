@@ -1,11 +1,11 @@
-// Members find each other: joins in every direction, seeds, and what must never be joined.
+// Joins in every direction, seeds, and clusters that must not merge.
 #include "swim/wire/codec.h"
 #include "tests/sim/sim.h"
 
 namespace muster::sim {
 namespace {
 
-TEST_CASE("members that join in either direction, in a chain or all at once all see each other") {
+TEST_CASE("Joins: members converge after joining in either direction, in a chain or at once") {
     const auto seed = GENERATE(from_range(seeds(3)));
     const HostId count = GENERATE(2U, 3U, 8U);
     const std::string way = GENERATE("all to the first", "the first to all", "a chain");
@@ -31,7 +31,7 @@ TEST_CASE("members that join in either direction, in a chain or all at once all 
     }
 }
 
-TEST_CASE("a hundred that join one seed together know each other before gossip has told them") {
+TEST_CASE("Joins: 100 members that join one seed together know each other ahead of gossip") {
     const auto seed = GENERATE(from_range(seeds(2)));
     constexpr HostId count = 100;
     Sim sim{seed};
@@ -47,7 +47,7 @@ TEST_CASE("a hundred that join one seed together know each other before gossip h
     }
 }
 
-TEST_CASE("a join ends with how many members were reached, and why the others were not") {
+TEST_CASE("Joins: the result has the number of members reached and the errors for the rest") {
     Sim sim{1};
     sim.start(3);
     const HostId newcomer = sim.add();
@@ -64,7 +64,7 @@ TEST_CASE("a join ends with how many members were reached, and why the others we
     CHECK_THAT(done->failures[0].error, Catch::Contains("connection refused"));
 }
 
-TEST_CASE("a join of unreachable members fails within the stream's deadline") {
+TEST_CASE("Joins: joining unreachable members fails within the stream timeout") {
     Sim sim{1};
     sim.start(2);
     const HostId newcomer = sim.add();
@@ -80,7 +80,7 @@ TEST_CASE("a join of unreachable members fails within the stream's deadline") {
     CHECK(sim.node(newcomer).member_count() == 1);
 }
 
-TEST_CASE("a join that reaches only itself fails, whatever address leads there") {
+TEST_CASE("Joins: a join that reaches only the node itself fails, at any of its addresses") {
     Sim sim{1};
     const HostId host = sim.add();
     const Endpoint alias = sim.add_address(host);
@@ -101,7 +101,7 @@ TEST_CASE("a join that reaches only itself fails, whatever address leads there")
     sim.settle(repair);
 }
 
-TEST_CASE("two hosts of one name that meet are told what is wrong") {
+TEST_CASE("Joins: a join between two hosts with the same name reports the conflict") {
     Sim sim{1};
     const HostId first = sim.add();
     const HostId second = sim.add();
@@ -115,7 +115,7 @@ TEST_CASE("two hosts of one name that meet are told what is wrong") {
                Catch::Contains("the agent at that address has this agent's name"));
 }
 
-TEST_CASE("a second host that claims a name changes nothing, and is reported") {
+TEST_CASE("Joins: a second host that claims a name is reported and changes nothing") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
     sim.start(4);
@@ -138,13 +138,13 @@ TEST_CASE("a second host that claims a name changes nothing, and is reported") {
     CHECK(sim.host(0).conflicts[0].other == sim.endpoint(impostor));
 }
 
-TEST_CASE("S4 the recycled address of a failed member never merges a foreign cluster") {
+TEST_CASE("Joins: a failed member's reused address never merges a foreign cluster (S4)") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
     sim.start(3);
     const HostId lost = 2;
     sim.kill(lost);
-    // Gossip to the dead ends, and the wire tables forget it; only the address book remembers.
+    // Gossip to the dead ends and SWIM reaps the member. Only the reconnect list still has it.
     sim.run_for(3min);
 
     const HostId foreign = sim.add();
@@ -172,7 +172,7 @@ TEST_CASE("S4 the recycled address of a failed member never merges a foreign clu
     CHECK(sim.node(foreign_peer).member_count() == 2);
 }
 
-TEST_CASE("seeds that do not answer yet are resolved and tried again until a member is reached") {
+TEST_CASE("Joins: silent seeds are resolved and retried until a member is reached") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
     const HostId first = sim.add();
@@ -187,8 +187,8 @@ TEST_CASE("seeds that do not answer yet are resolved and tried again until a mem
     sim.settle(repair);
 }
 
-// Each half reaches one of the seeds, and misses nobody: it has never known the others.
-TEST_CASE("halves that start apart, each with a seed of its own, become one cluster") {
+// Each half reaches one seed. It has never seen the other half, so it has no missing members.
+TEST_CASE("Joins: halves that start partitioned, each with its own seed, merge") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
     for (int i = 0; i < 6; ++i) {
@@ -204,7 +204,7 @@ TEST_CASE("halves that start apart, each with a seed of its own, become one clus
     sim.settle(10min);
 }
 
-TEST_CASE("seeds are resolved again while fewer are alive than remembered, and then no more") {
+TEST_CASE("Joins: seeds are resolved again only while known members are missing") {
     const auto seed = GENERATE(from_range(seeds(1)));
     Options options = lan();
     options.node.cluster.retry_max = 10min;
@@ -325,7 +325,7 @@ TEST_CASE("JoinCoordinator: the last survivor serves its view after a bounded wa
     CHECK(sim.node(0).has_joined());
 }
 
-TEST_CASE("a label keeps clusters apart") {
+TEST_CASE("Joins: clusters with different labels stay separate") {
     Options options = lan();
     options.label = "blue";
     Sim sim{1, options};

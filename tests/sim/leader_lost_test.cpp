@@ -1,4 +1,4 @@
-// Voters that move, and hosts that have lost all voters: who leads then, and who does not think so.
+// Leadership when voters change address, and when a host loses contact with all voters.
 #include "tests/sim/voters.h"
 
 namespace muster::sim {
@@ -10,8 +10,8 @@ Options with_disks() {
     return options;
 }
 
-// It does not stand, so it speaks only when it is asked.
-TEST_CASE("a voter of priority 0 that comes back at another address is asked there") {
+// This voter never campaigns, so it only sends responses.
+TEST_CASE("Leader: a voter with priority 0 is contacted at its new address") {
     for (const std::uint64_t seed : seeds(5)) {
         Sim sim{seed, with_disks()};
         const HostId witness = 2;
@@ -32,7 +32,7 @@ TEST_CASE("a voter of priority 0 that comes back at another address is asked the
     }
 }
 
-TEST_CASE("F20: a member that is cut off from all voters does not lead, however long that lasts") {
+TEST_CASE("Leader: a member that is cut off from all voters never leads (F20)") {
     const std::string then = GENERATE("is restarted", "forgets them");
     CAPTURE(then);
     Options options = with_disks();

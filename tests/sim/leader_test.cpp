@@ -1,4 +1,4 @@
-// Whole nodes that elect a leader: over SWIM's user messages, with gossip's view as hints.
+// Leader election on whole nodes, over SWIM user messages and with the member list as hints.
 #include "tests/sim/voters.h"
 
 namespace muster::sim {
@@ -11,7 +11,7 @@ using election::Reply;
 using election::Term;
 using election::TokenVerdict;
 
-// One that may become a voter, and has been there long enough.
+// Adds a spare, and waits until it is eligible to become a voter.
 HostId add_spare(Sim& sim, HostId leader) {
     const HostId spare = sim.add();
     sim.config(spare).election->config.candidate = true;
@@ -21,7 +21,7 @@ HostId add_spare(Sim& sim, HostId leader) {
     return spare;
 }
 
-TEST_CASE("three voters found a cluster and elect one leader, and all know it") {
+TEST_CASE("Leader: three voters bootstrap and elect one leader that all members know") {
     for (const std::uint64_t seed : seeds(10)) {
         Sim sim{seed, musterds()};
         Election election(sim, 5, 3);
@@ -31,7 +31,7 @@ TEST_CASE("three voters found a cluster and elect one leader, and all know it") 
         CHECK(own.term >= 1U);
         CHECK(own.lease_ms > 0);
         CHECK(own.voters.size() == 3);
-        // The other voters follow; who does not vote has heard the event, and asked.
+        // The other voters follow the leader. Non-voters receive the event and query a voter.
         sim.run_for(10s);
         for (HostId host = 0; host < 5; ++host) {
             election.ask(host, election::QueryLeader{});
@@ -52,7 +52,7 @@ TEST_CASE("three voters found a cluster and elect one leader, and all know it") 
     }
 }
 
-TEST_CASE("without voters a member that is drained leads only while all others are, too") {
+TEST_CASE("Leader: without voters, a drained member leads only if all are drained") {
     Sim sim{1, musterds()};
     const Election election(sim, 3, 0);
     sim.settle(repair);
@@ -71,7 +71,7 @@ TEST_CASE("without voters a member that is drained leads only while all others a
     CHECK(leader() == sim.name(2));
 }
 
-TEST_CASE("a leader that is killed is followed by another in a greater term") {
+TEST_CASE("Leader: a killed leader is replaced in a higher term") {
     for (const std::uint64_t seed : seeds(10)) {
         Sim sim{seed, musterds()};
         Election election(sim, 3, 3);
@@ -85,11 +85,11 @@ TEST_CASE("a leader that is killed is followed by another in a greater term") {
         sim.run_for(30s);
         CHECK(election.leader());
         election.check();
-        CHECK(election.tenures() == 2);  // who returns does not disturb
+        CHECK(election.tenures() == 2);  // the returning voter causes no election
     }
 }
 
-TEST_CASE("a leader that is cut off gives way, and does not raise the term when it returns") {
+TEST_CASE("Leader: an isolated leader steps down and does not raise the term on its return") {
     for (const std::uint64_t seed : seeds(10)) {
         Sim sim{seed, musterds()};
         Election election(sim, 3, 3);
@@ -110,7 +110,7 @@ TEST_CASE("a leader that is cut off gives way, and does not raise the term when 
     }
 }
 
-TEST_CASE("all voters are killed and restarted: the cluster and its terms go on") {
+TEST_CASE("Leader: the cluster and its terms survive a restart of all voters") {
     for (const std::uint64_t seed : seeds(10)) {
         Sim sim{seed, musterds()};
         Election election(sim, 3, 3);
@@ -128,7 +128,7 @@ TEST_CASE("all voters are killed and restarted: the cluster and its terms go on"
     }
 }
 
-TEST_CASE("a leader hands over at once, when asked to and when it leaves") {
+TEST_CASE("Leader: leadership is transferred immediately on request and on a leave") {
     for (const std::uint64_t seed : seeds(10)) {
         Sim sim{seed, musterds()};
         Election election(sim, 3, 3);
@@ -143,12 +143,12 @@ TEST_CASE("a leader hands over at once, when asked to and when it leaves") {
         sim.run_for(2s);
         sim.leave(target);
         REQUIRE(sim.run_until([&] { return election.leader() && election.leader() != target; },
-                              1s));  // its lease alone would last longer
+                              1s));  // shorter than the lease
         election.check();
     }
 }
 
-TEST_CASE("a holder is waited for: no other host leads while it may act") {
+TEST_CASE("Leader: no other host leads while a holder's lease is valid") {
     for (const std::uint64_t seed : seeds(10)) {
         Sim sim{seed, musterds()};
         Election election(sim, 3, 3);
@@ -163,12 +163,12 @@ TEST_CASE("a holder is waited for: no other host leads while it may act") {
         CHECK(refused.gives_up);
         CHECK_FALSE(refused.error.empty());
         REQUIRE(sim.run_until([&] { return election.leader().has_value(); }, 10s));
-        CHECK(sim.now() >= end - 20ms);  // of its clock: within the drift that is allowed
+        CHECK(sim.now() >= end - 20ms);  // allows for clock drift
         election.check();
     }
 }
 
-TEST_CASE("a name whose holder vanished is refused with what frees it, while another one acts") {
+TEST_CASE("Leader: a vanished holder's name is refused with a hint while another is active") {
     Sim sim{7, musterds()};
     Election election(sim, 3, 3);
     const HostId leader = election.elect();
@@ -194,7 +194,7 @@ TEST_CASE("a name whose holder vanished is refused with what frees it, while ano
     CHECK(election.ask(next, election::Hold{3, "job", false, false}).error.empty());
 }
 
-TEST_CASE("a leader that is told twice to leave hands over all the same") {
+TEST_CASE("Leader: a repeated leave request still transfers leadership") {
     for (const std::uint64_t seed : seeds(5)) {
         Sim sim{seed, musterds()};
         Election election(sim, 3, 3);
@@ -216,7 +216,7 @@ TEST_CASE("a leader that is told twice to leave hands over all the same") {
     }
 }
 
-TEST_CASE("a leader that is drained goes on while nobody else can lead") {
+TEST_CASE("Leader: a drained leader stays while no other voter can lead") {
     Sim sim{4, musterds()};
     Election election(sim, 3, 3);
     const HostId leader = election.elect();
@@ -237,13 +237,13 @@ TEST_CASE("a leader that is drained goes on while nobody else can lead") {
     sim.run_for(60s);
     CHECK(election.leader() == leader);
     CHECK(election.tenures() == tenures);
-    // Until one can.
+    // It hands over once another voter can lead.
     sim.drain(others.back(), std::nullopt);
     REQUIRE(sim.run_until([&] { return election.leader() == others.back(); }, 20s));
     election.check();
 }
 
-TEST_CASE("whether a token is the newest is said by any voter, and by nobody without a leader") {
+TEST_CASE("Leader: any voter can check a token, but only while there is a leader") {
     Sim sim{7, musterds()};
     Election election(sim, 4, 3);
     const HostId leader = election.elect();
@@ -266,7 +266,7 @@ TEST_CASE("whether a token is the newest is said by any voter, and by nobody wit
     CHECK(election.ask(left, election::CheckToken{now}).verdict == TokenVerdict::Unknown);
 }
 
-TEST_CASE("voters are added, and one that is gone for good is replaced by a spare") {
+TEST_CASE("Leader: voters are added, and a spare replaces one that is permanently lost") {
     Sim sim{3, musterds()};
     Election election(sim, 3, 3);
     const HostId leader = election.elect();
@@ -277,7 +277,7 @@ TEST_CASE("voters are added, and one that is gone for good is replaced by a spar
     const HostId other = but(election.voters(), leader).front();
     REQUIRE(sim.run_until([&] { return sim.sees(leader, spare, Status::Alive); }, 20s));
     sim.run_for(15s);
-    // While there are as many as wanted, a spare stays one.
+    // A spare is not promoted while there are enough voters.
     CHECK(election.view(leader).voters.size() == 3);
     const Reply refused = election.ask(other, election::ChangeVoters{});
     CHECK(refused.not_leader);
@@ -296,12 +296,12 @@ TEST_CASE("voters are added, and one that is gone for good is replaced by a spar
     CHECK_FALSE(sim.node(other).election()->is_voter());
 }
 
-TEST_CASE("a spare that was pruned, and never heard of it, still takes a lost voter's place") {
+TEST_CASE("Leader: a spare that missed its own prune still replaces a lost voter") {
     Sim sim{5, musterds()};
     Election election(sim, 3, 3);
     const HostId leader = election.elect();
     const HostId spare = add_spare(sim, leader);
-    // Neither the prune nor an objection to it passes; its probes do.
+    // Drop the prune and its refutation, but not the spare's probes.
     sim.filter([&](const SentDatagram& passage) {
         return (passage.from == spare || passage.to == spare) &&
                carries<swim::User>(passage.packet);
@@ -323,7 +323,7 @@ TEST_CASE("a spare that was pruned, and never heard of it, still takes a lost vo
     CHECK(sim.run_until([&] { return sim.node(spare).election()->is_voter(); }, 1min));
 }
 
-TEST_CASE("a dead voter that is made to leave gives its place to a spare, pruned or not") {
+TEST_CASE("Leader: a spare replaces a dead voter after a force-leave, pruned or not") {
     const bool prune = GENERATE(true, false);
     const bool at_leader = GENERATE(true, false);
     CAPTURE(prune, at_leader);
@@ -342,8 +342,7 @@ TEST_CASE("a dead voter that is made to leave gives its place to a spare, pruned
     }
 }
 
-TEST_CASE(
-    "a spare that comes back at another address is asked there, and takes a lost voter's place") {
+TEST_CASE("Leader: a spare that returns at a new address replaces a lost voter") {
     for (const std::uint64_t seed : seeds(2)) {
         Options options = musterds();
         options.disks = true;
@@ -366,7 +365,7 @@ TEST_CASE(
 }
 
 // It is reported failed, and then left, as after a forced leave.
-TEST_CASE("a voter that is held out and leaves keeps its vote") {
+TEST_CASE("Leader: a held-out voter that leaves keeps its vote") {
     for (const std::uint64_t seed : seeds(5)) {
         Sim sim{seed, musterds()};
         Election election(sim, 3, 3);
@@ -385,8 +384,8 @@ TEST_CASE("a voter that is held out and leaves keeps its vote") {
     }
 }
 
-// Who was down meanwhile learns of it by an exchange of state: to him it had failed.
-TEST_CASE("a voter that was stopped while the next leader was down keeps its vote") {
+// A member that was down learns of the stop by push/pull, and sees it as a failure.
+TEST_CASE("Leader: a voter that was stopped while the next leader was down keeps its vote") {
     for (const std::uint64_t seed : seeds(5)) {
         Options options = musterds();
         options.disks = true;
@@ -413,7 +412,7 @@ TEST_CASE("a voter that was stopped while the next leader was down keeps its vot
     }
 }
 
-TEST_CASE("a majority that is lost for good is recovered, and the answer comes when it is stored") {
+TEST_CASE("Leader: a recovery from a lost majority replies once it is stored") {
     Sim sim{3, musterds()};
     Election election(sim, 5, 5);
     const HostId leader = election.elect();
@@ -437,7 +436,7 @@ TEST_CASE("a majority that is lost for good is recovered, and the answer comes w
     const LeaderStatus view = election.view(*election.leader());
     CHECK(view.voters.size() == 2);
     CHECK(*view.term > term + (1U << 20U));
-    // Who returns counts for nobody there, and learns of the new set.
+    // The old leader has no vote in the new set, and learns of that set when it returns.
     sim.boot(leader);
     sim.join(leader, {left[0]});
     REQUIRE(sim.run_until([&] { return !sim.node(leader).election()->is_voter(); }, 60s));
@@ -446,7 +445,7 @@ TEST_CASE("a majority that is lost for good is recovered, and the answer comes w
     election.check();
 }
 
-TEST_CASE("a disk that fails silences its voter, and no other") {
+TEST_CASE("Leader: a failing disk disables only its own voter") {
     Sim sim{5, musterds()};
     Election election(sim, 3, 3);
     const HostId leader = election.elect();
@@ -460,12 +459,11 @@ TEST_CASE("a disk that fails silences its voter, and no other") {
     sim.run_for(20s);
     CHECK(sim.node(leader).election()->write_failed());
     CHECK(election.leader() == other);
-    CHECK(sim.sees(other, leader, Status::Alive));  // membership goes on without its vote
+    CHECK(sim.sees(other, leader, Status::Alive));  // it is still a member
     election.check();
 }
 
-TEST_CASE(
-    "without voters the highest priority leads, then the lowest name, and nothing is fenced") {
+TEST_CASE("Leader: without voters, priority and then name decide, with no fencing") {
     Sim sim{1, musterds()};
     Election election(sim, 3, 0);
     sim.run_for(20s);
@@ -476,12 +474,12 @@ TEST_CASE(
         CHECK_FALSE(view.term);
         REQUIRE(view.leader);
         CHECK(*view.leader == sim.name(0));
-        CHECK(sim.node(host).election() == nullptr);  // it costs nothing where it is not used
+        CHECK(sim.node(host).election() == nullptr);  // no election state is allocated
     }
     CHECK_FALSE(election.ask(0, election::Hold{1, "job", false, false}).error.empty());
     CHECK(election.ask(0, election::Hold{1, "job", false, true}).error.empty());
     CHECK(election.ask(1, election::Hold{1, "job", false, true}).not_leader);
-    // Nor is there anything to give away, or anybody else to ask.
+    // There is also no leadership to transfer and no voter to query.
     for (const election::Request& wanted :
          {election::Request(election::Resign{}), election::Request(election::ChangeVoters{})}) {
         const election::Reply refused = election.ask(0, wanted);
@@ -492,8 +490,7 @@ TEST_CASE(
     REQUIRE(sim.run_until([&] { return election.view(1).self; }, 60s));
 }
 
-TEST_CASE(
-    "F20: where a voter was ever seen, a member without settings names no leader of its own") {
+TEST_CASE("Leader: an unconfigured member that ever saw a voter picks no leader itself (F20)") {
     Sim sim{2, musterds()};
     Election election(sim, 4, 3);
     const HostId leader = election.elect();
@@ -510,7 +507,7 @@ TEST_CASE(
     CHECK(view.reason.find("last known leader " + sim.name(leader)) != std::string::npos);
 }
 
-TEST_CASE("the reserved tag belongs to the node, and leaves users the rest") {
+TEST_CASE("Leader: the node owns the reserved tag, and users get the remaining space") {
     Sim sim{4, musterds()};
     Election election(sim, 2, 1);
     election.elect();
@@ -518,7 +515,7 @@ TEST_CASE("the reserved tag belongs to the node, and leaves users the rest") {
     CHECK(sim.set_tags(0, {{"role", "web"}}));
     sim.run_for(10s);
     CHECK(sim.converged());
-    // As large as can be with the tag at its longest; one byte more is refused.
+    // The largest tags that fit next to the longest muster tag. One more byte is rejected.
     std::size_t size = 500;
     while (!sim.set_tags(0, {{"a", Bytes(size, 'x')}})) {
         --size;

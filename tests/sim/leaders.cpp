@@ -8,7 +8,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-// Long promises, spreads that have grown by failures, a founding that is repeated.
+// Allows for long promises, election back-off after failures, and a repeated bootstrap.
 constexpr Duration leader_bound = 1min;
 
 }  // namespace

@@ -1,11 +1,11 @@
-// Who leads in a storm, and after it (docs/internals/election.md, "Invariants"):
+// Checks leadership during and after a storm (docs/internals/election.md, "Invariants"):
 //
-//     I1   nobody shares a term with another
-//     I4   who begins to lead does so alone
-//     I9   some time after it somebody leads, and all voters name it
+//     I1   a term has at most one leader
+//     I4   a member starts to lead only while no other leads
+//     I9   a leader is elected after the storm, and all voters know it
 //
-// Watches a world and changes nothing. tests/sim/election/ looks deeper into the voters alone; here
-// whole members elect, over the network that carries all the rest.
+// It only observes the world. tests/sim/election/ checks the voters alone in more depth. Here,
+// whole nodes hold elections over the network that carries their other traffic.
 #pragma once
 
 #include <map>
@@ -18,15 +18,15 @@ namespace muster::sim {
 
 class Leaders {
 public:
-    // The first `voters` hosts vote. REQUIRES: the world outlives no call of this.
+    // The first `voters` hosts vote. REQUIRES: the world does not run after this is destroyed.
     Leaders(World& world, std::size_t voters);
     Leaders(const Leaders&) = delete;
     Leaders& operator=(const Leaders&) = delete;
 
-    // On a calm network with all voters there.
+    // Checks I9. REQUIRES: the network is healthy and all voters are running.
     void judge();
 
-    // The sentences. Empty: all held.
+    // One message for each violation.
     const std::vector<std::string>& broken() const { return broken_; }
 
 private:

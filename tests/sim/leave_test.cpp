@@ -1,4 +1,4 @@
-// Leaving on purpose, being made to leave, and what others hold of it.
+// Graceful and forced leaves, and how other members see them.
 #include <map>
 
 #include "tests/sim/sim.h"
@@ -6,14 +6,14 @@
 namespace muster::sim {
 namespace {
 
-// Twice the broadcast timeout, and the delay in which the news spreads.
+// Twice the broadcast timeout, plus the propagation delay.
 constexpr Duration leave_bound = 11s;
 
 bool done(const Sim& sim, RequestId request) {
     return sim.outcome(request) != nullptr;
 }
 
-TEST_CASE("a member that leaves is left everywhere and failed nowhere, and its process ends") {
+TEST_CASE("Leave: all members see a leave and no failure, and the process exits") {
     const auto seed = GENERATE(from_range(seeds(3)));
     const HostId count = GENERATE(1U, 2U, 5U, 12U);
     CAPTURE(count);
@@ -31,7 +31,7 @@ TEST_CASE("a member that leaves is left everywhere and failed nowhere, and its p
     REQUIRE(done(sim, request));
     CHECK(sim.outcome(request)->error.empty());
     CHECK(sim.sees(leaver, leaver, Status::Left));
-    // Who did not hear the intent, which is gossip, hears of it by push/pull.
+    // A member that missed the gossiped intent gets it by push/pull.
     CHECK(sim.run_until([&] { return sim.all_see(leaver, Status::Left); }, 2min));
     sim.run_for(1min);
     CHECK(sim.all_see(leaver, Status::Left));
@@ -43,7 +43,7 @@ TEST_CASE("a member that leaves is left everywhere and failed nowhere, and its p
     }
 }
 
-TEST_CASE("a member whose tags or drain change while it leaves has left all the same") {
+TEST_CASE("Leave: changing tags or drain state during a leave does not undo it") {
     const auto seed = GENERATE(from_range(seeds(3)));
     const std::string what = GENERATE("tags", "drain", "end of a drain");
     const Duration after = GENERATE(100ms, 300ms, 600ms, 900ms);
@@ -69,7 +69,7 @@ TEST_CASE("a member whose tags or drain change while it leaves has left all the 
     CHECK(sim.count(4, Status::Failed) == 0);
 }
 
-TEST_CASE("all members can leave at once") {
+TEST_CASE("Leave: all members can leave at once") {
     Sim sim{1};
     sim.start(5);
     for (HostId host = 0; host < 5; ++host) {
@@ -81,7 +81,7 @@ TEST_CASE("all members can leave at once") {
     }
 }
 
-TEST_CASE("a leave whose packets are all lost still ends in time, and the member is failed") {
+TEST_CASE("Leave: if all packets are lost, it completes in time and peers see a failure") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
     sim.start(5);
@@ -92,7 +92,7 @@ TEST_CASE("a leave whose packets are all lost still ends in time, and the member
     CHECK(sim.run_until([&] { return sim.all_see(4, Status::Failed); }, 40s));
 }
 
-TEST_CASE("a leave that is never sent at all still ends in time") {
+TEST_CASE("Leave: it completes in time even if it is never broadcast") {
     Options options = lan();
     options.node.swim.gossip_interval = 0s;
     options.node.swim.probe_interval = 0s;
@@ -107,11 +107,11 @@ TEST_CASE("a leave that is never sent at all still ends in time") {
     CHECK(done(sim, request));
 }
 
-TEST_CASE("a leave that only one member heard reaches the others by push/pull") {
+TEST_CASE("Leave: push/pull spreads a leave that only one member received") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
     sim.start(5);
-    // The leaver's intent reaches one member, and that one's gossip nobody.
+    // The leave intent reaches one member, whose gossip is dropped.
     std::optional<HostId> heard;
     sim.filter([&](const SentDatagram& passage) {
         const bool intent = carries<swim::User>(passage.packet);
@@ -128,13 +128,13 @@ TEST_CASE("a leave that only one member heard reaches the others by push/pull") 
     CHECK(sim.run_until([&] { return sim.all_see(4, Status::Left); }, 5min));
 }
 
-TEST_CASE("whom all gossip of a leave missed has it from the leaver, before that is back") {
+TEST_CASE("Leave: a member that missed the gossip gets it from the leaver before it returns") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Options options = lan();
     options.node.cluster.leave_propagate_delay = 1s;
     Sim sim{seed, options};
     sim.start(5);
-    // What the leaver has to gossip is out after a few intervals; it ends a second after that.
+    // The leaver drains its queue in a few intervals, and exits a second later.
     const TimePoint begin = sim.now();
     sim.filter([&](const SentDatagram& passage) {
         const bool last_word = passage.from == 4 && sim.now() - begin > 1s;
@@ -148,7 +148,7 @@ TEST_CASE("whom all gossip of a leave missed has it from the leaver, before that
     CHECK(sim.count(4, Status::Failed) == 0);
 }
 
-TEST_CASE("a failed member that is made to leave is left everywhere, or forgotten when pruned") {
+TEST_CASE("Leave: force-leave marks a failed member left everywhere, and prune erases it") {
     const auto seed = GENERATE(from_range(seeds(1)));
     const bool prune = GENERATE(false, true);
     const bool still_on_the_wire = GENERATE(true, false);
@@ -163,19 +163,19 @@ TEST_CASE("a failed member that is made to leave is left everywhere, or forgotte
     REQUIRE(sim.run_until([&] { return done(sim, request); }, 6s));
     CHECK(sim.outcome(request)->error.empty());
     if (prune && !sim.all_see(4, then)) {
-        // A prune is gossip alone: whom it missed is told again.
+        // A prune spreads only by gossip, so repeat it for members that missed it.
         sim.force_leave(0, sim.name(4), prune);
     }
     CHECK(sim.run_until([&] { return sim.all_see(4, then); }, repair));
     sim.run_for(3min);
     CHECK(sim.all_see(4, then));
-    // Its next life is a member again.
+    // It rejoins after a restart.
     sim.boot(4);
     sim.join(4, {1});
     sim.settle(repair);
 }
 
-TEST_CASE("a live member that is made to leave says that it stays") {
+TEST_CASE("Leave: a live member refutes a force-leave") {
     const auto seed = GENERATE(from_range(seeds(3)));
     const bool prune = GENERATE(false, true);
     CAPTURE(prune);
@@ -189,7 +189,7 @@ TEST_CASE("a live member that is made to leave says that it stays") {
     CHECK(sim.count(4, Status::Left) == 0);
 }
 
-TEST_CASE("nobody that left is tried again, nobody that failed is given up") {
+TEST_CASE("Leave: left members are never retried, and failed members always are") {
     Options options = lan();
     options.node.cluster.retry_max = 10min;
     Sim sim{1, options};
@@ -208,11 +208,11 @@ TEST_CASE("nobody that left is tried again, nobody that failed is given up") {
     });
     sim.run_for(40min);
     CHECK(tries[2] == 0);
-    // At least every retry_max, by each of the two that are left.
+    // Each of the two remaining members retries at least every retry_max.
     CHECK(tries[3] >= 6);
     CHECK(tries[3] < 30);
 
-    // Until it is pruned.
+    // Pruning stops the retries.
     sim.force_leave(0, sim.name(3), /*prune=*/true);
     sim.run_for(10s);
     tries[3] = 0;
@@ -220,8 +220,8 @@ TEST_CASE("nobody that left is tried again, nobody that failed is given up") {
     CHECK(tries[3] == 0);
 }
 
-// Two copies are all there are in this profile: one may go to who is dead, not both.
-TEST_CASE("a leave beside a member that has just died is heard as a leave") {
+// This profile sends only two copies. At most one may go to the dead member.
+TEST_CASE("Leave: it is seen as a leave even if another member has just crashed") {
     std::size_t misunderstood = 0;
     for (const std::uint64_t seed : seeds(20)) {
         Options options = lan();

@@ -1,14 +1,13 @@
-// What happens to a machine beyond its process, and how a cluster takes it: clocks, sleep, disks,
-// links that come and go.
+// How a cluster handles host faults: wrong clocks, suspends, bad disks and flapping links.
 #include "agent/sim/invariants.h"
 #include "tests/sim/sim.h"
 
 namespace muster::sim {
 namespace {
 
-constexpr DriftPpb far_off = 20'000'000;  // 2 %, far beyond any quartz
+constexpr DriftPpb far_off = 20'000'000;  // 2%, far more than any quartz clock
 
-TEST_CASE("members whose clocks run at different rates get on, and find the dead in time") {
+TEST_CASE("Host faults: drifting clocks cause no false failures and no late detection") {
     for (const std::uint64_t seed : seeds(3)) {
         Sim sim{seed};
         sim.start(5);
@@ -25,9 +24,9 @@ TEST_CASE("members whose clocks run at different rates get on, and find the dead
     }
 }
 
-TEST_CASE("a clock that runs faster makes its member probe more often, by just as much") {
+TEST_CASE("Host faults: a fast clock raises the probe rate proportionally") {
     Options options = lan();
-    options.node.swim.probe_slots = false;  // they go by the wall clock
+    options.node.swim.probe_slots = false;  // slots follow the wall clock
     Sim sim{1, options};
     sim.start(3);
     sim.set_drift(1, drift_max);
@@ -40,7 +39,7 @@ TEST_CASE("a clock that runs faster makes its member probe more often, by just a
     CHECK(probes(1) - before[1] <= 1101);
 }
 
-TEST_CASE("a clock that leaps makes its member accuse nobody") {
+TEST_CASE("Host faults: a clock jump causes no suspicion") {
     for (const std::uint64_t seed : seeds(5)) {
         Sim sim{seed};
         Invariants invariants(sim);
@@ -55,7 +54,7 @@ TEST_CASE("a clock that leaps makes its member accuse nobody") {
     }
 }
 
-TEST_CASE("a wall clock that is stepped makes nobody fail") {
+TEST_CASE("Host faults: a wall clock step causes no failure") {
     for (const std::uint64_t seed : seeds(3)) {
         Sim sim{seed};
         Invariants invariants(sim);
@@ -71,7 +70,7 @@ TEST_CASE("a wall clock that is stepped makes nobody fail") {
     }
 }
 
-TEST_CASE("a machine that sleeps is reported failed, and is back when it wakes") {
+TEST_CASE("Host faults: a suspended host is reported failed, and rejoins when it resumes") {
     for (const std::uint64_t seed : seeds(5)) {
         Sim sim{seed};
         sim.start(5);
@@ -80,15 +79,15 @@ TEST_CASE("a machine that sleeps is reported failed, and is back when it wakes")
         CHECK(sim.all_see(3, Status::Failed));
         sim.wake_up(3);
         sim.settle(repair);
-        // It accused nobody for the time that it slept.
+        // The time spent suspended caused no suspicions.
         for (HostId other = 0; other < sim.size(); ++other) {
             CHECK(sim.count(other, Status::Failed) == (other == 3 ? 4U : 0U));
         }
     }
 }
 
-// The others forget by and by who has left: nobody would tell the sleeper that its word is old.
-TEST_CASE("who has left while a machine slept stays left when it wakes") {
+// The others eventually reap the left member, and could then not correct the host's stale entry.
+TEST_CASE("Host faults: a member that left stays left when a suspended host resumes") {
     const Duration asleep = GENERATE(20s, 50s, 5min);
     for (const std::uint64_t seed : seeds(3)) {
         CAPTURE(seed, asleep.count());
@@ -115,7 +114,7 @@ TEST_CASE("who has left while a machine slept stays left when it wakes") {
     }
 }
 
-TEST_CASE("what is sent to a machine that sleeps is lost; a stopped process would have read it") {
+TEST_CASE("Host faults: a suspended host loses packets that a paused process would read") {
     Sim sim{1};
     sim.start(2);
     sim.suspend(1);
@@ -127,7 +126,7 @@ TEST_CASE("what is sent to a machine that sleeps is lost; a stopped process woul
     CHECK(sim.traffic(1).datagrams_received == received);
 }
 
-TEST_CASE("a slow member takes its time for streams as for datagrams") {
+TEST_CASE("Host faults: a slow member delays streams as well as datagrams") {
     Sim sim{1};
     sim.start(2);
     const HostId newcomer = sim.add();
@@ -141,7 +140,7 @@ TEST_CASE("a slow member takes its time for streams as for datagrams") {
     CHECK(sim.sees(newcomer, 1, Status::Alive));
 }
 
-TEST_CASE("a link that comes and goes makes nobody fail, since others are asked to probe") {
+TEST_CASE("Host faults: indirect probes keep a flapping link from causing failures") {
     for (const std::uint64_t seed : seeds(5)) {
         Sim sim{seed};
         sim.start(6);
@@ -153,7 +152,7 @@ TEST_CASE("a link that comes and goes makes nobody fail, since others are asked 
     }
 }
 
-TEST_CASE("a link that flips is shut for just the time that it is set to, and open in the end") {
+TEST_CASE("Host faults: a flapping link is down for the configured time, and up at the end") {
     Sim sim{1};
     sim.add();
     sim.add();
@@ -168,7 +167,7 @@ TEST_CASE("a link that flips is shut for just the time that it is set to, and op
     CHECK(history == "--o--o-ooo");
 }
 
-TEST_CASE("a host whose ingress comes and goes is back whenever it is long enough open") {
+TEST_CASE("Host faults: a host with flapping ingress rejoins whenever it is up long enough") {
     Sim sim{3};
     sim.start(6);
     sim.flip_host(2, /*in=*/true, /*out=*/false, {.shut = 20s, .open = 20s, .length = 140s});
@@ -185,7 +184,7 @@ TEST_CASE("a host whose ingress comes and goes is back whenever it is long enoug
     }
 }
 
-TEST_CASE("a member hears of its records when they are stored, and not while it is stopped") {
+TEST_CASE("Host faults: a node is notified of completed writes, but not while it is paused") {
     Options options = lan();
     options.keep_text = true;
     Sim sim{1, options};
@@ -212,7 +211,7 @@ TEST_CASE("a member hears of its records when they are stored, and not while it 
     CHECK(said("could not store 9"));
 }
 
-TEST_CASE("a crash takes what is under way, and the next life hears nothing of it") {
+TEST_CASE("Host faults: a crash drops pending writes, and the next run is not notified") {
     Options options = lan();
     options.keep_text = true;
     Sim sim{1, options};
@@ -233,7 +232,7 @@ TEST_CASE("a crash takes what is under way, and the next life hears nothing of i
     CHECK(sim.disk(1).records().at("c") == "3");
 }
 
-TEST_CASE("a member with a stuck disk refutes like any other") {
+TEST_CASE("Host faults: a stuck disk does not delay a refutation") {
     Sim sim{1};
     sim.start(4);
     sim.set_disk(2, {.stuck = true});

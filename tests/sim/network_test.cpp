@@ -1,4 +1,4 @@
-// The parts of the simulated world on their own: its order of events, its network, its streams.
+// The simulator's event queue and network, without nodes.
 #include "agent/sim/network.h"
 
 #include <catch2/catch.hpp>
@@ -10,7 +10,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST_CASE("events come by time, and at one instant in the order in which they were scheduled") {
+TEST_CASE("Event queue: events run in time order, and ties in scheduling order") {
     EventQueue queue;
     const std::vector<std::pair<int, std::uint64_t>> pushed{{3, 0}, {1, 1}, {2, 2}, {1, 3},
                                                             {3, 4}, {1, 5}, {2, 6}};
@@ -24,7 +24,7 @@ TEST_CASE("events come by time, and at one instant in the order in which they we
     CHECK(popped == std::vector<std::uint64_t>{1, 3, 5, 2, 6, 0, 4});
 }
 
-TEST_CASE("delays are at least the minimum, their mean is the mean, and some overtake others") {
+TEST_CASE("Network: delays have the configured minimum and mean, and reorder packets") {
     Link link;
     link.delay_min = 100us;
     link.delay_mean = 400us;
@@ -47,7 +47,7 @@ TEST_CASE("delays are at least the minimum, their mean is the mean, and some ove
     CHECK(overtakes > count / 10);
 }
 
-TEST_CASE("loss and duplication happen as often as they are set to") {
+TEST_CASE("Network: loss and duplication occur at the configured rates") {
     Link link;
     link.loss = 0.2;
     link.duplication = 0.1;
@@ -70,7 +70,7 @@ Fate::Verdict verdict(Network& network, HostId from, HostId to) {
     return network.datagram(from, to, 100).verdict;
 }
 
-TEST_CASE("a block holds in one direction, and for the traffic that it names") {
+TEST_CASE("Network: a block applies to one direction and to the given kind of traffic") {
     Network network(Random(7), {});
     network.block(0, 1, Traffic::Datagrams);
     CHECK(verdict(network, 0, 1) == Fate::Verdict::Blocked);
@@ -86,7 +86,7 @@ TEST_CASE("a block holds in one direction, and for the traffic that it names") {
     CHECK(network.stream_open(0, 1));
 }
 
-TEST_CASE("a partition parts its groups, and leaves a host of no group in touch with all") {
+TEST_CASE("Network: a partition separates its groups, and a host in no group reaches all") {
     Network network(Random(7), {});
     network.partition({{0, 1}, {2, 3}});
     CHECK(verdict(network, 0, 1) == Fate::Verdict::Arrives);
@@ -99,7 +99,7 @@ TEST_CASE("a partition parts its groups, and leaves a host of no group in touch 
     CHECK(verdict(network, 0, 2) == Fate::Verdict::Arrives);
 }
 
-TEST_CASE("a host's own loss hits what it receives and what it sends, each by its rate") {
+TEST_CASE("Network: a host has separate inbound and outbound loss rates") {
     Network network(Random(7), {});
     network.set_host_loss(1, /*in=*/1.0, /*out=*/0.0);
     CHECK(verdict(network, 0, 1) == Fate::Verdict::Lost);
@@ -107,7 +107,7 @@ TEST_CASE("a host's own loss hits what it receives and what it sends, each by it
     CHECK(verdict(network, 0, 2) == Fate::Verdict::Arrives);
 }
 
-TEST_CASE("a host's block holds for all that it receives or sends, and heals; its sleep does not") {
+TEST_CASE("Network: a host block covers all its links; healing ends it but not a suspend") {
     Network network(Random(7), {});
     network.block_host(1, /*in=*/true, /*out=*/false);
     CHECK(verdict(network, 0, 1) == Fate::Verdict::Blocked);
@@ -125,7 +125,7 @@ TEST_CASE("a host's block holds for all that it receives or sends, and heals; it
     CHECK(verdict(network, 2, 0) == Fate::Verdict::Arrives);
 }
 
-TEST_CASE("a datagram above the link's MTU vanishes, one of just that size does not") {
+TEST_CASE("Network: a datagram is dropped only if it exceeds the link's MTU") {
     Network network(Random(7), {});
     network.link(0, 1).mtu = 1400;
     CHECK(network.datagram(0, 1, 1400).verdict == Fate::Verdict::Arrives);
@@ -133,7 +133,7 @@ TEST_CASE("a datagram above the link's MTU vanishes, one of just that size does 
     CHECK(network.datagram(1, 0, 1401).verdict == Fate::Verdict::Arrives);
 }
 
-TEST_CASE("loss makes a stream late instead of losing it") {
+TEST_CASE("Network: loss delays a stream instead of dropping it") {
     Link link;
     link.delay_min = 1ms;
     link.delay_mean = 1ms;

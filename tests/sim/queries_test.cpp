@@ -1,4 +1,4 @@
-// Queries, keys over the cluster, a disputed name: what several agents do together.
+// Queries, cluster-wide key operations and name conflicts.
 #include <algorithm>
 #include <set>
 
@@ -18,8 +18,8 @@ cluster::QueryRequest load(unsigned relays = 0) {
     return wanted;
 }
 
-// Who answered the queries of `host`, each as often as it did.
-std::multiset<Bytes> who(const Sim& sim, HostId host, Kind kind) {
+// Returns the members that responded to the queries of `host`, once per response.
+std::multiset<Bytes> responders_of(const Sim& sim, HostId host, Kind kind) {
     std::multiset<Bytes> names;
     for (const cluster::QueryReply& answer : sim.host(host).query_answers) {
         if (answer.kind == kind) {
@@ -33,10 +33,10 @@ Bytes answer_of(HostId host) {
     return "answer of " + std::to_string(host);
 }
 
-// Programs that answer every query, and who was told of one: gossip misses somebody now and then,
-// and no exchange tells of a query later.
-struct Programs {
-    explicit Programs(Sim& sim) {
+// Responds to every query and records its recipients. Gossip sometimes misses a member, and
+// push/pull does not carry queries.
+struct Responders {
+    explicit Responders(Sim& sim) {
         sim.respond_with([this, &sim](HostId host, const cluster::IncomingQuery&) {
             told.insert(sim.name(host));
             return answer_of(host);
@@ -45,7 +45,7 @@ struct Programs {
     std::multiset<Bytes> told;
 };
 
-TEST_CASE("queries that one member asks together are heard in their order") {
+TEST_CASE("Queries: a burst from one member is received in order") {
     Sim sim{1};
     sim.start(2);
     std::vector<Bytes> heard;
@@ -65,20 +65,20 @@ TEST_CASE("queries that one member asks together are heard in their order") {
     CHECK(heard == asked);
 }
 
-TEST_CASE("who is told of a query acks and answers it, once, and it ends once") {
+TEST_CASE("Queries: each recipient acks and responds once, and the query completes once") {
     std::size_t told = 0;
     const auto run = seeds(5);
     for (const std::uint64_t seed : run) {
         Sim sim{seed};
         sim.start(8);
-        const Programs programs(sim);
+        const Responders responders(sim);
         sim.network().link().duplication = 0.5;
         const auto request = sim.query(2, load(/*relays=*/2));
         REQUIRE(request);
         sim.run_for(1min);
-        told += programs.told.size();
-        CHECK(who(sim, 2, Kind::Ack) == programs.told);
-        CHECK(who(sim, 2, Kind::Response) == programs.told);
+        told += responders.told.size();
+        CHECK(responders_of(sim, 2, Kind::Ack) == responders.told);
+        CHECK(responders_of(sim, 2, Kind::Response) == responders.told);
         const auto& answers = sim.host(2).query_answers;
         for (const cluster::QueryReply& answer : answers) {
             CHECK(answer.request == *request);
@@ -86,29 +86,29 @@ TEST_CASE("who is told of a query acks and answers it, once, and it ends once") 
                 CHECK(answer.payload == answer_of(static_cast<HostId>(answer.from[1] - '0')));
             }
         }
-        CHECK(who(sim, 2, Kind::Done).size() == 1);
+        CHECK(responders_of(sim, 2, Kind::Done).size() == 1);
         CHECK(answers.back().kind == Kind::Done);
     }
     CAPTURE(told, run.size());
     CHECK(told * 100 >= 8 * run.size() * 95);
 }
 
-// The answers to one query that come with a fifth of all packets lost, over all seeds.
+// Returns the number of responses to one query under 20% packet loss, over all seeds.
 std::size_t answers_under_loss(unsigned relays, const std::vector<std::uint64_t>& run) {
     std::size_t came = 0;
     for (const std::uint64_t seed : run) {
         Sim sim{seed};
         sim.start(10);
-        const Programs programs(sim);
+        const Responders responders(sim);
         sim.set_loss(0.2);
         REQUIRE(sim.query(0, load(relays)));
         sim.run_for(10s);
-        came += who(sim, 0, Kind::Response).size();
+        came += responders_of(sim, 0, Kind::Response).size();
     }
     return came;
 }
 
-TEST_CASE("relays bring the answers that the direct way loses") {
+TEST_CASE("Queries: relays deliver responses that the direct path loses") {
     const auto run = seeds(6);
     const std::size_t direct = answers_under_loss(0, run);
     const std::size_t relayed = answers_under_loss(3, run);
@@ -118,27 +118,28 @@ TEST_CASE("relays bring the answers that the direct way loses") {
     CHECK(relayed * 100 >= all * 93);
 }
 
-TEST_CASE("only those who are meant are told of a query") {
+TEST_CASE("Queries: only members that match the filter receive a query") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
     sim.start(5);
     sim.set_tags(1, {{"role", "web"}});
     sim.set_tags(3, {{"role", "web-canary"}});
     sim.settle(repair);
-    const Programs programs(sim);
+    const Responders responders(sim);
     cluster::QueryRequest wanted = load();
     wanted.filter_tags = {{"role", "^web"}};
     wanted.filter_nodes = {"n1", "n3", "n4"};
     REQUIRE(sim.query(0, wanted));
     sim.run_for(10s);
-    CHECK(who(sim, 0, Kind::Response) == programs.told);
-    CHECK(who(sim, 0, Kind::Ack) == programs.told);
+    CHECK(responders_of(sim, 0, Kind::Response) == responders.told);
+    CHECK(responders_of(sim, 0, Kind::Ack) == responders.told);
     const std::multiset<Bytes> meant{"n1", "n3"};
-    CHECK(std::includes(meant.begin(), meant.end(), programs.told.begin(), programs.told.end()));
-    CHECK_FALSE(programs.told.empty());
+    CHECK(
+        std::includes(meant.begin(), meant.end(), responders.told.begin(), responders.told.end()));
+    CHECK_FALSE(responders.told.empty());
 }
 
-TEST_CASE("who asks and dies is no burden: its query ends for the others too") {
+TEST_CASE("Queries: a query expires on the other members if its sender dies") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
     sim.start(5);
@@ -164,7 +165,7 @@ Options keyed() {
     return options;
 }
 
-TEST_CASE("a key is installed everywhere at once, or the report names who has it not") {
+TEST_CASE("Keys: an install reaches all members, or the report names those without the key") {
     std::size_t complete = 0;
     const auto run = seeds(6);
     for (const std::uint64_t seed : run) {
@@ -183,7 +184,7 @@ TEST_CASE("a key is installed everywhere at once, or the report names who has it
             CHECK(muster::test::order(sim.host(host).keys) == (silent ? "a" : "ak"));
         }
         CHECK(report.error.empty() == report.silent.empty());
-        // Long before the query's time.
+        // It completes long before the query's timeout.
         complete += one_if(report.error.empty() && sim.now() - begin < 1500ms);
         sim.run_for(1min);
         CHECK(sim.host(1).key_reports.size() == 1);
@@ -192,7 +193,7 @@ TEST_CASE("a key is installed everywhere at once, or the report names who has it
     CHECK(complete * 10 >= run.size() * 8);
 }
 
-TEST_CASE("a member that is dead, and not yet known to be, is named as the one without the key") {
+TEST_CASE("Keys: a dead member that is not yet detected is reported as lacking the key") {
     const auto seed = GENERATE(from_range(seeds(5)));
     Options options = keyed();
     options.node.cluster.reconnect_timeout = 10min;
@@ -206,7 +207,7 @@ TEST_CASE("a member that is dead, and not yet known to be, is named as the one w
     CHECK(report.error.find("/6 nodes reported success") == 1);
     CHECK(std::count(report.silent.begin(), report.silent.end(), "n4") == 1);
     CHECK(report.errors == 0);
-    // Once it is known to be dead nobody waits for it.
+    // Once its failure is detected, the query does not wait for it.
     sim.run_for(2min);
     REQUIRE(sim.change_keys(1, cluster::KeyAction::Install, Bytes(16, 'j')));
     sim.run_for(10s);
@@ -215,7 +216,7 @@ TEST_CASE("a member that is dead, and not yet known to be, is named as the one w
     CHECK(after.members == 5);
     CHECK(std::count(after.silent.begin(), after.silent.end(), "n4") == 0);
     CHECK(after.gone.empty());
-    // Nor is it forgotten when no list has it any more.
+    // It is still reported after it has been reaped.
     sim.run_for(15min);
     REQUIRE(sim.sees(1, 4, Status::None));
     REQUIRE(sim.change_keys(1, cluster::KeyAction::Install, Bytes(16, 'i')));
@@ -226,7 +227,7 @@ TEST_CASE("a member that is dead, and not yet known to be, is named as the one w
 
 // ---- names ----
 
-TEST_CASE("of two hosts with one name, the one that the cluster knows stays") {
+TEST_CASE("Name conflict: the host that the cluster already knows stays") {
     const auto seed = GENERATE(from_range(seeds(5)));
     Sim sim{seed};
     sim.start(5);
@@ -250,7 +251,7 @@ TEST_CASE("of two hosts with one name, the one that the cluster knows stays") {
     }
 }
 
-TEST_CASE("with the rule switched off, two hosts with one name both stay") {
+TEST_CASE("Name conflict: both hosts stay if resolution is disabled") {
     Options options = lan();
     options.node.cluster.name_conflict_resolution = false;
     Sim sim{1, options};
@@ -264,7 +265,7 @@ TEST_CASE("with the rule switched off, two hosts with one name both stay") {
     CHECK_FALSE(sim.host(twin).conflicts.empty());
 }
 
-TEST_CASE("a host that comes back at another address is not held for a stranger") {
+TEST_CASE("Name conflict: a host that returns at a new address does not cause one") {
     const auto seed = GENERATE(from_range(seeds(5)));
     Sim sim{seed};
     sim.start(5);

@@ -5,7 +5,7 @@ namespace muster::sim {
 namespace {
 
 // Depending on the outage, each side has the other as alive, suspect, dead or reaped.
-TEST_CASE("a member is back soon after an address change, however long it had no address") {
+TEST_CASE("Address change: a member rejoins soon, however long it had no address") {
     const auto seed = GENERATE(from_range(seeds(2)));
     const std::size_t members = GENERATE(2U, 3U, 12U);
     const Duration outage = GENERATE(0s, 3s, 5s, 12s, 28s, 50s, 300s);

@@ -49,7 +49,7 @@ swim::RepairCounts repair_counts(const Sim& sim, HostId host) {
     return sim.node(host).stats().repair.counts;
 }
 
-TEST_CASE("repair delivers an event, a tag change and a leave that gossip missed") {
+TEST_CASE("Repair: it delivers an event, a tag change and a leave that gossip missed") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed, with_rare_push_pulls()};
     start_idle(sim, 6);
@@ -76,7 +76,7 @@ TEST_CASE("repair delivers an event, a tag change and a leave that gossip missed
     CHECK(repair_counts(sim, 5).fallbacks == fallbacks);
 }
 
-TEST_CASE("with repair no event takes over 5 s to reach 50 members") {
+TEST_CASE("Repair: no event takes over 5 s to reach 50 members") {
     const auto seed = GENERATE(from_range(seeds(1)));
     const double loss = GENERATE(0.0, 0.1);
     CAPTURE(loss);
@@ -87,7 +87,7 @@ TEST_CASE("with repair no event takes over 5 s to reach 50 members") {
     CHECK(*std::max_element(delays.begin(), delays.end()) / 1ms <= 5000);
 }
 
-TEST_CASE("an idle cluster sends nothing for repair") {
+TEST_CASE("Repair: an idle cluster sends no repair messages") {
     const auto seed = GENERATE(from_range(seeds(2)));
     Sim sim{seed};
     start_idle(sim, 6);
@@ -103,7 +103,7 @@ TEST_CASE("an idle cluster sends nothing for repair") {
     CHECK(packets == 0);
 }
 
-TEST_CASE("a member without repair is never sent a repair message") {
+TEST_CASE("Repair: a member without repair is never sent a repair message") {
     const auto seed = GENERATE(from_range(seeds(2)));
     Sim sim{seed, with_rare_push_pulls()};
     sim.start(4);
@@ -125,7 +125,7 @@ TEST_CASE("a member without repair is never sent a repair message") {
     CHECK(packets == 0);
 }
 
-TEST_CASE("R1 a member that joined after some events causes no push/pulls and does not get them") {
+TEST_CASE("Repair: events from before a join are not delivered and cause no push/pulls (R1)") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed, with_rare_push_pulls()};
     start_idle(sim, 4);
@@ -141,7 +141,7 @@ TEST_CASE("R1 a member that joined after some events causes no push/pulls and do
     }
 }
 
-TEST_CASE("R2 an event is repaired although the member's event clock is up to date") {
+TEST_CASE("Repair: an event is repaired although the member's event clock is up to date (R2)") {
     const auto seed = GENERATE(from_range(seeds(3)));
     const bool same_time = GENERATE(false, true);
     Sim sim{seed, with_rare_push_pulls()};
@@ -158,7 +158,7 @@ TEST_CASE("R2 an event is repaired although the member's event clock is up to da
     CHECK(deliveries(sim, 5, "missed") == 1);
 }
 
-TEST_CASE("R3 a failure verdict is not repaired after a partition has healed") {
+TEST_CASE("Repair: a failure verdict is not repaired after a partition has healed (R3)") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
     start_idle(sim, 6);
@@ -176,7 +176,7 @@ TEST_CASE("R3 a failure verdict is not repaired after a partition has healed") {
     CHECK(accusations == 0);
 }
 
-TEST_CASE("R4 a query is not repaired") {
+TEST_CASE("Repair: a query is not repaired (R4)") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
     start_idle(sim, 6);
@@ -196,7 +196,7 @@ TEST_CASE("R4 a query is not repaired") {
     CHECK(offers == 0);
 }
 
-TEST_CASE("R5 a paused member does not offer the alive message of a member that was reaped") {
+TEST_CASE("Repair: a paused member does not offer the alive message of a reaped member (R5)") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
     start_idle(sim, 5);
@@ -217,7 +217,7 @@ TEST_CASE("R5 a paused member does not offer the alive message of a member that 
     }
 }
 
-TEST_CASE("R6 an event that came by push/pull is requested only once") {
+TEST_CASE("Repair: an event that came by push/pull is requested only once (R6)") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed, with_rare_push_pulls()};
     start_idle(sim, 6);
@@ -233,7 +233,7 @@ TEST_CASE("R6 an event that came by push/pull is requested only once") {
     CHECK(deliveries(sim, 5, "deploy") == 1);
 }
 
-TEST_CASE("a member without UDP receives and spreads events and tags within seconds") {
+TEST_CASE("Repair: a member without UDP receives and spreads events and tags within seconds") {
     const auto seed = GENERATE(from_range(seeds(3)));
     const bool coalesce = GENERATE(false, true);
     Sim sim{seed, with_rare_push_pulls()};
@@ -261,7 +261,7 @@ TEST_CASE("a member without UDP receives and spreads events and tags within seco
     CHECK(sim.count(Status::Failed) == 0);
 }
 
-TEST_CASE("repair gets past a small MTU, and reports it") {
+TEST_CASE("Repair: it gets past a small MTU, and reports it") {
     const auto seed = GENERATE(from_range(seeds(2)));
     const bool small_mtu = GENERATE(true, false);
     Options options = with_rare_push_pulls();

@@ -1,10 +1,10 @@
-// The next life of a member: under its name, at its address or another (memberlist.md section 7.7).
+// Restarts under the same name, at the same or a new address (memberlist.md section 7.7).
 #include "tests/sim/sim.h"
 
 namespace muster::sim {
 namespace {
 
-TEST_CASE("a member that restarts under its name is alive again everywhere") {
+TEST_CASE("Restart: a member that keeps its name is alive again everywhere") {
     const auto seed = GENERATE(from_range(seeds(3)));
     const std::string when = GENERATE("before anybody has noticed", "while it is suspected",
                                       "while it is failed", "after it has left");
@@ -32,24 +32,24 @@ TEST_CASE("a member that restarts under its name is alive again everywhere") {
     sim.boot(4);
     sim.join(4, {0});
     sim.settle(repair);
-    // It was told what it had been, and went beyond it.
+    // It learned its previous incarnation and exceeded it.
     CHECK(sim.node(4).incarnation() > before);
     sim.run_for(1min);
     CHECK(sim.converged());
 }
 
-TEST_CASE("a member restarted while it is failed needs nobody who tells it whom to join") {
+TEST_CASE("Restart: a failed member rejoins without a join address") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
     sim.start(4);
     sim.kill(3);
     sim.run_for(GENERATE(1min, 5min));
     sim.boot(3);
-    // The others' address books find it: it gets alive again without a word of its own.
+    // The others find it through their reconnect lists, without a join.
     sim.settle(20min);
 }
 
-TEST_CASE("a member that has left is accepted at a new address at once") {
+TEST_CASE("Restart: a member that left is accepted at a new address immediately") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
     sim.start(5);
@@ -68,14 +68,14 @@ TEST_CASE("a member that has left is accepted at a new address at once") {
     CHECK(sim.sees(0, 4).endpoint != old);
 }
 
-TEST_CASE("who returns to those who forgot it hears of the one who has not, and is believed") {
+TEST_CASE("Restart: a returning member refutes a leave that only one peer still stores") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Options options = lan();
     options.node.swim.push_pull_interval = 0s;
     options.node.swim.gossip_to_the_dead_time = 1s;
     Sim sim{seed, options};
     sim.start(4);
-    // As a serf does: n1 never forgets who has left, and tells nobody who is behind.
+    // n1 acts like Serf: it keeps left members, and does not correct peers with stale state.
     const HostId serf = 1;
     sim.config(serf).swim.correct_stale = false;
     sim.config(serf).swim.gossip_to_the_dead_time = 24h;
@@ -85,7 +85,7 @@ TEST_CASE("who returns to those who forgot it hears of the one who has not, and 
     sim.leave(3);
     sim.run_for(1min);
     REQUIRE(sim.all_see(3, Status::Left));
-    sim.config(3).swim.probe_interval = 0s;  // its pings would be answered with the news
+    sim.config(3).swim.probe_interval = 0s;  // the acks would carry the update
     sim.boot(3);
     sim.join(3, {0});
     sim.run_for(5s);
@@ -95,10 +95,10 @@ TEST_CASE("who returns to those who forgot it hears of the one who has not, and 
     sim.settle(5s);
 }
 
-TEST_CASE("who returns is not held out by one that joins right after it") {
+TEST_CASE("Restart: a member that joins just afterwards does not hold the restarted one out") {
     const auto seed = GENERATE(from_range(seeds(5)));
     Options options = lan();
-    options.node.cluster.retry_first = 1h;  // or n0 may ask n4 itself just then
+    options.node.cluster.retry_first = 1h;  // otherwise n0 might reconnect to n4 just then
     Sim sim{seed, options};
     sim.start(5);
     sim.kill(3);
@@ -108,7 +108,8 @@ TEST_CASE("who returns is not held out by one that joins right after it") {
     sim.run_for(20s);
     REQUIRE(sim.run_until(
         [&] { return sim.all_see(3, Status::Failed) && sim.all_see(4, Status::Failed); }, 1min));
-    // n0 has n4 back, but not heard of its new life yet, when there is other news, and then n5.
+    // n0 sees n4 alive, but has not learned of its restart. Another update arrives, and then n5
+    // joins.
     Bytes back;
     sim.filter([&](const SentDatagram& passage) {
         carries<swim::Alive>(passage.packet, [&](const swim::Alive& alive) {
@@ -135,7 +136,7 @@ TEST_CASE("who returns is not held out by one that joins right after it") {
     CHECK(sim.sees(5, 4, Status::Alive));
 }
 
-TEST_CASE("a failed member is accepted at a new address once the wire has forgotten the old one") {
+TEST_CASE("Restart: a failed member is accepted at a new address once SWIM has reaped it") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
     sim.start(5);
@@ -153,7 +154,7 @@ TEST_CASE("a failed member is accepted at a new address once the wire has forgot
     CHECK(sim.sees(0, 4).endpoint == sim.endpoint(4));
 }
 
-TEST_CASE("with dead-node reclaim a failed member's name is taken over after that time") {
+TEST_CASE("Restart: a failed member's name can be reused after the dead-node reclaim time") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Options options = lan();
     options.node.swim.dead_node_reclaim_time = 5s;
@@ -168,7 +169,7 @@ TEST_CASE("with dead-node reclaim a failed member's name is taken over after tha
     sim.settle(repair);
 }
 
-TEST_CASE("address change: a member that has met nobody is joined at its new address") {
+TEST_CASE("Address change: a member that has no peers yet can be joined at its new address") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
     sim.start(3);
@@ -184,7 +185,7 @@ TEST_CASE("address change: a member that has met nobody is joined at its new add
     CHECK(sim.sees(2, host).endpoint == moved);
 }
 
-TEST_CASE("a running member that moves to another address is followed") {
+TEST_CASE("Address change: peers follow a running member to its new address") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
     sim.start(5);

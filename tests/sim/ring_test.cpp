@@ -1,5 +1,4 @@
-// The rings of whole agents: the same once it is quiet, and never two answers under one fingerprint
-// (docs/ring.md).
+// Rings on whole nodes converge, and equal fingerprints mean equal owners (docs/ring.md).
 #include <map>
 #include <set>
 
@@ -16,7 +15,7 @@ namespace {
 using ring::MemberSet;
 
 constexpr Duration settle = 3s;
-// After the last change of membership, and with nobody held.
+// The time to converge after the last membership change, if no member is held out.
 constexpr Duration quiet = 5 * settle + 2s;
 
 const MemberSet& used(const Sim& sim, HostId host) {
@@ -32,7 +31,7 @@ std::uint32_t weight(const Sim& sim, HostId observer, HostId subject) {
     return rank == ring::no_rank ? 0 : used(sim, observer).members()[rank].weight;
 }
 
-// The fingerprints of all that run.
+// Returns the fingerprints of all running hosts.
 std::set<std::uint64_t> fingerprints(const Sim& sim) {
     std::set<std::uint64_t> all;
     for (HostId host = 0; host < sim.size(); ++host) {
@@ -43,7 +42,7 @@ std::set<std::uint64_t> fingerprints(const Sim& sim) {
     return all;
 }
 
-// Who owns some keys, by name: first owners, and three in distinct zones.
+// Returns the owners of some keys: the first owner, and three owners in distinct zones.
 std::vector<Bytes> answers(const ring::SharedMembers& set) {
     const auto ring = ring::Ring::build(set);
     REQUIRE(ring);
@@ -59,9 +58,9 @@ std::vector<Bytes> answers(const ring::SharedMembers& set) {
     return all;
 }
 
-// Builds every ring that is adopted anywhere: one fingerprint is one set of answers.
-struct Answers {
-    explicit Answers(World& world) {
+// Builds every ring that any host adopts, and checks that equal fingerprints give equal owners.
+struct OwnerChecker {
+    explicit OwnerChecker(World& world) {
         world.watch([this](HostId host, const Effects& effects) {
             for (const ring::Change& adoption : effects.ring_changes) {
                 ++adoptions[host];
@@ -91,7 +90,7 @@ Options small_rings() {
     return options;
 }
 
-TEST_CASE("who starts again uses nobody before it has joined, and then all at once") {
+TEST_CASE("Ring: a restarted agent's ring is empty until it joins, and then complete") {
     Sim sim{1};
     sim.start(5);
     sim.run_for(1min);
@@ -106,7 +105,7 @@ TEST_CASE("who starts again uses nobody before it has joined, and then all at on
     CHECK(sim.node(3).rings().all().front().changes() == 1);
 }
 
-TEST_CASE("who finds none of its seeds has no ring of its own until another member finds it") {
+TEST_CASE("Ring: an agent that reaches no seed has no ring until another member finds it") {
     Sim sim{1};
     sim.add();
     sim.add();
@@ -120,7 +119,7 @@ TEST_CASE("who finds none of its seeds has no ring of its own until another memb
     CHECK(sim.run_until([&] { return in_ring(sim, 0, 1); }, 1s));
 }
 
-TEST_CASE("who finds nobody to join uses itself after a while") {
+TEST_CASE("Ring: an agent with no member to join uses itself after a delay") {
     Sim sim{1};
     sim.add();
     sim.add();
@@ -130,7 +129,7 @@ TEST_CASE("who finds nobody to join uses itself after a while") {
     CHECK(used(sim, 0).members().size() == 1);
 }
 
-TEST_CASE("once membership is quiet all agents have the same ring") {
+TEST_CASE("Ring: all agents have the same ring once membership is stable") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
     sim.start(6);
@@ -158,7 +157,7 @@ TEST_CASE("once membership is quiet all agents have the same ring") {
     CHECK_FALSE(in_ring(sim, 0, 3));
 }
 
-TEST_CASE("who is leaving owns no keys any more, before it has left") {
+TEST_CASE("Ring: a member owns no keys once it begins to leave") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
     sim.start(5);
@@ -169,14 +168,14 @@ TEST_CASE("who is leaving owns no keys any more, before it has left") {
         [&] { return sim.sees(0, 4).status == Status::Leaving && !in_ring(sim, 0, 4); }, 10s));
 }
 
-TEST_CASE("under churn two agents with one fingerprint never differ in an answer") {
+TEST_CASE("Ring: equal fingerprints give equal owners under churn") {
     const auto seed = GENERATE(from_range(seeds(2)));
     Options options = small_rings();
     options.disks = true;
     Sim sim{seed, options};
-    Answers answers(sim);
+    OwnerChecker answers(sim);
     sim.start(8);
-    // One of them is configured otherwise: E1 of the rules.
+    // One host has a different configuration (rule E1).
     sim.config(7).rings.front().placement.vnodes = 15;
     Random chance(seed);
     for (int step = 0; step < 40; ++step) {
@@ -208,7 +207,7 @@ TEST_CASE("under churn two agents with one fingerprint never differ in an answer
     sim.set_loss(0);
     sim.settle(cluster::max_hold_time + repair);
     sim.run_for(quiet);
-    const HostId other = 7;  // it never agrees, and says so
+    const HostId other = 7;  // its fingerprint always differs
     std::set<std::uint64_t> agreed;
     for (HostId host = 0; host < other; ++host) {
         agreed.insert(used(sim, host).fingerprint());
@@ -219,7 +218,7 @@ TEST_CASE("under churn two agents with one fingerprint never differ in an answer
     }
 }
 
-TEST_CASE("who is back before the others does not own every key at once") {
+TEST_CASE("Ring: the first member to restart does not immediately own every key") {
     Options options = small_rings();
     options.disks = true;
     Sim sim{1, options};
@@ -237,12 +236,12 @@ TEST_CASE("who is back before the others does not own every key at once") {
     CHECK(used(sim, 0).members().size() == 2);
 }
 
-TEST_CASE("a member that flaps is held out of every ring until it has been quiet") {
+TEST_CASE("Ring: a flapping member is held out of every ring until it is stable") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed, small_rings()};
-    Answers answers(sim);
+    OwnerChecker answers(sim);
     sim.start(6);
-    // The first failure earns no hold.
+    // The first failure causes no hold.
     sim.pause(5);
     REQUIRE(sim.run_until([&] { return sim.all_see(5, Status::Failed); }, 1min));
     sim.resume(5);
@@ -250,7 +249,7 @@ TEST_CASE("a member that flaps is held out of every ring until it has been quiet
     sim.run_for(settle + 2s);
     const std::size_t failures = sim.count(5, MemberEvent::Kind::Failed);
     const std::map<HostId, std::size_t> before = answers.adoptions;
-    // It stands still for longer than a suspicion lasts, and is back for a few seconds.
+    // It pauses for longer than the suspicion timeout, and then runs for a few seconds.
     for (int i = 0; i < 5; ++i) {
         sim.pause(5);
         REQUIRE(sim.run_until([&] { return sim.all_see(5, Status::Failed); }, 1min));
@@ -258,7 +257,7 @@ TEST_CASE("a member that flaps is held out of every ring until it has been quiet
         CHECK_FALSE(in_ring(sim, 0, 5));
         sim.resume(5);
         sim.run_for(6s);
-        // It is back on the wire, and reported as it was.
+        // It is alive in SWIM, but still reported failed.
         CHECK(sim.sees(0, 5, Status::Failed));
         CHECK(sim.node(0).member("n5")->held_until.has_value());
         CHECK_FALSE(in_ring(sim, 0, 5));
@@ -267,14 +266,14 @@ TEST_CASE("a member that flaps is held out of every ring until it has been quiet
         CHECK(answers.adoptions[host] == before.at(host) + 1);
     }
     CHECK(sim.count(5, MemberEvent::Kind::Failed) == failures + 5);  // once for each of the others
-    // Quiet: it comes back to all of them, and they agree.
+    // Once it is stable, all members release it and agree.
     sim.settle(cluster::max_hold_time + repair);
     sim.run_for(quiet);
     CHECK(in_ring(sim, 0, 5));
     CHECK(fingerprints(sim).size() == 1);
 }
 
-TEST_CASE("a newcomer is told who is held out, and has the same ring") {
+TEST_CASE("Ring: a joining member learns of held-out members and builds the same ring") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed, small_rings()};
     sim.start(5);
@@ -285,13 +284,13 @@ TEST_CASE("a newcomer is told who is held out, and has the same ring") {
     REQUIRE(sim.run_until([&] { return sim.node(late).member("n4").has_value(); }, 2s));
     CHECK(sim.sees(late, 4, Status::Failed));
     CHECK_FALSE(in_ring(sim, late, 4));
-    // The same fixed point for both, within the bound.
+    // Both converge to the same ring within the bound.
     sim.run_for(cluster::Config{}.hold_time + quiet + 10s);
     CHECK(in_ring(sim, late, 4));
     CHECK(fingerprints(sim).size() == 1);
 }
 
-TEST_CASE("a member that is started again is believed at once: it says that it is a new life") {
+TEST_CASE("Ring: a member that announces a restart is released immediately") {
     const auto seed = GENERATE(from_range(seeds(3)));
     const bool remembers = GENERATE(false, true);
     Options options = small_rings();
@@ -309,7 +308,7 @@ TEST_CASE("a member that is started again is believed at once: it says that it i
     CHECK_FALSE(sim.node(0).member("n4")->held_until.has_value());
 }
 
-TEST_CASE("a split that heals leaves no ring empty, and all equal") {
+TEST_CASE("Ring: after a partition heals, all rings are equal and none is empty") {
     const auto seed = GENERATE(from_range(seeds(2)));
     Sim sim{seed, small_rings()};
     std::size_t smallest = 100;
@@ -331,7 +330,7 @@ TEST_CASE("a split that heals leaves no ring empty, and all equal") {
     CHECK(smallest >= 4);
 }
 
-TEST_CASE("a drain survives a restart, and ends by itself after its time") {
+TEST_CASE("Ring: a drain survives a restart and expires on time") {
     const auto seed = GENERATE(from_range(seeds(2)));
     Options options = small_rings();
     options.disks = true;
@@ -353,7 +352,7 @@ TEST_CASE("a drain survives a restart, and ends by itself after its time") {
     CHECK(fingerprints(sim).size() == 1);
 }
 
-TEST_CASE("every agent answers which ring it uses, and no program is asked") {
+TEST_CASE("Ring: every agent responds to the ring query without involving clients") {
     const auto seed = GENERATE(from_range(seeds(2)));
     Sim sim{seed, small_rings()};
     sim.start(6);

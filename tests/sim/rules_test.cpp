@@ -1,5 +1,5 @@
-// Single rules of the protocol, each in a world where only it decides: faults planted in the code
-// (tests/mutants) have shown that nothing else notices when one of them is broken.
+// Tests that each isolate one protocol rule. Mutation testing (tests/mutants) showed that no other
+// test fails when one of these rules is broken.
 #include <algorithm>
 #include <map>
 
@@ -12,7 +12,7 @@
 namespace muster::sim {
 namespace {
 
-// The tags of a member, as large as they get.
+// Returns tags of the maximum size.
 cluster::Tags large_tags(std::uint64_t seed) {
     Random random(seed);
     Bytes value;
@@ -24,7 +24,7 @@ cluster::Tags large_tags(std::uint64_t seed) {
 
 // ---- packets ----
 
-TEST_CASE("no packet is larger than its budget, however much there is to tell") {
+TEST_CASE("Gossip: no packet exceeds the size limit, however many updates are queued") {
     const auto seed = GENERATE(from_range(seeds(2)));
     const bool sealed = GENERATE(false, true);
     Options options = lan();
@@ -42,14 +42,14 @@ TEST_CASE("no packet is larger than its budget, however much there is to tell") 
         sim.set_tags(host, {{"turn", Bytes(host % 7, 'x')}});
     }
     sim.run_for(10s);
-    // The checksum that goes around it is not counted (memberlist.md section 9.2).
+    // The checksum wrapper does not count (memberlist.md section 9.2).
     constexpr std::size_t checksum = 5;
     CHECK(largest <= sim.config(0).swim.packet_budget + checksum);
-    // It was worth looking: some packets were full.
+    // Some packets were full, so the check was meaningful.
     CHECK(largest + 120 > sim.config(0).swim.packet_budget);
 }
 
-TEST_CASE("fresh news leaves before what was told already, though the queue is full") {
+TEST_CASE("Gossip: a new update is sent before retransmissions, even with a full queue") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Options options = lan();
     options.node.swim.compression = false;
@@ -62,7 +62,7 @@ TEST_CASE("fresh news leaves before what was told already, though the queue is f
     // By then each was sent at least once.
     sim.run_for(800ms);
     REQUIRE(sim.node(0).stats().member_queue > 6);
-    std::vector<bool> fresh;  // of each packet with news
+    std::vector<bool> fresh;  // one entry per packet with updates
     sim.tap([&](const SentDatagram& passage) {
         if (passage.from == 0 && carries<swim::Alive>(passage.packet)) {
             fresh.push_back(carries<swim::Alive>(passage.packet, [&](const swim::Alive& alive) {
@@ -73,11 +73,11 @@ TEST_CASE("fresh news leaves before what was told already, though the queue is f
     sim.set_tags(0, large_tags(seed + 100));
     sim.run_for(1s);
     REQUIRE(fresh.size() > 2);
-    // News of others may have come in the same moment.
+    // Another member's update may have arrived at the same time.
     CHECK((fresh[0] || fresh[1]));
 }
 
-TEST_CASE("an intent is told as often as any other news") {
+TEST_CASE("Intents: an intent is retransmitted as often as any other update") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Options options = lan();
     options.node.swim.push_pull_interval = 0s;
@@ -92,7 +92,7 @@ TEST_CASE("an intent is told as often as any other news") {
     CHECK(told == swim::retransmit_limit(sim.config(5).swim.retransmit_mult, 6));
 }
 
-TEST_CASE("an intent that all know is passed on no more") {
+TEST_CASE("Intents: an intent that all members know is not forwarded") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Options options = lan();
     options.node.swim.push_pull_interval = 0s;
@@ -106,7 +106,7 @@ TEST_CASE("an intent that all know is passed on no more") {
     CHECK(told == 0);
 }
 
-TEST_CASE("who is dead for longer than the time for it hears no gossip") {
+TEST_CASE("Gossip: a dead member receives none after gossip_to_the_dead") {
     const auto seed = GENERATE(from_range(seeds(2)));
     Sim sim{seed};
     sim.start(20);
@@ -133,7 +133,7 @@ TEST_CASE("who is dead for longer than the time for it hears no gossip") {
 
 // ---- probes ----
 
-TEST_CASE("every member probes every other within two rounds, of its list or of the schedule") {
+TEST_CASE("Probes: every member probes every other within two rounds, with or without slots") {
     const auto seed = GENERATE(from_range(seeds(2)));
     const HostId n = GENERATE(2U, 3U, 8U);
     const bool slots = GENERATE(true, false);
@@ -166,30 +166,31 @@ TEST_CASE("every member probes every other within two rounds, of its list or of 
     CHECK(longest <= bound);
 }
 
-TEST_CASE("who is left alone by two members finds both dead, one soon after the other") {
+TEST_CASE("Probes: the last of three members detects both failures in quick succession") {
     const auto seed = GENERATE(from_range(seeds(60)));
     Sim sim{seed, lan()};
     sim.start(3);
-    sim.run_for(std::chrono::seconds(seed % 100));  // whom a slot is for depends on the wall clock
+    sim.run_for(std::chrono::seconds(seed % 100));  // a slot's target depends on the wall clock
     sim.kill(1);
     sim.kill(2);
-    // The first probe finds one, and takes us for sick; the next slot but one finds the other.
+    // The first probe detects one failure and raises the awareness score. The other is detected two
+    // slots later.
     sim.run_for(8 * sim.config(0).swim.probe_interval);
     CHECK(sim.count(1, MemberEvent::Kind::Suspect) == 1);
     CHECK(sim.count(2, MemberEvent::Kind::Suspect) == 1);
 }
 
-TEST_CASE("a sick prober waits longer for its answers, and so finds a slow member alive") {
+TEST_CASE("Awareness: an unhealthy prober waits longer and so finds a slow member alive") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Options options = lan();
     options.node.swim.stream_pings = false;
     Sim sim{seed, options};
     sim.start(2);
-    // An answer comes after 1.5 intervals: too late for who is healthy, in time for who is not.
+    // An ack takes 1.5 intervals, which is in time only for a prober with a raised awareness score.
     sim.network().link(1, 0).delay_min = 1500ms;
     sim.network().link(1, 0).delay_mean = 1500ms;
     const NodeStats before = sim.node(0).stats();
-    sim.run_for(3min);  // for ever nine times a minute, and it would count as half broken
+    sim.run_for(3min);  // a longer run at nine a minute would mark it as degraded
     const NodeStats after = sim.node(0).stats();
     const std::uint64_t failed = after.probes.failed - before.probes.failed;
     CHECK(failed > 0);
@@ -197,7 +198,7 @@ TEST_CASE("a sick prober waits longer for its answers, and so finds a slow membe
     CHECK(sim.count(1, Status::Failed) == 0);
 }
 
-TEST_CASE("a member that has become slow is accused once, not again and again") {
+TEST_CASE("Suspicion: a member that becomes slow is suspected only once") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Options options = lan();
     options.node.swim.stream_pings = false;
@@ -210,14 +211,14 @@ TEST_CASE("a member that has become slow is accused once, not again and again") 
     CHECK(sim.count(1, MemberEvent::Kind::Suspect) <= 1);
 }
 
-TEST_CASE("a relay's nack is no verdict: an ack that comes after it still counts") {
+TEST_CASE("Indirect probes: an ack that arrives after a nack still counts") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Options options = lan();
     options.node.swim.stream_pings = false;
     Sim sim{seed, options};
     sim.start(4);
     sim.block(0, 1, Traffic::Datagrams);
-    // The way by a relay takes 430 ms: its nack, after 400 ms, is first.
+    // An indirect probe takes 430 ms, so the nack at 400 ms arrives first.
     for (const HostId relay : {2U, 3U}) {
         for (Link* link : {&sim.network().link(relay, 1), &sim.network().link(1, relay)}) {
             link->delay_min = 215ms;
@@ -231,7 +232,7 @@ TEST_CASE("a relay's nack is no verdict: an ack that comes after it still counts
     CHECK(sim.count(1, MemberEvent::Kind::Suspect) == 0);
 }
 
-TEST_CASE("a relay that waits for an ack of its own passes on those of others") {
+TEST_CASE("Indirect probes: a member forwards acks while it waits for one of its own") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Options options = lan();
     options.node.swim.stream_pings = false;
@@ -250,7 +251,7 @@ TEST_CASE("a relay that waits for an ack of its own passes on those of others") 
     }
 }
 
-TEST_CASE("a relay passes an answer on once, however often it comes") {
+TEST_CASE("Indirect probes: a duplicated ack is forwarded once") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Options options = lan();
     options.node.swim.stream_pings = false;
@@ -258,7 +259,7 @@ TEST_CASE("a relay passes an answer on once, however often it comes") {
     sim.start(3);
     sim.block(0, 1, Traffic::Datagrams);
     sim.network().link(1, 2).duplication = 1;
-    std::map<std::uint32_t, std::size_t> answers;  // by the number that n0 asked with
+    std::map<std::uint32_t, std::size_t> answers;  // by n0's sequence number
     sim.tap([&](const SentDatagram& passage) {
         swim::PacketReader reader;
         reader.decode(passage.packet);
@@ -285,7 +286,7 @@ TEST_CASE("a relay passes an answer on once, however often it comes") {
 
 // ---- suspicions ----
 
-TEST_CASE("who declares a member dead first has had its accusation confirmed by others") {
+TEST_CASE("Suspicion: the first member to declare a death has received confirmations") {
     const auto seed = GENERATE(from_range(seeds(5)));
     Sim sim{seed};
     sim.start(12);
@@ -301,7 +302,7 @@ TEST_CASE("who declares a member dead first has had its accusation confirmed by 
     }
 }
 
-TEST_CASE("a suspicion reaches others by push/pull, when gossip fails") {
+TEST_CASE("Push/pull: it spreads a suspicion when gossip fails") {
     const auto seed = GENERATE(from_range(seeds(3)));
     const bool dead = GENERATE(false, true);
     CAPTURE(dead);
@@ -329,7 +330,7 @@ TEST_CASE("a suspicion reaches others by push/pull, when gossip fails") {
         }
         return false;
     };
-    // Never more than that: another's opinion gives the accused its time to refute.
+    // It arrives only as a suspicion, so that the suspect has time to refute.
     CHECK(sim.run_until(
         [&] {
             return reported(1, MemberEvent::Kind::Suspect) ||
@@ -342,13 +343,13 @@ TEST_CASE("a suspicion reaches others by push/pull, when gossip fails") {
     }
 }
 
-TEST_CASE("a leave on the wire reaches by push/pull who missed it, without any probe") {
+TEST_CASE("Push/pull: it delivers a missed SWIM leave without any probe") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Options options = lan();
     options.node.swim.probe_interval = 0s;
     Sim sim{seed, options};
     sim.start(5);
-    // All gossip is lost, but what the leaver tells n0.
+    // Drop all gossip except from the leaver to n0.
     sim.filter([](const SentDatagram& passage) {
         const bool told = passage.from == 4 && passage.to == HostId{0};
         return !told && (gossips(passage.packet) || carries<swim::User>(passage.packet));
@@ -370,7 +371,7 @@ Bytes intent(const Intent& said) {
     return packet;
 }
 
-TEST_CASE("an intent that comes before its member counts when the member comes") {
+TEST_CASE("Intents: an intent for an unknown member applies when the member appears") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
     sim.start(2);
@@ -380,14 +381,14 @@ TEST_CASE("an intent that comes before its member counts when the member comes")
     sim.join(late, {0});
     REQUIRE(sim.run_until([&] { return !sim.sees(0, late, Status::None); }, 5s));
     CHECK(sim.sees(0, late, Status::Leaving));
-    // It hears of it, and says that it stays.
+    // The member receives the intent and refutes it.
     sim.settle(repair);
 }
 
-TEST_CASE("who is said to leave is believed at once when it says that it stays") {
+TEST_CASE("Intents: refuting a leave intent takes effect immediately") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Options options = lan();
-    // Its own word alone makes it alive again.
+    // Only its own refutation can make it alive again.
     options.node.cluster.leaving_timeout = 24h;
     Sim sim{seed, options};
     sim.start(5);
@@ -399,7 +400,7 @@ TEST_CASE("who is said to leave is believed at once when it says that it stays")
     CHECK(sim.count(4, Status::Left) == 0);
 }
 
-TEST_CASE("who is said to leave, and whose answer to that is never heard, is here after a while") {
+TEST_CASE("Intents: a leaving member whose refutation is lost is alive after a timeout") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Options options = lan();
     options.node.swim.push_pull_interval = 0s;
@@ -413,7 +414,7 @@ TEST_CASE("who is said to leave, and whose answer to that is never heard, is her
     CHECK(sim.run_until([&] { return sim.sees(0, 2, Status::Alive); }, 30s));
 }
 
-TEST_CASE("who first hears by an exchange that it is said to leave says that it stays") {
+TEST_CASE("Intents: a member refutes a leave intent that it learns of by push/pull") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Options options = lan();
     options.node.cluster.leaving_timeout = 24h;
@@ -431,7 +432,7 @@ TEST_CASE("who first hears by an exchange that it is said to leave says that it 
     CHECK(sim.run_until([&] { return sim.sees(0, 4, Status::Alive); }, 5s));
 }
 
-TEST_CASE("who returned is here, though one who heard of its new join missed itself") {
+TEST_CASE("Intents: a member stays rejoined although a peer received only its join intent") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Options options = lan();
     options.node.cluster.leaving_timeout = 24h;
@@ -441,8 +442,7 @@ TEST_CASE("who returned is here, though one who heard of its new join missed its
     sim.leave(4);
     sim.run_for(12s);
     REQUIRE(sim.all_see(4, Status::Left));
-    // n1 hears only that the member joins, which counts for nothing while the wire says that it
-    // left.
+    // n1 receives only the join intent, which has no effect while SWIM has the member as left.
     sim.filter([](const SentDatagram& passage) {
         return passage.to == HostId{1} &&
                (gossips(passage.packet) || carries<swim::User>(passage.packet));

@@ -1,4 +1,4 @@
-// The rehearsals, with few members: what each finds, and that one seed finds the same twice.
+// The results of each rehearsal in a small cluster, and their reproducibility.
 #include "agent/sim/scenarios.h"
 
 #include <catch2/catch.hpp>
@@ -23,7 +23,7 @@ Report run(std::string_view name, std::size_t nodes, std::uint64_t seed,
     });
 }
 
-TEST_CASE("every scenario ends in agreement, with the gone reported and no invariant broken") {
+TEST_CASE("Rehearsal: every scenario converges, detects departures and keeps the invariants") {
     for (const Scenario& scenario : scenarios()) {
         const std::size_t nodes = GENERATE(std::size_t{3}, std::size_t{10});
         const Report report = run(scenario.name, nodes, 7);
@@ -45,11 +45,11 @@ TEST_CASE("every scenario ends in agreement, with the gone reported and no invar
     }
 }
 
-TEST_CASE("a rehearsal with voters tells how long nobody led") {
+TEST_CASE("Rehearsal: with voters it reports the time without a leader") {
     Rehearsal wanted;
     wanted.nodes = 3;
     wanted.voters = 3;
-    // As a witness is configured, which never leads: that is about one host, not about all.
+    // Priority 0 makes one host a witness. The rehearsal must not apply it to all.
     wanted.node.election.emplace().config.priority = 0;
     const auto led = [&](std::string_view name) {
         return rehearse(*find_scenario(name), wanted, [](auto, const auto&) {}).leader;
@@ -59,7 +59,7 @@ TEST_CASE("a rehearsal with voters tells how long nobody led") {
     CHECK(restarts.voters == 3);
     CHECK(restarts.changes >= 1);
     CHECK(restarts.total < 1s);
-    // One is killed, and now and then it is who leads.
+    // One member is killed, and for some seeds it is the leader.
     std::size_t changes = 0;
     for (wanted.seed = 1; wanted.seed <= 9; ++wanted.seed) {
         const LeaderTimes crash = led("mass-crash");
@@ -71,43 +71,43 @@ TEST_CASE("a rehearsal with voters tells how long nobody led") {
     CHECK(changes < 9);
 }
 
-TEST_CASE("one seed is one rehearsal, to the last digit, and another one is another") {
+TEST_CASE("Rehearsal: the same seed gives the same report, and another seed a different one") {
     const Report report = run("partition", 9, 3);
     CHECK(to_text(run("partition", 9, 3)) == to_text(report));
     CHECK(run("partition", 9, 4).transcript != report.transcript);
 }
 
-TEST_CASE("a mass crash of a fifth is reported by each survivor once, by nobody falsely") {
+TEST_CASE("Rehearsal: when a fifth crash, each survivor reports each once and none falsely") {
     const Report report = run("mass-crash", 15, 1);
     CHECK(report.detection.count == 3 * 12);
     CHECK(report.first_detection.count == 3);
     CHECK(report.false_positives == 0);
     CHECK(report.faults == std::vector<std::string>{"3 members are killed at once"});
-    // No suspicion ends sooner than the shortest.
+    // No suspicion expires before the minimum timeout.
     CHECK(report.detection.first > 4s);
 }
 
-TEST_CASE("both sides of a partition report the other, and that is no false positive") {
+TEST_CASE("Rehearsal: failure reports across a partition are not false positives") {
     const Report report = run("partition", 9, 1);
     CHECK(report.detection.count == 2 * 3 * 6);
     CHECK(report.false_positives == 0);
 }
 
-TEST_CASE("a rolling restart is reported by those who stay, and by nobody as a failure") {
+TEST_CASE("Rehearsal: a rolling restart is reported, but never as a failure") {
     const Report report = run("rolling-restart", 5, 1);
     CHECK(report.detection.count == 5 * 4);
     CHECK(report.false_positives == 0);
     CHECK(report.late == 0);
 }
 
-TEST_CASE("what happens is told as it happens") {
+TEST_CASE("Rehearsal: progress is reported during the run") {
     std::vector<std::string> said;
     run("mass-crash", 5, 1, &said);
     CHECK(said == std::vector<std::string>{"starting 5 members", "converged", "1 member is killed",
                                            "all faults have ended", "converged"});
 }
 
-TEST_CASE("a configuration that cannot work is told from one that does") {
+TEST_CASE("Rehearsal: it distinguishes a broken configuration from a working one") {
     Rehearsal wanted;
     wanted.nodes = 6;
     wanted.node.swim.probe_interval = 0s;
@@ -120,19 +120,19 @@ TEST_CASE("a configuration that cannot work is told from one that does") {
     CHECK(to_text(report).find("NOT within") != std::string::npos);
 }
 
-TEST_CASE("there is no scenario but those that are listed") {
+TEST_CASE("Rehearsal: an unknown scenario is rejected") {
     CHECK(find_scenario("nonsense") == nullptr);
     CHECK(find_scenario("") == nullptr);
     CHECK(scenarios().size() == 5);
 }
 
-// ---- the tally that they are counted with ----
+// ---- RunStats ----
 
-TEST_CASE("a report is a detection, late, of an impaired member, or false") {
+TEST_CASE("RunStats: a report counts as a detection, late, impaired or false") {
     Sim sim{1};
     sim.start(4);
     RunStats tally(sim, 30s);
-    SECTION("of one who is gone") {
+    SECTION("about a departed member") {
         tally.record_absence(3);
         sim.kill(3);
         sim.run_for(60s);
@@ -140,26 +140,26 @@ TEST_CASE("a report is a detection, late, of an impaired member, or false") {
         CHECK(tally.unreported() == 0);
         CHECK(tally.false_positives() + tally.late() + tally.impaired_reports() == 0);
     }
-    SECTION("of one who nobody said is gone") {
+    SECTION("about a member that is not marked as departed") {
         sim.kill(3);
         sim.run_for(60s);
         CHECK(tally.false_positives() == 3);
         CHECK(tally.detections().count == 0);
     }
-    SECTION("of one who is impaired") {
+    SECTION("about an impaired member") {
         tally.set_impaired(3, true);
         sim.kill(3);
         sim.run_for(60s);
         CHECK(tally.impaired_reports() == 3);
     }
-    SECTION("of one who is back") {
+    SECTION("about a member that has returned") {
         tally.record_absence(3);
         sim.kill(3);
         tally.record_return(3);
         sim.run_for(29s);
         CHECK(tally.late() == 3);
     }
-    SECTION("not reported, before anybody can know") {
+    SECTION("no report before detection is possible") {
         tally.record_absence(3);
         sim.kill(3);
         sim.run_for(1s);
@@ -167,7 +167,7 @@ TEST_CASE("a report is a detection, late, of an impaired member, or false") {
     }
 }
 
-TEST_CASE("the traffic of a member is that of one that is there") {
+TEST_CASE("RunStats: per-member traffic counts only running members") {
     Sim sim{1};
     sim.start(4);
     RunStats tally(sim, 30s);
@@ -183,13 +183,13 @@ TEST_CASE("the traffic of a member is that of one that is there") {
         sim.force_leave(0, sim.name(host), /*prune=*/false);  // ends the reconnect attempts
     }
     sim.run_for(1000s);
-    // Half of the members sends half as much; each of them as much as before.
+    // Total traffic halves with the members, so traffic per member stays the same.
     CHECK(tally.traffic().packets.mean > 0.6 * all);
     CHECK(tally.traffic().packets.mean < 1.4 * all);
     CHECK(tally.traffic().packets.max >= tally.traffic().packets.mean);
 }
 
-TEST_CASE("a cluster with keys sends longer packets") {
+TEST_CASE("Rehearsal: encryption makes packets longer") {
     Rehearsal wanted;
     wanted.nodes = 5;
     const Report plain = rehearse(*find_scenario("mass-crash"), wanted, [](auto, auto&) {});
@@ -200,7 +200,7 @@ TEST_CASE("a cluster with keys sends longer packets") {
           plain.traffic.bytes.mean / plain.traffic.packets.mean + 20);
 }
 
-TEST_CASE("of many durations the first, the median, the 99th of a hundred and the last are told") {
+TEST_CASE("RunStats: durations are summarised as first, median, 99th percentile and last") {
     std::vector<Duration> durations;
     for (int i = 100; i >= 1; --i) {
         durations.emplace_back(std::chrono::milliseconds(i));

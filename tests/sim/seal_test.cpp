@@ -1,5 +1,4 @@
-// Clusters with keys: who is let in, how keys change while everything goes on, and what an old
-// packet can still do.
+// Encrypted clusters: admission, key rotation under load, and replayed packets.
 #include <algorithm>
 #include <map>
 
@@ -30,25 +29,25 @@ std::uint64_t undeciphered(const Sim& sim) {
     return all;
 }
 
-// One more change that everybody must hear of.
-void say_something(Sim& sim, HostId host) {
+// Makes a change that must reach every member.
+void make_update(Sim& sim, HostId host) {
     static unsigned said = 0;
     REQUIRE(sim.set_tags(host, {{"said", std::to_string(++said)}}));
 }
 
-// Does `change` to host after host, as an operator would, while each has something to say.
+// Applies `change` to one host at a time, as an operator would, while each sends updates.
 template <class Change>
 void host_by_host(Sim& sim, Change change) {
     for (HostId host = 0; host < sim.size(); ++host) {
         change(host);
-        say_something(sim, host);
-        say_something(sim, static_cast<HostId>((host + 1) % sim.size()));
+        make_update(sim, host);
+        make_update(sim, static_cast<HostId>((host + 1) % sim.size()));
         sim.run_for(2s);
     }
     sim.settle(repair);
 }
 
-TEST_CASE("a cluster with a key is a cluster, and nothing of it travels in clear") {
+TEST_CASE("Encryption: a cluster with a key converges and sends no plaintext") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed, keyed("a")};
     std::size_t in_clear = 0;
@@ -65,12 +64,12 @@ TEST_CASE("a cluster with a key is a cluster, and nothing of it travels in clear
     sim.kill(4);
     CHECK(sim.run_until([&] { return sim.all_see(4, Status::Failed); }, 60s));
     CHECK(datagrams > 100);
-    // Two bytes out of chance may stand anywhere; what is said at length may not.
+    // Two bytes can occur in ciphertext by chance, but a long string cannot.
     CHECK(in_clear < datagrams / 20);
     CHECK(undeciphered(sim) == 0);
 }
 
-TEST_CASE("without the key, or with another, an agent sees nothing and is seen by none") {
+TEST_CASE("Encryption: an agent with no key or a wrong key is isolated") {
     const auto seed = GENERATE(from_range(seeds(3)));
     const std::string ring = GENERATE(as<std::string>(), "", "x");
     CAPTURE(ring);
@@ -97,7 +96,7 @@ TEST_CASE("without the key, or with another, an agent sees nothing and is seen b
     CHECK(sim.count(Status::Failed) == 0);
 }
 
-TEST_CASE("keys are rotated host by host, and nobody misses a word") {
+TEST_CASE("Encryption: rotating keys host by host loses no messages") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed, keyed("a")};
     sim.start(5);
@@ -113,9 +112,9 @@ TEST_CASE("keys are rotated host by host, and nobody misses a word") {
     CHECK(undeciphered(sim) == 0);
 }
 
-// What all hosts hear and report, as it comes.
-struct Ears {
-    explicit Ears(Sim& sim) {
+// Records the user events and key reports of all hosts.
+struct EventLog {
+    explicit EventLog(Sim& sim) {
         sim.watch([this](HostId host, const Effects& effects) {
             for (const cluster::IncomingEvent& event : effects.user_events) {
                 ++heard[{host, event.payload}];
@@ -128,10 +127,10 @@ struct Ears {
     std::vector<cluster::KeyReport> reports;
 };
 
-TEST_CASE("keys are rotated by one member's commands while events flow, and none is lost") {
+TEST_CASE("Encryption: rotating keys from one member loses no user events") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed, keyed("a")};
-    Ears ears(sim);
+    EventLog event_log(sim);
     sim.start(5);
     const Bytes next(16, 'b');
     std::size_t told = 0;
@@ -144,18 +143,18 @@ TEST_CASE("keys are rotated by one member's commands while events flow, and none
          {Step{cluster::KeyAction::Install, next, "ab"}, Step{cluster::KeyAction::Use, next, "ba"},
           Step{cluster::KeyAction::Remove, Bytes(16, 'a'), "b"}}) {
         CAPTURE(step.after);
-        const std::size_t reports = ears.reports.size();
+        const std::size_t reports = event_log.reports.size();
         REQUIRE(sim.change_keys(2, step.action, step.key));
-        // Before, while and after the command goes round.
+        // Send events before, during and after the command.
         for (int i = 0; i < 20; ++i) {
             REQUIRE(sim.user_event(static_cast<HostId>(told % sim.size()), "deploy",
                                    std::to_string(told)));
             ++told;
             sim.run_for(50ms);
         }
-        REQUIRE(sim.run_until([&] { return ears.reports.size() > reports; }, 1min));
-        CHECK_THAT(ears.reports.back().error, Catch::Equals(""));
-        CHECK(ears.reports.back().responses == sim.size());
+        REQUIRE(sim.run_until([&] { return event_log.reports.size() > reports; }, 1min));
+        CHECK_THAT(event_log.reports.back().error, Catch::Equals(""));
+        CHECK(event_log.reports.back().responses == sim.size());
         for (HostId host = 0; host < sim.size(); ++host) {
             CHECK(muster::test::order(sim.host(host).keys) == step.after);
         }
@@ -164,14 +163,14 @@ TEST_CASE("keys are rotated by one member's commands while events flow, and none
     for (HostId host = 0; host < sim.size(); ++host) {
         for (std::size_t i = 0; i < told; ++i) {
             CAPTURE(host, i);
-            CHECK(ears.heard[{host, std::to_string(i)}] == 1);
+            CHECK(event_log.heard[{host, std::to_string(i)}] == 1);
         }
     }
     CHECK(sim.count(Status::Failed) == 0);
     CHECK(undeciphered(sim) == 0);
 }
 
-TEST_CASE("a member that missed the rotation is silent, failed, and counted wherever it knocks") {
+TEST_CASE("Encryption: a member that missed a rotation fails, and its packets are counted") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed, keyed("ab")};
     sim.start(4);
@@ -183,15 +182,15 @@ TEST_CASE("a member that missed the rotation is silent, failed, and counted wher
         CHECK(sim.host(host).decrypt_failures > 0);
         CHECK(faults(sim, host, RejectReason::Decrypt) >= sim.host(host).decrypt_failures);
     }
-    // It hears the others all the while, since it has their key.
+    // It can still decrypt the others' packets, because it has their key.
     CHECK(sim.host(3).decrypt_failures == 0);
 
-    // Given the key as its primary, it comes back by itself.
+    // It rejoins by itself once that key is its primary.
     sim.set_keys(3, ring_of("b"));
     sim.settle(repair);
 }
 
-TEST_CASE("a plain cluster becomes an encrypted one without a gap, step by step") {
+TEST_CASE("Encryption: enabling it in stages causes no outage") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
     sim.start(5);
@@ -218,7 +217,7 @@ TEST_CASE("a plain cluster becomes an encrypted one without a gap, step by step"
     }
 }
 
-TEST_CASE("a plain cluster that becomes an encrypted one at one stroke has a gap") {
+TEST_CASE("Encryption: enabling it in one step causes an outage") {
     Sim sim{1};
     sim.start(5);
     sim.set_keys(0, ring_of("a"));
@@ -226,7 +225,7 @@ TEST_CASE("a plain cluster that becomes an encrypted one at one stroke has a gap
     CHECK(undeciphered(sim) > 0);
 }
 
-// All datagrams that are sent, to be played again.
+// Records all datagrams for replay.
 class Recording {
 public:
     explicit Recording(Sim& sim) : sim_(sim) {
@@ -237,7 +236,7 @@ public:
         });
     }
 
-    // Ends the recording, and plays everything again to whoever it was for, in its order.
+    // Stops recording, and replays each datagram to its recipient in order.
     void play() {
         recording_ = false;
         REQUIRE(all_.size() > 200);
@@ -268,21 +267,21 @@ private:
     std::vector<Recorded> all_;
 };
 
-TEST_CASE("old packets, played again, change nothing") {
+TEST_CASE("Encryption: replayed packets have no effect") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed, keyed("a")};
     Recording recording(sim);
     // A history with joins, tags, a death and a return.
     sim.start(5);
-    say_something(sim, 1);
+    make_update(sim, 1);
     sim.settle(repair);
     sim.kill(2);
     CHECK(sim.run_until([&] { return sim.all_see(2, Status::Failed); }, 60s));
     sim.boot(2);
     sim.join(2, {0});
     sim.settle(repair);
-    say_something(sim, 1);
-    say_something(sim, 3);
+    make_update(sim, 1);
+    make_update(sim, 3);
     sim.settle(repair);
     sim.run_for(10s);
 
@@ -305,10 +304,10 @@ TEST_CASE("old packets, played again, change nothing") {
         CHECK(sim.node(host).incarnation() == incarnations[host]);
     }
     CHECK(sim.converged());
-    // They were opened: it is what they say that is old.
+    // The packets were decrypted, and ignored as stale.
     CHECK(undeciphered(sim) == 0);
 
-    // With their key gone they are not even opened.
+    // Once their key is removed, they fail to decrypt.
     for (const char* ring : {"ab", "ba", "b"}) {
         for (HostId host = 0; host < sim.size(); ++host) {
             sim.set_keys(host, ring_of(ring));
@@ -318,14 +317,14 @@ TEST_CASE("old packets, played again, change nothing") {
     CHECK(undeciphered(sim) == 1);
 }
 
-// What the wire cannot rule out: once a member is forgotten, nobody knows its incarnation any more,
-// and its first word looks like that of a host that begins again.
-TEST_CASE("a member that left and is forgotten can be played back, and is soon found out") {
+// This is a limit of the protocol. A reaped member's incarnation is unknown, so its first alive
+// message looks like a restart.
+TEST_CASE("Encryption: a replay can revive a reaped member, but only briefly") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed, keyed("a")};
     Recording recording(sim);
     sim.start(5);
-    say_something(sim, 4);
+    make_update(sim, 4);
     sim.settle(repair);
     sim.leave(4);
     sim.run_for(3min);

@@ -27,7 +27,7 @@ void announce_web(Sim& sim, HostId host, bool up) {
     REQUIRE(sim.run_until([&] { return sim.node(host).announcer().is_up({"web"}) == up; }, 65s));
 }
 
-TEST_CASE("services: V1, down fits although the tags were filled while the instance was up") {
+TEST_CASE("Services: down fits although the tags were filled while the instance was up (V1)") {
     Sim sim{1, offering_web()};
     sim.start(2);
     announce_web(sim, 1, true);
@@ -47,7 +47,7 @@ TEST_CASE("services: V1, down fits although the tags were filled while the insta
     CHECK(sim.run_until([&] { return web_seen_by(sim, 0, 1).empty(); }, repair));
 }
 
-TEST_CASE("services: V2, the node starts with the state that its owner passes") {
+TEST_CASE("Services: the node starts with the state that its owner passes (V2)") {
     Options options = offering_web();
     const bool was_set_by_hand = GENERATE(false, true);
     if (was_set_by_hand) {
@@ -70,7 +70,7 @@ TEST_CASE("services: V2, the node starts with the state that its owner passes") 
     CHECK(sim.run_until([&] { return web_seen_by(sim, 0, 1) == "80/down"; }, repair));
 }
 
-TEST_CASE("services: restarts of voters and other members cause no update or ring change") {
+TEST_CASE("Services: restarts of voters and other members cause no update or ring change") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Options options = musterds();
     options.disks = true;
@@ -94,7 +94,7 @@ TEST_CASE("services: restarts of voters and other members cause no update or rin
     CHECK(voters.leader());
 }
 
-TEST_CASE("services: V3, an observer that misses a down still sees changed tags") {
+TEST_CASE("Services: an observer that misses a down still sees changed tags (V3)") {
     const bool vanishes = GENERATE(false, true);
     Sim sim{1, lan()};
     sim.start(2);
@@ -123,7 +123,7 @@ TEST_CASE("services: V3, an observer that misses a down still sees changed tags"
     }
 }
 
-TEST_CASE("services: V4, a flapping check does not keep a returned member held out") {
+TEST_CASE("Services: a flapping check does not keep a returned member held out (V4)") {
     const auto seed = GENERATE(from_range(seeds(2)));
     Sim sim{seed, offering_web()};
     sim.start(4);
@@ -136,7 +136,7 @@ TEST_CASE("services: V4, a flapping check does not keep a returned member held o
     CHECK(sim.sees(0, 3, Status::Alive));
 }
 
-TEST_CASE("services: V5, a restarted agent has not joined until it has the member list") {
+TEST_CASE("Services: a restarted agent has not joined until it has the member list (V5)") {
     const bool leaves = GENERATE(false, true);
     Sim sim{1, offering_web()};
     sim.start(3);
@@ -156,7 +156,7 @@ TEST_CASE("services: V5, a restarted agent has not joined until it has the membe
 }
 
 // The experiment `checks` does this with 1,000 members.
-TEST_CASE("services: when all checks fail at once, all agree and no member is reported failed") {
+TEST_CASE("Services: when all checks fail at once, all agree and no member is reported failed") {
     constexpr HostId members = 40;
     const auto seed = GENERATE(from_range(seeds(1)));
     Options options = lan();

@@ -15,7 +15,7 @@ std::string replay_text(std::uint64_t seed) {
            Catch::getResultCapture().getCurrentTestName() + "\"";
 }
 
-// One thread, and nobody sets a variable.
+// getenv is safe here: there is one thread, and the environment never changes.
 const char* variable(const char* name) {
     return std::getenv(name);  // NOLINT(concurrency-mt-unsafe)
 }
@@ -73,7 +73,7 @@ void Sim::start(std::size_t count) {
             join(host, {0});
         }
     }
-    // Gossip misses one now and then; without push/pull nothing else repairs it.
+    // Gossip sometimes misses a member, and the test may have disabled push/pull.
     if (!run_until([&] { return converged(); }, 5s)) {
         for (HostId host = first; host < size(); ++host) {
             if (host != 0) {
@@ -82,7 +82,7 @@ void Sim::start(std::size_t count) {
         }
     }
     settle(repair);
-    // The news of the joins is still being repeated: let the queues run dry.
+    // The joins are still being retransmitted, so let the queues drain.
     run_for(5s);
 }
 

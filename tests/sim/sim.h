@@ -1,5 +1,5 @@
-// The vocabulary of the scenarios: a simulated world that a test speaks to in short sentences, and
-// that says how to replay it when a check fails.
+// Sim is the fixture of the scenarios. It adds helpers to the simulated world, and prints how to
+// replay the run when a check fails.
 //
 //     Sim sim{seed};
 //     sim.start(5);
@@ -7,8 +7,8 @@
 //     sim.run_for(30s);
 //     CHECK(sim.sees(0, 3, Status::Failed));
 //
-// MUSTER_SIM_SEEDS=500 runs more seeds of each scenario, MUSTER_SIM_SEED=17 that one alone,
-// MUSTER_SIM_TEXT=FILE writes the transcript of the last world there.
+// MUSTER_SIM_SEEDS=500 runs more seeds of each scenario, and MUSTER_SIM_SEED=17 only that one.
+// MUSTER_SIM_TEXT=FILE writes the last world's transcript to FILE.
 #pragma once
 
 #include <catch2/catch.hpp>
@@ -25,15 +25,14 @@ namespace muster::sim {
 using cluster::Status;
 using namespace std::chrono_literals;
 
-// The seeds that a scenario runs with: `ordinarily` of them, or what the environment says.
+// Returns `ordinarily` seeds for a scenario, unless the environment overrides them.
 std::vector<std::uint64_t> seeds(unsigned ordinarily);
 
-// Every piece of news is sent a few times, to members by chance: now and then somebody misses it
-// (2 % of the changes, with 9 members). Push/pull, every 30 s with one other, has told everybody by
-// then, in the small clusters here.
+// Each update is sent a few times to random members, so one sometimes misses it (2% of updates with
+// 9 members). In these small clusters, push/pull every 30 s reaches all within this time.
 inline constexpr Duration repair = std::chrono::minutes(5);
 
-// The reference's LAN profile, as a musterd has it by default.
+// Returns memberlist's LAN profile, which is musterd's default.
 Options lan();
 
 class Sim : public World {
@@ -41,9 +40,9 @@ public:
     explicit Sim(std::uint64_t seed, Options options = lan());
     ~Sim();
 
-    // `count` more members, up and joined to the first, and everybody knows it.
+    // Starts `count` more members, joins them to the first, and waits for convergence.
     void start(std::size_t count);
-    // Runs until all report the same. REQUIREs that they do within `bound`, says what differs.
+    // Runs until all members agree. After `bound`, fails the test and prints the differences.
     void settle(Duration bound);
 
     void partition(const Hosts& a, const Hosts& b, const Hosts& c = {});
@@ -51,14 +50,14 @@ public:
     void unblock(HostId from, HostId to) { network().unblock(from, to); }
     void heal() { network().heal(); }
     void set_loss(double loss) { network().link().loss = loss; }
-    void cut_off(HostId host);  // a partition of one
+    void cut_off(HostId host);  // isolates the host
     // Makes `host` fail and return twice, so that all others hold it out. REQUIRES: three members
     // run.
     void hold_out(HostId host);
 
-    // When `observer` first reported `subject` so, since `from`; never if it did not.
+    // Returns when `observer` first reported this about `subject` since `from`, or `never`.
     TimePoint first(HostId observer, HostId subject, Status status, TimePoint from = {}) const;
-    // How often anybody reported anybody (or the subject) so.
+    // These count the matching reports of all members, about any member or about the subject.
     std::size_t count(Status status) const;
     std::size_t count(HostId subject, Status status) const;
     std::size_t count(HostId subject, MemberEvent::Kind kind) const;
@@ -87,12 +86,12 @@ bool carries(BytesView packet) {
     return carries<M>(packet, [](const M&) { return true; });
 }
 
-// For sums: how many does this make?
+// Returns 1 if `condition` is true and otherwise 0.
 inline std::size_t one_if(bool condition) {
     return condition ? 1U : 0U;
 }
 
-// Whether it says anything about members: alive, suspect or dead.
+// Returns whether the packet has an alive, suspect or dead message.
 bool gossips(BytesView packet);
 
 }  // namespace muster::sim

@@ -1,6 +1,5 @@
-// Whom whole nodes probe, and when, by the schedule that they share (docs/internals/detection.md,
-// "Probe slots"): in worlds where nobody is asked to probe for others, so that every ping is a
-// probe.
+// The shared probe schedule on whole nodes (docs/internals/detection.md, "Probe slots"). Indirect
+// probes are disabled, so every ping is a direct probe.
 #include <map>
 #include <memory>
 
@@ -10,7 +9,7 @@
 namespace muster::sim {
 namespace {
 
-// Who pinged whom, and when.
+// The sender, target and time of a ping.
 struct Probe {
     TimePoint at;
     HostId by = 0;
@@ -28,7 +27,7 @@ std::vector<Probe> probes(Sim& sim, Duration time) {
     return *seen;
 }
 
-TEST_CASE("each member is probed once an interval, at about its own moment") {
+TEST_CASE("Probe slots: each member is probed once per interval, close to its slot") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
     sim.start(9);
@@ -47,18 +46,17 @@ TEST_CASE("each member is probed once an interval, at about its own moment") {
     CHECK(all.size() <= 9 * 61);
 }
 
-TEST_CASE(
-    "a dead member is accused within two intervals, though chance would take longer at times") {
+TEST_CASE("Probe slots: a dead member is suspected within two intervals, unlike at random") {
     const auto seed = GENERATE(from_range(seeds(6)));
     Sim sim{seed};
     sim.start(12);
     sim.kill(5);
-    // Its moment comes within an interval, and the verdict before another one is over.
+    // Its slot comes within one interval, and the probe times out within another.
     const auto suspected = [&] { return sim.count(5, MemberEvent::Kind::Suspect) > 0; };
     CHECK(sim.run_until(suspected, 2s));
 }
 
-TEST_CASE("while a member is suspected, the others probe for it too") {
+TEST_CASE("Probe slots: other members take over the probes of a suspect") {
     const auto seed = GENERATE(from_range(seeds(3)));
     constexpr HostId n = 12;
     Sim sim{seed};
@@ -77,11 +75,11 @@ TEST_CASE("while a member is suspected, the others probe for it too") {
     CHECK(longest < 1100ms);
 }
 
-TEST_CASE("those who have left are forgotten soon, however many they are") {
+TEST_CASE("Probe slots: left members are reaped soon, however many there are") {
     const auto seed = GENERATE(from_range(seeds(1)));
     constexpr HostId stay = 3;
     constexpr HostId n = 24;
-    const Duration before = GENERATE(0s, 10s);  // of a round through all of them
+    const Duration before = GENERATE(0s, 10s);  // offset into the probe round
     Sim sim{seed};
     sim.start(n);
     sim.run_for(before);
@@ -89,7 +87,7 @@ TEST_CASE("those who have left are forgotten soon, however many they are") {
         sim.leave(host);
     }
     REQUIRE(sim.run_until([&] { return sim.count(Status::Left) >= stay * (n - stay); }, 20s));
-    // A round of those who stay ends every two intervals or three.
+    // The remaining members complete a round every two or three intervals.
     sim.run_for(sim.config(0).swim.gossip_to_the_dead_time + 5s);
     for (HostId host = stay; host < n; ++host) {
         CAPTURE(host);
@@ -97,7 +95,7 @@ TEST_CASE("those who have left are forgotten soon, however many they are") {
     }
 }
 
-TEST_CASE("nobody is left out for long, whatever the others' clocks and rules are") {
+TEST_CASE("Probe slots: no member goes unprobed for long with mixed clocks and probe orders") {
     const auto seed = GENERATE(from_range(seeds(2)));
     constexpr HostId n = 8;
     Options options = lan();
@@ -122,12 +120,12 @@ TEST_CASE("nobody is left out for long, whatever the others' clocks and rules ar
     }
 }
 
-TEST_CASE("nobody is left out for long while another member comes and goes") {
+TEST_CASE("Probe slots: no member goes unprobed for long while another flaps") {
     const auto seed = GENERATE(from_range(seeds(2)));
     constexpr HostId n = 12;
     Sim sim{seed};
     sim.start(n + 1);
-    // Each time the schedule is another one.
+    // Each change produces a different schedule.
     const auto come_and_go = [&](auto again) -> void {
         if (sim.running(n) && !sim.node(n).leaving()) {
             sim.leave(n);
@@ -152,18 +150,18 @@ TEST_CASE("nobody is left out for long while another member comes and goes") {
             before = probe.at;
         }
     }
-    // Two rounds of all, and its place among those who wait as long.
+    // Two full rounds, plus its position among equally overdue members.
     CHECK(longest <= 3 * (n + 1) * 1s);
 }
 
-TEST_CASE("who wakes up probes again, though somebody is suspected all the time") {
+TEST_CASE("Probe slots: a resumed member probes again despite constant suspicions") {
     const auto seed = GENERATE(from_range(seeds(2)));
     Sim sim{seed};
     sim.start(12);
     sim.suspend(0);
     sim.run_for(30s);
     sim.wake_up(0);
-    // Each second somebody takes the same member for silent, and it refutes.
+    // The same member is suspected every second, and refutes.
     const auto accuse = [&](auto again) -> void {
         Bytes packet;
         encode(swim::Suspect{sim.node(5).incarnation(), sim.name(5), sim.name(3)}, packet);

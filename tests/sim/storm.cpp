@@ -7,9 +7,9 @@ namespace muster::sim {
 using cluster::Status;
 using namespace std::chrono_literals;
 
-Storm::Storm(World& world, Weather weather)
-    : world_(world), weather_(weather), random_(world.seed() ^ 0x5707A11DU) {
-    // What brings the cluster back is always among it, or a storm would end in a graveyard.
+Storm::Storm(World& world, StormOptions storm_options)
+    : world_(world), options_(storm_options), random_(world.seed() ^ 0x5707A11DU) {
+    // Recovery actions are always enabled. Otherwise all hosts would end up dead.
     choose(8, &Storm::boot, /*always=*/true);
     choose(4, &Storm::heal, /*always=*/true);
     choose(4, &Storm::kill);
@@ -25,11 +25,11 @@ Storm::Storm(World& world, Weather weather)
     choose(2, &Storm::set_clock);
     choose(2, &Storm::come_and_go);
     choose(3, &Storm::trouble_disk);
-    if (weather_.talk) {
+    if (options_.talk) {
         choose(12, &Storm::talk, /*always=*/true);
         world_.respond_with([](HostId, const cluster::IncomingQuery&) { return Bytes("yes"); });
     }
-    if (weather_.leaves) {
+    if (options_.leaves) {
         choose(3, &Storm::leave, /*always=*/true);
         choose(2, &Storm::force_leave);
     }
@@ -41,26 +41,26 @@ void Storm::choose(unsigned weight, Action action, bool always) {
     }
 }
 
-void Storm::rage() {
-    for (std::size_t i = 0; i < weather_.hosts; ++i) {
+void Storm::run() {
+    for (std::size_t i = 0; i < options_.hosts; ++i) {
         const HostId host = world_.add();
-        if (host < weather_.voters) {
+        if (host < options_.voters) {
             election::Config& config = world_.config(host).election->config;
             config.candidate = true;
-            config.expect = static_cast<std::uint8_t>(weather_.voters);
+            config.expect = static_cast<std::uint8_t>(options_.voters);
         }
     }
-    for (HostId host = 0; host < weather_.hosts; ++host) {
-        if (weather_.seeds) {
+    for (HostId host = 0; host < options_.hosts; ++host) {
+        if (options_.seeds) {
             world_.set_seeds(host, {0, 1});
         }
         world_.boot(host);
-        if (!weather_.seeds && host != 0) {
+        if (!options_.seeds && host != 0) {
             world_.join(host, {0});
         }
     }
     world_.run_for(10s);
-    const TimePoint end = world_.now() + weather_.length;
+    const TimePoint end = world_.now() + options_.length;
     while (world_.now() < end) {
         act();
         world_.run_for(50ms + random_.below(Duration(3s)));
@@ -82,7 +82,7 @@ void Storm::act() {
     }
 }
 
-void Storm::calm() {
+void Storm::stop_faults() {
     if (world_.now() < flips_until_) {
         world_.run_for(flips_until_ - world_.now());
     }
@@ -102,11 +102,11 @@ void Storm::calm() {
             world_.resume(host);
         }
     }
-    if (weather_.leaves) {
-        world_.run_for(15s);  // who is leaving gets to leave
+    if (options_.leaves) {
+        world_.run_for(15s);  // lets pending leaves complete
     }
-    // One whose disk has failed votes again in its next life alone.
-    for (HostId host = 0; host < std::max<std::size_t>(weather_.voters, weather_.seeds ? 2 : 0);
+    // A voter whose disk has failed votes again only after a restart.
+    for (HostId host = 0; host < std::max<std::size_t>(options_.voters, options_.seeds ? 2 : 0);
          ++host) {
         if (world_.host(host).slot_failed && world_.running(host)) {
             world_.kill(host);
@@ -118,11 +118,11 @@ void Storm::calm() {
 }
 
 std::size_t Storm::reunite() {
-    if (weather_.seeds) {
+    if (options_.seeds) {
         return 0;
     }
     const auto runs = [&](HostId host) { return world_.running(host); };
-    if (hosts(runs).empty()) {  // all have left: somebody begins again
+    if (hosts(runs).empty()) {  // all have left, so restart one
         world_.boot(0);
     }
     const std::vector<HostId> running = hosts(runs);
@@ -137,7 +137,7 @@ std::size_t Storm::reunite() {
     }
     std::size_t strangers = 0;
     for (const HostId host : running) {
-        if (weather_.leaves || std::find(known.begin(), known.end(), host) == known.end()) {
+        if (options_.leaves || std::find(known.begin(), known.end(), host) == known.end()) {
             ++strangers;
             world_.join(host, {running.front()});
         }
@@ -169,7 +169,7 @@ std::optional<HostId> Storm::pick(const std::function<bool(HostId)>& wanted) {
     return found[random_.below(found.size())];
 }
 
-// ---- what goes wrong ----
+// ---- faults ----
 
 void Storm::kill() {
     const auto runs = [&](HostId host) { return world_.running(host); };
@@ -187,7 +187,7 @@ void Storm::boot() {
     if (!host) {
         return;
     }
-    if (weather_.leaves && random_.chance(0.2)) {
+    if (options_.leaves && random_.chance(0.2)) {
         world_.move(*host);
     }
     start(*host);
@@ -195,7 +195,7 @@ void Storm::boot() {
 
 void Storm::start(HostId host) {
     world_.boot(host);
-    if (!weather_.seeds) {
+    if (!options_.seeds) {
         world_.join(host, {*pick([&](HostId candidate) { return candidate != host; })});
     }
 }
@@ -229,7 +229,8 @@ void Storm::stop_or_go() {
     }
 }
 
-// Sides drawn host by host, sides of a drawn size, or one against all; both ways or one way.
+// Partitions by a random side per host, by a random size, or one against all. The partition is
+// symmetric or one-way.
 void Storm::part() {
     std::vector<HostId> order = hosts([](HostId) { return true; });
     random_.shuffle(order);
@@ -330,7 +331,7 @@ void Storm::talk() {
     }
 }
 
-// A laptop's lid, or a virtual machine that is moved.
+// Models a suspended laptop or a migrating virtual machine.
 void Storm::sleep_or_wake() {
     const auto asleep = pick([&](HostId host) { return world_.host(host).asleep; });
     if (asleep) {
@@ -357,7 +358,7 @@ void Storm::set_clock() {
         world_.step_wall(host, random_.below(Duration(2h)) - 1h);
         return;
     }
-    if (weather_.voters == 0 && random_.chance(0.3)) {
+    if (options_.voters == 0 && random_.chance(0.3)) {
         world_.leap(host, random_.below(Duration(1min)));
         return;
     }
@@ -397,7 +398,7 @@ void Storm::trouble_disk() {
             health.stuck = true;
             break;
         default:
-            break;  // it is well again
+            break;  // healthy again
     }
     world_.set_disk(host, health);
 }

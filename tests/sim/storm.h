@@ -1,17 +1,16 @@
-// Weather for a simulated cluster: everything that goes wrong at once, drawn from the seed.
+// A storm injects many concurrent faults, drawn from the seed, into a simulated cluster.
 //
-// A storm acts on a world, and then calms down: all faults end, stopped processes go on; who is
-// dead stays dead, but voters and seeds. What must hold during it is checked elsewhere
-// (agent/sim/invariants.h); what must be true after it is the aftermath's (tests/sim/aftermath.h).
+// Afterwards all faults end and paused processes resume. Dead hosts stay dead, except voters and
+// seeds. agent/sim/invariants.h checks safety during the storm, and tests/sim/recovery_checker.h
+// checks liveness after it.
 //
-// The ranges are TigerBeetle's for its own simulator, as far as they mean something here: delays of
-// 0 to 30 ms at least and up to 100 ms in the mean, up to 30 % lost and 50 % duplicated, links
-// clogged for up to 5 s, partitions of three shapes in one direction or both, crashes of processes
-// and of machines, restarts, pauses. Beside these: clocks that drift by up to 1 % and leap by up to
-// a minute, machines that sleep, processes that run and neither send nor receive, links and hosts
-// that come and go, streams that stall, large packets that vanish, and disks that are slow, full,
-// failing or stuck. Each seed has its own mix, and some faults are off altogether: one that is
-// always there hides what happens without it.
+// The ranges are those of TigerBeetle's simulator where they apply: minimum delays of 0 to 30 ms,
+// mean delays of up to 100 ms, up to 30% loss and 50% duplication, links clogged for up to 5 s,
+// three shapes of symmetric or one-way partition, process and machine crashes, restarts and pauses.
+// The storm adds clock drift of up to 1%, clock jumps of up to a minute, suspended machines,
+// running processes that neither send nor receive, flapping links and hosts, stalled streams,
+// dropped large packets, and slow, full, failing or stuck disks. Each seed has its own mix and
+// disables some faults, because a fault that is always present can mask bugs.
 #pragma once
 
 #include <functional>
@@ -23,18 +22,18 @@
 
 namespace muster::sim {
 
-struct Weather {
+struct StormOptions {
     std::size_t hosts = 6;
     Duration length = std::chrono::minutes(3);
-    // Members leave, are made to leave, and move to other addresses: then a cluster can lose sight
-    // of a member for good, and only an operator brings it back.
+    // Enables leaves, forced leaves and address changes. The cluster can then lose a member until
+    // an operator joins it again.
     bool leaves = false;
-    // Members send events, ask queries and change keys.
+    // Enables user events, queries and key changes.
     bool talk = false;
-    // Members have seeds, and nobody is joined by hand: they find each other by themselves. Not
-    // with `leaves`, where seeds move away.
+    // Members find each other through seeds, with no manual joins. Do not combine with `leaves`,
+    // which moves the seeds.
     bool seeds = false;
-    // So many members vote for a leader. No clock leaps then: what leases are safe under is drift
+    // The number of voters. Voters disable clock jumps, because leases are safe only under drift
     // (docs/internals/election.md).
     std::size_t voters = 0;
 };
@@ -42,16 +41,16 @@ struct Weather {
 class Storm {
 public:
     // REQUIRES: the world is empty, and outlives this.
-    Storm(World& world, Weather weather);
+    Storm(World& world, StormOptions storm_options);
     Storm(const Storm&) = delete;
     Storm& operator=(const Storm&) = delete;
 
-    // Brings the hosts up, and lets the storm loose on them.
-    void rage();
+    // Starts the hosts and injects faults for the length of the storm.
+    void run();
     // Ends all faults.
-    void calm();
-    // Joins to the first running host whoever no other knows at its address, and who knows nobody;
-    // nobody where there are seeds. Answers how many needed it.
+    void stop_faults();
+    // Joins to the first running host each member that has no peers or that no peer knows at its
+    // address. Does nothing if there are seeds. Returns the number of members joined.
     std::size_t reunite();
 
 private:
@@ -88,7 +87,7 @@ private:
     bool knows(HostId observer, HostId subject) const;
 
     World& world_;
-    Weather weather_;
+    StormOptions options_;
     Random random_;
     std::vector<Choice> choices_;
     std::vector<std::pair<HostId, HostId>> clogged_;

@@ -4,8 +4,8 @@
 
 #include "agent/sim/guarantees.h"
 #include "agent/sim/invariants.h"
-#include "tests/sim/aftermath.h"
 #include "tests/sim/leaders.h"
+#include "tests/sim/recovery_checker.h"
 #include "tests/sim/storm.h"
 
 namespace muster::sim {
@@ -16,8 +16,8 @@ StormReport run_storm(std::uint64_t seed, std::string* text) {
     options.seed = seed;
     options.keep_text = text != nullptr;
     options.keep_events = false;
-    // Some agents remember their earlier lives, some clusters probe as Serf's do, and in some the
-    // wall clocks are good for nothing.
+    // The seed decides whether agents have snapshots, probe as Serf does, and have wrong wall
+    // clocks.
     options.disks = seed % 2 == 0;
     options.node.swim.probe_slots = seed % 3 != 0;
     options.wall_error = seed % 5 == 0 ? std::chrono::hours(1) : options.wall_error;
@@ -30,7 +30,7 @@ StormReport run_storm(std::uint64_t seed, std::string* text) {
     World world(options);
     Invariants invariants(world);
     Guarantees promises(world, options.node.swim);
-    Aftermath aftermath(world);
+    RecoveryChecker recovery_checker(world);
     Leaders leaders(world, voters);
     Storm storm(world, {.hosts = hosts,
                         .length = std::chrono::minutes(1 + random.below(3)),
@@ -40,21 +40,21 @@ StormReport run_storm(std::uint64_t seed, std::string* text) {
                         .voters = voters});
     StormReport report;
     report.seed = seed;
-    storm.rage();
+    storm.run();
     report.broken = invariants.broken();
     if (report.broken.empty()) {
-        storm.calm();
+        storm.stop_faults();
         storm.reunite();
-        aftermath.agree();
+        recovery_checker.check_agreement();
         leaders.judge();
-        aftermath.judge();
+        recovery_checker.check_liveness();
         report.broken = invariants.broken();
-        report.broken.insert(report.broken.end(), aftermath.broken().begin(),
-                             aftermath.broken().end());
+        report.broken.insert(report.broken.end(), recovery_checker.broken().begin(),
+                             recovery_checker.broken().end());
     }
     report.broken.insert(report.broken.end(), promises.broken().begin(), promises.broken().end());
     report.broken.insert(report.broken.end(), leaders.broken().begin(), leaders.broken().end());
-    report.agreement = aftermath.agreement();
+    report.agreement = recovery_checker.agreement();
     report.steps = invariants.steps();
     report.hash = world.transcript().hash();
     if (text != nullptr) {

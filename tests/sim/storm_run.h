@@ -1,8 +1,6 @@
-// One seed's whole storm: a cluster and its weather are drawn from the seed; whatever happens must
-// be safe (agent/sim/invariants.h), and what comes after it must be as it should
-// (tests/sim/aftermath.h).
-//
-// Deterministic: the same seed gives the same history, of which the hash is a part of the answer.
+// Runs one seed's storm. The cluster and its faults are drawn from the seed. Safety is checked
+// throughout (agent/sim/invariants.h), and liveness afterwards (tests/sim/recovery_checker.h). The
+// same seed gives the same transcript, whose hash is in the report.
 #pragma once
 
 #include <array>
@@ -26,7 +24,7 @@ struct StormReport {
     std::uint64_t steps = 0;  // inputs of nodes that were checked
     Duration agreement{};     // from the end of the storm
     LockCounts lock_counts{};
-    std::vector<std::string> broken;  // sentences; empty: all held
+    std::vector<std::string> broken;  // one message per violation
 };
 
 // `text`, if not null, receives the transcript.

@@ -1,5 +1,4 @@
-// Storms: what must hold during any weather, and what must be true after it. tests/sim/storms.cpp
-// runs many more of them.
+// A few storms, checked for safety and recovery. tests/sim/storms.cpp runs many more.
 #include "tests/sim/storm.h"
 
 #include "tests/sim/sim.h"
@@ -8,25 +7,26 @@
 namespace muster::sim {
 namespace {
 
-TEST_CASE("a storm breaks no rule, and the cluster comes out of it whole") {
+TEST_CASE("Storm: the invariants hold, and the cluster recovers afterwards") {
     const auto seed = GENERATE(from_range(seeds(24)));
     const StormReport report = run_storm(seed);
-    INFO("seed " << seed << "; to replay: MUSTER_SIM_SEED=" << seed
-                 << " sim_tests \"a storm breaks no rule*\"; with its transcript: storms --seeds "
-                 << seed << " --text storm.txt");
+    INFO("seed "
+         << seed << "; to replay: MUSTER_SIM_SEED=" << seed
+         << " sim_tests \"Storm: the invariants hold*\"; with its transcript: storms --seeds "
+         << seed << " --text storm.txt");
     const std::vector<std::string> nothing;
     CHECK(report.broken == nothing);
     CHECK(report.steps > 1000);
 }
 
-TEST_CASE("one seed is one history, byte for byte") {
+TEST_CASE("Storm: a seed repeats byte for byte") {
     const auto history = [](std::uint64_t seed) {
         Options options = lan();
         options.keep_text = true;
         Sim sim{seed, options};
         Storm storm(sim, {.hosts = 6, .length = 1min, .leaves = true});
-        storm.rage();
-        storm.calm();
+        storm.run();
+        storm.stop_faults();
         sim.run_for(10s);
         return std::pair(sim.transcript().hash(), sim.transcript().text());
     };

@@ -1,10 +1,10 @@
-// storms --seeds A..B [--locks | --availability] [--jobs N] [--hashes] [--text FILE]: storms from
-// many seeds, and what must be true after each.
+// storms --seeds A..B [--locks | --availability] [--jobs N] [--hashes] [--text FILE]
 //
-// Jobs are processes: a seed that ends its process (an assertion inside a node) is found out and
-// named like any other. Prints its progress; of the first seed that fails, what was broken and the
-// command that replays it. Exit status 1 if one failed. Shrinks nothing: a storm takes
-// milliseconds.
+// Runs and checks the storms of many seeds. Each job is a process, so a seed that trips an
+// assertion inside a node is reported like any other failure.
+//
+// Prints its progress. For the first seed that fails, prints the violations and the replay command,
+// and exits with status 1. It does not shrink failures, because a storm takes milliseconds.
 #include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -41,7 +41,7 @@ constexpr const char* usage =
     "  --hashes       print seed and transcript's hash of each, in this process\n"
     "  --text FILE    the same, and write the last one's transcript there\n";
 
-struct Wanted {
+struct StormArgs {
     std::uint64_t first = 0, last = 0;
     unsigned jobs = 1;
     bool hashes = false;
@@ -69,8 +69,8 @@ bool read_number(std::string_view text, std::uint64_t& number) {
     return !text.empty();
 }
 
-std::optional<Wanted> read_arguments(int argc, char** argv) {
-    Wanted wanted;
+std::optional<StormArgs> read_arguments(int argc, char** argv) {
+    StormArgs wanted;
     bool seeds = false;
     for (int i = 1; i < argc; ++i) {
         const std::string_view word = argv[i];
@@ -111,21 +111,21 @@ std::optional<Wanted> read_arguments(int argc, char** argv) {
     return seeds ? std::optional(wanted) : std::nullopt;
 }
 
-// What a job has done so far, in memory that all jobs share.
+// A job's progress, in shared memory.
 struct Job {
-    std::atomic<std::uint64_t> seed = 0;  // under way
+    std::atomic<std::uint64_t> seed = 0;  // the seed in progress
     std::atomic<std::uint64_t> done = 0;
     std::atomic<std::uint64_t> steps = 0;
     std::atomic<double> agreement = 0;  // the longest, in seconds
     std::array<std::atomic<std::uint64_t>, lock_count_names.size()> lock_counts{};
 };
 
-constexpr unsigned patience = 300;  // seconds for one seed, which takes some hundredths
+constexpr unsigned timeout_seconds = 300;  // per seed; one normally takes under 0.1 s
 constexpr auto progress_every = std::chrono::seconds(10);
 
 class Jobs {
 public:
-    Jobs(const Wanted& wanted, const char* program)
+    Jobs(const StormArgs& wanted, const char* program)
         : wanted_(wanted), program_(program), begin_(std::chrono::steady_clock::now()) {
         void* const memory = mmap(nullptr, sizeof(Job) * wanted.jobs, PROT_READ | PROT_WRITE,
                                   MAP_SHARED | MAP_ANONYMOUS, -1, 0);
@@ -139,8 +139,8 @@ public:
         }
     }
 
-    // Answers whether every seed passed. Of the first that did not it says why; the other jobs are
-    // ended.
+    // Returns whether every seed passed. On the first failure, prints the reason and stops the
+    // other jobs.
     bool run() {
         for (unsigned i = 0; i < wanted_.jobs; ++i) {
             const pid_t process = fork();
@@ -174,14 +174,14 @@ public:
     }
 
 private:
-    // In a process of its own.
+    // Runs in a child process.
     [[noreturn]] void work(unsigned number) {
         Job& job = jobs_[number];
         auto next_line = begin_ + progress_every;
         for (std::uint64_t seed = wanted_.first + number; seed <= wanted_.last;
              seed += wanted_.jobs) {
             job.seed = seed;
-            alarm(patience);
+            alarm(timeout_seconds);
             const StormReport report = wanted_.run(seed);
             if (!report.broken.empty()) {
                 complain(report);
@@ -262,15 +262,15 @@ private:
         std::fflush(stdout);
     }
 
-    const Wanted& wanted_;
+    const StormArgs& wanted_;
     const char* program_;
     std::chrono::steady_clock::time_point begin_;
     Job* jobs_ = nullptr;
-    std::vector<pid_t> processes_;  // 0: has ended
+    std::vector<pid_t> processes_;  // 0 if the process has exited
 };
 
-// One seed after the other, in this process: for transcripts, and for a debugger.
-int run_here(const Wanted& wanted) {
+// Runs the seeds sequentially in this process, for transcripts and debugging.
+int run_here(const StormArgs& wanted) {
     int status = 0;
     for (std::uint64_t seed = wanted.first; seed <= wanted.last; ++seed) {
         std::string text;
@@ -291,7 +291,7 @@ int run_here(const Wanted& wanted) {
 }  // namespace
 
 int main(int argc, char** argv) {
-    const std::optional<Wanted> wanted = read_arguments(argc, argv);
+    const std::optional<StormArgs> wanted = read_arguments(argc, argv);
     if (!wanted) {
         std::fputs(usage, stderr);
         return 2;

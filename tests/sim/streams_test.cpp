@@ -1,4 +1,4 @@
-// The simulated TCP without a node on either side: a hand-made listener answers pings.
+// Simulated TCP without nodes. A fake listener responds to pings.
 #include "agent/sim/streams.h"
 
 #include <catch2/catch.hpp>
@@ -29,9 +29,9 @@ Bytes ack_bytes(std::uint32_t sequence) {
     return bytes;
 }
 
-// Host 0 dials host 1; what both see is kept.
-struct Wire {
-    explicit Wire(Bytes label = {}, Link link = {})
+// Host 0 dials host 1. The fixture records what both ends observe.
+struct StreamFixture {
+    explicit StreamFixture(Bytes label = {}, Link link = {})
         : seal(std::move(label)),
           network(Random(1), link),
           streams(
@@ -52,7 +52,7 @@ struct Wire {
                      target, deadline);
     }
 
-    // Runs until `end`, the listener answering each request by `answer` bytes.
+    // Runs until `end`. The listener responds to each request with `answer`.
     void run(TimePoint end, const Bytes& answer) {
         while (!queue.empty() && queue.next().at <= end) {
             const Event event = queue.pop();
@@ -77,7 +77,7 @@ struct Wire {
     }
 
     TimePoint now = begin;
-    swim::Seal seal;  // of both ends
+    swim::Seal seal;  // shared by both ends
     EventQueue queue;
     Network network;
     Streams streams;
@@ -91,9 +91,9 @@ struct Wire {
     TimePoint failed_at{};
 };
 
-TEST_CASE("a request reaches the listener, its answer the dialer, and nothing else follows") {
+TEST_CASE("Streams: a request and its response are delivered, and nothing else") {
     const Bytes label = GENERATE(Bytes(), Bytes("blue"));
-    Wire wire(label);
+    StreamFixture wire(label);
     wire.dial(ping_bytes(300), begin + 5s);
     wire.run(begin + 60s, ack_bytes(301));
     CHECK(wire.requests == 1);
@@ -104,8 +104,8 @@ TEST_CASE("a request reaches the listener, its answer the dialer, and nothing el
     CHECK(wire.streams.size() == 0);
 }
 
-TEST_CASE("a listener that only closes leaves the dialer without an answer") {
-    Wire wire;
+TEST_CASE("Streams: the dialer gets no response if the listener only closes") {
+    StreamFixture wire;
     wire.dial(ping_bytes(1), begin + 5s);
     wire.run(begin + 60s, {});
     CHECK(wire.requests == 1);
@@ -114,8 +114,8 @@ TEST_CASE("a listener that only closes leaves the dialer without an answer") {
     CHECK(wire.failed_at < begin + 1s);
 }
 
-TEST_CASE("an answer that ends in the middle is a failure") {
-    Wire wire;
+TEST_CASE("Streams: a truncated response is a failure") {
+    StreamFixture wire;
     wire.dial(ping_bytes(1), begin + 5s);
     Bytes half = ack_bytes(1);
     half.pop_back();
@@ -124,8 +124,8 @@ TEST_CASE("an answer that ends in the middle is a failure") {
     CHECK(wire.failures[0] == "the peer closed the stream in the middle of its answer");
 }
 
-TEST_CASE("a host without a process refuses at once, an address without a host never answers") {
-    Wire wire;
+TEST_CASE("Streams: a host without a process refuses, and an unused address times out") {
+    StreamFixture wire;
     SECTION("no process") {
         wire.lives[1] = 0;
         wire.dial(ping_bytes(1), begin + 5s);
@@ -143,9 +143,9 @@ TEST_CASE("a host without a process refuses at once, an address without a host n
     }
 }
 
-TEST_CASE("a block in either direction holds a stream up until its deadline") {
+TEST_CASE("Streams: a block in either direction stalls a stream until its deadline") {
     const bool there = GENERATE(true, false);
-    Wire wire;
+    StreamFixture wire;
     wire.network.block(there ? 0 : 1, there ? 1 : 0, Traffic::Streams);
     wire.dial(ping_bytes(1), begin + 5s);
     wire.run(begin + 60s, ack_bytes(1));
@@ -156,8 +156,8 @@ TEST_CASE("a block in either direction holds a stream up until its deadline") {
     CHECK(wire.streams.size() == 0);
 }
 
-TEST_CASE("a block that ends before the deadline only makes a stream late") {
-    Wire wire;
+TEST_CASE("Streams: a block that ends before the deadline only delays a stream") {
+    StreamFixture wire;
     wire.network.block(0, 1, Traffic::Both);
     wire.dial(ping_bytes(1), begin + 20s);
     wire.run(begin + 2s, ack_bytes(1));
@@ -168,12 +168,12 @@ TEST_CASE("a block that ends before the deadline only makes a stream late") {
     CHECK(wire.failures.empty());
 }
 
-TEST_CASE("a process that dies resets the streams that it had accepted") {
-    Wire wire;
+TEST_CASE("Streams: a process that dies resets its accepted streams") {
+    StreamFixture wire;
     Link& link = wire.network.link(0, 1);
     link.delay_min = link.delay_mean = 100ms;
     wire.dial(ping_bytes(1), begin + 5s);
-    wire.run(begin + 150ms, ack_bytes(1));  // dialed, the request on its way
+    wire.run(begin + 150ms, ack_bytes(1));  // connected, with the request in flight
     wire.lives[1] = 0;
     wire.streams.process_died(wire.now, 1);
     wire.run(begin + 60s, ack_bytes(1));
@@ -182,8 +182,8 @@ TEST_CASE("a process that dies resets the streams that it had accepted") {
     CHECK(wire.failures[0] == "connection reset by peer");
 }
 
-TEST_CASE("a dialer that dies hears nothing any more") {
-    Wire wire;
+TEST_CASE("Streams: a dead dialer receives nothing") {
+    StreamFixture wire;
     wire.dial(ping_bytes(1), begin + 5s);
     wire.lives[0] = 2;
     wire.streams.process_died(wire.now, 0);
@@ -193,10 +193,10 @@ TEST_CASE("a dialer that dies hears nothing any more") {
     CHECK(wire.streams.size() == 0);
 }
 
-TEST_CASE("streams break in the middle as often as the link says") {
+TEST_CASE("Streams: they break at the link's configured rate") {
     Link link;
     link.breakage = 0.5;
-    Wire wire({}, link);
+    StreamFixture wire({}, link);
     constexpr std::size_t count = 200;
     for (std::size_t i = 0; i < count; ++i) {
         wire.dial(ping_bytes(1), wire.now + 5s);
@@ -208,10 +208,10 @@ TEST_CASE("streams break in the middle as often as the link says") {
     CHECK(wire.failures[0] == "connection reset by peer");
 }
 
-TEST_CASE("a stream that stalls in the middle ends at the deadlines, and nobody is told why") {
+TEST_CASE("Streams: a stalled stream ends only by timing out on both sides") {
     Link link;
     link.stall = 1.0;
-    Wire wire({}, link);
+    StreamFixture wire({}, link);
     wire.dial(ping_bytes(1), begin + 5s);
     wire.run(begin + 60s, ack_bytes(1));
     CHECK(wire.requests == 0);
@@ -219,7 +219,7 @@ TEST_CASE("a stream that stalls in the middle ends at the deadlines, and nobody 
     CHECK(wire.failures[0] == "timed out");
     CHECK(wire.failed_at == begin + 5s);
     CHECK(wire.streams.size() == 0);
-    // The answer alone, too.
+    // The same happens if only the response stalls.
     wire.network.link().stall = 0;
     wire.network.link(1, 0).stall = 1.0;
     wire.dial(ping_bytes(2), wire.now + 5s);
@@ -229,8 +229,8 @@ TEST_CASE("a stream that stalls in the middle ends at the deadlines, and nobody 
     CHECK(wire.failures.size() == 2);
 }
 
-TEST_CASE("a listener gives a request that never ends up at its own deadline") {
-    Wire wire;
+TEST_CASE("Streams: a listener drops an unfinished request at its own deadline") {
+    StreamFixture wire;
     Bytes half = ping_bytes(1);
     half.pop_back();
     wire.dial(half, begin + 60s);
@@ -242,8 +242,8 @@ TEST_CASE("a listener gives a request that never ends up at its own deadline") {
     CHECK(wire.failed_at < begin + listener_timeout + 1s);
 }
 
-TEST_CASE("bytes that the listener cannot read are refused, and the dialer waits in vain") {
-    Wire wire;
+TEST_CASE("Streams: the listener rejects malformed bytes, and the dialer gets no response") {
+    StreamFixture wire;
     wire.dial("cgarbage", begin + 5s);  // 'c' is 99, which is not a message type
     wire.run(begin + 60s, {});
     CHECK(wire.fault.has_value());
@@ -251,8 +251,8 @@ TEST_CASE("bytes that the listener cannot read are refused, and the dialer waits
     CHECK(wire.failures[0] == "timed out");
 }
 
-TEST_CASE("a message that expects no answer ends its stream when it was read") {
-    Wire wire;
+TEST_CASE("Streams: a one-way message closes its stream once it is read") {
+    StreamFixture wire;
     wire.dial(ping_bytes(5), begin + 5s, /*to_nobody=*/false, /*expects_reply=*/false);
     wire.run(begin + 60s, {});
     CHECK(wire.requests == 1);

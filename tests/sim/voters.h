@@ -1,4 +1,4 @@
-// Whole nodes that elect a leader, for the tests of that.
+// The fixture for leader election on whole nodes.
 #pragma once
 
 #include <algorithm>
@@ -16,8 +16,8 @@ inline Options musterds() {
     return options;
 }
 
-// The first `voters` of `members` found a cluster of voters; the others have no part in it. The
-// `witness` votes, and never leads.
+// The first `voters` of `members` bootstrap the election, and the others do not vote. The `witness`
+// votes but never leads.
 class Election {
 public:
     Election(Sim& sim, std::size_t members, std::size_t voters, std::optional<HostId> witness = {})
@@ -62,7 +62,7 @@ public:
         REQUIRE(sim_->run_until([&] { return sim_->leader_reply(request) != nullptr; }, bound));
         return *sim_->leader_reply(request);
     }
-    // Nobody shares a term with another (I1).
+    // Checks that each term has at most one leader (I1).
     void check() const {
         for (const auto& [term, names] : leaders_) {
             INFO("term " << term);

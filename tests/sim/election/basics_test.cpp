@@ -1,4 +1,4 @@
-// The quiet cases: what happens when nothing goes wrong, and when one thing does.
+// Elections with no fault or a single fault.
 #include <catch2/catch.hpp>
 
 #include "tests/sim/election/invariants.h"
@@ -13,7 +13,7 @@ struct Cluster {
         for (std::size_t i = 0; i < voters; ++i) {
             members.push_back(world.add_host());
         }
-        world.found(members, static_cast<std::uint8_t>(voters));
+        world.bootstrap(members, static_cast<std::uint8_t>(voters));
         for (const HostId member : members) {
             world.boot(member);
         }
@@ -22,7 +22,7 @@ struct Cluster {
     Invariants invariants;
 };
 
-TEST_CASE("voters elect one leader, and keep it while nothing happens") {
+TEST_CASE("Election: voters elect one leader and keep it while there are no faults") {
     const auto voters = GENERATE(values<std::size_t>({1, 2, 3, 5, 9}));
     Cluster cluster(voters);
     cluster.world.run_for(5s);
@@ -35,7 +35,7 @@ TEST_CASE("voters elect one leader, and keep it while nothing happens") {
     CHECK_THAT(cluster.invariants.broken(), Catch::Equals(std::vector<std::string>{}));
 }
 
-TEST_CASE("when the leader dies another one follows, and no sooner than its lease allows") {
+TEST_CASE("Election: a dead leader is replaced, but not before its lease expires") {
     Cluster cluster(3);
     World& world = cluster.world;
     world.run_for(5s);

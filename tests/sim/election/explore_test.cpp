@@ -1,10 +1,10 @@
-// Three voters and everything that can happen to them, one thing at a time, to a stated depth: the
-// real code, every order of deliveries, copies, clock steps, timers, ends of writes, crashes with
-// and without the write, and restarts. A message that is never delivered is lost. States are
-// remembered by their hash, without absolute time.
+// A bounded model check of three voters that run the real code. It explores every order of
+// deliveries, duplicates, clock steps, timers, write completions, crashes with and without the
+// pending write, and restarts. A message that is never delivered counts as lost. States are
+// deduplicated by a hash that excludes absolute time.
 //
-// A clock step is half a lease: L = 2, P = 3, and a restart waits 3. MUSTER_EXPLORE_DEPTH=N goes
-// deeper.
+// A clock step is half a lease: L = 2, P = 3, and a restart waits 3. MUSTER_EXPLORE_DEPTH=N sets
+// the depth.
 #include <catch2/catch.hpp>
 #include <cstdlib>
 #include <deque>
@@ -22,23 +22,23 @@ using namespace std::chrono_literals;
 constexpr Duration clock_step = 4ms;
 constexpr std::uint32_t lease_ms = 8;
 
-struct Letterbox {
+struct InFlight {
     std::size_t to = 0;
     Bytes bytes;
-    bool operator<(const Letterbox& other) const {
+    bool operator<(const InFlight& other) const {
         return std::tie(to, bytes) < std::tie(other.to, other.bytes);
     }
 };
 
-struct Voting {
+struct ModelVoter {
     std::optional<Election> election;
     Bytes slots[2];
     std::optional<Write> write;
 };
 
-struct Scene {
-    std::vector<Voting> voters;
-    std::set<Letterbox> mail;
+struct ModelState {
+    std::vector<ModelVoter> voters;
+    std::set<InFlight> mail;
     std::map<Term, VoterId> leaders;
     Duration now{};
     unsigned crashes = 0;
@@ -58,8 +58,8 @@ class Explorer {
 public:
     explicit Explorer(Limits limits) : limits_(limits) {}
 
-    static Scene beginning() {
-        Scene scene;
+    static ModelState beginning() {
+        ModelState scene;
         scene.now = 1h;
         Record record;
         record.key = {1, 1};
@@ -76,7 +76,7 @@ public:
             state.id = voter.id;
             state.term = 1;
             state.record = record;
-            Voting& seat = scene.voters.emplace_back();
+            ModelVoter& seat = scene.voters.emplace_back();
             seat.slots[0] = seat.slots[1] = encode_slot(state, 1);
         }
         for (std::size_t i = 0; i < 3; ++i) {
@@ -85,9 +85,9 @@ public:
         return scene;
     }
 
-    // Breadth first. Answers what was broken, if anything.
-    std::string explore(const Scene& first) {
-        std::deque<std::pair<Scene, unsigned>> open;
+    // Searches breadth first. Returns the violation, or an empty string.
+    std::string explore(const ModelState& first) {
+        std::deque<std::pair<ModelState, unsigned>> open;
         visit(first, 0, open);
         while (!open.empty() && broken_.empty()) {
             const auto [scene, depth] = std::move(open.front());
@@ -101,16 +101,16 @@ public:
     std::size_t states() const { return seen_.size(); }
     std::size_t tenures() const { return tenures_; }
 
-    static TimePoint clock(const Scene& scene) { return TimePoint{} + scene.now; }
+    static TimePoint clock(const ModelState& scene) { return TimePoint{} + scene.now; }
 
     template <class Input>
-    static void give(Scene& scene, std::size_t who, Input input) {
+    static void give(ModelState& scene, std::size_t who, Input input) {
         Output out;
         input(*scene.voters[who].election, clock(scene), out);
         take(scene, who, out);
     }
-    static void end_write(Scene& scene, std::size_t who) {
-        Voting& seat = scene.voters[who];
+    static void end_write(ModelState& scene, std::size_t who) {
+        ModelVoter& seat = scene.voters[who];
         const Write write = *std::exchange(seat.write, std::nullopt);
         seat.slots[0] = seat.slots[1] = write.slot;
         give(scene, who, [&](Election& election, TimePoint now, Output& out) {
@@ -119,8 +119,8 @@ public:
     }
 
 private:
-    static void restart(Scene& scene, std::size_t who) {
-        Voting& seat = scene.voters[who];
+    static void restart(ModelState& scene, std::size_t who) {
+        ModelVoter& seat = scene.voters[who];
         Config config;
         config.name = std::string(1, static_cast<char>('a' + who));
         config.candidate = true;
@@ -131,7 +131,7 @@ private:
              [](Election& election, TimePoint now, Output& out) { election.start(now, out); });
     }
 
-    static void take(Scene& scene, std::size_t who, Output& out) {
+    static void take(ModelState& scene, std::size_t who, Output& out) {
         for (Outgoing& message : out.messages) {
             scene.mail.insert({static_cast<std::size_t>(message.to) - 1, std::move(message.bytes)});
         }
@@ -140,9 +140,9 @@ private:
         }
     }
 
-    static std::uint64_t hash(const Scene& scene) {
+    static std::uint64_t hash(const ModelState& scene) {
         Digest digest(clock(scene));
-        for (const Voting& seat : scene.voters) {
+        for (const ModelVoter& seat : scene.voters) {
             digest.add(std::uint64_t{seat.election.has_value()});
             if (seat.election) {
                 digest.add(seat.election->digest(clock(scene)));
@@ -151,7 +151,7 @@ private:
                 digest.add(decode_slot(seat.slots[0])->state);
             }
         }
-        for (const Letterbox& letter : scene.mail) {
+        for (const InFlight& letter : scene.mail) {
             digest.add(letter.to);
             digest.add(letter.bytes);
         }
@@ -165,19 +165,19 @@ private:
         return value;
     }
 
-    using Open = std::deque<std::pair<Scene, unsigned>>;
+    using Open = std::deque<std::pair<ModelState, unsigned>>;
 
-    void visit(Scene scene, unsigned depth, Open& open) {
+    void visit(ModelState scene, unsigned depth, Open& open) {
         check(scene);
         if (broken_.empty() && seen_.insert(hash(scene)).second) {
             open.emplace_back(std::move(scene), depth);
         }
     }
 
-    // I1, I3 and I4; what a leader reports as committed is of its own term (I2, for a fixed set).
-    void check(Scene& scene) {
+    // Checks I1, I3 and I4, and that a leader commits only in its own term (I2 for a fixed set).
+    void check(ModelState& scene) {
         unsigned acting = 0;
-        for (const Voting& seat : scene.voters) {
+        for (const ModelVoter& seat : scene.voters) {
             if (!seat.election) {
                 continue;
             }
@@ -204,11 +204,11 @@ private:
         }
     }
 
-    void expand(const Scene& scene, unsigned depth, Open& open) {
-        for (const Letterbox& letter : scene.mail) {
+    void expand(const ModelState& scene, unsigned depth, Open& open) {
+        for (const InFlight& letter : scene.mail) {
             deliver(scene, letter, depth, open);
         }
-        Scene later = scene;
+        ModelState later = scene;
         later.now += clock_step;
         visit(std::move(later), depth + 1, open);
         for (std::size_t who = 0; who < scene.voters.size(); ++who) {
@@ -216,7 +216,7 @@ private:
         }
     }
 
-    void deliver(const Scene& scene, const Letterbox& letter, unsigned depth, Open& open) {
+    void deliver(const ModelState& scene, const InFlight& letter, unsigned depth, Open& open) {
         if (!scene.voters[letter.to].election) {
             return;
         }
@@ -224,7 +224,7 @@ private:
             if (copy && scene.copies >= limits_.copies) {
                 continue;
             }
-            Scene next = scene;
+            ModelState next = scene;
             if (copy) {
                 ++next.copies;
             } else {
@@ -239,15 +239,15 @@ private:
         }
     }
 
-    void act(const Scene& scene, std::size_t who, unsigned depth, Open& open) {
-        const Voting& seat = scene.voters[who];
+    void act(const ModelState& scene, std::size_t who, unsigned depth, Open& open) {
+        const ModelVoter& seat = scene.voters[who];
         if (!seat.election) {
-            Scene next = scene;
+            ModelState next = scene;
             restart(next, who);
             return visit(std::move(next), depth + 1, open);
         }
         if (seat.election->next_deadline() <= clock(scene)) {
-            Scene next = scene;
+            ModelState next = scene;
             const bool stands = seat.election->lease_term() == 0;
             next.campaigns += stands ? 1U : 0U;
             give(next, who,
@@ -257,7 +257,7 @@ private:
             }
         }
         if (seat.write) {
-            Scene next = scene;
+            ModelState next = scene;
             end_write(next, who);
             visit(std::move(next), depth + 1, open);
         }
@@ -266,14 +266,14 @@ private:
         }
     }
 
-    void crash(const Scene& scene, std::size_t who, unsigned depth, Open& open) {
+    void crash(const ModelState& scene, std::size_t who, unsigned depth, Open& open) {
         for (const bool written : {false, true}) {
             if (written && !scene.voters[who].write) {
                 continue;
             }
-            Scene next = scene;
+            ModelState next = scene;
             ++next.crashes;
-            Voting& seat = next.voters[who];
+            ModelVoter& seat = next.voters[who];
             if (written) {
                 seat.slots[0] = seat.slots[1] = seat.write->slot;
             }
@@ -294,9 +294,9 @@ unsigned depth_or(unsigned ordinarily) {
     return text == nullptr ? ordinarily : static_cast<unsigned>(std::strtoul(text, nullptr, 10));
 }
 
-// The voter `who` is elected by whom its messages reach first, and `others` hear of it.
-Scene led(std::size_t who) {
-    Scene scene = Explorer::beginning();
+// Returns a state in which voter `who` has been elected.
+ModelState led(std::size_t who) {
+    ModelState scene = Explorer::beginning();
     Explorer::give(scene, who,
                    [](Election& election, TimePoint now, Output& out) { election.tick(now, out); });
     for (unsigned i = 0; i < 40; ++i) {
@@ -306,7 +306,7 @@ Scene led(std::size_t who) {
             }
         }
         if (!scene.mail.empty()) {
-            const Letterbox letter = *scene.mail.begin();
+            const InFlight letter = *scene.mail.begin();
             scene.mail.erase(scene.mail.begin());
             Explorer::give(scene, letter.to, [&](Election& election, TimePoint now, Output& out) {
                 election.receive(now, Endpoint(), letter.bytes, out);
@@ -316,7 +316,7 @@ Scene led(std::size_t who) {
     return scene;
 }
 
-TEST_CASE("I1 to I4 hold in every state that three voters reach from their start") {
+TEST_CASE("Model check: I1 to I4 hold in every state that three voters reach from startup") {
     Limits limits;
     limits.depth = depth_or(7);
     Explorer explorer(limits);
@@ -326,17 +326,17 @@ TEST_CASE("I1 to I4 hold in every state that three voters reach from their start
                            << " elections seen");
 }
 
-// Asks again, late: the requests are on their way when half of the lease is over.
-Scene renewing() {
-    Scene scene = led(0);
+// Returns a state with a late renewal: the requests are in flight halfway through the lease.
+ModelState renewing() {
+    ModelState scene = led(0);
     scene.now += clock_step;
     Explorer::give(scene, 0,
                    [](Election& election, TimePoint now, Output& out) { election.tick(now, out); });
     return scene;
 }
 
-TEST_CASE("I1 to I4 hold in every state that three voters reach from a leader's tenure") {
-    const Scene scene = GENERATE(as<Scene>(), led(0), renewing());
+TEST_CASE("Model check: I1 to I4 hold in every state that three voters reach under a leader") {
+    const ModelState scene = GENERATE(as<ModelState>(), led(0), renewing());
     REQUIRE(scene.voters[0].election->is_leader(Explorer::clock(scene)));
     Limits limits;
     limits.depth = depth_or(7);

@@ -10,16 +10,14 @@ std::string words(Key key) {
 
 Invariants::Invariants(World& world) : world_(world) {
     world_.observe = [this](HostId host) { look(host); };
-    world_.sending = [this](HostId host, const Message& message) {
-        look_at_message(host, message);
-    };
+    world_.sending = [this](HostId host, const Message& message) { check_message(host, message); };
     world_.delivering = [this](HostId host, const Message& message) {
         if (const auto* append = std::get_if<Append>(&message.body)) {
             asked_[{host, message.header.from, message.header.term, append->seq}] =
                 append->promise_ms;
         }
     };
-    world_.holding = [this](HostId host, const Runner& runner) { look_at_holder(host, runner); };
+    world_.holding = [this](HostId host, const Runner& runner) { check_holder(host, runner); };
 }
 
 void Invariants::complain(const char* number, const std::string& what) {
@@ -36,14 +34,14 @@ void Invariants::look(HostId host) {
     ++steps_;
     if (world_.up(host)) {
         const Election& election = *world_[host].election;
-        look_at_state(host, election);
-        look_at_leader(host, election);
+        check_state(host, election);
+        check_leader(host, election);
     }
-    look_for_overlap();
+    check_overlap();
 }
 
 // I3
-void Invariants::look_at_state(HostId host, const Election& election) {
+void Invariants::check_state(HostId host, const Election& election) {
     const HardState& state = election.state();
     Known& known = known_[state.id];
     const HardState& floor = known.life == world_[host].life ? known.memory : known.acknowledged;
@@ -70,7 +68,7 @@ void Invariants::look_at_state(HostId host, const Election& election) {
 }
 
 // I1, and what leaders report as committed
-void Invariants::look_at_leader(HostId host, const Election& election) {
+void Invariants::check_leader(HostId host, const Election& election) {
     if (election.lease_term() == 0) {
         return;
     }
@@ -84,19 +82,19 @@ void Invariants::look_at_leader(HostId host, const Election& election) {
     }
     const Key committed = election.lease()->committed;
     if (committed != Key{} && committed == state.key() && history.committed.count(committed) == 0) {
-        look_at_commit(history, *state.record);
+        check_commit(history, *state.record);
     }
 }
 
 // I2
-void Invariants::look_at_commit(History& history, const Record& record) {
+void Invariants::check_commit(History& history, const Record& record) {
     ++commits_;
     history.committed[record.key] = record;
     const auto descends = [&history](Key later, Key earlier) {
         while (later > earlier) {
             const auto parent = history.parents.find(later);
             if (parent == history.parents.end()) {
-                return true;  // from before we watched
+                return true;  // it predates the checker
             }
             later = parent->second;
         }
@@ -113,7 +111,7 @@ void Invariants::look_at_commit(History& history, const Record& record) {
 }
 
 // I4
-void Invariants::look_for_overlap() {
+void Invariants::check_overlap() {
     if (overlap_allowed_) {
         return;
     }
@@ -149,7 +147,7 @@ void Invariants::look_for_overlap() {
 }
 
 // I5
-void Invariants::look_at_holder(HostId host, const Runner& runner) {
+void Invariants::check_holder(HostId host, const Runner& runner) {
     History& history = clusters_[runner.cluster];
     if (runner.term < history.greatest_token ||
         (runner.term == history.greatest_token && host != history.token_host)) {
@@ -158,11 +156,11 @@ void Invariants::look_at_holder(HostId host, const Runner& runner) {
     }
     history.greatest_token = runner.term;
     history.token_host = host;
-    look_for_overlap();
+    check_overlap();
 }
 
 // I7
-void Invariants::look_at_message(HostId host, const Message& message) {
+void Invariants::check_message(HostId host, const Message& message) {
     const HardState& disk = world_.on_disk(host);
     const auto late = [&](const char* what) {
         complain("I7", world_[host].name + " sent " + what + " that is not on its disk");

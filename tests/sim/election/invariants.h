@@ -1,12 +1,15 @@
-// What must hold at every step of an election, whatever happens (docs/internals/election.md,
-// "Invariants"), checked by number against true time, which no voter can see.
+// Checks the election's invariants (docs/internals/election.md, "Invariants") at every step,
+// against true time, which no voter can read.
 //
-//   I1  one id becomes leader of a term          I5  tokens given to holders rise in true time
-//   I2  committed records descend from another   I7  no answer leaves before its write
-//   I3  a voter's durable state never goes back  I8  one cluster comes of one founding
-//   I4  no two tenures may act at one instant
+//   I1  a term has at most one leader
+//   I2  each committed record descends from the previous one
+//   I3  a voter's durable state never regresses
+//   I4  no two leaders may act at the same time
+//   I5  holders' tokens increase in true time
+//   I7  no response is sent before its write completes
+//   I8  a bootstrap creates one cluster
 //
-// I6 (a heard leader is not disturbed) and I9 (a leader within a stated time) are the storms' own.
+// The storms check I6 (a reachable leader is not disrupted) and I9 (a leader is elected in time).
 #pragma once
 
 #include <map>
@@ -23,24 +26,24 @@ public:
     // Watches the world from now on. REQUIRES: the world outlives it.
     explicit Invariants(World& world);
 
-    // "I4 at 1234.567 ms: ..."; each number once.
+    // One message per violated invariant, such as "I4 at 1234.567 ms: ...".
     const std::vector<std::string>& broken() const { return broken_; }
-    // Beyond the drift bound, or with frozen clocks, two may act at once; all else still holds.
+    // Disables I4, which does not hold beyond the drift bound or with frozen clocks.
     void allow_overlap() { overlap_allowed_ = true; }
 
     std::uint64_t steps() const { return steps_; }
     std::uint64_t tenures() const { return tenures_; }
     std::uint64_t commits() const { return commits_; }
-    // That any voter has stored a record of, ever (I8).
+    // Returns the number of clusters for which any voter ever stored a record (I8).
     std::size_t clusters() const { return founded_.size(); }
 
 private:
-    struct Known {  // of one voter id
+    struct Known {  // per voter ID
         HardState memory;
         HardState acknowledged;
         unsigned life = 0;
     };
-    struct History {  // of one cluster
+    struct History {  // per cluster
         std::map<Term, VoterId> leaders;
         std::map<Key, Key> parents;
         std::map<Key, Record> committed;
@@ -49,12 +52,12 @@ private:
     };
 
     void look(HostId host);
-    void look_at_leader(HostId host, const Election& election);
-    void look_at_commit(History& history, const Record& record);
-    void look_at_state(HostId host, const Election& election);
-    void look_for_overlap();
-    void look_at_message(HostId host, const Message& message);
-    void look_at_holder(HostId host, const Runner& runner);
+    void check_leader(HostId host, const Election& election);
+    void check_commit(History& history, const Record& record);
+    void check_state(HostId host, const Election& election);
+    void check_overlap();
+    void check_message(HostId host, const Message& message);
+    void check_holder(HostId host, const Runner& runner);
     void complain(const char* number, const std::string& what);
 
     World& world_;
@@ -65,9 +68,9 @@ private:
     std::map<VoterId, Known> known_;
     std::map<ClusterId, History> clusters_;
     std::set<ClusterId> founded_;
-    // The promises that were asked, by host, leader, term and seq.
+    // The requested promises, by host, leader, term and seq.
     std::map<std::tuple<HostId, VoterId, Term, std::uint64_t>, std::uint32_t> asked_;
-    std::vector<Key> keys_;  // by host: its record's before the last step
+    std::vector<Key> keys_;  // each host's record key before the last step
     std::vector<std::string> broken_;
 };
 

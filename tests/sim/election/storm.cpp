@@ -38,21 +38,21 @@ std::string replay(std::uint64_t seed, const std::string& test) {
            " build/release/tests/sim/election/election_sim_tests \"" + test + "\"";
 }
 
-Weather weather(std::uint64_t seed) {
+StormOptions random_options(std::uint64_t seed) {
     Random random(seed ^ 0xE1EC7104U);
-    Weather weather;
-    weather.world.seed = seed;
-    weather.voters = 2 + random.below(std::uint64_t{4});
+    StormOptions options;
+    options.world.seed = seed;
+    options.voters = 2 + random.below(std::uint64_t{4});
     const Timing timings[] = {
         standard_timing, standard_timing, fast_timing, {400, 4, 200000}, {100, 20, 200000}};
-    weather.world.timing = timings[random.below(std::uint64_t{5})];
-    weather.instant = weather.world.timing.drift_ppm > 10000 && random.chance(0.7);
-    return weather;
+    options.world.timing = timings[random.below(std::uint64_t{5})];
+    options.instant = options.world.timing.drift_ppm > 10000 && random.chance(0.7);
+    return options;
 }
 
-Weather changing_weather(std::uint64_t seed) {
+StormOptions voter_change_options(std::uint64_t seed) {
     Random random(seed ^ 0xC4A46E5U);
-    Weather changing = weather(seed);
+    StormOptions changing = random_options(seed);
     changing.voters = 1 + random.below(std::uint64_t{5});
     changing.spares = 1 + random.below(std::uint64_t{3});
     changing.changes = true;
@@ -62,41 +62,41 @@ Weather changing_weather(std::uint64_t seed) {
     return changing;
 }
 
-Storm::Storm(Weather weather)
-    : weather_(weather),
-      world_(weather.world),
+Storm::Storm(StormOptions options)
+    : options_(options),
+      world_(options.world),
       invariants_(world_),
-      random_(weather.world.seed ^ 0x5707A11DU) {
+      random_(options.world.seed ^ 0x5707A11DU) {
     choices_ = {
         {5, &Storm::crash},        {14, &Storm::boot},          {6, &Storm::pause_or_resume},
         {4, &Storm::split},        {4, &Storm::cut_one_way},    {3, &Storm::clog},
         {14, &Storm::heal},        {4, &Storm::change_network}, {3, &Storm::change_disk},
         {4, &Storm::change_clock},
     };
-    if (weather_.transfers) {
+    if (options_.transfers) {
         choices_.push_back({5, &Storm::give_up});
     }
-    if (weather_.changes) {
+    if (options_.changes) {
         choices_.push_back({24, &Storm::change_voters});
         choices_.push_back({3, &Storm::use_once});
     }
-    if (weather_.wipes) {
+    if (options_.wipes) {
         choices_.push_back({3, &Storm::wipe});
     }
     std::vector<HostId> members;
-    for (std::size_t i = 0; i < weather_.voters; ++i) {
+    for (std::size_t i = 0; i < options_.voters; ++i) {
         members.push_back(world_.add_host());
     }
-    world_.found(members, static_cast<std::uint8_t>(weather_.voters));
-    for (std::size_t i = 0; i < weather_.spares; ++i) {
+    world_.bootstrap(members, static_cast<std::uint8_t>(options_.voters));
+    for (std::size_t i = 0; i < options_.spares; ++i) {
         world_.add_host();
     }
     for (Host& host : world_.hosts()) {
         host.config.settle = 2s;
         host.config.change_pause = random_.below(Duration(1s));
-        host.disk.latency = weather_.instant ? 0ns : 2ms;
+        host.disk.latency = options_.instant ? 0ns : 2ms;
     }
-    if (weather_.instant) {
+    if (options_.instant) {
         world_.network().delay_min = 0ns;
         world_.network().delay_spread = 1ns;
     }
@@ -114,13 +114,13 @@ Storm::Storm(Weather weather)
     };
 }
 
-void Storm::rage() {
+void Storm::run() {
     for (HostId host = 0; host < world_.hosts().size(); ++host) {
         change_clock();
         world_.boot(host);
     }
     raging_ = true;
-    const Moment end = world_.now() + weather_.length;
+    const Moment end = world_.now() + options_.length;
     while (world_.now() < end) {
         act();
         world_.run_for(10ms + random_.below(Duration(random_.chance(0.3) ? 3s : 400ms)));
@@ -142,7 +142,7 @@ void Storm::act() {
     }
 }
 
-// A new candidate, leader or proposal: half of them meet a fault within about a round trip.
+// Hits half of all new candidates, leaders and proposals with a fault within about a round trip.
 void Storm::aim(HostId host) {
     if (!raging_ || !world_.up(host)) {
         return;
@@ -159,7 +159,7 @@ void Storm::aim(HostId host) {
     if (!random_.chance(0.5)) {
         return;
     }
-    const Moment at = world_.now() + random_.below(Duration(weather_.instant ? 1us : 8ms));
+    const Moment at = world_.now() + random_.below(Duration(options_.instant ? 1us : 8ms));
     const std::uint64_t kind = random_.below(std::uint64_t{4});
     world_.at(at, [this, host, kind] {
         if (!raging_) {
@@ -178,18 +178,18 @@ void Storm::aim(HostId host) {
     });
 }
 
-void Storm::calm() {
+void Storm::stop_faults() {
     raging_ = false;
     world_.network() = Network{};
-    if (weather_.instant) {
+    if (options_.instant) {
         world_.network().delay_min = 0ns;
         world_.network().delay_spread = 1ns;
     }
     for (HostId id = 0; id < world_.hosts().size(); ++id) {
         Host& host = world_[id];
         host.disk.failing = false;
-        host.disk.latency = weather_.instant ? 0ns : 2ms;
-        const auto rho = static_cast<std::int64_t>(weather_.world.timing.drift_ppm);
+        host.disk.latency = options_.instant ? 0ns : 2ms;
+        const auto rho = static_cast<std::int64_t>(options_.world.timing.drift_ppm);
         host.clock.set_rate(world_.now(), random_.chance(0.5) ? rho : -rho);
         world_.resume(id);
         if (world_.up(id) && world_[id].election->write_failed()) {
@@ -199,7 +199,7 @@ void Storm::calm() {
             world_.boot(id);
         }
     }
-    // The faults are over when the last slow write is.
+    // The faults end when the last slow write completes.
     const auto writes = [this] {
         return std::any_of(world_.hosts().begin(), world_.hosts().end(),
                            [](const Host& host) { return host.disk.running.has_value(); });
@@ -210,7 +210,7 @@ void Storm::calm() {
 }
 
 bool Storm::leader_in_time() {
-    const Timing& timing = weather_.world.timing;
+    const Timing& timing = options_.world.timing;
     const Duration promise =
         std::chrono::milliseconds(promise_ms(timing.lease_ms, timing.drift_ppm));
     const Duration bound =
@@ -237,7 +237,7 @@ std::optional<HostId> Storm::pick(const std::function<bool(HostId)>& wanted) {
     return found[random_.below(found.size())];
 }
 
-// ---- what goes wrong ----
+// ---- faults ----
 
 void Storm::crash() {
     if (const auto host = pick([this](HostId each) { return world_.up(each); })) {
@@ -299,7 +299,7 @@ void Storm::change_network() {
     Network& network = world_.network();
     network.loss = up_to(0.3, random_);
     network.duplication = up_to(0.5, random_);
-    if (!weather_.instant) {
+    if (!options_.instant) {
         network.delay_spread = 1ms + random_.below(Duration(random_.chance(0.3) ? 200ms : 10ms));
     }
 }
@@ -307,16 +307,16 @@ void Storm::change_network() {
 void Storm::change_disk() {
     Disk& disk = world_[random_.below(world_.hosts().size())].disk;
     disk.failing = random_.chance(0.1);
-    if (!weather_.instant) {
+    if (!options_.instant) {
         disk.latency = random_.chance(0.3) ? random_.below(Duration(3s)) : Duration(2ms);
     }
 }
 
-// The ends of the range are where it hurts.
+// The ends of the range are the hardest cases.
 void Storm::change_clock() {
-    auto rho = static_cast<std::int64_t>(weather_.world.timing.drift_ppm);
-    if (weather_.beyond_drift && random_.chance(0.5)) {
-        constexpr std::int64_t most = 500'000;  // half as fast again: no clock goes back
+    auto rho = static_cast<std::int64_t>(options_.world.timing.drift_ppm);
+    if (options_.beyond_drift && random_.chance(0.5)) {
+        constexpr std::int64_t most = 500'000;  // 50%, so that no clock runs backwards
         rho = std::min(10 * rho, most);
     }
     const std::int64_t rates[] = {
@@ -352,8 +352,8 @@ const Record* Storm::greatest_record() const {
     return greatest;
 }
 
-// Whether the set as it is, and as it was before a change in flight, keeps a majority of disks that
-// hold their voter's state, with one disk fewer.
+// Returns whether a majority would still have its state after losing one more disk, both in the
+// current voter set and in the set before any change in flight.
 bool Storm::can_lose_a_disk() const {
     const Record* record = greatest_record();
     if (record == nullptr) {
@@ -390,7 +390,7 @@ void Storm::change_voters() {
     const Host& other = world_[random_.below(world_.hosts().size())];
     const HardState& state = other.disk.held;
     if (random_.chance(0.2)) {
-        const std::uint32_t lease = weather_.world.timing.lease_ms;
+        const std::uint32_t lease = options_.world.timing.lease_ms;
         change.lease_ms = random_.chance(0.5) ? lease : lease * 2;
     } else {
         if (state.id != no_voter && record.voter(state.id) == nullptr) {

@@ -1,40 +1,40 @@
-// Weather for elections: everything that goes wrong at once, drawn from a seed.
+// An election storm injects many concurrent faults, drawn from a seed.
 //
-// Ranges are TigerBeetle's: loss up to 30 %, duplication up to 50 %, clogged links, symmetric and
-// one-way splits, crashes, pauses longer than the lease, slow, stuck and failing disks, clock rates
-// up to the bound. Half of all elections and proposals meet a fault within a round trip: there it
-// hurts, and a storm that is not aimed finds nothing (docs/internals/election.md, "Testing").
+// The ranges are TigerBeetle's: loss up to 30%, duplication up to 50%, clogged links, symmetric and
+// one-way partitions, crashes, pauses longer than the lease, slow, stuck and failing disks, and
+// drift up to the bound. Half of all elections and proposals get a fault within a round trip,
+// because untargeted faults find no bugs (docs/internals/election.md, "Testing").
 #pragma once
 
 #include "tests/sim/election/invariants.h"
 
 namespace muster::election::sim {
 
-struct Weather {
+struct StormOptions {
     std::size_t voters = 3;
     std::size_t spares = 0;
     Duration length = 60s;
     WorldOptions world;
-    bool instant = false;  // no delay, no time to write: the drift is all that is left to hurt
+    bool instant = false;  // no network or disk latency, which isolates the effect of drift
     bool transfers = true;
-    bool changes = false;       // of the voter set
-    bool wipes = false;         // lost data directories
-    bool beyond_drift = false;  // clocks beyond the bound, too
+    bool changes = false;       // change the voter set
+    bool wipes = false;         // erase data directories
+    bool beyond_drift = false;  // let clocks exceed the drift bound
 };
 
-// A weather of every kind, by seed; and one in which the set of voters changes all the while.
-Weather weather(std::uint64_t seed);
-Weather changing_weather(std::uint64_t seed);
+// These draw the options from the seed. The second also changes the voter set continually.
+StormOptions random_options(std::uint64_t seed);
+StormOptions voter_change_options(std::uint64_t seed);
 
 class Storm {
 public:
-    explicit Storm(Weather weather);
+    explicit Storm(StormOptions options);
 
-    // Lets the storm loose.
-    void rage();
-    // Ends all faults; everybody runs, on a disk that works.
-    void calm();
-    // After calm(): whether a leader is there within the bound of I9.
+    // Injects faults for the length of the storm.
+    void run();
+    // Ends all faults. Every host then runs with a working disk.
+    void stop_faults();
+    // Returns whether a leader is elected within the bound of I9. Call after stop_faults().
     bool leader_in_time();
 
     World& world() { return world_; }
@@ -72,7 +72,7 @@ private:
 
     std::optional<HostId> pick(const std::function<bool(HostId)>& wanted);
 
-    Weather weather_;
+    StormOptions options_;
     World world_;
     Invariants invariants_;
     Random random_;
@@ -85,10 +85,10 @@ private:
     std::map<std::uint64_t, unsigned> once_ran_;
 };
 
-// The seeds that a test runs with: `ordinarily` of them; MUSTER_SIM_SEEDS=N says how many instead,
-// MUSTER_SIM_SEED=N which one alone.
+// Returns the seeds for a test. MUSTER_SIM_SEEDS=N overrides their number, and MUSTER_SIM_SEED=N
+// selects a single one.
 std::vector<std::uint64_t> seeds(unsigned ordinarily);
-// The command that runs one seed of one test again.
+// Returns the command that replays one seed of one test.
 std::string replay(std::uint64_t seed, const std::string& test);
 
 }  // namespace muster::election::sim

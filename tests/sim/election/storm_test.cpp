@@ -1,4 +1,4 @@
-// Storms: what must hold in any weather, and who must lead some time after it.
+// Election storms: safety under random faults, and liveness afterwards.
 #include <catch2/catch.hpp>
 
 #include "tests/sim/election/storm.h"
@@ -8,14 +8,14 @@ namespace {
 
 using Broken = std::vector<std::string>;
 
-TEST_CASE("I1 to I5 and I7 hold in any storm, and a leader follows it in time (I9)") {
+TEST_CASE("Election storm: I1 to I5 and I7 hold, and a leader is elected in time (I9)") {
     std::uint64_t tenures = 0;
     for (const std::uint64_t seed : seeds(15)) {
-        INFO(replay(seed, "I1 to I5 and I7 hold in any storm*"));
-        Storm storm(weather(seed));
-        storm.rage();
+        INFO(replay(seed, "*a leader is elected in time*"));
+        Storm storm(random_options(seed));
+        storm.run();
         CHECK_THAT(storm.invariants().broken(), Catch::Equals(Broken{}));
-        storm.calm();
+        storm.stop_faults();
         CHECK(storm.leader_in_time());
         CHECK_THAT(storm.invariants().broken(), Catch::Equals(Broken{}));
         tenures += storm.invariants().tenures();
@@ -23,16 +23,16 @@ TEST_CASE("I1 to I5 and I7 hold in any storm, and a leader follows it in time (I
     CHECK(tenures > 0);
 }
 
-TEST_CASE("I1 to I5 and I7 hold while voters are added, removed, replaced and wiped in a storm") {
+TEST_CASE("Election storm: I1 to I5 and I7 hold while voters are changed and wiped") {
     std::uint64_t tenures = 0;
     std::uint64_t changes = 0;
     std::size_t keys = 0;
     for (const std::uint64_t seed : seeds(15)) {
-        INFO(replay(seed, "I1 to I5 and I7 hold while*"));
-        Storm storm(changing_weather(seed));
-        storm.rage();
+        INFO(replay(seed, "Election storm: I1 to I5 and I7 hold while*"));
+        Storm storm(voter_change_options(seed));
+        storm.run();
         CHECK_THAT(storm.invariants().broken(), Catch::Equals(Broken{}));
-        storm.calm();
+        storm.stop_faults();
         CHECK(storm.leader_in_time());
         CHECK_THAT(storm.invariants().broken(), Catch::Equals(Broken{}));
         CHECK(storm.most_runs_of_one_key() <= 1);
@@ -46,14 +46,14 @@ TEST_CASE("I1 to I5 and I7 hold while voters are added, removed, replaced and wi
     WARN(tenures << " tenures, " << changes << " changes");
 }
 
-TEST_CASE("with clocks beyond the bound two may lead at once, and all else still holds") {
+TEST_CASE("Election storm: drift beyond the bound can only make leases overlap") {
     for (const std::uint64_t seed : seeds(10)) {
-        INFO(replay(seed, "with clocks beyond the bound*"));
-        Weather beyond = weather(seed);
+        INFO(replay(seed, "Election storm: drift beyond the bound*"));
+        StormOptions beyond = random_options(seed);
         beyond.beyond_drift = true;
         Storm storm(beyond);
         storm.invariants().allow_overlap();
-        storm.rage();
+        storm.run();
         CHECK_THAT(storm.invariants().broken(), Catch::Equals(Broken{}));
     }
 }

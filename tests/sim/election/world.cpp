@@ -29,7 +29,7 @@ void DriftingClock::set_rate(Moment now, std::int64_t ppm) {
     ppm_ = ppm;
 }
 
-// ---- building ----
+// ---- setup ----
 
 World::World(WorldOptions options) : options_(options), random_(options.seed) {
     hosts_.reserve(16);
@@ -51,7 +51,7 @@ HostId World::add_host() {
     return id;
 }
 
-void World::found(const std::vector<HostId>& members, std::uint8_t target) {
+void World::bootstrap(const std::vector<HostId>& members, std::uint8_t target) {
     Record record;
     record.key = {1, 1};
     record.cluster = ClusterId{random_.next() | 1U};
@@ -138,10 +138,10 @@ void World::resume(HostId id) {
         return;
     }
     host.paused = false;
-    observe(id);  // who asks now is answered before any timer
+    observe(id);  // a request may be handled before any timer fires
     std::vector<std::function<void()>> backlog = std::exchange(host.backlog, {});
     const unsigned life = host.life;
-    // Messages that lay in the socket are read in some order, and timers come anywhere between.
+    // Buffered messages are read in random order, interleaved with timers.
     random_.shuffle(backlog);
     for (const auto& what : backlog) {
         if (host.life == life) {
@@ -190,7 +190,7 @@ bool World::step(Moment end) {
     }
     auto next = queue_.extract(queue_.begin());
     at_once_ = next.key().at == now_ ? at_once_ + 1 : 0;
-    MUSTER_ASSERT(at_once_ < 100000);  // else time stands still
+    MUSTER_ASSERT(at_once_ < 100000);  // catches a livelock
     now_ = next.key().at;
     next.mapped()();
     return true;
@@ -211,7 +211,7 @@ void World::input(HostId id, const std::function<void(Election&, TimePoint, Outp
     perform(id);
 }
 
-// ---- what an election asks for ----
+// ---- election output ----
 
 void World::perform(HostId id) {
     Host& host = hosts_[id];
@@ -251,7 +251,7 @@ void World::arm(HostId id) {
     }
     const Moment at = std::max(host.clock.when(deadline), now_);
     if (at >= host.tick_at && host.tick_at > now_) {
-        return;  // one comes earlier, and arms again
+        return;  // an earlier timer is pending and will rearm
     }
     host.tick_at = at;
     at_host(id, at, [this, id, at] {
@@ -326,7 +326,7 @@ void World::start_write(HostId id) {
             return;
         }
         const bool failed = host.disk.failing;
-        if (!failed || random_.chance(0.5)) {  // what failed may be there all the same
+        if (!failed || random_.chance(0.5)) {  // a failed write may still reach the disk
             host.disk.slots[host.disk.running->first] = host.disk.running->slot;
         }
         if (!failed) {
@@ -352,7 +352,7 @@ void World::end_write(HostId id, std::uint64_t ticket, bool failed) {
     });
 }
 
-// Late, and now and then wrong: hints.
+// Delivers gossip hints, which are late and sometimes wrong.
 void World::gossip() {
     for (HostId id = 0; id < hosts_.size(); ++id) {
         Host& host = hosts_[id];
@@ -379,9 +379,9 @@ void World::gossip() {
     schedule(now_ + 500ms, [this] { gossip(); });
 }
 
-// ---- who acts by a host's leadership ----
+// ---- lease holders ----
 
-// Asks for more time every H/2; the request lay in a socket for a while before the node read it.
+// Renews the hold every H/2. The request waits in a socket before the node reads it.
 void World::run_runner(HostId id) {
     Host& host = hosts_[id];
     if (!host.runner) {
@@ -392,9 +392,9 @@ void World::run_runner(HostId id) {
     if (runner.holder == 0) {
         runner.holder = next_holder_++;
         runner.name = "job-" + std::to_string(runner.holder);
-        runner.obstinate = random_.chance(0.5);
+        runner.ignores_release = random_.chance(0.5);
     }
-    if (runner.told_to_end && !runner.obstinate && runner.term != 0) {
+    if (runner.told_to_end && !runner.ignores_release && runner.term != 0) {
         const HolderId holder = runner.holder;
         host.runner.reset();
         input(id, [holder](Election& election, TimePoint now, Output& out) {
@@ -423,7 +423,7 @@ void World::run_runner(HostId id) {
     }
 }
 
-// ---- questions ----
+// ---- accessors ----
 
 bool World::leads(HostId id) const {
     return up(id) && hosts_[id].election->is_leader(local(id));

@@ -1,9 +1,8 @@
-// A world for elections alone: hosts with clocks that run wrong, disks that are slow, torn and
-// lost, and a network that loses, repeats, delays and splits; in virtual true time, from one seed.
+// A simulator for the election alone. Clocks drift, disks are slow, torn or lost, and the network
+// drops, duplicates, delays and partitions. It runs in virtual time from one seed.
 //
-// It performs what Election asks for and decides nothing: every message passes through the codec
-// and every state through the two slots. After each step it calls `observe`, which is where
-// invariants are checked.
+// It only executes Election's output. Every message passes through the codec, and every state
+// through the two slots. After each step it calls `observe`, which checks the invariants.
 #pragma once
 
 #include <array>
@@ -26,14 +25,14 @@ using HostId = std::size_t;
 // True time, which no host can read.
 using Moment = Duration;
 
-// A clock that runs at its own rate, and may be set to another one while it runs.
+// A clock with its own rate, which can change while it runs.
 class DriftingClock {
 public:
     TimePoint at(Moment now) const {
         return local_ + Duration((now - since_).count() / million * (million + ppm_) +
                                  (now - since_).count() % million * (million + ppm_) / million);
     }
-    // The first moment at which it shows `local`, or later.
+    // Returns the earliest true time at which the clock reads at least `local`.
     Moment when(TimePoint local) const;
     void set_rate(Moment now, std::int64_t ppm);
     void jump(Duration by) { local_ += by; }
@@ -58,21 +57,21 @@ struct Disk {
     Bytes slots[2];
     Duration latency = 2ms;
     bool failing = false;
-    HardState held;  // what would be found at a start: the slots, decoded
-    // The write that is running: which slots it has reached so far is drawn at a crash.
+    HardState held;  // the decoded slots, as a restart would load them
+    // The write in progress. A crash decides at random which slots it has reached.
     std::optional<Write> running;
     Bytes acknowledged;  // the last slot whose ticket was reported
 };
 
-// Somebody who acts by a host's leadership, as `muster run` does: it has asked, and knows until
-// when it may act, on its own clock.
+// A client that holds its host's leadership, as `muster run` does. It tracks its deadline on its
+// own clock.
 struct Runner {
     HolderId holder = 0;
     Term term = 0;
     ClusterId cluster = no_cluster;
     TimePoint end = TimePoint::min();
     bool told_to_end = false;
-    bool obstinate = false;  // acts until its end, whatever it is told
+    bool ignores_release = false;  // ignores release requests and acts until its deadline
     Bytes name;
 };
 
@@ -81,14 +80,14 @@ struct Host {
     Config config;
     DriftingClock clock;
     Disk disk;
-    std::optional<Election> election;  // none: down
+    std::optional<Election> election;  // nullopt if the host is down
     bool paused = false;
-    MemberHint seen;    // what gossip last heard of it
-    unsigned life = 0;  // raised by each start: what was on its way to the former one is void
+    MemberHint seen;    // the latest gossip about this host
+    unsigned life = 0;  // incremented at each start, to cancel the previous run's events
     std::vector<std::function<void()>> backlog;
     Moment tick_at = Moment::max();
     std::optional<Runner> runner;
-    std::vector<Runner> orphans;  // whose agent died: they act until their end
+    std::vector<Runner> orphans;  // their agent died; they act until their deadline
     Output out;
     std::uint64_t refused = 0;
 };
@@ -96,43 +95,43 @@ struct Host {
 struct WorldOptions {
     std::uint64_t seed = 1;
     Timing timing = standard_timing;
-    bool gossip = false;  // hosts hear of each other
-    double lies = 0;      // of what they hear, wrongly said to be dead or alive
-    bool runners = true;  // hosts that lead have somebody who acts by it
+    bool gossip = false;  // hosts receive gossip hints
+    double lies = 0;      // the share of hints with the wrong liveness
+    bool runners = true;  // each leader has a Runner
 };
 
 class World {
 public:
     explicit World(WorldOptions options);
 
-    // ---- building ----
+    // ---- setup ----
 
     HostId add_host();
-    // As if `members` had founded a cluster: each has the record, and is down.
-    void found(const std::vector<HostId>& members, std::uint8_t target);
+    // Gives each of `members` the record of a bootstrapped cluster, without starting it.
+    void bootstrap(const std::vector<HostId>& members, std::uint8_t target);
     void boot(HostId id);
 
     // ---- faults ----
 
-    // Ends the process. A write that is running reaches neither slot, the first (whole or torn), or
+    // Kills the process. A write in progress reaches neither slot, the first (complete or torn), or
     // both.
     void crash(HostId id);
     void pause(HostId id);
     void resume(HostId id);
-    void wipe(HostId id);  // an empty data directory. REQUIRES: down
+    void wipe(HostId id);  // empties the data directory. REQUIRES: the host is down
 
     // ---- time ----
 
     Moment now() const { return now_; }
     void run_for(Duration span);
-    // At that moment, between two steps.
+    // Schedules a call for that time, between two steps.
     void at(Moment moment, std::function<void()> what) { schedule(moment, std::move(what)); }
-    // The next thing happens; false if nothing is due before `end`.
+    // Runs the next event. Returns false if none is due before `end`.
     bool step(Moment end);
-    // Gives an input to a host now, as its process would, and carries out what comes of it.
+    // Passes an input to a host, as its process would, and executes the output.
     void input(HostId id, const std::function<void(Election&, TimePoint, Output&)>& give);
 
-    // ---- questions ----
+    // ---- accessors ----
 
     std::vector<Host>& hosts() { return hosts_; }
     const std::vector<Host>& hosts() const { return hosts_; }
@@ -147,8 +146,7 @@ public:
     const WorldOptions& options() const { return options_; }
     std::uint64_t messages() const { return messages_; }
 
-    // Called after each input of a host, before anything else happens, and for each message that
-    // leaves, before it does.
+    // Called immediately after each input of a host, and before each message is sent.
     std::function<void(HostId)> observe = [](HostId) {};
     std::function<void(HostId, const Message&)> sending = [](HostId, const Message&) {};
     std::function<void(HostId, const RequestDone&)> finished = [](HostId, const RequestDone&) {};
@@ -165,7 +163,7 @@ private:
         }
     };
     void schedule(Moment at, std::function<void()> what);
-    // Happens in this life of the host, and waits while it is paused.
+    // Schedules a call in the host's current run. It is deferred while the host is paused.
     void at_host(HostId id, Moment at, std::function<void()> what);
     void perform(HostId id);
     void transmit(HostId from, const Outgoing& outgoing);
@@ -181,7 +179,7 @@ private:
     Random random_;
     Moment now_{};
     std::uint64_t order_ = 0;
-    unsigned at_once_ = 0;  // steps since time went on
+    unsigned at_once_ = 0;  // steps since time last advanced
     std::map<Due, std::function<void()>> queue_;
     std::vector<Host> hosts_;
     Network network_;

@@ -7,7 +7,7 @@ namespace {
 using locks::Reason;
 using locks::State;
 
-TEST_CASE("L1: a new leader grants no slot while a holder may be cut off") {
+TEST_CASE("Locks: a new leader grants no slot while a holder may be cut off (L1)") {
     LockCluster c(GENERATE(from_range(seeds(1))));
     const LockClient& a = c.hold(3, {.name = "x", .limit = 2});
     c.isolate(3);
@@ -20,7 +20,7 @@ TEST_CASE("L1: a new leader grants no slot while a holder may be cut off") {
     c.await_succession(a, b, 11s);
 }
 
-TEST_CASE("L2: no grant rests on a cover that is not committed") {
+TEST_CASE("Locks: no grant rests on a cover that is not committed (L2)") {
     LockCluster c(GENERATE(from_range(seeds(1))));
     const HostId leader = c.leader();
     c.block_to_voters(leader);
@@ -36,7 +36,7 @@ TEST_CASE("L2: no grant rests on a cover that is not committed") {
     c.hold(4, {.name = "x"});
 }
 
-TEST_CASE("L3: no grant rests on a cover whose lowering is in flight") {
+TEST_CASE("Locks: no grant rests on a cover whose lowering is in flight (L3)") {
     LockCluster c(GENERATE(from_range(seeds(1))));
     const HostId leader = c.leader();
     c.release(c.hold(3, {.name = "x"}));
@@ -53,7 +53,7 @@ TEST_CASE("L3: no grant rests on a cover whose lowering is in flight") {
     c.hold(4, {.name = "x"});
 }
 
-TEST_CASE("L4: a leader with an empty table keeps the covers during its grace period") {
+TEST_CASE("Locks: a leader with an empty table keeps the covers during its grace period (L4)") {
     LockCluster c(GENERATE(from_range(seeds(1))));
     const LockClient& a = c.hold(3, {.name = "x", .ttl_ms = 30000});
     c.isolate(3);
@@ -66,7 +66,7 @@ TEST_CASE("L4: a leader with an empty table keeps the covers during its grace pe
     c.await_succession(a, c.clients.acquire(4, {.name = "x"}), 32s);
 }
 
-TEST_CASE("L5: a recovered cluster assumes the longest lease in every bucket") {
+TEST_CASE("Locks: a recovered cluster assumes the longest lease in every bucket (L5)") {
     LockCluster c(GENERATE(from_range(seeds(1))));
     const bool used_before = GENERATE(false, true);
     if (used_before) {
@@ -90,7 +90,7 @@ TEST_CASE("L5: a recovered cluster assumes the longest lease in every bucket") {
     CHECK(reachable.holds());
 }
 
-TEST_CASE("L5: a cluster that is bootstrapped after a reset assumes the longest lease") {
+TEST_CASE("Locks: a cluster that is bootstrapped after a reset assumes the longest lease (L5)") {
     LockCluster c(GENERATE(from_range(seeds(1))));
     const LockClient& a = c.hold(3, {.name = "x", .ttl_ms = 60000});
     c.isolate(3);
@@ -115,7 +115,7 @@ struct StaleClaim {
     LockClient* b = nullptr;
 };
 
-TEST_CASE("L6: a lease that has run out does not revive when a new leader accepts its renewal") {
+TEST_CASE("Locks: an expired lease does not revive when a new leader accepts its renewal (L6)") {
     LockCluster c(GENERATE(from_range(seeds(1))));
     const StaleClaim stale(c);
     locks::Holder holder = stale.a.holder();
@@ -131,7 +131,7 @@ TEST_CASE("L6: a lease that has run out does not revive when a new leader accept
     CHECK(stale.b->holds());
 }
 
-TEST_CASE("L7: of two claims to one slot the greater token wins, in either order") {
+TEST_CASE("Locks: of two claims to one slot the greater token wins, in either order (L7)") {
     LockCluster c(GENERATE(from_range(seeds(1))));
     const bool stale_first = GENERATE(true, false);
     const StaleClaim stale(c);
@@ -145,7 +145,7 @@ TEST_CASE("L7: of two claims to one slot the greater token wins, in either order
     CHECK(stale.b->holds());
 }
 
-TEST_CASE("L7: a claim is rejected after the grace period, even if its slot is free") {
+TEST_CASE("Locks: a claim is rejected after the grace period, even if its slot is free (L7)") {
     LockCluster c(GENERATE(from_range(seeds(1))));
     LockClient& a = c.hold(3, {.name = "x", .limit = 2, .ttl_ms = 4000});
     a.crash();
@@ -155,7 +155,7 @@ TEST_CASE("L7: a claim is rejected after the grace period, even if its slot is f
     CHECK(c.ask(3, renewal_of(a)).state == State::Lost);
 }
 
-TEST_CASE("L8: a late release does not free the same member's next hold") {
+TEST_CASE("Locks: a late release does not free the same member's next hold (L8)") {
     LockCluster c(GENERATE(from_range(seeds(1))));
     LockClient& first = c.hold(3, {.name = "x"});
     c.withhold<locks::Release>();
@@ -173,7 +173,7 @@ TEST_CASE("L8: a late release does not free the same member's next hold") {
     CHECK(c.ask(3, locks::Hold{.name = "x", .id = first.holder().id()}).state == State::Lost);
 }
 
-TEST_CASE("L9: a lease counts from before the request, however late the reply is") {
+TEST_CASE("Locks: a lease counts from before the request, however late the reply is (L9)") {
     LockCluster c(GENERATE(from_range(seeds(1))));
     LockClient& a = c.clients.acquire(3, {.name = "x", .ttl_ms = 4000});
     a.latency.reply = 1500ms;
@@ -182,7 +182,7 @@ TEST_CASE("L9: a lease counts from before the request, however late the reply is
     c.await_succession(a, c.clients.acquire(4, {.name = "x"}), 3s);
 }
 
-TEST_CASE("L9: a leader with a fast clock outwaits a holder with a slow one") {
+TEST_CASE("Locks: a leader with a fast clock outwaits a holder with a slow one (L9)") {
     LockCluster c(GENERATE(from_range(seeds(1))));
     c.sim.set_drift(c.leader(), LockCluster::max_drift);
     c.sim.set_drift(3, -LockCluster::max_drift);
@@ -192,7 +192,7 @@ TEST_CASE("L9: a leader with a fast clock outwaits a holder with a slow one") {
     c.await_succession(a, c.clients.acquire(4, {.name = "x"}), 11s);
 }
 
-TEST_CASE("L9: a grace period on a fast clock outlasts a lease on a slow one") {
+TEST_CASE("Locks: a grace period on a fast clock outlasts a lease on a slow one (L9)") {
     LockCluster c(GENERATE(from_range(seeds(1))));
     const HostId successor = c.after(c.leader());
     c.sim.set_drift(successor, LockCluster::max_drift);
@@ -205,7 +205,7 @@ TEST_CASE("L9: a grace period on a fast clock outlasts a lease on a slow one") {
     c.await_succession(a, c.clients.acquire(4, {.name = "x"}), 11s);
 }
 
-TEST_CASE("L10: a deposed leader does not answer from its table") {
+TEST_CASE("Locks: a deposed leader does not answer from its table (L10)") {
     LockCluster c(GENERATE(from_range(seeds(1))));
     const HostId old = c.leader();
     const LockClient& a = c.hold(3, {.name = "x", .ttl_ms = 4000});
@@ -225,7 +225,7 @@ TEST_CASE("L10: a deposed leader does not answer from its table") {
     c.await_succession(a, c.clients.acquire(4, {.name = "x"}), 5s);
 }
 
-TEST_CASE("L11: the smallest limit among the holders and the requester applies") {
+TEST_CASE("Locks: the smallest limit among the holders and the requester applies (L11)") {
     LockCluster c(GENERATE(from_range(seeds(1))));
     LockClient& exclusive = c.hold(3, {.name = "x", .limit = 1});
     LockClient& shared = c.queue(4, {.name = "x", .limit = 3});
@@ -239,7 +239,7 @@ TEST_CASE("L11: the smallest limit among the holders and the requester applies")
     c.await([&] { return next.holds(); }, 1s);
 }
 
-TEST_CASE("L12: a slot is taken while its keep is uncommitted") {
+TEST_CASE("Locks: a slot is taken while its keep is uncommitted (L12)") {
     LockCluster c(GENERATE(from_range(seeds(1))));
     const HostId leader = c.leader();
     c.release(c.hold(4, {.name = "x"}));
@@ -255,7 +255,7 @@ TEST_CASE("L12: a slot is taken while its keep is uncommitted") {
     CHECK(c.extension(c.leader()).kept.size() == 1);
 }
 
-TEST_CASE("L12: a slot is taken while the end of its kept hold is uncommitted") {
+TEST_CASE("Locks: a slot is taken while the end of its kept hold is uncommitted (L12)") {
     LockCluster c(GENERATE(from_range(seeds(1))));
     const HostId leader = c.leader();
     c.hold(3, {.name = "x", .keep = true});

@@ -1,10 +1,10 @@
 muster_test(election_tests
     codec_test.cpp
-    leading_test.cpp
-    missing_test.cpp
+    long_leadership_test.cpp
+    missing_voters_test.cpp
     record_limits_test.cpp
     rules_test.cpp
-    schedules_more_test.cpp
+    schedules_f13_f24_test.cpp
     schedules_test.cpp
     standbys_test.cpp
     LIBS muster_election)

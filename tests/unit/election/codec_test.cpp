@@ -1,4 +1,4 @@
-// The election's own bytes: records, messages, durable states, marks.
+// Encoding of the election's records, messages, hard state and candidate tags.
 #include <catch2/catch.hpp>
 
 #include "agent/election/field_codec.h"
@@ -69,7 +69,7 @@ Bytes message_of(const Body& body) {
 
 }  // namespace
 
-TEST_CASE("a record is read as it was written") {
+TEST_CASE("Election codec: a record survives a round trip") {
     for (const Record& each : {record(), record(9), in_flight()}) {
         const Result<Record> read = decode_record(bytes_of(each));
         REQUIRE(read);
@@ -77,7 +77,7 @@ TEST_CASE("a record is read as it was written") {
     }
 }
 
-TEST_CASE("entries that a newer version wrote into a record are kept as they came") {
+TEST_CASE("Election codec: a record's unknown entries are preserved") {
     FieldWriter writer;
     writer.raw("k", BytesView("\x92\x04\x09", 3));
     Bytes newer = bytes_of(record());
@@ -92,7 +92,7 @@ TEST_CASE("entries that a newer version wrote into a record are kept as they cam
     CHECK(bytes_of(*read) == newer);
 }
 
-TEST_CASE("what is no record is refused, and says why") {
+TEST_CASE("Election codec: an invalid record is rejected with a reason") {
     const auto broken = [](auto change) {
         Record bad = record();
         change(bad);
@@ -120,7 +120,7 @@ TEST_CASE("what is no record is refused, and says why") {
     CHECK(!broken([](Record& r) { r.cluster = no_cluster; }).empty());
 }
 
-TEST_CASE("every kind of message is read as it was written, and fits a datagram") {
+TEST_CASE("Election codec: every kind of message survives a round trip and fits a datagram") {
     for (const Body& body : bodies()) {
         CAPTURE(to_string(body));
         const Bytes bytes = message_of(body);
@@ -135,7 +135,7 @@ TEST_CASE("every kind of message is read as it was written, and fits a datagram"
     }
 }
 
-TEST_CASE("a message that is cut short, or longer than it says, is refused") {
+TEST_CASE("Election codec: a truncated message or one with trailing bytes is rejected") {
     for (const Body& body : bodies()) {
         const Bytes bytes = message_of(body);
         for (std::size_t size = 0; size < bytes.size(); ++size) {
@@ -145,7 +145,7 @@ TEST_CASE("a message that is cut short, or longer than it says, is refused") {
     }
 }
 
-TEST_CASE("hostile bytes are refused or read, and never more") {
+TEST_CASE("Election codec: arbitrary bytes are decoded or rejected without a crash") {
     Random random(5);
     unsigned refused = 0;
     for (const Body& body : bodies()) {
@@ -164,7 +164,7 @@ TEST_CASE("hostile bytes are refused or read, and never more") {
     CHECK(refused > 1000);
 }
 
-TEST_CASE("another version or kind, or too large a message, is refused") {
+TEST_CASE("Election codec: an unknown version or kind or an oversized message is rejected") {
     Bytes bytes = message_of(PreVote{});
     bytes[1] = 2;
     CHECK(decode_message(bytes).error().text ==
@@ -179,7 +179,7 @@ TEST_CASE("another version or kind, or too large a message, is refused") {
           "election message Append: promise out of range");
 }
 
-TEST_CASE("a state is found in its slots as it was stored") {
+TEST_CASE("Election codec: the hard state survives a round trip through its slots") {
     HardState state;
     state.name = "node-1";
     state.id = VoterId{5};
@@ -207,7 +207,7 @@ TEST_CASE("a state is found in its slots as it was stored") {
     CHECK_FALSE(decode_slot(""));
 }
 
-TEST_CASE("a slot of a later version is known for one, and not for a damaged one") {
+TEST_CASE("Election codec: a slot from a newer version is not mistaken for a corrupt one") {
     HardState state;
     state.name = "n1";
     const Bytes ours = encode_slot(state, 1);
@@ -226,12 +226,12 @@ TEST_CASE("a slot of a later version is known for one, and not for a damaged one
     CHECK(choose_slot(ours, later, "n1").newer_version == 2U);
     CHECK_FALSE(choose_slot(later, ours, "n1").slot);
     CHECK_FALSE(choose_slot(ours, ours, "n1").newer_version);
-    // A bit that has flipped is damage, and so is another file.
+    // A flipped bit or an unrelated file counts as corruption.
     CHECK_FALSE(choose_slot(changed(15, 2, false), ours, "n1").newer_version);
     CHECK_FALSE(choose_slot(changed(3, 'X', true), ours, "n1").newer_version);
 }
 
-TEST_CASE("a mark is read as it was written, and a newer one's additions are passed over") {
+TEST_CASE("Election codec: a candidate tag round-trips, and unknown fields are skipped") {
     const CandidateTag mark{true, VoterId{0xABCDEF0123456789}, ClusterId{7}, 3, 100};
     CHECK(encode(mark) == "1vabcdef0123456789c0000000000000007n3p100");
     CHECK(decode_candidate_tag(encode(mark)) == mark);

@@ -1,7 +1,7 @@
 // The limits on the size of the record and of names.
 #include "agent/election/short_name.h"
 #include "swim/wire/msgpack.h"
-#include "tests/unit/election/table.h"
+#include "tests/unit/election/test_cluster.h"
 
 using namespace muster;
 using namespace muster::election;
@@ -18,61 +18,61 @@ void fill_record(Record& record, std::size_t size) {
     swim::write_string(Bytes(size - bytes.size() - 3, 'x'), record.unknown);
 }
 
-void restart_with_record_size(Table& table, std::size_t size) {
+void restart_with_record_size(TestCluster& fixture, std::size_t size) {
     for (const char* name : {"A", "B", "C"}) {
-        HardState state = table.on_disk(name);
+        HardState state = fixture.on_disk(name);
         state.term = 127;  // the next term and the next index each need one more byte
         state.record->key = {127, 127};
         fill_record(*state.record, size);
-        table.put(name, state);
-        table.start(name);
+        fixture.put(name, state);
+        fixture.start(name);
     }
 }
 
 }  // namespace
 
 TEST_CASE("Election: a new leader rewrites a record that an older version filled to the limit") {
-    Table table;
-    table.found({"A", "B", "C"});
-    restart_with_record_size(table, max_record_size);
-    table.run({"A"}, 3s);
-    CHECK(table.leads("A"));
-    CHECK(table.on_disk("B").key() == Key{128, 128});
-    CHECK_FALSE(fits(*table.on_disk("B").record));
+    TestCluster fixture;
+    fixture.bootstrap({"A", "B", "C"});
+    restart_with_record_size(fixture, max_record_size);
+    fixture.run({"A"}, 3s);
+    CHECK(fixture.leads("A"));
+    CHECK(fixture.on_disk("B").key() == Key{128, 128});
+    CHECK_FALSE(fits(*fixture.on_disk("B").record));
 }
 
 TEST_CASE("Election: --once keys leave room for a voter change next to an extension") {
-    Table table;
-    table.found({"A", "B", "C"});
-    restart_with_record_size(table, max_extended_size);
-    table.run({"A"}, 3s);
-    table.give("A", [](Election& election, TimePoint now, Output& out) {
+    TestCluster fixture;
+    fixture.bootstrap({"A", "B", "C"});
+    restart_with_record_size(fixture, max_extended_size);
+    fixture.run({"A"}, 3s);
+    fixture.apply_input("A", [](Election& election, TimePoint now, Output& out) {
         CHECK(election.use_once(now, 1, OnceKey{1, 100}, out).empty());
     });
-    REQUIRE(table.seat("A").done.size() == 1);
-    CHECK_THAT(table.seat("A").done[0].error, Catch::Contains("too large"));
+    REQUIRE(fixture.host("A").done.size() == 1);
+    CHECK_THAT(fixture.host("A").done[0].error, Catch::Contains("too large"));
 }
 
 TEST_CASE("Election: a member whose name is longer than a voter's can ask who leads") {
-    Table table;
-    table.found({"A", "B", "C"});
+    TestCluster fixture;
+    fixture.bootstrap({"A", "B", "C"});
     const std::string name(max_name + 1, 'w');
-    table.seat(name).config.candidate = false;
-    table.start(name);
-    table.meet();
-    table.run({"A"}, 3s);
-    table.keep("LeaderAnswer");
-    table.give(name, [](Election& election, TimePoint now, Output& out) {
+    fixture.host(name).config.candidate = false;
+    fixture.start(name);
+    fixture.exchange_tags();
+    fixture.run({"A"}, 3s);
+    fixture.withhold("LeaderAnswer");
+    fixture.apply_input(name, [](Election& election, TimePoint now, Output& out) {
         (void)election.query_leader(now, QueryScope::All, out);
     });
-    table.settle();
-    for (Mail mail : std::exchange(table.kept, {})) {
+    fixture.settle();
+    for (SentMessage mail : std::exchange(fixture.withheld, {})) {
         CHECK(mail.to == short_name(name));
         mail.to = name;
-        table.deliver(mail);
+        fixture.deliver(mail);
     }
-    CHECK(table.at(name).confirmed().leader == "A");
-    CHECK(table.at(name).confirmed().locks);
+    CHECK(fixture.at(name).confirmed().leader == "A");
+    CHECK(fixture.at(name).confirmed().locks);
 }
 
 TEST_CASE("Election: a LeaderAnswer about nine voters with the longest names fits in a message") {
@@ -80,17 +80,17 @@ TEST_CASE("Election: a LeaderAnswer about nine voters with the longest names fit
     for (char letter = 'A'; names.size() < max_voters; ++letter) {
         names.emplace_back(max_name, letter);
     }
-    Table table;
-    table.found(names);
-    table.seat("worker").config.candidate = false;
-    table.start("worker");
-    table.meet();
-    table.run({names[0]}, 3s);
-    table.give("worker", [](Election& election, TimePoint now, Output& out) {
+    TestCluster fixture;
+    fixture.bootstrap(names);
+    fixture.host("worker").config.candidate = false;
+    fixture.start("worker");
+    fixture.exchange_tags();
+    fixture.run({names[0]}, 3s);
+    fixture.apply_input("worker", [](Election& election, TimePoint now, Output& out) {
         (void)election.query_leader(now, QueryScope::All, out);
     });
-    table.settle();
-    CHECK(table.at("worker").confirmed().leader == names[0]);
+    fixture.settle();
+    CHECK(fixture.at("worker").confirmed().leader == names[0]);
 }
 
 TEST_CASE("short_name: it keeps long names apart and does not split a character") {

@@ -1,7 +1,7 @@
 // Reporting of commands that have a standby but do not run on the leader.
 #include "agent/election/standbys.h"
 
-#include "tests/unit/election/table.h"
+#include "tests/unit/election/test_cluster.h"
 
 using namespace muster;
 using namespace muster::election;
@@ -14,13 +14,13 @@ using Stranded = std::vector<StrandedStandby>;
 // A leads and runs "db". A client of B waits for "web".
 struct TwoCommands {
     TwoCommands() {
-        table.found({"A", "B", "C"});
-        table.run({"A"}, 3s);
-        REQUIRE(table.leads("A"));
+        fixture.bootstrap({"A", "B", "C"});
+        fixture.run({"A"}, 3s);
+        REQUIRE(fixture.leads("A"));
     }
     void run(Duration span) {
         for (Duration passed{}; passed < span; passed += 100ms) {
-            table.give("A", [&](Election& election, TimePoint now, Output& out) {
+            fixture.apply_input("A", [&](Election& election, TimePoint now, Output& out) {
                 REQUIRE(election.hold(now, 1, "db", out));
                 if (web_runs) {
                     REQUIRE(election.hold(now, 2, "web", out));
@@ -28,20 +28,20 @@ struct TwoCommands {
                     election.released(now, 2, out);
                 }
             });
-            table.give("B", [&](Election& election, TimePoint now, Output&) {
+            fixture.apply_input("B", [&](Election& election, TimePoint now, Output&) {
                 election.set_wants_to_lead(web_waits);
                 if (web_waits) {
                     election.add_standby(now, "web");
                 }
             });
-            table.run({"A"}, 100ms);
+            fixture.run({"A"}, 100ms);
         }
     }
     Stranded stranded_on(const std::string& name) {
-        return table.at(name).leader(table.local(name)).stranded;
+        return fixture.at(name).leader(fixture.local(name)).stranded;
     }
 
-    Table table;
+    TestCluster fixture;
     bool web_runs = true;
     bool web_waits = true;
 };

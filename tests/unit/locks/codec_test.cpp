@@ -9,7 +9,7 @@
 using namespace muster;
 using namespace muster::locks;
 
-TEST_CASE("lock messages: every kind survives a round trip, and no truncation decodes") {
+TEST_CASE("Lock messages: every kind survives a round trip, and no truncation decodes") {
     const Hold hold{"x", 1, 2, 3000, false, 4, 5, 6, election::ClusterId{7}};
     const std::vector<Body> bodies = {
         hold,
@@ -35,7 +35,7 @@ TEST_CASE("lock messages: every kind survives a round trip, and no truncation de
     }
 }
 
-TEST_CASE("lock messages: values out of range are rejected") {
+TEST_CASE("Lock messages: values out of range are rejected") {
     const std::vector<Body> bodies = {Hold{"", 1},
                                       Hold{"x", 0},
                                       Hold{"x", 1, 257},

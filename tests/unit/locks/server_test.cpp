@@ -82,7 +82,7 @@ struct Leader {
 
 }  // namespace
 
-TEST_CASE("lock server: it sets no timer before its first use and after its last") {
+TEST_CASE("Lock server: it sets no timer before its first use and after its last") {
     Leader leader;
     CHECK(leader.server->next_deadline() == never);
     leader.acquire({"x", 1});
@@ -93,7 +93,7 @@ TEST_CASE("lock server: it sets no timer before its first use and after its last
     CHECK(leader.server->next_deadline() == never);
 }
 
-TEST_CASE("lock server: a grant needs its cover in the committed and the proposed record") {
+TEST_CASE("Lock server: a grant needs its cover in the committed and the proposed record") {
     Leader leader;
     CHECK(leader.ask(Hold{"x", 1}).reason == Reason::Commit);
     leader.propose();
@@ -107,7 +107,7 @@ TEST_CASE("lock server: a grant needs its cover in the committed and the propose
     CHECK(leader.ask(Hold{"x", 2}).reason == Reason::Commit);
 }
 
-TEST_CASE("lock server: waiters are served in order, under the smallest limit") {
+TEST_CASE("Lock server: waiters are served in order, under the smallest limit") {
     Leader leader;
     const Hold first = leader.acquire({"x", 1, 2});
     CHECK(leader.acquire({"x", 2, 5}).slot == 1);
@@ -123,7 +123,7 @@ TEST_CASE("lock server: waiters are served in order, under the smallest limit") 
     CHECK(leader.ask(Hold{"x", 2, 5}).state == State::Lost);
 }
 
-TEST_CASE("lock server: a silent holder keeps its slot for longer than its TTL") {
+TEST_CASE("Lock server: a silent holder keeps its slot for longer than its TTL") {
     Leader leader;
     const Hold held = leader.acquire({"x", 1});
     leader.pass(10200ms);
@@ -133,7 +133,7 @@ TEST_CASE("lock server: a silent holder keeps its slot for longer than its TTL")
     CHECK(leader.ask(Hold{"x", 2}).state == State::Held);
 }
 
-TEST_CASE("lock server: a new leader accepts reclaims and grants nothing in the grace period") {
+TEST_CASE("Lock server: a new leader accepts reclaims and grants nothing in the grace period") {
     Leader leader;
     const Hold stale = leader.acquire({"x", 1, 2});
     leader.pass(11s);
@@ -150,7 +150,7 @@ TEST_CASE("lock server: a new leader accepts reclaims and grants nothing in the 
     CHECK(leader.take_turns() == std::vector<Id>{3});
 }
 
-TEST_CASE("lock server: an adopted table ends only the grace periods that its leader had ended") {
+TEST_CASE("Lock server: an adopted table ends only the grace periods that its leader had ended") {
     Leader leader;
     const Hold held = leader.acquire({"x", 1, 2});
     const bool was_in_grace = GENERATE(false, true);
@@ -168,7 +168,7 @@ TEST_CASE("lock server: an adopted table ends only the grace periods that its le
     CHECK(leader.ask(held).state == State::Held);
 }
 
-TEST_CASE("lock server: a kept hold survives a failover and ends only with its token") {
+TEST_CASE("Lock server: a kept hold survives a failover and ends only with its token") {
     Leader leader;
     const Hold held = leader.acquire({"x", 1});
     CHECK(leader.ask(Keep{held}).state == State::Held);
@@ -188,7 +188,7 @@ TEST_CASE("lock server: a kept hold survives a failover and ends only with its t
     CHECK(leader.ask(Hold{"x", 2}).state == State::Held);
 }
 
-TEST_CASE("lock server: each limit has its own reason") {
+TEST_CASE("Lock server: each limit has its own reason") {
     Leader leader;
     SECTION("entries") {
         for (Id id = 1; id <= max_entries; ++id) {
@@ -223,7 +223,7 @@ TEST_CASE("lock server: each limit has its own reason") {
     }
 }
 
-TEST_CASE("lock server: a period has one claimant, also across a failover") {
+TEST_CASE("Lock server: a period has one claimant, also across a failover") {
     Leader leader;
     const ClaimJob mine{"report", 1, noon, 3600};
     const ClaimJob other{"report", 2, noon, 3600};

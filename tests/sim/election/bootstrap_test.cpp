@@ -1,4 +1,4 @@
-// Foundings under every weather: one cluster comes of one expectation (I8).
+// Bootstrap under random faults creates exactly one cluster (I8).
 #include <catch2/catch.hpp>
 
 #include "tests/sim/election/storm.h"
@@ -16,8 +16,9 @@ std::size_t clusters(World& world) {
     return all.size();
 }
 
-// At most 2N - 1 candidates with one N, splits, losses and crashes; disks are kept.
-void found_in_a_storm(std::uint64_t seed) {
+// Runs at most 2N - 1 candidates that all expect N, with partitions, loss and crashes. No disk is
+// wiped.
+void bootstrap_under_faults(std::uint64_t seed) {
     Random random(seed);
     const auto expect = static_cast<std::uint8_t>(2 + random.below(std::uint64_t{4}));
     const std::size_t hosts = expect + random.below(std::uint64_t{expect});
@@ -67,23 +68,23 @@ void found_in_a_storm(std::uint64_t seed) {
             world.boot(host);
         }
     }
-    world.run_for(400s);  // an attempt may have been put off for long
+    world.run_for(400s);  // an attempt may be in a long back-off
     CHECK(clusters(world) == 1);
     CHECK(invariants.clusters() == 1);
     CHECK(world.leader().has_value());
     CHECK_THAT(invariants.broken(), Catch::Equals(std::vector<std::string>{}));
 }
 
-TEST_CASE("I8: one cluster comes of one expectation, whatever fails while it is founded") {
+TEST_CASE("Bootstrap: exactly one cluster forms despite faults (I8)") {
     for (const std::uint64_t seed : seeds(6)) {
-        INFO(replay(seed, "I8*"));
-        found_in_a_storm(seed);
+        INFO(replay(seed, "Bootstrap: exactly one cluster*"));
+        bootstrap_under_faults(seed);
     }
 }
 
-TEST_CASE("I6: a majority that hears its leader keeps it, whatever the others do") {
+TEST_CASE("Election: a majority in contact with its leader keeps it (I6)") {
     for (const std::uint64_t seed : seeds(6)) {
-        INFO(replay(seed, "I6*"));
+        INFO(replay(seed, "Election: a majority in contact*"));
         WorldOptions options;
         options.seed = seed;
         World world(options);
@@ -93,7 +94,7 @@ TEST_CASE("I6: a majority that hears its leader keeps it, whatever the others do
         for (std::size_t i = 0; i < 5; ++i) {
             members.push_back(world.add_host());
         }
-        world.found(members, 5);
+        world.bootstrap(members, 5);
         for (const HostId member : members) {
             world.boot(member);
         }

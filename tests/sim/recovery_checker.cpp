@@ -1,4 +1,4 @@
-#include "tests/sim/aftermath.h"
+#include "tests/sim/recovery_checker.h"
 
 #include "agent/sim/bounds.h"
 #include "swim/formulas.h"
@@ -11,14 +11,14 @@ using namespace std::chrono_literals;
 
 namespace {
 
-// Who still held a member for left says so in its next exchange, and others take it for leaving
-// until they have waited for it in vain.
+// A member that still lists another as left spreads that in its next push/pull. Its peers then list
+// that member as leaving until the leaving timeout expires.
 constexpr Duration echo = 2min;
-// Gossip misses somebody now and then. Push/pull with one other, every 30 s, has told all by then.
+// Gossip sometimes misses a member. Push/pull, every 30 s, reaches all within this time.
 constexpr Duration repair = 5min;
-// Who has returned often, or refuted much, is reported failed for so long at most.
+// The longest time for which a flapping or degraded member is reported failed.
 constexpr Duration longest_hold = 10min;
-// Twice the broadcast timeout, and the delay in which the news spreads.
+// Twice the broadcast timeout, plus the propagation delay.
 constexpr Duration leave_bound = 11s;
 
 std::string seconds(Duration time) {
@@ -36,18 +36,19 @@ Duration completeness_bound(std::size_t n, const swim::Config& config) {
     return probing + failing + suspecting + 5s;
 }
 
-Aftermath::Aftermath(World& world) : world_(world), random_(world.seed() ^ 0xAF7E12A7U) {
+RecoveryChecker::RecoveryChecker(World& world)
+    : world_(world), random_(world.seed() ^ 0xAF7E12A7U) {
     world_.watch([this](HostId observer, const Effects& effects) { observe(observer, effects); });
 }
 
-void Aftermath::judge() {
-    using Step = void (Aftermath::*)();
-    const Step steps[] = {&Aftermath::quiet,
-                          &Aftermath::loss,
-                          &Aftermath::slander,
-                          &Aftermath::news,
-                          &Aftermath::death_and_return,
-                          &Aftermath::leave};
+void RecoveryChecker::check_liveness() {
+    using Step = void (RecoveryChecker::*)();
+    const Step steps[] = {&RecoveryChecker::quiet,
+                          &RecoveryChecker::loss,
+                          &RecoveryChecker::false_suspicion,
+                          &RecoveryChecker::tag_change,
+                          &RecoveryChecker::death_and_return,
+                          &RecoveryChecker::leave};
     for (const Step step : steps) {
         if (!broken_.empty()) {
             return;
@@ -58,7 +59,7 @@ void Aftermath::judge() {
     }
 }
 
-void Aftermath::agree() {
+void RecoveryChecker::check_agreement() {
     const TimePoint begin = world_.now();
     const NodeConfig& config = world_.config(0);
     if (settle("the storm",
@@ -69,12 +70,12 @@ void Aftermath::agree() {
     }
 }
 
-void Aftermath::quiet() {
+void RecoveryChecker::quiet() {
     world_.run_for(1min);
     expect(reports_.suspicions == 0,
            "on a calm network " + std::to_string(reports_.suspicions) + " suspicions were raised");
-    nobody_departed("a quiet minute");
-    // Who is alone has nobody to tell its news, and nobody to try its health on.
+    expect_no_departures("a quiet minute");
+    // A lone member cannot drain its broadcast queue or improve its awareness score.
     const Hosts members = running().size() > 1 ? running() : Hosts{};
     for (const HostId host : members) {
         const NodeStats stats = world_.node(host).stats();
@@ -88,8 +89,8 @@ void Aftermath::quiet() {
     expect(world_.converged(), "a quiet minute ended with: " + world_.divergence());
 }
 
-// Accuracy, under a loss that is stated: every tenth packet.
-void Aftermath::loss() {
+// Checks accuracy with 10% packet loss.
+void RecoveryChecker::loss() {
     const auto lose = [this](double part) {
         for (HostId host = 0; host < world_.size(); ++host) {
             world_.network().set_host_loss(host, 0, part);
@@ -98,11 +99,11 @@ void Aftermath::loss() {
     lose(0.1);
     world_.run_for(2min);
     lose(0);
-    nobody_departed("two minutes in which every tenth packet was lost");
+    expect_no_departures("two minutes in which every tenth packet was lost");
     settle("two minutes of loss", repair);
 }
 
-void Aftermath::slander() {
+void RecoveryChecker::false_suspicion() {
     if (running().size() < 2) {
         return;
     }
@@ -117,19 +118,19 @@ void Aftermath::slander() {
     world_.inject(observer, world_.endpoint(observer), packet);
     expect(world_.sees(observer, accused).suspect, "an accusation did not make suspect");
     settle("a false accusation", repair);
-    nobody_departed("a false accusation");
+    expect_no_departures("a false accusation");
     expect(world_.node(accused).incarnation() > before,
            world_.name(accused) + " refuted without a higher incarnation");
 }
 
-void Aftermath::news() {
+void RecoveryChecker::tag_change() {
     const HostId host = pick();
     world_.set_tags(host, {{"after", "the storm"}});
     settle("a change of tags", repair);
-    nobody_departed("a change of tags");
+    expect_no_departures("a change of tags");
 }
 
-void Aftermath::death_and_return() {
+void RecoveryChecker::death_and_return() {
     const std::size_t n = running().size();
     if (n < 2) {
         return;
@@ -146,14 +147,14 @@ void Aftermath::death_and_return() {
     expect(world_.run_until([&] { return world_.all_see(victim, Status::Failed); }, bound - least),
            world_.name(victim) + " was killed, and not reported failed by all within " +
                seconds(bound));
-    nobody_departed("a death");
+    expect_no_departures("a death");
     world_.boot(victim);
     world_.join(victim, {running().front() == victim ? running().back() : running().front()});
     settle("a return", longest_hold + repair);
-    nobody_departed("a return");
+    expect_no_departures("a return");
 }
 
-void Aftermath::leave() {
+void RecoveryChecker::leave() {
     if (running().size() < 2) {
         return;
     }
@@ -166,17 +167,17 @@ void Aftermath::leave() {
     expect(world_.run_until([&] { return world_.all_see(leaver, Status::Left); }, repair),
            world_.name(leaver) + " left, and is not reported so by all");
     settle("a leave", repair);
-    nobody_departed("a leave");
+    expect_no_departures("a leave");
 }
 
-bool Aftermath::settle(const char* after, Duration bound) {
+bool RecoveryChecker::settle(const char* after, Duration bound) {
     const bool agreed = world_.run_until([&] { return world_.converged(); }, bound);
     expect(agreed, std::string("no agreement within ") + seconds(bound) + " after " + after + ": " +
                        world_.divergence());
     return agreed;
 }
 
-Hosts Aftermath::running() const {
+Hosts RecoveryChecker::running() const {
     Hosts found;
     for (HostId host = 0; host < world_.size(); ++host) {
         if (world_.running(host)) {
@@ -186,12 +187,12 @@ Hosts Aftermath::running() const {
     return found;
 }
 
-HostId Aftermath::pick() {
+HostId RecoveryChecker::pick() {
     const Hosts candidates = running();
     return candidates[random_.below(candidates.size())];
 }
 
-void Aftermath::observe(HostId observer, const Effects& effects) {
+void RecoveryChecker::observe(HostId observer, const Effects& effects) {
     for (const MemberEvent& event : effects.events) {
         reports_.suspicions += event.kind == MemberEvent::Kind::Suspect ? 1U : 0U;
         const bool gone = event.to == Status::Failed || event.to == Status::Left;
@@ -208,14 +209,14 @@ void Aftermath::observe(HostId observer, const Effects& effects) {
     }
 }
 
-void Aftermath::nobody_departed(const char* during) {
+void RecoveryChecker::expect_no_departures(const char* during) {
     for (const std::string& surprise : reports_.surprises) {
         expect(false,
                std::string("after ") + during + " a healthy member was given up: " + surprise);
     }
 }
 
-void Aftermath::expect(bool holds, const std::string& sentence) {
+void RecoveryChecker::expect(bool holds, const std::string& sentence) {
     constexpr std::size_t sentences_max = 5;
     if (!holds && broken_.size() < sentences_max) {
         const double at = std::chrono::duration<double>(world_.elapsed()).count();

@@ -1,5 +1,5 @@
-// Lives that remember their earlier ones: they find the cluster again by themselves, and are
-// believed at another address (swim/address_change.h; memberlist.md sections 7.2 and 7.7).
+// Members that restart from a snapshot rejoin by themselves, and are accepted at a new address
+// (swim/address_change.h; memberlist.md sections 7.2 and 7.7).
 
 #include "tests/sim/sim.h"
 
@@ -12,7 +12,7 @@ Options with_disks() {
     return options;
 }
 
-TEST_CASE("a member that is killed finds the cluster again without being told whom to join") {
+TEST_CASE("Snapshot: a killed member rejoins without a join address") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed, with_disks()};
     sim.start(5);
@@ -20,13 +20,13 @@ TEST_CASE("a member that is killed finds the cluster again without being told wh
     sim.kill(4);
     REQUIRE(sim.run_until([&] { return sim.all_see(4, Status::Failed); }, 40s));
     sim.boot(4);
-    // Who had failed is known to have, before anybody has said so.
+    // The failed status comes from the snapshot, before any peer reports it.
     CHECK(sim.sees(4, 3, Status::Failed));
     CHECK(sim.run_until([&] { return sim.converged(); }, 10s));
     CHECK_THAT(sim.divergence(), Catch::Equals(""));
 }
 
-TEST_CASE("a whole cluster that is killed at once finds itself again") {
+TEST_CASE("Snapshot: a cluster re-forms after all members are killed at once") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed, with_disks()};
     sim.start(7);
@@ -40,7 +40,7 @@ TEST_CASE("a whole cluster that is killed at once finds itself again") {
     sim.settle(repair);
 }
 
-TEST_CASE("what a full disk did not take is on it once there is room") {
+TEST_CASE("Snapshot: a write that failed on a full disk succeeds once there is space") {
     Sim sim{1, with_disks()};
     sim.start(4);
     sim.run_for(5s);
@@ -60,7 +60,7 @@ TEST_CASE("what a full disk did not take is on it once there is room") {
     sim.settle(repair);
 }
 
-TEST_CASE("a member that left starts alone, and joins when it is told") {
+TEST_CASE("Snapshot: a member that left starts alone, and joins on request") {
     const auto seed = GENERATE(from_range(seeds(2)));
     Sim sim{seed, with_disks()};
     sim.start(4);
@@ -71,17 +71,17 @@ TEST_CASE("a member that left starts alone, and joins when it is told") {
     sim.run_for(1min);
     CHECK(sim.node(3).member_count() == 1);
     CHECK(sim.node(3).rejoin_skipped());
-    sim.restart(3);  // the leave still holds
+    sim.restart(3);  // the leave is still in effect
     sim.run_for(1min);
     CHECK(sim.node(3).member_count() == 1);
     CHECK(sim.node(3).rejoin_skipped());
     sim.join(3, {0});
     sim.settle(repair);
-    sim.restart(3);  // and now it does not any more
+    sim.restart(3);  // the join has cancelled the leave
     sim.settle(repair);
 }
 
-TEST_CASE("a member that left and founded another cluster does not bring the two together") {
+TEST_CASE("Snapshot: a member that left and started another cluster does not merge the two") {
     const auto seed = GENERATE(from_range(seeds(2)));
     Sim sim{seed, with_disks()};
     sim.start(4);
@@ -101,7 +101,7 @@ TEST_CASE("a member that left and founded another cluster does not bring the two
     CHECK_FALSE(sim.sees(0, 3, Status::Alive));
 }
 
-TEST_CASE("a member that was killed is alive everywhere at another address") {
+TEST_CASE("Snapshot: a killed member is accepted everywhere at a new address") {
     const auto seed = GENERATE(from_range(seeds(2)));
     const std::string held = GENERATE("alive", "suspect", "failed", "forgotten", "left");
     const double loss = GENERATE(0.0, 0.05);
@@ -148,7 +148,7 @@ TEST_CASE("a member that was killed is alive everywhere at another address") {
     }
 }
 
-TEST_CASE("a cluster that comes back with other addresses forms by its seeds") {
+TEST_CASE("Snapshot: a cluster that restarts at new addresses re-forms through its seeds") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed, with_disks()};
     sim.start(4);
@@ -163,7 +163,7 @@ TEST_CASE("a cluster that comes back with other addresses forms by its seeds") {
     sim.settle(repair);
 }
 
-TEST_CASE("the one seed of all, replaced by a new host after its leave, is found by the others") {
+TEST_CASE("Snapshot: members find the new host that replaces their only seed after it left") {
     const auto seed = GENERATE(from_range(seeds(3)));
     const HostId members = GENERATE(HostId{2}, HostId{5});
     CAPTURE(members);
@@ -184,7 +184,7 @@ TEST_CASE("the one seed of all, replaced by a new host after its leave, is found
     sim.settle(2min);
 }
 
-TEST_CASE("a member that was given another name leaves under the old one") {
+TEST_CASE("Snapshot: a renamed member announces a leave for its old name") {
     const auto seed = GENERATE(from_range(seeds(3)));
     const std::string held = GENERATE("alive", "failed");
     CAPTURE(held);
@@ -210,7 +210,7 @@ TEST_CASE("a member that was given another name leaves under the old one") {
         repair));
 }
 
-TEST_CASE("a member that was given another name says nothing of the host that has its old one") {
+TEST_CASE("Snapshot: a renamed member announces nothing about a host that has its old name") {
     const auto seed = GENERATE(from_range(seeds(5)));
     Sim sim{seed, with_disks()};
     sim.start(5);
@@ -230,7 +230,7 @@ TEST_CASE("a member that was given another name says nothing of the host that ha
     CHECK(sim.count(heir, Status::Left) == 0);
 }
 
-TEST_CASE("a copy of a disk under another name says nothing in the name of the original") {
+TEST_CASE("Snapshot: a disk cloned under a new name announces nothing for the original") {
     const auto seed = GENERATE(from_range(seeds(2)));
     Sim sim{seed, with_disks()};
     sim.start(5);
@@ -244,7 +244,7 @@ TEST_CASE("a copy of a disk under another name says nothing in the name of the o
     CHECK(sim.count(4, Status::Leaving) == 0);
 }
 
-TEST_CASE("a copy of a living member's disk says nothing in its name") {
+TEST_CASE("Snapshot: a clone of a live member's disk announces nothing in its name") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed, with_disks()};
     sim.start(5);

@@ -1,4 +1,4 @@
-// What musterds tell each other unseen: the way of a message, and beacons.
+// Internal messages between musterd agents: traces and beacons.
 #include <map>
 
 #include "agent/cluster/internal_queries.h"
@@ -16,7 +16,7 @@ cluster::QueryRequest tracing() {
     return query;
 }
 
-// When each host heard of a query first: its clock of queries moves then.
+// Records when each host first receives a query, which advances its query clock.
 void watch_arrivals(Sim& sim, std::map<Bytes, TimePoint>& arrivals) {
     const cluster::LamportTime before = sim.node(0).stats().query_time;
     sim.watch([&sim, &arrivals, before](HostId host, const Effects&) {
@@ -26,7 +26,7 @@ void watch_arrivals(Sim& sim, std::map<Bytes, TimePoint>& arrivals) {
     });
 }
 
-TEST_CASE("a trace says the truth: from who had it before, and never earlier than it came") {
+TEST_CASE("Trace: each hop names an earlier receiver and no time before the real arrival") {
     const auto seed = GENERATE(from_range(seeds(5)));
     Sim sim{seed};
     sim.start(20);
@@ -68,11 +68,11 @@ TEST_CASE("a trace says the truth: from who had it before, and never earlier tha
         CHECK(arrivals[*each.from] < arrivals[each.member]);
         const Duration truth = arrivals[each.member] - sent;
         CHECK(*each.after >= truth);
-        // One answer's way; and what a clock that runs wrong makes of the time it was held.
+        // Allows for one response's latency, and for clock drift while the message was held.
         CHECK(*each.after <= truth + 20ms);
     }
     CHECK(names.empty());
-    CHECK(answered >= 18);  // gossip passes somebody over now and then
+    CHECK(answered >= 18);  // gossip sometimes misses a member
 }
 
 // ---- beacons ----
@@ -83,14 +83,14 @@ Options with_beacons() {
     return options;
 }
 
-// By its own clock.
+// Measured on the host's own clock.
 Duration behind(const Sim& sim, HostId host) {
     const std::optional<TimePoint> due = sim.node(host).stats().beacon_due;
     const TimePoint now = sim.host(host).clock.local(sim.now());
     return due ? std::max(now - *due, Duration::zero()) : Duration::max();
 }
 
-TEST_CASE("one agent sends beacons, another follows it, and nobody is behind") {
+TEST_CASE("Beacons: one agent sends them, another takes over, and no member falls behind") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed, with_beacons()};
     sim.start(8);
@@ -103,7 +103,7 @@ TEST_CASE("one agent sends beacons, another follows it, and nobody is behind") {
         }
     });
     sim.run_for(10min);
-    // Every 30 s, from one.
+    // One agent sends a beacon every 30 s.
     CHECK(begun.size() >= 17);
     CHECK(begun.size() <= 21);
     const HostId sender = begun.rbegin()->second;
@@ -121,7 +121,7 @@ TEST_CASE("one agent sends beacons, another follows it, and nobody is behind") {
     }
 }
 
-TEST_CASE("who is cut off falls behind, whether it was the one that sends or not") {
+TEST_CASE("Beacons: an isolated member falls behind, whether or not it was the sender") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed, with_beacons()};
     sim.start(5);
@@ -139,7 +139,7 @@ TEST_CASE("who is cut off falls behind, whether it was the one that sends or not
     }
 }
 
-TEST_CASE("without anybody who reads them there are no beacons") {
+TEST_CASE("Beacons: none are sent if no member reads them") {
     Sim sim{seeds(1).front()};
     sim.start(5);
     const auto before = sim.node(0).stats().query_time;

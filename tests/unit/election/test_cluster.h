@@ -1,12 +1,11 @@
-// Voters around a table: real elections, whose every message, write and moment is in the hands of
-// the test. Messages pass through the codec; a state is only what its two slots say after a
-// restart.
+// TestCluster runs real Election objects, and lets the test control every message, write and timer.
+// Messages pass through the codec. Only the contents of the two slots survive a restart.
 //
-//     Table table;
-//     table.found({"A", "B", "C"});
-//     table.run({"A"}, 2s);            // only A's timers run: it is elected
-//     table.cut("A", "B");
-//     CHECK(table.leads("A"));
+//     TestCluster fixture;
+//     fixture.bootstrap({"A", "B", "C"});
+//     fixture.run({"A"}, 2s);  // only A's timers run, so it is elected
+//     fixture.cut("A", "B");
+//     CHECK(fixture.leads("A"));
 #pragma once
 
 #include <algorithm>
@@ -30,20 +29,20 @@ inline MemberHint seen_of(const std::string& name, const CandidateTag& mark) {
     return seen;
 }
 
-struct Mail {
+struct SentMessage {
     std::string from;
     std::string to;
     Bytes bytes;
     Message message() const { return *decode_message(bytes); }
 };
 
-struct Seat {
+struct TestVoter {
     Config config;
     std::optional<Election> election;
     Bytes slots[2] = {Bytes(slot_size, '\0'), Bytes(slot_size, '\0')};
     std::optional<Write> write;
-    bool slow_disk = false;  // writes wait until the test ends them
-    std::int64_t ppm = 0;    // how wrong its clock runs
+    bool slow_disk = false;  // writes wait for end_write()
+    std::int64_t ppm = 0;    // clock drift
     std::vector<Event> events;
     std::vector<RequestDone> done;
     std::vector<Notice> notices;
@@ -51,23 +50,23 @@ struct Seat {
     std::uint64_t refused = 0;
 };
 
-class Table {
+class TestCluster {
 public:
-    explicit Table(Timing timing = standard_timing) : timing_(timing) {}
+    explicit TestCluster(Timing timing = standard_timing) : timing_(timing) {}
 
-    Seat& seat(const std::string& name, std::uint8_t expect = 0) {
-        Seat& seat = seats_[name];
-        if (seat.config.name.empty()) {
-            seat.config.name = name;
-            seat.config.candidate = true;
-            seat.config.timing = timing_;
-            seat.config.expect = expect;
+    TestVoter& host(const std::string& name, std::uint8_t expect = 0) {
+        TestVoter& host = hosts_[name];
+        if (host.config.name.empty()) {
+            host.config.name = name;
+            host.config.candidate = true;
+            host.config.timing = timing_;
+            host.config.expect = expect;
         }
-        return seat;
+        return host;
     }
 
-    // A cluster as if founded, everybody up, with the same record.
-    void found(const std::vector<std::string>& names) {
+    // Starts the voters with the same record, as if they had bootstrapped a cluster.
+    void bootstrap(const std::vector<std::string>& names) {
         Record record;
         record.key = {1, 1};
         record.cluster = ClusterId{77};
@@ -75,7 +74,7 @@ public:
         record.lease_ms = timing_.lease_ms;
         record.drift_ppm = timing_.drift_ppm;
         for (const std::string& name : names) {
-            record.voters.push_back({name, VoterId{100 + names_++}, seat(name).config.priority});
+            record.voters.push_back({name, VoterId{100 + names_++}, host(name).config.priority});
         }
         for (const Voter& voter : record.voters) {
             HardState state;
@@ -88,11 +87,11 @@ public:
         }
     }
     void put(const std::string& name, const HardState& state) {
-        Seat& at = seat(name);
+        TestVoter& at = host(name);
         at.slots[0] = at.slots[1] = encode_slot(state, 1);
     }
     void start(const std::string& name) {
-        Seat& at = seat(name);
+        TestVoter& at = host(name);
         at.write.reset();
         at.election.emplace(at.config, choose_slot(at.slots[0], at.slots[1], name), local(name),
                             Random(++seed_));
@@ -100,16 +99,16 @@ public:
         at.election->start(local(name), out);
         take(name, out);
     }
-    void crash(const std::string& name) { seat(name).election.reset(); }
+    void crash(const std::string& name) { host(name).election.reset(); }
     void wipe(const std::string& name) {
         crash(name);
-        seat(name).slots[0] = seat(name).slots[1] = Bytes(slot_size, '\0');
+        host(name).slots[0] = host(name).slots[1] = Bytes(slot_size, '\0');
         start(name);
     }
-    // Everybody who is up has heard everybody's mark.
-    void meet() {
-        for (auto& [observer, unused] : seats_) {
-            for (auto& [name, at] : seats_) {
+    // Delivers every candidate tag to every running voter.
+    void exchange_tags() {
+        for (auto& [observer, unused] : hosts_) {
+            for (auto& [name, at] : hosts_) {
                 if (at.election) {
                     see(observer, seen_of(name, at.election->candidate_tag()));
                 }
@@ -117,7 +116,7 @@ public:
         }
     }
     void see(const std::string& observer, const MemberHint& seen) {
-        give(observer, [&](Election& election, TimePoint now, Output& out) {
+        apply_input(observer, [&](Election& election, TimePoint now, Output& out) {
             election.update_member(now, seen, out);
             election.set_joined(now, out);
         });
@@ -131,26 +130,26 @@ public:
     }
     void cut_one_way(const std::string& from, const std::string& to) { cut_.insert({from, to}); }
     void isolate(const std::string& name) {
-        for (const auto& [other, unused] : seats_) {
+        for (const auto& [other, unused] : hosts_) {
             cut(name, other);
         }
     }
     void heal() { cut_.clear(); }
-    // Messages of this kind are kept aside from now on, to be delivered by hand.
-    void keep(const char* kind) { kept_kinds_.insert(kind); }
-    void keep_no_more() { kept_kinds_.clear(); }
-    std::vector<Mail> kept;
-    void deliver(const Mail& mail) {
-        give(mail.to, [&](Election& election, TimePoint now, Output& out) {
+    // Withholds messages of this kind from now on, for the test to deliver.
+    void withhold(const char* kind) { withheld_kinds_.insert(kind); }
+    void stop_withholding() { withheld_kinds_.clear(); }
+    std::vector<SentMessage> withheld;
+    void deliver(const SentMessage& mail) {
+        apply_input(mail.to, [&](Election& election, TimePoint now, Output& out) {
             election.receive(now, Endpoint(), mail.bytes, out);
         });
         settle();
     }
     void settle() {
         while (!mail_.empty()) {
-            const Mail next = mail_.front();
+            const SentMessage next = mail_.front();
             mail_.pop_front();
-            give(next.to, [&](Election& election, TimePoint now, Output& out) {
+            apply_input(next.to, [&](Election& election, TimePoint now, Output& out) {
                 election.receive(now, Endpoint(), next.bytes, out);
             });
         }
@@ -158,14 +157,14 @@ public:
 
     // ---- time and disks ----
 
-    // Lets time pass in small steps; only these have timers that run.
+    // Advances time in small steps, and runs the timers of only the given voters.
     void run(const std::set<std::string>& timers, Duration span) {
         const Duration end = now_ + span;
         while (now_ < end) {
             now_ += std::min(Duration(1ms), end - now_);
             for (const std::string& name : timers) {
                 if (up(name) && at(name).next_deadline() <= local(name)) {
-                    give(name, [](Election& election, TimePoint now, Output& out) {
+                    apply_input(name, [](Election& election, TimePoint now, Output& out) {
                         election.tick(now, out);
                     });
                     settle();
@@ -173,13 +172,13 @@ public:
             }
         }
     }
-    void pass(Duration span) { now_ += span; }  // nobody's timers run
+    void pass(Duration span) { now_ += span; }  // runs no timers
     void end_write(const std::string& name, bool works = true) {
-        const Write write = *std::exchange(seat(name).write, std::nullopt);
+        const Write write = *std::exchange(host(name).write, std::nullopt);
         if (works) {
-            seat(name).slots[0] = seat(name).slots[1] = write.slot;
+            host(name).slots[0] = host(name).slots[1] = write.slot;
         }
-        give(name, [&](Election& election, TimePoint now, Output& out) {
+        apply_input(name, [&](Election& election, TimePoint now, Output& out) {
             works ? election.stored(now, write.ticket, out)
                   : election.store_failed(now, write.ticket, out);
         });
@@ -187,7 +186,7 @@ public:
     }
 
     template <class Input>
-    void give(const std::string& name, Input input) {
+    void apply_input(const std::string& name, Input input) {
         if (!up(name)) {
             return;
         }
@@ -196,34 +195,34 @@ public:
         take(name, out);
     }
 
-    // ---- questions ----
+    // ---- accessors ----
 
-    bool up(const std::string& name) { return seat(name).election.has_value(); }
-    Election& at(const std::string& name) { return *seat(name).election; }
+    bool up(const std::string& name) { return host(name).election.has_value(); }
+    Election& at(const std::string& name) { return *host(name).election; }
     bool leads(const std::string& name) { return up(name) && at(name).is_leader(local(name)); }
     Term term(const std::string& name) { return at(name).state().term; }
     TimePoint local(const std::string& name) {
-        return TimePoint{} + 1h + now_ + now_ * seat(name).ppm / 1000000;
+        return TimePoint{} + 1h + now_ + now_ * host(name).ppm / 1000000;
     }
     Duration now() const { return now_; }
     HardState on_disk(const std::string& name) {
-        LoadedState found = choose_slot(seat(name).slots[0], seat(name).slots[1], name);
+        LoadedState found = choose_slot(host(name).slots[0], host(name).slots[1], name);
         return found.slot ? found.slot->state : HardState{};
     }
-    std::map<std::string, Seat>& seats() { return seats_; }
+    std::map<std::string, TestVoter>& hosts() { return hosts_; }
 
 private:
     void take(const std::string& name, Output& out) {
-        Seat& from = seat(name);
+        TestVoter& from = host(name);
         from.refused += out.refused;
         from.events.insert(from.events.end(), out.events.begin(), out.events.end());
         from.done.insert(from.done.end(), out.done.begin(), out.done.end());
         from.notices.insert(from.notices.end(), out.notices.begin(), out.notices.end());
         from.to_release.insert(from.to_release.end(), out.release.begin(), out.release.end());
         for (const Outgoing& message : out.messages) {
-            const Mail mail{name, message.to_name, message.bytes};
-            if (kept_kinds_.count(to_string(mail.message().body)) != 0) {
-                kept.push_back(mail);
+            const SentMessage mail{name, message.to_name, message.bytes};
+            if (withheld_kinds_.count(to_string(mail.message().body)) != 0) {
+                withheld.push_back(mail);
             } else if (cut_.count({mail.from, mail.to}) == 0 && mail.from != mail.to) {
                 mail_.push_back(mail);
             }
@@ -238,10 +237,10 @@ private:
     }
 
     Timing timing_;
-    std::map<std::string, Seat> seats_;
-    std::deque<Mail> mail_;
+    std::map<std::string, TestVoter> hosts_;
+    std::deque<SentMessage> mail_;
     std::set<std::pair<std::string, std::string>> cut_;
-    std::set<std::string> kept_kinds_;
+    std::set<std::string> withheld_kinds_;
     Duration now_{};
     std::uint64_t names_ = 0;
     std::uint64_t seed_ = 0;
