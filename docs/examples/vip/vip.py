@@ -1,11 +1,11 @@
 #!/usr/bin/python3
-"""vip.py ADDRESS INTERFACE: this host has ADDRESS for as long as this process lives, and not a moment longer.
+"""vip.py ADDRESS INTERFACE: assigns ADDRESS to this host until this process exits.
 
-The address is put on a tun device that belongs to this process: when it ends, by whatever (SIGKILL, too), the kernel takes
-the device away, and the address with it. Nothing has to be run for that, so nothing can fail to run. The neighbours on
-INTERFACE are told by gratuitous ARP; Linux answers their ARP requests there for addresses of all its devices.
+The address is on a tun device that belongs to this process. The kernel removes both when the process exits, even after
+SIGKILL, so no cleanup is needed. The script announces the address on INTERFACE by gratuitous ARP. Linux answers ARP
+requests there for the addresses of all its devices.
 
-Run it as root by `muster run --as-leader`, which ends it before the lease does: README.md. IPv4 only.
+Run it as root under `muster run --as-leader`, which stops it before the lease expires. See README.md. IPv4 only.
 """
 import fcntl
 import ipaddress
@@ -19,18 +19,18 @@ import time
 
 DEVICE = "vip0"
 TUNSETIFF, IFF_TUN, IFF_NO_PI = 0x400454CA, 0x0001, 0x1000
-TOLD_AFTER = (0, 0.1, 0.5, 1, 2)      # seconds; then every 30: a switch may have been away
+TOLD_AFTER = (0, 0.1, 0.5, 1, 2)      # seconds; then every 30, in case a switch missed them
 
 
 def own_device():
-    """The device, for as long as the descriptor is open: no child inherits it."""
+    """Creates the tun device, which exists while the returned descriptor is open. No child inherits it."""
     descriptor = os.open("/dev/net/tun", os.O_RDWR | os.O_CLOEXEC)
     fcntl.ioctl(descriptor, TUNSETIFF, struct.pack("16sH22x", DEVICE.encode(), IFF_TUN | IFF_NO_PI))
     return descriptor
 
 
 def tell_neighbours(wire, mac, address):
-    """The address is at this MAC: as a request and as a reply, since some heed only one of them."""
+    """Sends a gratuitous ARP request and a reply, because some hosts accept only one of them."""
     for operation in (1, 2):
         wire.send(b"\xff" * 6 + mac + struct.pack("!HHHBBH", 0x0806, 1, 0x0800, 6, 4, operation) +
                   mac + address.packed + b"\xff" * 6 + address.packed)
