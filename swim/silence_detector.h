@@ -15,16 +15,19 @@ class SilenceDetector {
 public:
     explicit SilenceDetector(const Config& config) : config_(config) {}
 
-    // Records that a packet arrived.
-    void note_packet(TimePoint now) {
+    // Records that a packet arrived. Returns true if it ends a silence in which a member can have
+    // failed.
+    bool note_packet(TimePoint now) {
         const Duration shortest_suspicion =
             config_.probe_interval * static_cast<Duration::rep>(config_.suspicion_mult);
-        is_behind_ = is_behind_ || exceeds(now, shortest_suspicion);
+        const bool was_silent = exceeds(now, shortest_suspicion);
+        is_behind_ = is_behind_ || was_silent;
         last_packet_ = now;
         reported_ = false;
+        return was_silent;
     }
 
-    // Returns true from the end of a silence in which a member can have failed, until caught_up().
+    // Returns true from the end of such a silence until caught_up().
     bool is_behind() const { return is_behind_; }
     void caught_up() { is_behind_ = false; }
 

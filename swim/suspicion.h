@@ -51,8 +51,8 @@ public:
     // Returns the first reporter, followed by the confirming members in order.
     const std::vector<Bytes>& reporters() const { return reporters_; }
 
-    // Postpones the deadline to at least `earliest` after a local stall, so that a refutation
-    // waiting in our socket is read first. Only the first call has an effect.
+    // Postpones the deadline to at least `earliest` after a local stall or silence, so that a
+    // refutation can arrive first. Only the first call has an effect.
     void postpone(TimePoint earliest);
     // Extends an expired suspicion until `next` to wait for a confirmation.
     void extend(TimePoint next) { not_before_ = next; }

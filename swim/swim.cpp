@@ -148,7 +148,10 @@ void Swim::detect_long_silence(TimePoint now) {
 // updates that this node has missed, including those that it must refute.
 void Swim::catch_up_after_silence(TimePoint now, const Endpoint& from, Output& out) {
     detect_long_silence(now);
-    silence_.note_packet(now);
+    if (silence_.note_packet(now)) {
+        // Stale confirmations may arrive before the suspects have had a chance to refute.
+        postpone_suspicions(now + config_.probe_interval);
+    }
     if (!silence_.is_behind() || config_.push_pull_interval <= Duration::zero() ||
         membership_.leaving()) {
         return;

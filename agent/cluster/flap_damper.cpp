@@ -52,7 +52,11 @@ bool FlapDamper::returned(TimePoint now, BytesView name, const Return& info) {
         return false;
     }
     const bool is_offence = failed_at && !outage_detector_.note_return(*failed_at);
-    record.offences += is_offence ? 1 : 0;
+    if (is_offence) {
+        ++record.offences;
+    } else if (failed_at && now - *failed_at >= min_probation) {
+        settle(*position);  // an outage of the network does not prolong a probation or a hold
+    }
     // A new address counts as a restart even without a newer join intent. That intent may have
     // arrived before the member was declared failed at the old address.
     if (info.status_ltime > record.run_ltime || info.moved) {

@@ -70,6 +70,16 @@ TEST_CASE("outages: repeated failures of the network hold no member out") {
     CHECK_THAT(checker.violation(), Catch::Equals(""));
 }
 
+TEST_CASE("outages: queued suspicions fail no member when a switch returns") {
+    Sim sim{GENERATE(from_range(seeds(5))), SmallCluster::options()};
+    SmallCluster cluster(sim, 8);
+    cluster.fail_switch(Fault::LinkDown);
+    sim.run_for(GENERATE(13s, 17s, 21s));  // an unconfirmed suspicion lasts 24 s
+    cluster.repair();
+    sim.run_for(30s);
+    CHECK(sim.count(Status::Failed) == 0);
+}
+
 TEST_CASE("outages: an isolated agent sends no verdict") {
     Sim sim{GENERATE(from_range(seeds(2))), SmallCluster::options()};
     SmallCluster cluster(sim, GENERATE(3U, 5U));

@@ -103,6 +103,16 @@ TEST_CASE("FlapDamper: a member that failed long ago does not excuse another") {
     fixture.hold(2min, "b");
 }
 
+TEST_CASE("FlapDamper: a probation ends during a long outage of the network") {
+    FlapDamper damper(30s);
+    damper.failed(at(0s), "b", 0, {.members = 5});
+    REQUIRE_FALSE(damper.returned(at(10s), "b", {}));
+    damper.failed(at(20s), "b", 0, {.members = 5, .suspects = 3});
+    REQUIRE_FALSE(damper.returned(at(300s), "b", {}));
+    damper.failed(at(310s), "b", 0, {.members = 5});
+    CHECK_FALSE(damper.returned(at(320s), "b", {}));
+}
+
 TEST_CASE("FlapDamper: an impaired observer holds no member") {
     DamperFixture fixture;
     fixture.circumstances.observer_impaired = true;
