@@ -366,7 +366,7 @@ void add_ring_commands(CommandTable& table) {
                            "ring status --timeout 2s",
                            "Exits with code 4 if an agent uses a different ring or does not "
                            "respond."});
-    table.add_group({"drain", topic, "Take this host out of rings and leadership",
+    table.add_group({"drain", topic, "Take this host out of services, rings and leadership",
                      "drain on --for 10m\ndrain off"});
     table.add<DrainOn>({"drain on", topic, "Drain this host", "drain on\ndrain on --for 10m",
                         "The drain survives restarts of an agent that has a data directory."});

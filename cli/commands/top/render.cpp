@@ -394,7 +394,7 @@ constexpr std::array<std::string_view, 18> top_help{
     "FAILED     failures in the last 24 hours, from this agent's recent history",
     "FOR        time in the current status",
     "held out   the member is flapping, and counts as failed until it is stable",
-    "drained    an operator took the member out of rings and leadership",
+    "drained    the member was taken out of services, rings and leadership",
     "",
     "Explain a member's status:   muster explain MEMBER",
     "Check this agent:            muster doctor",
