@@ -10,9 +10,15 @@ namespace muster::sim {
 namespace {
 
 std::string replay_text(std::uint64_t seed) {
+    std::string filter;
+    for (const char c : Catch::getResultCapture().getCurrentTestName()) {
+        if (c == ',') {
+            filter += '\\';  // Catch2 splits a filter at commas
+        }
+        filter += c;
+    }
     return "seed " + std::to_string(seed) + "; to replay: MUSTER_SIM_SEED=" + std::to_string(seed) +
-           " " + program_invocation_short_name + " \"" +
-           Catch::getResultCapture().getCurrentTestName() + "\"";
+           " " + program_invocation_short_name + " \"" + filter + "\"";
 }
 
 // getenv is safe here: there is one thread, and the environment never changes.
