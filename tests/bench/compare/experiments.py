@@ -319,7 +319,7 @@ def half_broken(kind, scale, trouble):
 
 
 def half_broken_rows(trouble):
-    return (Row("bad", f"10 of 100 {trouble}: failures said of each, by an observer", "", most=1),
+    return (Row("bad", f"10 of 100 {trouble}: failures said of each, by an observer", "", most=2),
             Row("healthy", "the same, of healthy members", "", most=0), Row("out", "the same, of the 10 gone at the end", ""),
             Row("apart", "the same, observers disagree for", "s"))
 
