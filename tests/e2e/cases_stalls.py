@@ -83,7 +83,7 @@ def ten_thousand_changes_in_a_burst_delay_no_ack_and_a_disk_that_stands_still_de
     check(peer.ask(agent, newcomers(CHANGES)) is not None, "the crowd was let in")
     wait_until(lambda: agent.json("info")["journal"]["recorded"] >= CHANGES, 30, "all changes, recorded")
     acked = len(pings.took)
-    wait_until(lambda: len(pings.took) >= acked + 200, 30, "more acks, while nothing is written")
+    wait_until(lambda: len(pings.took) >= acked + 300, 30, "more acks, while nothing is written")
     trouble = wait_until(lambda: [t for t in [agent.json("info")["journal"]["state"]] if t != "ok"], 40, "that the disk hangs is said")[0]
     check("has been stalled for 10 s (check the disk)" in trouble, trouble)
     info = agent.json("info")

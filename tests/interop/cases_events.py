@@ -108,7 +108,7 @@ def user_events_reach_everybody_once_whoever_fires_them(run):
 
 
 # Late copies of what was told are no harm, and a serf warns of each.
-@case(budget=120, provoking=[r"received old event"])
+@case(budget=120, provoking=[r"received old event", r"Event queue depth"])
 def an_event_that_a_musterd_takes_reaches_everybody_however_many_are_fired(run):
     cluster = run.cluster()
     agents = cluster.form("muster", "serf", "muster", "serf", "muster", profile="lan")
