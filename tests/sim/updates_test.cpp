@@ -101,6 +101,46 @@ TEST_CASE("PushPull: a new member knows all members as soon as its join complete
     }
 }
 
+TEST_CASE("PushPull: a member starts one when packets arrive again after a silence") {
+    const auto seed = GENERATE(from_range(seeds(3)));
+    const auto [silence, expected] = GENERATE(table<Duration, std::uint64_t>({{1s, 0}, {6s, 1}}));
+    Options options = lan();
+    options.node.swim.push_pull_interval = 10000h;  // no periodic one is counted
+    Sim sim{seed, options};
+    sim.start(3);
+    sim.run_for(20s);
+    // TCP pings keep all members alive, so there is no reconnect either.
+    sim.filter([](const SentDatagram& sent) { return sent.to == HostId{0}; });
+    sim.run_for(silence);
+    const std::uint64_t before = sim.node(0).stats().push_pulls;
+
+    sim.filter({});
+    sim.run_for(3s);
+    CHECK(sim.node(0).stats().push_pulls - before == expected);
+}
+
+TEST_CASE("Node: after a restart at a new address, it rejoins its seeds when it announces itself") {
+    const auto seed = GENERATE(from_range(seeds(3)));
+    Options options = lan();
+    options.disks = true;
+    Sim sim{seed, options};
+    sim.start(3);
+    sim.kill(2);
+    sim.run_for(2min);  // SWIM reaps it, so it sends no leave for its old address first
+    sim.move(2);
+    sim.set_seeds(2, {0});
+    sim.boot(2);
+    TimePoint last_lookup{};
+    sim.watch([&](HostId host, const Effects& effects) {
+        if (host == 2 && effects.resolve_seeds) {
+            last_lookup = sim.now();
+        }
+    });
+    const auto has_moved = [&] { return sim.sees(0, 2).endpoint == sim.endpoint(2); };
+    REQUIRE(sim.run_until(has_moved, 10s));
+    CHECK(last_lookup >= sim.now() - sim.config(2).swim.gossip_interval);
+}
+
 TEST_CASE("Gossip: the extra round sends half of an update's copies") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed, without_probes()};
