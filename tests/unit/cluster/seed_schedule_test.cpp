@@ -40,8 +40,8 @@ TEST_CASE("SeedSchedule: schedules no lookup until it is started") {
 
 TEST_CASE("SeedSchedule: a lone agent backs off only after ten minutes") {
     SeedSchedule seeds = started(at(0s));
-    CHECK(lookups(seeds, at(0s), 10min).size() >= 10min / 4s);
-    CHECK(lookups(seeds, at(10min), 10min).size() <= 10min / 15s);
+    CHECK(lookups(seeds, at(0s), 10min).size() >= 150);    // at most 4 s apart
+    CHECK(lookups(seeds, at(10min), 10min).size() <= 40);  // at least 15 s apart
 }
 
 TEST_CASE("SeedSchedule: an agent that has lost a large cluster backs off at once") {
