@@ -17,8 +17,11 @@ bool MissingMembers::tick(TimePoint now) {
     if (now < next_check_) {
         return false;
     }
+    // SWIM's count would already lack a member whose failure has not reached the reconnect list.
+    const cluster::Members& members = cluster_.members();
+    const std::size_t live =
+        members.count(cluster::Status::Alive) + members.count(cluster::Status::Leaving);
     // A check reads every member, so it runs only eight times in a round of probes.
-    const std::size_t live = swim_.table().live();
     next_check_ = now + probe_interval_ * static_cast<Duration::rep>(live) / 8;
     const std::size_t unsettled = failures_since(settled_before_);
     if (unsettled == 0) {
