@@ -52,6 +52,14 @@ bool has_unknown_election_version(BytesView payload) {
            octet(payload[1]) != election::message_version;
 }
 
+// Counts the members that have been suspect since `time`. A newer suspicion says little, because a
+// member with a bad link accuses healthy ones, which refute at once.
+std::size_t count_suspects_since(TimePoint time, const swim::MemberTable& table) {
+    return static_cast<std::size_t>(
+        std::count_if(table.suspects().begin(), table.suspects().end(),
+                      [time](const swim::Member* member) { return member->state_change <= time; }));
+}
+
 template <class T>
 void move_append(std::vector<T>& from, std::vector<T>& to) {
     to.insert(to.end(), std::make_move_iterator(from.begin()), std::make_move_iterator(from.end()));
@@ -286,8 +294,10 @@ void Node::Impl::deliver_wire_events(TimePoint now, swim::Output& wire) {
                       member->refutation_rate.is_degraded(now, config.swim.probe_interval)};
             // Without a third member, nothing shows which end of a link is at fault.
             const bool has_third = swim.table().live() > (member->is_live() ? 2U : 1U);
-            record.suspects = swim.table().suspects().size();
             record.observer_impaired = !has_third || swim.is_impaired(now);
+        }
+        if (event.kind == swim::WireEvent::Kind::Leave) {
+            record.suspects = count_suspects_since(now - config.swim.probe_timeout, swim.table());
         }
         cluster.wire_event(now, event, record, cluster_out);
     }
