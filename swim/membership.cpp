@@ -324,7 +324,9 @@ bool Membership::verify_verdict(TimePoint now, Member& member, const Dead& dead,
         start_suspicion(now, member, {dead.incarnation, dead.node, dead.from}, {}, out);
     }
     Suspicion& suspicion = *member.suspicion;
-    const TimePoint deadline = suspicion.start() + config_.interval();
+    // A refutation takes one round trip, however rarely this node probes.
+    constexpr Duration max_wait = std::chrono::seconds(1);
+    const TimePoint deadline = suspicion.start() + std::min(config_.interval(), max_wait);
     if (now < deadline && suspicion.add_verdict(dead.from, deadline)) {
         suspicion.is_local = true;
         suspicion.notify_at = now;
