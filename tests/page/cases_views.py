@@ -108,7 +108,7 @@ def the_timeline_places_changes_by_time_in_a_lane_for_each_member(run):
         return dict(browser.js(TIMELINE)["lanes"])
 
     expect(lambda: [lanes().get(name, {}).get("spans") for name in MEMBERS],
-           [["alive", "drained"], ["alive"], ["alive", "failed"]], "the statuses in the lanes")
+           [["alive", "drained"], ["alive"], ["alive", "suspect", "failed"]], "the statuses in the lanes")
     check_equal(list(lanes())[:3], ["Cluster", "db-1", "web-1"], "the lanes, most important first")
     drawn = browser.js(TIMELINE)
     times = {str(change["seq"]): time_ms(change) for change in history(agent)}
@@ -178,7 +178,7 @@ def every_view_has_a_url_and_back_and_forward_restore_it(run):
     activate(browser, '[data-id="text web-2"] .open')
     views.append(shown())
     activate(browser, f'button[data-seq="{failed - 1}"]')
-    expect(browser.statuses, {"web-1": "alive", "web-2": "alive"}, "the members before the failure")
+    expect(browser.statuses, {"web-1": "alive", "web-2": "suspect"}, "the members before the failure")
     views.append(shown())
     before = next(change for change in history(agent) if change["seq"] == failed - 1)
     check_equal(query(browser), {"tag.role": "web", "q": "web", "group": "zone", "member": "web-2",
