@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "agent/cluster/muster_tag.h"
-#include "agent/cluster/service_tag.h"
+#include "agent/cluster/tags/muster_tag.h"
+#include "agent/cluster/tags/service_tag.h"
 #include "agent/format/escape.h"
 #include "cli/table.h"
 

@@ -1,25 +1,22 @@
 # The layer that Serf adds to memberlist: tags, Lamport clocks, intents, member status, user events,
 # queries and network coordinates. Pure.
 add_library(muster_cluster STATIC
-    backoff.cpp
-    beacon.cpp
     cluster.cpp
     coordinates/coordinate.cpp
     coordinates/coordinates.cpp
     coordinates/projection.cpp
     coordinates/vivaldi.cpp
-    event_buffers.cpp
-    event_coalescer.cpp
-    events.cpp
-    flap_damper.cpp
-    hold_notice.cpp
-    hold_notifier.cpp
-    intents.cpp
-    leave.cpp
-    members.cpp
-    muster_tag.cpp
+    hold_out/flap_damper.cpp
+    hold_out/hold_notice.cpp
+    hold_out/hold_notifier.cpp
+    hold_out/own_hold.cpp
+    membership/events.cpp
+    membership/intents.cpp
+    membership/leave.cpp
+    membership/members.cpp
+    membership/status.cpp
     output.cpp
-    own_hold.cpp
+    queries/beacon.cpp
     queries/conflict_vote.cpp
     queries/incoming_queries.cpp
     queries/key_change.cpp
@@ -28,14 +25,17 @@ add_library(muster_cluster STATIC
     queries/queries.cpp
     queries/query_filters.cpp
     queries/query_relays.cpp
-    reconnect_list.cpp
-    seed_schedule.cpp
-    seen_events.cpp
-    service_tag.cpp
-    status.cpp
-    tags.cpp
-    trace.cpp
-    user_event.cpp
+    queries/trace.cpp
+    reconnect/backoff.cpp
+    reconnect/reconnect_list.cpp
+    reconnect/seed_schedule.cpp
+    tags/muster_tag.cpp
+    tags/service_tag.cpp
+    tags/tags.cpp
+    user_events/event_buffers.cpp
+    user_events/event_coalescer.cpp
+    user_events/seen_events.cpp
+    user_events/user_event.cpp
     wire/internal_messages.cpp
     wire/messages.cpp
     wire/query_messages.cpp

@@ -6,10 +6,10 @@
 #include <utility>
 #include <vector>
 
-#include "agent/cluster/internal_queries.h"
+#include "agent/cluster/queries/internal_queries.h"
 #include "agent/cluster/queries/key_rounds.h"
 #include "agent/cluster/queries/query_relays.h"
-#include "agent/cluster/user_event.h"
+#include "agent/cluster/user_events/user_event.h"
 #include "swim/base/assert.h"
 
 namespace muster::cluster {

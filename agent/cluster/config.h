@@ -50,8 +50,8 @@ struct Config {
     // Default query timeout = gossip_interval * query_timeout_mult * ceil(log10(members + 1)).
     unsigned query_timeout_mult = 16;
     Duration gossip_interval = std::chrono::milliseconds(200);  // copied from SWIM's config
-    // Whether this agent may send beacons (agent/cluster/beacon.h). Set on agents where gossip lag
-    // is monitored.
+    // Whether this agent may send beacons (agent/cluster/queries/beacon.h). Set on agents where
+    // gossip lag is monitored.
     bool sends_beacons = false;
     Duration beacon_interval = std::chrono::seconds(30);  // zero disables sending
     // Exit if the other members assign our name to another host.

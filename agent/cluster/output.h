@@ -6,9 +6,9 @@
 #include <optional>
 #include <vector>
 
-#include "agent/cluster/events.h"
+#include "agent/cluster/membership/events.h"
 #include "agent/cluster/messaging.h"
-#include "agent/cluster/reconnect_list.h"
+#include "agent/cluster/reconnect/reconnect_list.h"
 #include "swim/base/bytes.h"
 #include "swim/wire/packet.h"
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "agent/cluster/lamport.h"
-#include "agent/cluster/status.h"
+#include "agent/cluster/membership/status.h"
 #include "swim/base/bytes.h"
 #include "swim/base/endpoint.h"
 #include "swim/base/time.h"

@@ -1,6 +1,6 @@
 #include "agent/controllers/leader_controller.h"
 
-#include "agent/cluster/muster_tag.h"
+#include "agent/cluster/tags/muster_tag.h"
 #include "agent/election/gossip_hints.h"
 
 namespace muster {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "agent/api/protocol/status.h"
-#include "agent/cluster/tags.h"
+#include "agent/cluster/tags/tags.h"
 #include "agent/hooks/spec.h"
 #include "agent/services/spec.h"
 #include "swim/base/notice.h"

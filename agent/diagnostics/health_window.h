@@ -14,7 +14,7 @@
 #include <optional>
 #include <vector>
 
-#include "agent/cluster/events.h"
+#include "agent/cluster/membership/events.h"
 #include "swim/base/time.h"
 
 namespace muster::diagnostics {

@@ -52,7 +52,7 @@ std::optional<CandidateTag> decode_candidate_tag(BytesView text) {
     }
     CandidateTag tag;
     text.remove_prefix(1);
-    if (text.empty() || text == "d") {  // "d" means drained (agent/cluster/muster_tag.h)
+    if (text.empty() || text == "d") {  // "d" means drained (agent/cluster/tags/muster_tag.h)
         return tag;
     }
     std::uint64_t id = 0;

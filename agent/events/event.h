@@ -7,7 +7,7 @@
 #include <optional>
 #include <variant>
 
-#include "agent/cluster/events.h"
+#include "agent/cluster/membership/events.h"
 #include "agent/cluster/messaging.h"
 #include "agent/election/event.h"
 #include "agent/events/reachability.h"

@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include "agent/cluster/events.h"
+#include "agent/cluster/membership/events.h"
 #include "agent/history/change.h"
 #include "swim/base/notice.h"
 

@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "agent/cluster/events.h"
+#include "agent/cluster/membership/events.h"
 #include "agent/cluster/messaging.h"
 #include "agent/election/event.h"
 #include "agent/ring/change.h"

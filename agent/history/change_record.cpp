@@ -2,7 +2,7 @@
 
 #include <charconv>
 #include <limits>
-#include "agent/cluster/tags.h"
+#include "agent/cluster/tags/tags.h"
 #include "agent/format/encoder.h"
 #include "agent/format/timestamp.h"
 #include "agent/history/ring_diff.h"

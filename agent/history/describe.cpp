@@ -4,7 +4,7 @@
 #include <string_view>
 #include <vector>
 
-#include "agent/cluster/muster_tag.h"
+#include "agent/cluster/tags/muster_tag.h"
 #include "agent/election/gossip_hints.h"
 #include "agent/history/lock_event.h"
 

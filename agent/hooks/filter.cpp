@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "agent/cluster/tags.h"
+#include "agent/cluster/tags/tags.h"
 #include "agent/format/escape.h"
 #include "agent/format/utf8_regex.h"
 #include "agent/history/member_snapshot.h"

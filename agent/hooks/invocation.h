@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/cluster/tags.h"
+#include "agent/cluster/tags/tags.h"
 #include "agent/history/change.h"
 #include "agent/history/member_snapshot.h"
 #include "agent/hooks/spec.h"

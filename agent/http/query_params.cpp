@@ -5,8 +5,8 @@
 
 #include "agent/api/protocol/history_range.h"
 #include "agent/api/protocol/watch.h"
-#include "agent/cluster/muster_tag.h"
-#include "agent/cluster/service_tag.h"
+#include "agent/cluster/tags/muster_tag.h"
+#include "agent/cluster/tags/service_tag.h"
 #include "agent/format/duration.h"
 #include "agent/format/input.h"
 #include "agent/format/suggest.h"

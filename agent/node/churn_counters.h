@@ -8,7 +8,7 @@
 #include <map>
 #include <set>
 
-#include "agent/cluster/events.h"
+#include "agent/cluster/membership/events.h"
 #include "swim/base/bytes.h"
 #include "swim/base/time.h"
 

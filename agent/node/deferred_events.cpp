@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "agent/cluster/user_event.h"
+#include "agent/cluster/user_events/user_event.h"
 
 namespace muster {
 

@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "agent/cluster/events.h"
+#include "agent/cluster/membership/events.h"
+#include "agent/cluster/membership/status.h"
 #include "agent/cluster/messaging.h"
-#include "agent/cluster/status.h"
 #include "agent/election/event.h"
 #include "agent/election/request.h"
 #include "agent/locks/request.h"

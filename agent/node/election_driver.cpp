@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "agent/cluster/muster_tag.h"
-#include "agent/cluster/tags.h"
+#include "agent/cluster/tags/muster_tag.h"
+#include "agent/cluster/tags/tags.h"
 #include "agent/election/election.h"
 #include "agent/election/messages.h"
 #include "agent/election/short_name.h"

@@ -45,7 +45,7 @@ public:
     ElectionDriver(const ElectionDriver&) = delete;
     ElectionDriver& operator=(const ElectionDriver&) = delete;
 
-    // Returns the value that this node's muster tag should have (agent/cluster/muster_tag.h).
+    // Returns the value that this node's muster tag should have (agent/cluster/tags/muster_tag.h).
     Bytes muster_tag() const;
     // Returns the longest value that muster_tag() can have, so that the tags can leave room for it.
     static Bytes longest_muster_tag(const std::optional<election::Setup>& setup);

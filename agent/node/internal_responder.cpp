@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "agent/cluster/internal_queries.h"
-#include "agent/cluster/trace.h"
+#include "agent/cluster/queries/internal_queries.h"
+#include "agent/cluster/queries/trace.h"
 #include "agent/ring/status.h"
 
 namespace muster {

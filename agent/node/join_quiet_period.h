@@ -8,8 +8,8 @@
 
 #include <chrono>
 
-#include "agent/cluster/events.h"
-#include "agent/cluster/muster_tag.h"
+#include "agent/cluster/membership/events.h"
+#include "agent/cluster/tags/muster_tag.h"
 #include "swim/base/time.h"
 
 namespace muster {

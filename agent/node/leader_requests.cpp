@@ -5,8 +5,8 @@
 #include <string>
 #include <utility>
 
-#include "agent/cluster/muster_tag.h"
-#include "agent/cluster/tags.h"
+#include "agent/cluster/tags/muster_tag.h"
+#include "agent/cluster/tags/tags.h"
 #include "agent/election/election.h"
 #include "agent/election/voter_change.h"
 #include "swim/base/hash.h"

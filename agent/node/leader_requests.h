@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "agent/cluster/members.h"
+#include "agent/cluster/membership/members.h"
 #include "agent/election/leader_status.h"
 #include "agent/election/output.h"
 #include "agent/election/request.h"

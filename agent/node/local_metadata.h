@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "agent/cluster/muster_tag.h"
-#include "agent/cluster/tags.h"
+#include "agent/cluster/tags/muster_tag.h"
+#include "agent/cluster/tags/tags.h"
 #include "agent/node/drain_timer.h"
 #include "agent/node/effects.h"
 #include "agent/node/join_quiet_period.h"

@@ -9,7 +9,7 @@
 #include <memory>
 #include <vector>
 
-#include "agent/cluster/members.h"
+#include "agent/cluster/membership/members.h"
 #include "agent/locks/messages.h"
 #include "agent/locks/request.h"
 #include "agent/locks/table_transfer.h"

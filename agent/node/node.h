@@ -22,10 +22,10 @@
 
 #include "agent/cluster/config.h"
 #include "agent/cluster/coordinates/coordinate.h"
-#include "agent/cluster/hold.h"
+#include "agent/cluster/hold_out/hold.h"
 #include "agent/cluster/messaging.h"
-#include "agent/cluster/service_tag.h"
-#include "agent/cluster/tags.h"
+#include "agent/cluster/tags/service_tag.h"
+#include "agent/cluster/tags/tags.h"
 #include "agent/election/leader_status.h"
 #include "agent/election/request.h"
 #include "agent/election/setup.h"
@@ -107,8 +107,8 @@ struct NodeStats {
     std::uint64_t returned = 0, flapped = 0, failures_refuted = 0;
     // `missed_events` counts user events that arrived too late to be delivered.
     std::uint64_t coordinate_resets = 0, missed_events = 0;
-    // When the next beacon is expected (agent/cluster/beacon.h). It is nullopt if no beacon has
-    // been received yet or there is no other member.
+    // When the next beacon is expected (agent/cluster/queries/beacon.h). It is nullopt if no beacon
+    // has been received yet or there is no other member.
     std::optional<TimePoint> beacon_due;
     // The number of known members that are missing (see MissingMembers). It is at most the larger
     // of `failed` and the most members on the reconnect list that failed within one day.

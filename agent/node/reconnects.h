@@ -1,6 +1,6 @@
 // Reconnects runs the push/pulls that follow when a failed member acks a ping again. They merge the
 // two sides of a healed partition (docs/internals/detection.md, "Reconnecting"). The reconnect list
-// (agent/cluster/reconnect_list.h) decides which member to ping and when. Pure.
+// (agent/cluster/reconnect/reconnect_list.h) decides which member to ping and when. Pure.
 #pragma once
 
 #include <map>

@@ -11,7 +11,7 @@
 #include <set>
 #include <vector>
 
-#include "agent/cluster/reconnect_list.h"
+#include "agent/cluster/reconnect/reconnect_list.h"
 #include "swim/output.h"
 #include "swim/swim.h"
 

@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "agent/cluster/muster_tag.h"
-#include "agent/cluster/tags.h"
+#include "agent/cluster/tags/muster_tag.h"
+#include "agent/cluster/tags/tags.h"
 #include "swim/base/assert.h"
 
 namespace muster {

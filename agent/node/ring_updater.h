@@ -4,7 +4,7 @@
 #include <optional>
 #include <vector>
 
-#include "agent/cluster/members.h"
+#include "agent/cluster/membership/members.h"
 #include "agent/ring/change.h"
 #include "agent/ring/rings.h"
 #include "agent/ring/settings.h"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "agent/cluster/muster_tag.h"
+#include "agent/cluster/tags/muster_tag.h"
 
 namespace muster {
 

@@ -12,7 +12,7 @@
 #include <optional>
 #include <vector>
 
-#include "agent/cluster/tags.h"
+#include "agent/cluster/tags/tags.h"
 #include "swim/base/bytes.h"
 
 namespace muster::ring {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
-#include "agent/cluster/service_tag.h"
+#include "agent/cluster/tags/service_tag.h"
 
 namespace muster::ring {
 namespace {

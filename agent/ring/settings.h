@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "agent/cluster/tags.h"
+#include "agent/cluster/tags/tags.h"
 #include "agent/ring/member_set.h"
 #include "swim/base/result.h"
 #include "swim/base/time.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "agent/cluster/muster_tag.h"
+#include "agent/cluster/tags/muster_tag.h"
 
 namespace muster::services {
 namespace {

@@ -1,13 +1,13 @@
 // An instance of a service as any agent sees it, and the rules for its health (docs/services.md,
-// "Health"). Names and the tag's format are in agent/cluster/service_tag.h. Pure.
+// "Health"). Names and the tag's format are in agent/cluster/tags/service_tag.h. Pure.
 #pragma once
 
 #include <cstdint>
 #include <memory>
 #include <vector>
 
-#include "agent/cluster/service_tag.h"
-#include "agent/cluster/status.h"
+#include "agent/cluster/membership/status.h"
+#include "agent/cluster/tags/service_tag.h"
 
 namespace muster::services {
 

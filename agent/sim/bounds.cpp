@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "agent/cluster/flap_damper.h"
+#include "agent/cluster/hold_out/flap_damper.h"
 #include "swim/formulas.h"
 
 namespace muster::sim {

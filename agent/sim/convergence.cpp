@@ -1,6 +1,6 @@
 #include "agent/sim/convergence.h"
 
-#include "agent/cluster/muster_tag.h"
+#include "agent/cluster/tags/muster_tag.h"
 #include "agent/services/announcer.h"
 
 namespace muster::sim {

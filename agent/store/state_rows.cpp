@@ -4,7 +4,7 @@
 #include <limits>
 
 #include "agent/cluster/coordinates/coordinate.h"
-#include "agent/cluster/status.h"
+#include "agent/cluster/membership/status.h"
 #include "agent/store/event_rows.h"
 #include "agent/store/majority_rows.h"
 #include "agent/store/service_rows.h"

@@ -6,7 +6,7 @@
 #include "agent/api/protocol/member_filter.h"
 #include "agent/api/protocol/session.h"
 #include "agent/api/protocol/status.h"
-#include "agent/cluster/muster_tag.h"
+#include "agent/cluster/tags/muster_tag.h"
 #include "agent/format/timestamp.h"
 #include "cli/member_patterns.h"
 #include "cli/table.h"

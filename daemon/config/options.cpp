@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "agent/api/protocol/socket_path.h"
-#include "agent/cluster/muster_tag.h"
+#include "agent/cluster/tags/muster_tag.h"
 #include "agent/election/record.h"
 #include "agent/format/duration.h"
 #include "agent/format/escape.h"

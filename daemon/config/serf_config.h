@@ -11,7 +11,7 @@
 #include <variant>
 #include <vector>
 
-#include "agent/cluster/tags.h"
+#include "agent/cluster/tags/tags.h"
 #include "swim/base/result.h"
 #include "swim/base/time.h"
 

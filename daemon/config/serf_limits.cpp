@@ -4,7 +4,7 @@
 #include <cctype>
 #include <utility>
 
-#include "agent/cluster/muster_tag.h"
+#include "agent/cluster/tags/muster_tag.h"
 #include "agent/election/gossip_hints.h"
 #include "agent/net/host_port.h"
 #include "agent/net/seed.h"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "agent/cluster/muster_tag.h"
+#include "agent/cluster/tags/muster_tag.h"
 #include "agent/election/gossip_hints.h"
 #include "agent/election/record.h"
 #include "agent/format/duration.h"

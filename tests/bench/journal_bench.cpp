@@ -16,7 +16,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/cluster/tags.h"
+#include "agent/cluster/tags/tags.h"
 #include "agent/history/explain.h"
 #include "agent/journal/journal_db.h"
 #include "swim/base/random.h"

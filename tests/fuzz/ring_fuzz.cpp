@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <numeric>
 
-#include "agent/cluster/flap_damper.h"
+#include "agent/cluster/hold_out/flap_damper.h"
 #include "agent/ring/diff.h"
 #include "agent/ring/status.h"
 #include "swim/base/assert.h"

@@ -5,10 +5,10 @@
 #include <cstdint>
 
 #include "agent/cluster/coordinates/coordinate.h"
-#include "agent/cluster/hold_notice.h"
-#include "agent/cluster/internal_queries.h"
+#include "agent/cluster/hold_out/hold_notice.h"
+#include "agent/cluster/queries/internal_queries.h"
 #include "agent/cluster/queries/query_filters.h"
-#include "agent/cluster/tags.h"
+#include "agent/cluster/tags/tags.h"
 #include "agent/cluster/wire/internal_messages.h"
 #include "agent/cluster/wire/messages.h"
 #include "agent/cluster/wire/query_messages.h"

@@ -114,7 +114,7 @@ for file in cli/j.cpp cli/k.cpp swim/l.cpp agent/cluster/m.h agent/node/effects.
     expect "include of what is not wanted in $file" "^$file:1: \[include\]" "$said"
 done
 clean
-plant agent/node/node.cpp '#include "agent/cluster/tags.h"'
+plant agent/node/node.cpp '#include "agent/cluster/tags/tags.h"'
 plant agent/agent.cpp '#include "agent/net/udp.h"'
 expect "good includes" '^2 files include downwards' "$(bash "$lints/layers.sh" "$tree")"
 

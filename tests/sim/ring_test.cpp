@@ -2,8 +2,8 @@
 #include <map>
 #include <set>
 
-#include "agent/cluster/flap_damper.h"
-#include "agent/cluster/muster_tag.h"
+#include "agent/cluster/hold_out/flap_damper.h"
+#include "agent/cluster/tags/muster_tag.h"
 #include "agent/ring/ring.h"
 #include "agent/ring/rings.h"
 #include "agent/ring/status.h"

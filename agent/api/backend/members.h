@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/cluster/tags.h"
+#include "agent/cluster/tags/tags.h"
 #include "agent/node/node.h"
 #include "swim/base/bytes.h"
 

@@ -1,6 +1,6 @@
 #include "agent/api/handlers/member_search.h"
 
-#include "agent/cluster/tags.h"
+#include "agent/cluster/tags/tags.h"
 
 namespace muster::api {
 

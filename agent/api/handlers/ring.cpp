@@ -7,8 +7,8 @@
 
 #include "agent/api/handlers/all.h"
 #include "agent/api/handlers/broadcast_query.h"
-#include "agent/cluster/internal_queries.h"
-#include "agent/cluster/muster_tag.h"
+#include "agent/cluster/queries/internal_queries.h"
+#include "agent/cluster/tags/muster_tag.h"
 #include "agent/ring/diff.h"
 #include "agent/ring/rings.h"
 #include "agent/ring/status.h"

@@ -4,8 +4,8 @@
 
 #include "agent/api/handlers/all.h"
 #include "agent/api/handlers/broadcast_query.h"
-#include "agent/cluster/internal_queries.h"
-#include "agent/cluster/trace.h"
+#include "agent/cluster/queries/internal_queries.h"
+#include "agent/cluster/queries/trace.h"
 
 namespace muster::api {
 

@@ -1,6 +1,6 @@
 #include "agent/api/protocol/history.h"
 
-#include "agent/cluster/tags.h"
+#include "agent/cluster/tags/tags.h"
 #include "agent/ring/member_set.h"
 
 namespace muster::api {

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "agent/api/protocol/members.h"
-#include "agent/cluster/tags.h"
+#include "agent/cluster/tags/tags.h"
 #include "swim/base/bytes.h"
 #include "swim/base/result.h"
 

@@ -2,8 +2,8 @@
 
 #include <vector>
 
-#include "agent/cluster/muster_tag.h"
-#include "agent/cluster/tags.h"
+#include "agent/cluster/tags/muster_tag.h"
+#include "agent/cluster/tags/tags.h"
 
 namespace muster::api {
 

@@ -7,7 +7,7 @@
 #include <optional>
 #include <span>
 
-#include "agent/cluster/events.h"
+#include "agent/cluster/membership/events.h"
 #include "agent/format/encoder.h"
 
 namespace muster::api {

@@ -4,7 +4,7 @@
 #include <cmath>
 
 #include "agent/cluster/coordinates/projection.h"
-#include "agent/cluster/muster_tag.h"
+#include "agent/cluster/tags/muster_tag.h"
 
 namespace muster::api {
 

@@ -1,4 +1,5 @@
-// Commands that trace the path of a gossip message through the cluster (agent/cluster/trace.h).
+// Commands that trace the path of a gossip message through the cluster
+// (agent/cluster/queries/trace.h).
 #pragma once
 
 #include "agent/api/protocol/command.h"

@@ -5,10 +5,10 @@
 #include <string>
 #include <utility>
 
-#include "agent/cluster/internal_queries.h"
+#include "agent/cluster/queries/internal_queries.h"
 #include "agent/cluster/queries/query_filters.h"
 #include "agent/cluster/queries/query_relays.h"
-#include "agent/cluster/tags.h"
+#include "agent/cluster/tags/tags.h"
 #include "agent/cluster/wire/internal_messages.h"
 
 namespace muster::cluster {

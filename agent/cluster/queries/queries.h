@@ -16,8 +16,7 @@
 #include <utility>
 
 #include "agent/cluster/config.h"
-#include "agent/cluster/event_buffers.h"
-#include "agent/cluster/members.h"
+#include "agent/cluster/membership/members.h"
 #include "agent/cluster/messaging.h"
 #include "agent/cluster/output.h"
 #include "agent/cluster/queries/conflict_vote.h"
@@ -25,6 +24,7 @@
 #include "agent/cluster/queries/key_rounds.h"
 #include "agent/cluster/queries/outgoing_queries.h"
 #include "agent/cluster/queries/query_filters.h"
+#include "agent/cluster/user_events/event_buffers.h"
 #include "agent/cluster/wire/query_messages.h"
 #include "swim/base/random.h"
 #include "swim/base/result.h"

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "agent/cluster/messaging.h"
-#include "agent/cluster/tags.h"
+#include "agent/cluster/tags/tags.h"
 #include "swim/base/bytes.h"
 #include "swim/base/result.h"
 #include "swim/base/time.h"

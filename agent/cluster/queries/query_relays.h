@@ -6,7 +6,7 @@
 #include <optional>
 #include <vector>
 
-#include "agent/cluster/members.h"
+#include "agent/cluster/membership/members.h"
 #include "agent/cluster/output.h"
 #include "agent/cluster/wire/query_messages.h"
 #include "swim/base/random.h"

@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
+#include "agent/cluster/membership/status.h"
 #include "agent/cluster/messaging.h"
-#include "agent/cluster/status.h"
-#include "agent/cluster/tags.h"
+#include "agent/cluster/tags/tags.h"
 #include "agent/cluster/wire/messages.h"
 #include "swim/base/bytes.h"
 #include "swim/base/result.h"

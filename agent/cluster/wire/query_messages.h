@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "agent/cluster/lamport.h"
-#include "agent/cluster/tags.h"
+#include "agent/cluster/tags/tags.h"
 #include "agent/cluster/wire/messages.h"
 #include "swim/base/bytes.h"
 #include "swim/base/result.h"

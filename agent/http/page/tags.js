@@ -1,12 +1,12 @@
 // Describes a member's tags and how they changed. Performs no I/O.
 //
 // The reserved tag `muster` encodes the drain state and the election settings (see
-// agent/cluster/muster_tag.h). The page shows what it means, never its value.
+// agent/cluster/tags/muster_tag.h). The page shows what it means, never its value.
 //
 // The results contain text from peers. Pass them through shown() before displaying them.
 
 const reserved = "muster";
-// Counts a member's service announcements (see agent/cluster/service_tag.h).
+// Counts a member's service announcements (see agent/cluster/tags/service_tag.h).
 const service_counter = "muster.svc";
 
 // Returns the [key, value] pairs that the operator has set, and those that announce services.

@@ -6,7 +6,7 @@
 #include <optional>
 #include <utility>
 
-#include "agent/cluster/muster_tag.h"
+#include "agent/cluster/tags/muster_tag.h"
 #include "agent/format/escape.h"
 #include "cli/commands/history.h"
 #include "cli/commands/top/columns.h"

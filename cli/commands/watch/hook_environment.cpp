@@ -3,7 +3,7 @@
 #include "agent/api/protocol/history.h"
 #include "agent/api/protocol/leader.h"
 #include "agent/api/protocol/status.h"
-#include "agent/cluster/tags.h"
+#include "agent/cluster/tags/tags.h"
 
 namespace muster::cli {
 

@@ -2,7 +2,7 @@
 #include "agent/api/handlers/broadcast_query.h"
 #include "agent/api/protocol/errors.h"
 #include "agent/api/protocol/ring.h"
-#include "agent/cluster/muster_tag.h"
+#include "agent/cluster/tags/muster_tag.h"
 #include "agent/ring/status.h"
 #include "tests/unit/api/test_session.h"
 

@@ -1,6 +1,6 @@
 // The `trace` and `traces` commands.
 #include "agent/api/protocol/trace.h"
-#include "agent/cluster/trace.h"
+#include "agent/cluster/queries/trace.h"
 #include "tests/unit/api/test_session.h"
 
 using namespace muster;

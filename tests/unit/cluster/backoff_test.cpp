@@ -1,4 +1,4 @@
-#include "agent/cluster/backoff.h"
+#include "agent/cluster/reconnect/backoff.h"
 
 #include <catch2/catch.hpp>
 

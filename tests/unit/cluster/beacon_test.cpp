@@ -1,4 +1,4 @@
-#include "agent/cluster/beacon.h"
+#include "agent/cluster/queries/beacon.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,7 +1,7 @@
 // Tests how Cluster reports held-out members (docs/internals/detection.md, "Held out").
 #include <catch2/catch.hpp>
 
-#include "agent/cluster/hold_notice.h"
+#include "agent/cluster/hold_out/hold_notice.h"
 #include "agent/cluster/queries/query_filters.h"
 #include "tests/unit/cluster/support.h"
 

@@ -1,4 +1,4 @@
-#include "agent/cluster/event_buffers.h"
+#include "agent/cluster/user_events/event_buffers.h"
 
 #include <catch2/catch.hpp>
 

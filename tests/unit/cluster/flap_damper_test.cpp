@@ -1,5 +1,5 @@
 // Which members are held out, and for how long.
-#include "agent/cluster/flap_damper.h"
+#include "agent/cluster/hold_out/flap_damper.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "agent/cluster/intents.h"
+#include "agent/cluster/membership/intents.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "agent/cluster/internal_queries.h"
+#include "agent/cluster/queries/internal_queries.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "agent/cluster/lamport_buffer.h"
+#include "agent/cluster/user_events/lamport_buffer.h"
 
 #include <catch2/catch.hpp>
 

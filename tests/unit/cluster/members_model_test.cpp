@@ -3,7 +3,7 @@
 #include <map>
 #include <optional>
 
-#include "agent/cluster/members.h"
+#include "agent/cluster/membership/members.h"
 #include "swim/base/random.h"
 #include "tests/unit/cluster/support.h"
 

@@ -1,4 +1,4 @@
-#include "agent/cluster/seed_schedule.h"
+#include "agent/cluster/reconnect/seed_schedule.h"
 
 #include <catch2/catch.hpp>
 

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "agent/cluster/cluster.h"
-#include "agent/cluster/members.h"
+#include "agent/cluster/membership/members.h"
 #include "agent/cluster/wire/messages.h"
 #include "swim/output.h"
 

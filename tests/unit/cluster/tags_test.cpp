@@ -1,4 +1,4 @@
-#include "agent/cluster/tags.h"
+#include "agent/cluster/tags/tags.h"
 
 #include <catch2/catch.hpp>
 

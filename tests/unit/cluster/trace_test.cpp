@@ -1,4 +1,4 @@
-#include "agent/cluster/trace.h"
+#include "agent/cluster/queries/trace.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "agent/cluster/user_event.h"
+#include "agent/cluster/user_events/user_event.h"
 
 #include <catch2/catch.hpp>
 

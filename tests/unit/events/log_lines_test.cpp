@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "agent/cluster/tags.h"
+#include "agent/cluster/tags/tags.h"
 
 using namespace muster;
 using cluster::Status;

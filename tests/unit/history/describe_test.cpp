@@ -4,7 +4,7 @@
 #include <memory>
 #include <utility>
 
-#include "agent/cluster/tags.h"
+#include "agent/cluster/tags/tags.h"
 #include "agent/election/gossip_hints.h"
 #include "agent/ring/member_set.h"
 

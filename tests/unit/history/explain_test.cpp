@@ -5,7 +5,7 @@
 #include <catch2/catch.hpp>
 #include <utility>
 
-#include "agent/cluster/tags.h"
+#include "agent/cluster/tags/tags.h"
 
 namespace muster::history {
 

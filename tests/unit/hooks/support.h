@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/cluster/tags.h"
+#include "agent/cluster/tags/tags.h"
 #include "agent/hooks/invocation.h"
 
 namespace muster::hooks {

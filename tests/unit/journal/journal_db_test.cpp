@@ -7,7 +7,7 @@
 #include <fstream>
 #include <limits>
 
-#include "agent/cluster/tags.h"
+#include "agent/cluster/tags/tags.h"
 #include "tests/unit/journal/outbox_steps.h"
 #include "tests/unit/store/directory.h"
 

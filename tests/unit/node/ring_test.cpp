@@ -1,7 +1,7 @@
 // Tests drains, rings and ring status queries on one node (docs/ring.md).
 #include <catch2/catch.hpp>
 
-#include "agent/cluster/muster_tag.h"
+#include "agent/cluster/tags/muster_tag.h"
 #include "agent/node/internal_responder.h"
 #include "agent/node/node.h"
 #include "agent/node/ring_updater.h"

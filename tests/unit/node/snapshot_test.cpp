@@ -5,7 +5,7 @@
 #include <catch2/catch.hpp>
 #include <limits>
 
-#include "agent/cluster/user_event.h"
+#include "agent/cluster/user_events/user_event.h"
 #include "agent/cluster/wire/messages.h"
 #include "agent/node/node.h"
 #include "swim/wire/codec.h"

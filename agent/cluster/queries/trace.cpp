@@ -1,0 +1,158 @@
+#include "agent/cluster/queries/trace.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "agent/cluster/wire/record_reader.h"
+#include "swim/wire/msgpack.h"
+
+namespace muster::cluster {
+
+namespace {
+
+using std::chrono::microseconds;
+
+}  // namespace
+
+Bytes encode_trace(const TraceResponse& response) {
+    Bytes out;
+    swim::write_map(2, out);
+    write_text_field("From", response.from, out);
+    write_field("HeldUs",
+                static_cast<std::uint64_t>(std::max<Duration::rep>(
+                    0, std::chrono::floor<microseconds>(response.held).count())),
+                out);
+    return out;
+}
+
+Result<TraceResponse> decode_trace(BytesView payload) {
+    constexpr std::uint64_t max_held_us = microseconds(std::chrono::hours(24)).count();
+    swim::Scratch unused;  // decoding strings needs no scratch space
+    swim::MsgpackReader reader(payload, unused);
+    TraceResponse response;
+    RecordError error;
+    const bool read = read_record(reader, [&](BytesView key) {
+        if (key == "From") {
+            BytesView from;
+            const bool is_text = reader.read_string(from);
+            response.from = from;
+            return in_field(error, "From", is_text);
+        }
+        if (key == "HeldUs") {
+            std::uint64_t held = 0;
+            const bool is_time = reader.read_uint(held, max_held_us);
+            response.held = microseconds(held);
+            return in_field(error, "HeldUs", is_time);
+        }
+        return reader.skip();
+    });
+    if (!read) {
+        return message_error("trace", error, reader);
+    }
+    return response;
+}
+
+Trace::Trace(Bytes origin, Names musterds, Names serfs)
+    : origin_(std::move(origin)), silent_(std::move(musterds)), serfs_(std::move(serfs)) {
+    silent_.erase(origin_);
+}
+
+void Trace::send(TimePoint now) {
+    sent_ = now;
+    ++attempts_;
+}
+
+void Trace::add_response(TimePoint now, BytesView from, BytesView payload) {
+    const Result<TraceResponse> response = decode_trace(payload);
+    if (!response || from == origin_ || hops_.find(from) != hops_.end()) {
+        return;
+    }
+    if (const auto awaited = silent_.find(from); awaited != silent_.end()) {
+        silent_.erase(awaited);
+    }
+    hops_[Bytes(from)] = {response->from, std::max(now - sent_ - response->held, Duration::zero()),
+                          attempts_};
+}
+
+// Lowers each agent's time to at most that of the agents that it forwarded the query to. Hops are
+// processed in order of time, so each walk towards the root stops where an earlier walk passed.
+void Trace::tighten(Hops& hops) {
+    std::vector<Hop*> all;
+    for (auto& [name, hop] : hops) {
+        all.push_back(&hop);
+    }
+    std::sort(all.begin(), all.end(),
+              [](const Hop* a, const Hop* b) { return a->after < b->after; });
+    for (const Hop* hop : all) {
+        for (auto parent = hops.find(hop->from);
+             parent != hops.end() && parent->second.sending == hop->sending &&
+             parent->second.after > hop->after;
+             parent = hops.find(parent->second.from)) {
+            parent->second.after = hop->after;
+        }
+    }
+}
+
+TraceNode Trace::describe(const Hops& hops, const Bytes& member, std::size_t depth) const {
+    TraceNode node;
+    node.member = member;
+    node.depth = depth;
+    if (const auto hop = hops.find(member); hop != hops.end()) {
+        node.from = hop->second.from;
+        node.by_serf = serfs_.contains(hop->second.from);
+        node.after = hop->second.after;
+        node.sending = hop->second.sending;
+    } else if (member == origin_) {
+        node.after = Duration::zero();
+    }
+    return node;
+}
+
+std::vector<TraceNode> Trace::tree() const {
+    Hops hops = hops_;
+    tighten(hops);
+    Names unplaced = silent_;  // agents not yet in the tree
+    unplaced.insert(origin_);
+    for (const auto& [name, hop] : hops) {
+        unplaced.insert(name);
+    }
+    // Group agents by their source. The empty name collects those whose source is not in the tree.
+    std::map<Bytes, std::vector<Bytes>> children;
+    for (const auto& [name, hop] : hops) {
+        children[unplaced.contains(hop.from) ? hop.from : Bytes()].push_back(name);
+    }
+    std::vector<TraceNode> tree;
+    const auto add = [&](const Bytes& first, std::size_t at) {
+        std::vector<std::pair<Bytes, std::size_t>> next{{first, at}};
+        while (!next.empty()) {
+            const auto [name, depth] = std::move(next.back());
+            next.pop_back();
+            if (unplaced.erase(name) == 0) {
+                continue;
+            }
+            tree.push_back(describe(hops, name, depth));
+            std::vector<Bytes>& below = children[name];
+            std::stable_sort(below.begin(), below.end(), [&](const Bytes& a, const Bytes& b) {
+                return hops.at(a).after > hops.at(b).after;
+            });
+            for (const Bytes& each : below) {
+                next.emplace_back(each, depth + 1);
+            }
+        }
+    };
+    add(origin_, 0);
+    for (const Bytes& each : std::vector<Bytes>(children[{}])) {
+        add(each, 1);
+    }
+    for (const Bytes& each : silent_) {
+        add(each, 1);
+    }
+    // The remaining agents name each other as their source, in a cycle.
+    while (!unplaced.empty()) {
+        add(Bytes(*unplaced.begin()), 1);
+    }
+    return tree;
+}
+
+}  // namespace muster::cluster
