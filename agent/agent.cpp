@@ -193,8 +193,9 @@ std::optional<Error> Agent::Impl::start() {
     if (std::optional<Error> error = transport.bind(config.bind))
         return error;
     if (std::optional<Error> error =
-            discovery.open(transport.bound(), config.advertise, config.prefer_ipv4))
+            discovery.open(transport.bound(), config.advertise, config.prefer_ipv4)) {
         return error;
+    }
     if (std::optional<Error> error = create_node())
         return error;
     if (std::optional<Error> error = start_api())
@@ -302,13 +303,15 @@ std::optional<Error> Agent::Impl::start_http() {
     }
     config.dns.seed = random_seed();
     if (std::optional<Error> error =
-            http.start(config.http ? http_settings() : http::Config{}, descriptors, config.dns))
+            http.start(config.http ? http_settings() : http::Config{}, descriptors, config.dns)) {
         return error;
+    }
     if (config.http) {
         log.info("serving HTTP at http://" + http.bound().to_string() + "/");
-        if (!http.bound().is_loopback())
+        if (!http.bound().is_loopback()) {
             log.warn("HTTP is open to other hosts without authentication: anyone who can reach " +
                      http.bound().to_string() + " can read members, tags and history");
+        }
     }
     if (config.dns.enabled())
         log.info("serving DNS for " + config.dns.domain + " at " + http.dns_bound().to_string());
@@ -322,9 +325,10 @@ http::Config Agent::Impl::http_settings() {
         loop.post([this, text] { notices.write({Notice::Level::Warning, text}); });
     };
     if (std::error_code ignored;
-        !settings.files.empty() && !std::filesystem::is_directory(settings.files, ignored))
+        !settings.files.empty() && !std::filesystem::is_directory(settings.files, ignored)) {
         log.warn("the web page is disabled: " + settings.files +
                  " is not a directory (see http_files)");
+    }
     return settings;
 }
 

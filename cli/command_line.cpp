@@ -61,8 +61,9 @@ std::string apply_values(const Flag& flag, const std::vector<std::string>& value
         return label + " can be given only once";
     // CLI11 takes whatever follows an option as its value, even another option.
     if (std::string error = format::missing_value_error(arguments, label, values);
-        !error.empty() && !flag.name.empty())
+        !error.empty() && !flag.name.empty()) {
         return error;
+    }
     for (const std::string& value : values) {
         const std::string text = unmarked(value);
         std::string error;
@@ -82,10 +83,9 @@ std::string split_at_separator(const std::deque<Flag>& flags,
                                const std::vector<std::string>& arguments,
                                std::vector<std::vector<std::string>>& values) {
     std::vector<std::size_t> positions;
-    for (std::size_t i = 0; i < flags.size(); ++i) {
+    for (std::size_t i = 0; i < flags.size(); ++i)
         if (flags[i].name.empty())
             positions.push_back(i);
-    }
     if (positions.size() != 2 || flags[positions[1]].placeholder != "CMD")
         return {};
     std::vector<std::string>& name = values[positions[0]];
@@ -128,14 +128,12 @@ std::string apply_flags(const Level& level, const std::vector<std::string>& argu
                 return label + " is required";
             continue;
         }
-        for (const std::string_view other : flag.needed) {
+        for (const std::string_view other : flag.needed)
             if (!given.contains(other))
                 return label.append(" requires ").append(other);
-        }
-        for (const std::string_view other : flag.excluded) {
+        for (const std::string_view other : flag.excluded)
             if (given.contains(other))
                 return label.append(" cannot be combined with ").append(other);
-        }
     }
     return {};
 }
@@ -162,10 +160,9 @@ std::string unknown_command(const CommandTable& table, std::string_view parent,
     std::vector<std::string> known;
     if (parent.empty())
         known.emplace_back("help");
-    for (const CommandSpec& spec : table.all()) {
+    for (const CommandSpec& spec : table.all())
         if (spec.parent() == parent)
             known.emplace_back(spec.word());
-    }
     return with_suggestion("unknown command '" + word + "'", word, known);
 }
 
@@ -188,10 +185,9 @@ public:
         if (is_mentioned("help"))
             app_.add_subcommand("help")->add_option("command", help_words_);
         // Declaring every command would take longer than the request to the agent.
-        for (const CommandSpec& spec : table.all()) {
+        for (const CommandSpec& spec : table.all())
             if (is_mentioned(spec.word()))
                 declare(spec);
-        }
     }
 
     std::variant<Invocation, Usage> parse();
@@ -235,20 +231,18 @@ void Parser::declare(const CommandSpec& spec) {
 
 Level& Parser::selected() {
     Level* innermost = &levels_.front();
-    for (Level& level : levels_) {
+    for (Level& level : levels_)
         if (level.app->parsed())
             innermost = &level;
-    }
     return *innermost;
 }
 
 std::string Parser::unexpected(const Level& level, const std::string& argument) const {
     if (argument.size() > 1 && argument.starts_with('-')) {
         std::vector<std::string> known{"--help", "--version"};
-        for (const Level* each : {&level, &levels_.front()}) {
+        for (const Level* each : {&level, &levels_.front()})
             for (const Flag& flag : each->flags.all())
                 known.emplace_back(flag.name);
-        }
         const std::string name = argument.substr(0, argument.find('='));
         return with_suggestion("unknown option '" + name + "'", name, known);
     }
@@ -280,10 +274,9 @@ Usage Parser::help_command() const {
 
 std::variant<Invocation, Usage> Parser::parse() {
     std::vector<std::string> reversed(arguments_.rbegin(), arguments_.rend());
-    for (std::string& argument : reversed) {
+    for (std::string& argument : reversed)
         if (argument == "++" || (argument.starts_with('[') && argument.ends_with(']')))
             argument += literal_mark;
-    }
     try {
         app_.parse(std::move(reversed));
     } catch (const CLI::CallForHelp&) {

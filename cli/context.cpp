@@ -9,12 +9,11 @@ namespace {
 // Collapses white space. A Serf agent's errors can have several indented lines.
 std::string one_line(std::string_view text) {
     std::string line;
-    for (const char c : text) {
+    for (const char c : text)
         if (c != ' ' && c != '\n' && c != '\t')
             line += c;
         else if (!line.empty() && line.back() != ' ')
             line += ' ';
-    }
     if (line.ends_with(' '))
         line.pop_back();
     return line;

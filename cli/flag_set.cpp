@@ -40,8 +40,9 @@ std::string parse_value(const std::string& text, std::uint64_t& target) {
     target = std::strtoull(number.c_str(), &end, 0);
     const bool is_blank = number.empty() && !text.empty();
     if (end == number.c_str() + number.size() && errno == 0 && !is_blank &&
-        !number.starts_with('-'))
+        !number.starts_with('-')) {
         return {};
+    }
     const std::optional<std::uint64_t> decimal = format::parse_uint(number);  // such as 08
     if (!decimal)
         return "expected a whole number of at least 0, got '" + text + "'";
@@ -114,8 +115,9 @@ Flag& Flag::range(std::uint64_t min, std::uint64_t max) {
     return check([min, max](const std::string& text) -> std::string {
         std::uint64_t number = 0;
         if (!format::trim(text).empty() && parse_value(text, number).empty() && number >= min &&
-            number <= max)
+            number <= max) {
             return {};
+        }
         return "expected a number from " + std::to_string(min) + " to " + std::to_string(max) +
                ", got '" + text + "'";
     });

@@ -100,16 +100,15 @@ public:
     Flag& option(std::string_view name, std::string_view placeholder, T& target,
                  std::string_view help) {
         Flag& flag = flags_.emplace_back(Flag{name, placeholder, help});
-        if constexpr (std::is_same_v<T, format::TextMap>)
+        if constexpr (std::is_same_v<T, format::TextMap>) {
             flag.assign = [&target, placeholder](const std::string& text) {
                 return parse_pair(text, placeholder, target);
             };
-        else
+        } else {
             flag.assign = [&target](const std::string& text) { return parse_value(text, target); };
+        }
         flag.caution = caution_for<T>();
-        flag.is_repeatable = !std::is_same_v<T, std::string> && requires {
-            target.begin();
-        };
+        flag.is_repeatable = !std::is_same_v<T, std::string> && requires { target.begin(); };
         return flag;
     }
     template <class T>

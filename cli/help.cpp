@@ -63,10 +63,9 @@ std::string flag_term(const Flag& flag) {
 
 std::string flag_entries(const FlagSet& flags, bool arguments) {
     std::string entries;
-    for (const Flag& flag : flags.all()) {
+    for (const Flag& flag : flags.all())
         if (flag.name.empty() == arguments)
             entries += help_entry(flag_term(flag), flag.help);
-    }
     return entries;
 }
 
@@ -97,10 +96,9 @@ std::string overview(const CommandTable& table, const FlagSet& global_flags) {
         "Inspect and control a muster cluster through its local agent.\n";
     for (std::size_t topic = 0; topic < std::size(topic_titles); ++topic) {
         std::string entries;
-        for (const CommandSpec& spec : table.all()) {
+        for (const CommandSpec& spec : table.all())
             if (spec.parent().empty() && spec.topic == static_cast<Topic>(topic))
                 entries += help_entry(spec.name, spec.summary);
-        }
         text += help_section(topic_titles[topic], entries);
     }
     text += help_section("Help", help_entry("help", help_summary));
@@ -133,10 +131,9 @@ std::string help_text(const CommandTable& table, const FlagSet& global_flags,
     if (spec == table.all().end())
         return overview(table, global_flags);
     std::string subcommands;
-    for (const CommandSpec& each : table.all()) {
+    for (const CommandSpec& each : table.all())
         if (each.parent() == command)
             subcommands += help_entry(each.word(), each.summary);
-    }
     FlagSet flags;
     const std::unique_ptr<Command> instance = spec->make != nullptr ? spec->make() : nullptr;
     std::string text = "Usage: ";

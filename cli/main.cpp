@@ -27,9 +27,10 @@ public:
         char buffer[4096];
         for (std::size_t size = 0; (size = std::fread(buffer, 1, sizeof buffer, stdin)) > 0;) {
             text.append(buffer, size);
-            if (text.size() > limit)
+            if (text.size() > limit) {
                 return muster::Error{"standard input has more than " + std::to_string(limit) +
                                      " bytes"};
+            }
         }
         if (std::ferror(stdin) != 0)
             return muster::Error{"cannot read standard input"};

@@ -57,16 +57,16 @@ std::string parse_status_filter(const std::string& text, std::string& regex) {
     }
     // Inside a group or a class, a word between two separators may be only a part of a status.
     const bool is_flat = text.find_first_of("([") == std::string::npos;
-    for (const std::string& word : words) {
+    for (const std::string& word : words)
         if (is_plain_word(word) && !is_member_status(word) && is_flat)
             return unknown_status_error(word);
-    }
     // The agent reports an invalid regex. Serf's anchoring matches whatever musterd's does.
     const auto compiled = format::Regex::compile(regex, format::Regex::Matching::Anchored);
     if (compiled &&
         std::none_of(listed_statuses.begin(), listed_statuses.end(),
-                     [&](std::string_view status) { return compiled->matches(status); }))
+                     [&](std::string_view status) { return compiled->matches(status); })) {
         return unknown_status_error(text);
+    }
     return {};
 }
 

@@ -21,7 +21,7 @@ public:
         sigset_t set;
         sigemptyset(&set);
         for (const int signal : {SIGTERM, SIGINT, SIGHUP}) {
-            struct sigaction now {};
+            struct sigaction now{};
             sigaction(signal, nullptr, &now);
             if (now.sa_handler != SIG_IGN)
                 sigaddset(&set, signal);

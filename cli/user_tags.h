@@ -14,10 +14,9 @@ namespace muster::cli {
 // Returns KEY=VALUE for each tag, except for those whose values only agents can interpret.
 inline std::vector<std::string> user_tag_texts(const cluster::Tags& tags) {
     std::vector<std::string> texts;
-    for (const auto& [key, value] : tags) {
+    for (const auto& [key, value] : tags)
         if (key != cluster::muster_tag_name && key != cluster::service_counter_tag_name)
             texts.push_back(format::printable(key) + "=" + tag_value_text(value));
-    }
     return texts;
 }
 

@@ -16,7 +16,7 @@ std::string parent_of(const std::string& path) {
 
 std::optional<Error> make_directory(const std::string& path, unsigned mode,
                                     const std::string& hint) {
-    struct stat found {};
+    struct stat found{};
     if (path.empty() || (stat(path.c_str(), &found) == 0 && S_ISDIR(found.st_mode)))
         return std::nullopt;
     if (std::optional<Error> error = make_directory(parent_of(path), 0755, hint))
@@ -25,8 +25,9 @@ std::optional<Error> make_directory(const std::string& path, unsigned mode,
         return std::nullopt;
     const std::error_code error(errno, std::generic_category());
     if (error == std::errc::file_exists && stat(path.c_str(), &found) == 0 &&
-        S_ISDIR(found.st_mode))
+        S_ISDIR(found.st_mode)) {
         return std::nullopt;
+    }
     return Error{"cannot create directory " + path + ": " + error.message() + " (" + hint + ")"};
 }
 

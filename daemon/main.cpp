@@ -55,8 +55,9 @@ std::optional<Error> prepare_keys(const Settings& settings, Log& log) {
     if (!settings.seeds_keyring)
         return std::nullopt;
     if (const std::optional<Error> error =
-            store::save_keyring(settings.agent.keyring_file, settings.agent.keyring))
+            store::save_keyring(settings.agent.keyring_file, settings.agent.keyring)) {
         return Error{"cannot save the keys from the systemd credential: " + error->text};
+    }
     log.info("keyring " + settings.agent.keyring_file +
              " was created from the systemd credential, and is used from now on");
     return std::nullopt;
@@ -67,8 +68,9 @@ std::optional<Error> prepare_keys(const Settings& settings, Log& log) {
 LogConfig log_config(const Settings& settings) {
     LogConfig config = settings.log;
     if (config.format == LogFormat::Text &&
-        is_journal_stream(config.fd, process_environment().variable("JOURNAL_STREAM")))
+        is_journal_stream(config.fd, process_environment().variable("JOURNAL_STREAM"))) {
         config.journal = "/run/systemd/journal/socket";
+    }
     return config;
 }
 
@@ -76,11 +78,12 @@ LogConfig log_config(const Settings& settings) {
 // restart.
 Result<ReloadedConfig> reload_config(const std::vector<std::string>& arguments,
                                      const LoadedConfig& running, Log& log) {
-    if (is_read_once(running.config_file))
+    if (is_read_once(running.config_file)) {
         return Error{
             "the configuration was read from " +
             (running.config_file == standard_input ? "standard input" : running.config_file) +
             ", and cannot be read again"};
+    }
     const LoadedConfig loaded = load(arguments, process_environment());
     if (!loaded.errors.empty()) {
         std::string all;
@@ -190,10 +193,9 @@ int dispatch(LoadedConfig loaded, const std::vector<std::string>& arguments) {
                    : exit_invalid_config;
     }
     // A running daemon logs the warnings instead.
-    for (const std::string& warning : loaded.warnings) {
+    for (const std::string& warning : loaded.warnings)
         if (loaded.action != LoadedConfig::Action::Run)
             std::fprintf(stderr, "musterd: warning: %s\n", warning.c_str());
-    }
     switch (loaded.action) {
         case LoadedConfig::Action::Help:
             std::fputs(loaded.help.c_str(), stdout);

@@ -26,9 +26,8 @@ AddressChange::Action first_action(StateAtPeer peer_state) {
 
 Duration spread_time(Duration gossip_interval, std::size_t n) {
     Duration::rep rounds = 1;
-    for (std::size_t reached = 1; reached < n; reached *= 2) {
+    for (std::size_t reached = 1; reached < n; reached *= 2)
         ++rounds;
-    }
     return gossip_interval * rounds;
 }
 
@@ -54,19 +53,16 @@ void AddressChange::note_clone() {
 }
 
 bool AddressChange::note_peer_state(TimePoint now, StateAtPeer peer_state) {
-    if (clone_) {
+    if (clone_)
         return false;
-    }
     if (phase_ == Phase::Checking) {
         peer_state_ = std::max(peer_state, peer_state_.value_or(peer_state));
         return false;
     }
-    if (!settled() || (peer_state != StateAtPeer::Alive && peer_state != StateAtPeer::Dead)) {
+    if (!settled() || (peer_state != StateAtPeer::Alive && peer_state != StateAtPeer::Dead))
         return false;
-    }
-    if (departed_) {
+    if (departed_)
         return true;
-    }
     // The address was announced without a leave, but this peer remembers the old one. Start over.
     peer_state_ = peer_state;
     start_check(now);
@@ -74,9 +70,8 @@ bool AddressChange::note_peer_state(TimePoint now, StateAtPeer peer_state) {
 }
 
 void AddressChange::note_sent(TimePoint now, Duration spread) {
-    if (phase_ == Phase::Reviving || phase_ == Phase::Departing || phase_ == Phase::Arriving) {
+    if (phase_ == Phase::Reviving || phase_ == Phase::Departing || phase_ == Phase::Arriving)
         due_ = std::min(due_, now + spread);
-    }
 }
 
 AddressChange::Action AddressChange::next(TimePoint now, bool alone) {
@@ -89,20 +84,17 @@ AddressChange::Action AddressChange::next(TimePoint now, bool alone) {
         case Phase::Departing:
             break;
         case Phase::Arriving:
-            if (now < due_) {
+            if (now < due_)
                 return Action::None;
-            }
             stop();
             return Action::Repeat;
     }
     // The ack may arrive late. Updates that were sent cannot be undone, but skip the remaining
     // ones.
-    if (clone_) {
+    if (clone_)
         return arrive(now);
-    }
-    if (now < due_) {
+    if (now < due_)
         return Action::None;
-    }
     return phase_ == Phase::Reviving ? begin(now, Phase::Departing, Action::Depart) : arrive(now);
 }
 
@@ -112,9 +104,8 @@ AddressChange::Action AddressChange::continue_check(TimePoint now, bool alone) {
         due_ = now + (pings_sent_ < clone_check_pings ? timing_.spacing : timing_.spacing * 2);
         return Action::PingOldAddress;
     }
-    if (pings_sent_ < clone_check_pings || (now < due_ && due_ != peer_deadline_)) {
+    if (pings_sent_ < clone_check_pings || (now < due_ && due_ != peer_deadline_))
         return Action::None;
-    }
     if (!peer_state_ && alone && now < peer_deadline_) {
         // Wait for a peer, whose table will show our state.
         due_ = peer_deadline_;
@@ -141,9 +132,8 @@ AddressChange::Action AddressChange::begin(TimePoint now, Phase phase, Action ac
 AddressChange::Action AddressChange::arrive(TimePoint now) {
     peer_state_.reset();
     announced_ = true;
-    if (departed_ && !clone_) {
+    if (departed_ && !clone_)
         return begin(now, Phase::Arriving, Action::Arrive);
-    }
     stop();
     return Action::Arrive;
 }

@@ -28,26 +28,23 @@ void AddressChangeRetries::add(TimePoint now, BytesView peer, StateAtPeer peer_s
 std::optional<AddressChangeRetries::Step> AddressChangeRetries::next(TimePoint now) {
     const auto due = std::find_if(retries_.begin(), retries_.end(),
                                   [&](const Retry& retry) { return retry.due <= now; });
-    if (due == retries_.end()) {
+    if (due == retries_.end())
         return std::nullopt;
-    }
     Step step{due->peer, due->action, due->incarnation};
     due->due = now + spacing_;
-    if (due->action == AddressChange::Action::Revive) {
+    if (due->action == AddressChange::Action::Revive)
         due->action = AddressChange::Action::Depart;
-    } else if (due->action == AddressChange::Action::Depart) {
+    else if (due->action == AddressChange::Action::Depart)
         due->action = AddressChange::Action::Arrive;
-    } else {
+    else
         retries_.erase(due);
-    }
     return step;
 }
 
 TimePoint AddressChangeRetries::next_deadline() const {
     TimePoint next = never;
-    for (const Retry& retry : retries_) {
+    for (const Retry& retry : retries_)
         next = std::min(next, retry.due);
-    }
     return next;
 }
 

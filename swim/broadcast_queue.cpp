@@ -18,12 +18,10 @@ constexpr std::size_t max_idle_buckets = 256;
 }  // namespace
 
 bool BroadcastQueue::Rank::operator()(const Item& a, const Item& b) const {
-    if (a.transmits != b.transmits) {
+    if (a.transmits != b.transmits)
         return a.transmits < b.transmits;
-    }
-    if (a.message_size != b.message_size) {
+    if (a.message_size != b.message_size)
         return a.message_size > b.message_size;
-    }
     return a.number > b.number;
 }
 
@@ -39,9 +37,8 @@ void BroadcastQueue::push(BytesView subject, BytesView message, std::uint64_t ti
                           std::vector<std::uint64_t>& finished) {
     MUSTER_ASSERT(!message.empty() && taken_.empty());
     drop(subject, finished);
-    if (by_rank_.size() >= capacity_) {
+    if (by_rank_.size() >= capacity_)
         finish(std::prev(by_rank_.end()), finished);
-    }
     Item item;
     item.bytes.reserve(message.size() + subject.size());
     item.bytes.append(message).append(subject);
@@ -49,18 +46,16 @@ void BroadcastQueue::push(BytesView subject, BytesView message, std::uint64_t ti
     item.ticket = ticket;
     item.number = next_number_++;
     const auto inserted = by_rank_.insert(std::move(item)).first;
-    if (!subject.empty()) {
+    if (!subject.empty())
         by_subject_.insert(inserted);
-    }
     bytes_ += message.size();
     ++new_items_;
 }
 
 void BroadcastQueue::drop(BytesView subject, std::vector<std::uint64_t>& finished) {
     // Items without a subject are not indexed, so an empty subject matches nothing.
-    if (const auto old = by_subject_.find(subject); old != by_subject_.end()) {
+    if (const auto old = by_subject_.find(subject); old != by_subject_.end())
         finish(*old, finished);
-    }
 }
 
 std::size_t BroadcastQueue::take(std::size_t budget, std::size_t overhead, unsigned limit,
@@ -105,9 +100,8 @@ bool BroadcastQueue::prefers_other_recipient(const Item& item, Recipient recipie
 void BroadcastQueue::add_recipient(Item& item, std::uint32_t id) {
     const std::size_t count = std::min<std::size_t>(item.next_recipient, item.recipients.size());
     const auto end = item.recipients.begin() + static_cast<std::ptrdiff_t>(count);
-    if (id != 0 && std::find(item.recipients.begin(), end, id) == end) {
+    if (id != 0 && std::find(item.recipients.begin(), end, id) == end)
         item.recipients[item.next_recipient++ % item.recipients.size()] = id;
-    }
 }
 
 void BroadcastQueue::commit(unsigned limit, std::vector<std::uint64_t>& finished) {
@@ -121,9 +115,8 @@ void BroadcastQueue::commit(unsigned limit, std::vector<std::uint64_t>& finished
         Item& item = node.value();
         item.taken = false;
         ++item.transmits;
-        if (last_round_ == Round::Extra) {
+        if (last_round_ == Round::Extra)
             ++item.extra_transmits;
-        }
         add_recipient(item, last_recipient_);
         by_rank_.insert(std::move(node));
     }
@@ -132,9 +125,8 @@ void BroadcastQueue::commit(unsigned limit, std::vector<std::uint64_t>& finished
 
 std::uint64_t BroadcastQueue::backlog() const {
     std::uint64_t oldest = next_number_;
-    for (const Item& item : by_rank_) {
+    for (const Item& item : by_rank_)
         oldest = std::min(oldest, item.number);
-    }
     return next_number_ - oldest;
 }
 
@@ -144,20 +136,16 @@ void BroadcastQueue::end_extra_round() {
 }
 
 void BroadcastQueue::finish(Items::iterator item, std::vector<std::uint64_t>& finished) {
-    if (item->ticket != 0) {
+    if (item->ticket != 0)
         finished.push_back(item->ticket);
-    }
-    if (!item->subject().empty()) {
+    if (!item->subject().empty())
         by_subject_.erase(item->subject());
-    }
     bytes_ -= item->message_size;
-    if (is_new(*item)) {
+    if (is_new(*item))
         --new_items_;
-    }
     by_rank_.erase(item);
-    if (by_rank_.empty() && by_subject_.bucket_count() > max_idle_buckets) {
+    if (by_rank_.empty() && by_subject_.bucket_count() > max_idle_buckets)
         by_subject_ = Index();
-    }
 }
 
 void BroadcastQueue::check() const {

@@ -9,9 +9,8 @@ namespace muster::swim {
 
 unsigned retransmit_limit(unsigned retransmit_mult, std::size_t n) {
     unsigned scale = 0;  // ceil(log10(n + 1)) is the number of n's digits
-    for (; n > 0; n /= 10) {
+    for (; n > 0; n /= 10)
         ++scale;
-    }
     return retransmit_mult * scale;
 }
 
@@ -34,9 +33,8 @@ Duration suspicion_lifetime(unsigned c, unsigned k, Duration min, Duration max) 
 
 Duration push_pull_scale(Duration interval, std::size_t n) {
     constexpr std::size_t threshold = 32;
-    if (n <= threshold) {
+    if (n <= threshold)
         return interval;
-    }
     const double multiplier =
         std::ceil(std::log2(static_cast<double>(n)) - std::log2(static_cast<double>(threshold))) +
         1;

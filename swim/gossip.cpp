@@ -28,9 +28,8 @@ void Gossip::start(TimePoint now) {
 }
 
 TimePoint Gossip::next_phase(TimePoint after) const {
-    if (after < phase_) {
+    if (after < phase_)
         return phase_;
-    }
     return phase_ + ((after - phase_) / config_.gossip_interval + 1) * config_.gossip_interval;
 }
 
@@ -40,13 +39,11 @@ void Gossip::update_timers(TimePoint now) {
         next_extra_ = never;
         return;
     }
-    if (next_tick_ == never) {
+    if (next_tick_ == never)
         next_tick_ = next_phase(now);
-    }
     if (config_.broadcast_at_once && next_extra_ == never && sender_.has_new_items()) {
-        if (now - last_extra_ > config_.gossip_interval) {
+        if (now - last_extra_ > config_.gossip_interval)
             spacing_ = first_spacing;
-        }
         next_extra_ = std::max(now + extra_delay, last_extra_ + spacing_);
     }
 }
@@ -77,9 +74,8 @@ void Gossip::tick(TimePoint now, Output& out) {
 // 2,000, with 5 to 50 members).
 void Gossip::round(TimePoint now, BroadcastQueue::Round round, Output& out) {
     const auto is_recipient = [&](const Member& member) {
-        if (member.name == config_.name) {
+        if (member.name == config_.name)
             return false;
-        }
         return member.is_live() ||
                (round == BroadcastQueue::Round::Regular && member.state == State::Dead &&
                 now - member.state_change <= config_.gossip_to_the_dead_time);
@@ -104,9 +100,8 @@ void Gossip::round(TimePoint now, BroadcastQueue::Round round, Output& out) {
         ++cursor_;
     }
     // Every item is waiting for a recipient that does not exist. Resend so that the queues drain.
-    if (round == BroadcastQueue::Round::Regular && sent == 0 && last_recipient != nullptr) {
+    if (round == BroadcastQueue::Round::Regular && sent == 0 && last_recipient != nullptr)
         sender_.gossip_again(last_recipient->endpoint, last_recipient->understands_crc(), out);
-    }
 }
 
 TimePoint Gossip::next_deadline() const {

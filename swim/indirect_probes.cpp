@@ -24,9 +24,8 @@ Duration nack_delay(const Config& config) {
 }  // namespace
 
 Endpoint reply_address(const Source& source, const Endpoint& from) {
-    if (source.port == 0) {
+    if (source.port == 0)
         return from;
-    }
     return Endpoint::from_bytes(source.ip, source.port).value_or(from);
 }
 
@@ -54,9 +53,8 @@ void IndirectProbes::answer_suspicion(TimePoint now, const Endpoint& requester, 
 }
 
 void IndirectProbes::start(Relay relay, BytesView name, const Endpoint& target, Output& out) {
-    if (relays_.size() >= max_relays) {
+    if (relays_.size() >= max_relays)
         return;
-    }
     const Endpoint& self = membership_.local_endpoint();
     message_.clear();
     encode(Ping{relay.sequence, name, {self.ip(), self.port(), config_.name}}, message_);
@@ -71,9 +69,8 @@ bool IndirectProbes::ack(TimePoint now, const Ack& ack, Output& out) {
     const auto relay = std::find_if(relays_.begin(), relays_.end(), [&](const Relay& candidate) {
         return candidate.sequence == ack.sequence;
     });
-    if (relay == relays_.end()) {
+    if (relay == relays_.end())
         return false;
-    }
     if (relay->requester_sequence && now <= relay->expires) {
         message_.clear();
         encode(Ack{*relay->requester_sequence, {}}, message_);
@@ -103,9 +100,8 @@ void IndirectProbes::tick(TimePoint now, Output& out) {
 
 TimePoint IndirectProbes::next_deadline() const {
     TimePoint next = never;
-    for (const Relay& relay : relays_) {
+    for (const Relay& relay : relays_)
         next = std::min(next, relay.nack ? relay.nack_at : relay.expires);
-    }
     return next;
 }
 

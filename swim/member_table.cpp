@@ -24,9 +24,8 @@ const Member* MemberTable::find_by_address(const Endpoint& peer, BytesView self)
     Neighbours live;
     Neighbours gone;
     for (const auto& member : order_) {
-        if (!member->endpoint.same_host(peer)) {
+        if (!member->endpoint.same_host(peer))
             continue;
-        }
         if (member->endpoint.plain() == plain) {
             exact = exact == nullptr || member->is_live() ? member.get() : exact;
         } else if (member->name != self) {
@@ -35,9 +34,8 @@ const Member* MemberTable::find_by_address(const Endpoint& peer, BytesView self)
             ++neighbours.count;
         }
     }
-    if (exact != nullptr) {
+    if (exact != nullptr)
         return exact;
-    }
     const Neighbours& neighbours = live.count > 0 ? live : gone;
     return neighbours.count == 1 ? neighbours.last : nullptr;
 }
@@ -78,9 +76,8 @@ void MemberTable::set_state(Member& member, State state, TimePoint now) {
 std::vector<Bytes> MemberTable::reap(TimePoint before, BytesView self) {
     std::vector<Bytes> names;
     std::erase_if(order_, [&](const std::unique_ptr<Member>& member) {
-        if (member->is_live() || member->state_change >= before || member->name == self) {
+        if (member->is_live() || member->state_change >= before || member->name == self)
             return false;
-        }
         by_name_.erase(member->name);
         last_changed_ = last_changed_ == member.get() ? nullptr : last_changed_;
         names.push_back(std::move(member->name));
@@ -98,30 +95,26 @@ void MemberTable::Earliest::add(const Member& member) {
     };
     const Suspicion& suspicion = *member.suspicion;
     lower(deadlines.expiry, owners[0], suspicion.deadline());
-    if (suspicion.is_local) {
+    if (suspicion.is_local)
         lower(deadlines.notify_local, owners[1], suspicion.notify_at);
-    } else {
+    else
         lower(deadlines.notify_remote, owners[2], suspicion.notify_at);
-    }
 }
 
 MemberTable::Earliest MemberTable::find_earliest() const {
     Earliest earliest;
-    for (const Member* const member : suspects_) {
+    for (const Member* const member : suspects_)
         earliest.add(*member);
-    }
     return earliest;
 }
 
 void MemberTable::update_deadlines(const Member& member) {
-    if (!earliest_) {
+    if (!earliest_)
         return;
-    }
-    if (std::count(earliest_->owners.begin(), earliest_->owners.end(), &member) > 0) {
+    if (std::count(earliest_->owners.begin(), earliest_->owners.end(), &member) > 0)
         earliest_.reset();
-    } else if (member.suspicion) {
+    else if (member.suspicion)
         earliest_->add(member);
-    }
 }
 
 void MemberTable::check() const {

@@ -143,23 +143,19 @@ void MemberTable::choose(std::size_t k, Random& random, Predicate accept,
     };
     for (std::size_t tries = 0; tries < 3 * k && n >= 3 * k && out.size() < k; ++tries) {
         Member* member = order_[static_cast<std::size_t>(random.below(n))].get();
-        if (accept(*member) && !taken(member)) {
+        if (accept(*member) && !taken(member))
             out.push_back(member);
-        }
     }
-    if (out.size() >= k) {
+    if (out.size() >= k)
         return;
-    }
     draw_.resize(n);
-    for (std::size_t i = 0; i < n; ++i) {
+    for (std::size_t i = 0; i < n; ++i)
         draw_[i] = i;
-    }
     for (std::size_t i = 0; i < n && out.size() < k; ++i) {
         std::swap(draw_[i], draw_[i + static_cast<std::size_t>(random.below(n - i))]);
         Member* member = order_[draw_[i]].get();
-        if (accept(*member) && !taken(member)) {
+        if (accept(*member) && !taken(member))
             out.push_back(member);
-        }
     }
 }
 

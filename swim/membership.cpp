@@ -21,9 +21,8 @@ bool acceptable_versions(BytesView vsn) {
 }
 
 Cause cause_of_alive(Origin origin, const Member& member) {
-    if (origin.kind == Origin::Kind::PushPull) {
+    if (origin.kind == Origin::Kind::PushPull)
         return {CauseKind::PushPull, Bytes(origin.peer), {}};
-    }
     const bool was_suspected = member.state == State::Suspect || member.state == State::Dead;
     return {
         was_suspected && member.incarnation > 0 ? CauseKind::Refuted : CauseKind::Alive, {}, {}};
@@ -41,9 +40,8 @@ Cause cause_of_suspect(Origin origin, BytesView from) {
 }
 
 Cause cause_of_dead(Origin origin, const Dead& dead, const Member& member) {
-    if (dead.from == dead.node) {
+    if (dead.from == dead.node)
         return {CauseKind::Left, {}, {}};
-    }
     if (origin.kind == Origin::Kind::Timeout && member.suspicion &&
         !member.suspicion->verdict_from()) {
         const auto& reporters = member.suspicion->reporters();
@@ -91,13 +89,11 @@ void Membership::announce(TimePoint now, const Endpoint& endpoint, BytesView met
     self_->meta = meta;
     self_->versions = config_.versions;
     self_->incarnation = next_incarnation();
-    if (!first && before_endpoint != endpoint) {
+    if (!first && before_endpoint != endpoint)
         moved_at_incarnation_ = incarnation_;
-    }
     const State before = self_->state;
-    if (before != State::Alive) {
+    if (before != State::Alive)
         table_.set_state(*self_, State::Alive, now);
-    }
     broadcast_alive(*self_, ticket, out);
     const auto kind = first ? WireEvent::Kind::Join : WireEvent::Kind::Update;
     const auto cause = first ? CauseKind::Alive : CauseKind::Updated;
@@ -114,9 +110,8 @@ void Membership::leave(TimePoint now, std::uint64_t ticket, Output& out) {
 }
 
 void Membership::mark_all_unverified() {
-    for (const auto& member : table_.entries()) {
+    for (const auto& member : table_.entries())
         member->unverified = member.get() != self_;
-    }
 }
 
 void Membership::alive(TimePoint now, const Alive& alive, Origin origin, Output& out) {
@@ -125,19 +120,16 @@ void Membership::alive(TimePoint now, const Alive& alive, Origin origin, Output&
         return;
     }
     const bool about_self = alive.node == config_.name;
-    if ((about_self && leaving_) || alive.node.empty() || !acceptable_versions(alive.vsn)) {
+    if ((about_self && leaving_) || alive.node.empty() || !acceptable_versions(alive.vsn))
         return;
-    }
     const std::uint16_t port = alive.port != 0 ? alive.port : config_.bind_port;
     const auto endpoint = Endpoint::from_bytes(alive.ip, port);
-    if (!endpoint) {
+    if (!endpoint)
         return;
-    }
     Member* member = table_.find(alive.node);
     if (member == nullptr) {
-        if (table_.size() >= config_.max_members || alive.incarnation == 0) {
+        if (table_.size() >= config_.max_members || alive.incarnation == 0)
             return;
-        }
         member = &table_.insert(alive.node, *endpoint, random_);
         update_population();
     }
@@ -202,9 +194,8 @@ void Membership::send_dead_to(const Member& member, Output& out) {
 // A member that has left may change its address. A dead member may do so only after
 // dead_node_reclaim_time, which is disabled by default (section 7.2 step 4).
 bool Membership::may_move(const Member& member, TimePoint now) const {
-    if (member.state == State::Left) {
+    if (member.state == State::Left)
         return true;
-    }
     return member.state == State::Dead && config_.dead_node_reclaim_time > Duration::zero() &&
            now - member.state_change > config_.dead_node_reclaim_time;
 }
@@ -221,9 +212,8 @@ void Membership::apply_alive(TimePoint now, Member& member, const Alive& alive,
     member.meta = alive.meta;
     member.versions = Versions::from_bytes(alive.vsn);
     member.incarnation = alive.incarnation;
-    if (before != State::Alive) {
+    if (before != State::Alive)
         table_.set_state(member, State::Alive, now);
-    }
     broadcast_alive(member, 0, out);
     const auto emit = [&](WireEvent::Kind kind, Cause event_cause) {
         out.events.push_back({kind,
@@ -238,15 +228,12 @@ void Membership::apply_alive(TimePoint now, Member& member, const Alive& alive,
         emit(WireEvent::Kind::Join, std::move(cause));
         return;
     }
-    if (before == State::Suspect) {
+    if (before == State::Suspect)
         emit(WireEvent::Kind::Cleared, cause);
-    }
-    if (changed) {
+    if (changed)
         emit(WireEvent::Kind::Update, {CauseKind::Updated, {}, {}});
-    }
-    if (!changed && before == State::Alive) {
+    if (!changed && before == State::Alive)
         emit(WireEvent::Kind::Refreshed, cause);
-    }
 }
 
 void Membership::suspect(TimePoint now, const Suspect& suspect, Origin origin, Output& out) {
@@ -255,9 +242,8 @@ void Membership::suspect(TimePoint now, const Suspect& suspect, Origin origin, O
         return;
     }
     Member* member = table_.find(suspect.node);
-    if (member == nullptr) {
+    if (member == nullptr)
         return;
-    }
     if (member == self_) {
         if (judge_about_self({member->state, member->incarnation}, UpdateKind::Suspect,
                              suspect.incarnation,
@@ -270,9 +256,8 @@ void Membership::suspect(TimePoint now, const Suspect& suspect, Origin origin, O
     }
     const Verdict verdict =
         judge({member->state, member->incarnation}, UpdateKind::Suspect, suspect.incarnation);
-    if (verdict == Verdict::Ignore) {
+    if (verdict == Verdict::Ignore)
         return;
-    }
     const auto rebroadcast = [&] {
         message_.clear();
         encode(suspect, message_);
@@ -303,9 +288,8 @@ void Membership::start_suspicion(TimePoint now, Member& member, const Suspect& s
         Suspicion::Limits{enough && config_.confirm_suspicions ? expected : 0, min,
                           min * static_cast<Duration::rep>(config_.suspicion_max_timeout_mult)},
         suspect.from);
-    if (config_.accuse_first) {
+    if (config_.accuse_first)
         member.suspicion->notify_at = now + hearsay_delay(config_, min);
-    }
     table_.update_deadlines(member);
     out.events.push_back({WireEvent::Kind::Suspect,
                           member.name,
@@ -320,9 +304,8 @@ void Membership::start_suspicion(TimePoint now, Member& member, const Suspect& s
 // suspicion in which to refute it (docs/internals/detection.md, S21). Returns true if the verdict
 // must wait for that. After a crash it rarely does, because the suspicion arrived seconds earlier.
 bool Membership::verify_verdict(TimePoint now, Member& member, const Dead& dead, Output& out) {
-    if (member.state == State::Alive) {
+    if (member.state == State::Alive)
         start_suspicion(now, member, {dead.incarnation, dead.node, dead.from}, {}, out);
-    }
     Suspicion& suspicion = *member.suspicion;
     // A refutation takes one round trip, however rarely this node probes.
     constexpr Duration max_wait = std::chrono::seconds(1);
@@ -341,9 +324,8 @@ void Membership::dead(TimePoint now, const Dead& dead, Origin origin, Output& ou
         return;
     }
     Member* member = table_.find(dead.node);
-    if (member == nullptr) {
+    if (member == nullptr)
         return;
-    }
     if (member == self_) {
         if (judge_about_self({member->state, member->incarnation}, UpdateKind::Dead,
                              dead.incarnation,
@@ -375,9 +357,8 @@ void Membership::dead(TimePoint now, const Dead& dead, Origin origin, Output& ou
     declare_dead(now, *member, dead, std::move(cause), out);
     // A peer's table may contain the leave of a previous run that all other members have reaped.
     // Left members receive no gossip, so notify the member directly to let it refute.
-    if (origin.kind == Origin::Kind::PushPull && config_.correct_stale) {
+    if (origin.kind == Origin::Kind::PushPull && config_.correct_stale)
         send_dead_to(*member, out);
-    }
 }
 
 void Membership::declare_dead(TimePoint now, Member& member, const Dead& dead, Cause cause,
@@ -408,9 +389,8 @@ void Membership::refute(std::uint32_t reported_incarnation, Output& out) {
     self().incarnation = next_incarnation();
     ++refutations_;
     awareness_.apply(1);
-    if (!silent_) {
+    if (!silent_)
         broadcast_alive(self(), 0, out);
-    }
     out.events.push_back({WireEvent::Kind::Refreshed,
                           config_.name,
                           State::Alive,
@@ -507,12 +487,10 @@ struct VersionRange {
                    std::string(name) + " is outside the range that all members support: [" +
                    std::to_string(min) + ", " + std::to_string(max) + "]";
         };
-        if (versions.protocol_current < protocol_min || versions.protocol_current > protocol_max) {
+        if (versions.protocol_current < protocol_min || versions.protocol_current > protocol_max)
             return outside("protocol", versions.protocol_current, protocol_min, protocol_max);
-        }
-        if (versions.delegate_current < delegate_min || versions.delegate_current > delegate_max) {
+        if (versions.delegate_current < delegate_min || versions.delegate_current > delegate_max)
             return outside("Serf protocol", versions.delegate_current, delegate_min, delegate_max);
-        }
         return std::nullopt;
     }
 };
@@ -526,26 +504,18 @@ Versions versions_or_zero(BytesView vsn) {
 
 std::optional<std::string> Membership::incompatible(const PushPullMessage& remote) const {
     VersionRange range;
-    for (const NodeState& node : remote.nodes) {
-        if (node.state == static_cast<std::int64_t>(State::Alive) && node.vsn.size() >= 5) {
+    for (const NodeState& node : remote.nodes)
+        if (node.state == static_cast<std::int64_t>(State::Alive) && node.vsn.size() >= 5)
             range.narrow(Versions::from_bytes(node.vsn));
-        }
-    }
-    for (const auto& member : table_.entries()) {
-        if (member->state == State::Alive) {
+    for (const auto& member : table_.entries())
+        if (member->state == State::Alive)
             range.narrow(member->versions);
-        }
-    }
-    for (const NodeState& node : remote.nodes) {
-        if (auto error = range.check(node.name, versions_or_zero(node.vsn))) {
+    for (const NodeState& node : remote.nodes)
+        if (auto error = range.check(node.name, versions_or_zero(node.vsn)))
             return error;
-        }
-    }
-    for (const auto& member : table_.entries()) {
-        if (auto error = range.check(member->name, member->versions)) {
+    for (const auto& member : table_.entries())
+        if (auto error = range.check(member->name, member->versions))
             return error;
-        }
-    }
     return std::nullopt;
 }
 
@@ -573,9 +543,8 @@ void Membership::merge(TimePoint now, std::span<const NodeState> nodes, BytesVie
             // A member that the peer records as dead only becomes suspect here.
             case static_cast<std::int64_t>(State::Suspect):
             case static_cast<std::int64_t>(State::Dead):
-                if (report_as_self || !suspected(node.name)) {
+                if (report_as_self || !suspected(node.name))
                     suspect(now, {node.incarnation, node.name, reporter}, origin, out);
-                }
                 break;
             default:
                 break;
@@ -626,9 +595,8 @@ void Membership::revive(TimePoint now, std::uint64_t ticket, Output& out) {
     silent_ = false;
     self().endpoint = *old_endpoint_;
     self().incarnation = next_incarnation();
-    if (self().state != State::Alive) {
+    if (self().state != State::Alive)
         table_.set_state(self(), State::Alive, now);
-    }
     broadcast_alive(self(), ticket, out);
 }
 
@@ -663,9 +631,8 @@ void Membership::send_final_leave(Output& out) {
 }
 
 void Membership::send_to_each(std::size_t max_live, Output& out) {
-    if (table_.live() > max_live) {
+    if (table_.live() > max_live)
         return;
-    }
     const BytesView parts[] = {message_};
     for (const auto& member : table_.entries()) {
         if (member->is_live() && member.get() != self_) {
@@ -694,9 +661,8 @@ void Membership::read_own_entry(const PushPullMessage& remote, BytesView peer) {
     const auto endpoint =
         entry == remote.nodes.end() ? std::nullopt : Endpoint::from_bytes(entry->ip, entry->port);
     if (!old_endpoint_) {
-        if (endpoint && entry->state != static_cast<std::int64_t>(State::Left)) {
+        if (endpoint && entry->state != static_cast<std::int64_t>(State::Left))
             adopt_address_form(*endpoint);
-        }
         return;
     }
     if (entry == remote.nodes.end()) {
@@ -722,19 +688,16 @@ void Membership::read_own_entry(const PushPullMessage& remote, BytesView peer) {
 // this is such a peer.
 bool Membership::note_stale_reporter(StateAtPeer state, std::uint32_t reported_incarnation,
                                      BytesView reporter) {
-    if (!old_endpoint_ || reported_incarnation >= moved_at_incarnation_ ||
-        reporter == config_.name) {
+    if (!old_endpoint_ || reported_incarnation >= moved_at_incarnation_ || reporter == config_.name)
         return false;
-    }
     peer_report_ = PeerReport{state, reported_incarnation, Bytes(reporter)};
     return true;
 }
 
 void Membership::send_retry(TimePoint now, const AddressChangeRetries::Step& step, Output& out) {
     const Member* peer = table_.find(step.peer);
-    if (peer == nullptr || !peer->is_live() || leaving_ || !old_endpoint_) {
+    if (peer == nullptr || !peer->is_live() || leaving_ || !old_endpoint_)
         return;
-    }
     // The peer will rebroadcast this update, so it must be stale for all other members.
     if (self().incarnation <= step.incarnation) {
         incarnation_ = std::max(incarnation_, step.incarnation);

@@ -25,9 +25,8 @@ MtuCheck::MtuCheck(const Config& config, Sender& sender, SequenceNumbers& sequen
     : config_(config), sender_(sender), sequences_(sequences), random_(xxh3_64(config.name)) {}
 
 void MtuCheck::note_repair(TimePoint now, const Member& peer, const Endpoint& self, Output& out) {
-    if (repairs_.size() == repairs_before_check) {
+    if (repairs_.size() == repairs_before_check)
         repairs_.erase(repairs_.begin());
-    }
     repairs_.push_back(now);
     if (repairs_.size() < repairs_before_check || now - repairs_.front() > repair_count_window ||
         (checked_ && now - *checked_ < min_check_spacing) ||

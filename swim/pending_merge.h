@@ -26,10 +26,9 @@ public:
         static constexpr std::array fields = {&NodeState::name, &NodeState::ip, &NodeState::meta,
                                               &NodeState::vsn};
         std::size_t size = 0;
-        for (const NodeState& node : nodes_) {
+        for (const NodeState& node : nodes_)
             for (const auto field : fields)
                 size += (node.*field).size();
-        }
         bytes_.reserve(size);  // keeps the views into bytes_ valid
         for (NodeState& node : nodes_) {
             for (const auto field : fields) {

@@ -16,17 +16,15 @@ bool is_irrefutable(KnownState known, UpdateKind kind, std::uint32_t incarnation
 }  // namespace
 
 Verdict judge(KnownState known, UpdateKind kind, std::uint32_t incarnation) {
-    if (is_irrefutable(known, kind, incarnation)) {
+    if (is_irrefutable(known, kind, incarnation))
         return Verdict::Ignore;
-    }
     const bool gone = known.state == State::Dead || known.state == State::Left;
     switch (kind) {
         case UpdateKind::Alive:
             return incarnation > known.incarnation ? Verdict::Apply : Verdict::Ignore;
         case UpdateKind::Suspect:
-            if (incarnation < known.incarnation || gone) {
+            if (incarnation < known.incarnation || gone)
                 return Verdict::Ignore;
-            }
             return known.state == State::Suspect ? Verdict::Confirm : Verdict::Apply;
         case UpdateKind::Dead:
             return incarnation < known.incarnation || gone ? Verdict::Ignore : Verdict::Apply;
@@ -36,22 +34,19 @@ Verdict judge(KnownState known, UpdateKind kind, std::uint32_t incarnation) {
 
 Verdict judge_about_self(KnownState known, UpdateKind kind, std::uint32_t incarnation, bool same,
                          bool leaving) {
-    if (incarnation < known.incarnation || is_irrefutable(known, kind, incarnation)) {
+    if (incarnation < known.incarnation || is_irrefutable(known, kind, incarnation))
         return Verdict::Ignore;
-    }
     switch (kind) {
         case UpdateKind::Alive:
-            if (leaving || (same && incarnation == known.incarnation)) {
+            if (leaving || (same && incarnation == known.incarnation))
                 return Verdict::Ignore;
-            }
             return Verdict::Refute;
         case UpdateKind::Suspect:
             // After a leave our own entry is not alive, and such an entry cannot be suspected.
             return known.state == State::Alive ? Verdict::Refute : Verdict::Ignore;
         case UpdateKind::Dead:
-            if (known.state == State::Dead || known.state == State::Left) {
+            if (known.state == State::Dead || known.state == State::Left)
                 return Verdict::Ignore;
-            }
             return leaving ? Verdict::Apply : Verdict::Refute;
     }
     return Verdict::Ignore;

@@ -25,9 +25,8 @@ std::size_t slot_distance(std::uint64_t round, std::size_t n) {
     }
     const std::uint64_t hash = xxh3_64({input.data(), input.size()});
     std::uint64_t a = 1 + (hash & 0xFFFFFFFFU) % m;
-    while (std::gcd(a, m) != 1) {
+    while (std::gcd(a, m) != 1)
         a = 1 + a % m;
-    }
     return static_cast<std::size_t>(1 + (a * (round % m) + (hash >> 32U)) % m);
 }
 
@@ -45,18 +44,15 @@ bool ProbeSchedule::rank() {
         Member* const changed = table_.last_changed();
         if (ranked_version_ + 1 == table_.live_version() && changed != nullptr) {
             const auto position = find_rank(changed->name);
-            if (changed->is_live()) {
+            if (changed->is_live())
                 ranks_.insert(position, {xxh3_64(changed->name), changed});
-            } else {
+            else
                 ranks_.erase(position);
-            }
         } else {
             ranks_.clear();
-            for (const auto& member : table_.entries()) {
-                if (member->is_live()) {
+            for (const auto& member : table_.entries())
+                if (member->is_live())
                     ranks_.push_back({xxh3_64(member->name), member.get()});
-                }
-            }
             std::sort(ranks_.begin(), ranks_.end(), [](const Rank& a, const Rank& b) {
                 return std::tie(a.hash, a.member->name) < std::tie(b.hash, b.member->name);
             });
@@ -77,9 +73,8 @@ const ProbeSchedule::Rank& ProbeSchedule::after_us(std::size_t ranks) const {
 // nearest alive member before it takes over its slots.
 std::size_t ProbeSchedule::suspects_after_us() const {
     std::size_t count = 0;
-    while (count + 1 < ranks_.size() && after_us(count + 1).member->state == State::Suspect) {
+    while (count + 1 < ranks_.size() && after_us(count + 1).member->state == State::Suspect)
         ++count;
-    }
     return count;
 }
 
@@ -93,9 +88,8 @@ std::optional<ProbeSchedule::Slot> ProbeSchedule::first_in(std::uint64_t round, 
     for (std::size_t owner = 0; owner <= owners; ++owner) {
         const std::uint64_t wall_time =
             round * interval + after_us(owner + distance).hash % interval;
-        if (wall_time > after && (!first || wall_time < first->wall_time)) {
+        if (wall_time > after && (!first || wall_time < first->wall_time))
             first = Slot{wall_time, owner};
-        }
     }
     return first;
 }
@@ -110,15 +104,13 @@ std::optional<TimePoint> ProbeSchedule::next(TimePoint now, unsigned score) {
     const auto wall = static_cast<std::uint64_t>((now.time_since_epoch() + *wall_offset_).count());
     // Continue after the last slot, or restart from now after a pause or a wall clock change. The
     // restart is stored. Otherwise, with a nonzero score, every call would postpone the next slot.
-    if (last_slot_ > wall + interval || last_slot_ + (score + 2) * interval < wall) {
+    if (last_slot_ > wall + interval || last_slot_ + (score + 2) * interval < wall)
         last_slot_ = wall;
-    }
     std::uint64_t round = last_slot_ / interval + (score > 0 ? score + 1 : 0);
     const std::size_t owners = score > 0 ? 0 : suspects_after_us();
     std::optional<Slot> slot = first_in(round, last_slot_, owners);
-    while (!slot) {
+    while (!slot)
         slot = first_in(++round, last_slot_, owners);
-    }
     next_ = *slot;
     const auto wall_time = static_cast<Duration::rep>(next_.wall_time);
     return std::max(now, TimePoint(Duration(wall_time) - *wall_offset_));
@@ -129,17 +121,15 @@ std::optional<TimePoint> ProbeSchedule::next(TimePoint now, unsigned score) {
 // clock, because the wall clock may be set back repeatedly.
 Member* ProbeSchedule::overdue(std::uint32_t now, unsigned score) {
     const std::uint64_t max_age = 2 * ranks_.size() * (score + 1);
-    if (std::uint64_t{now - scanned_} + oldest_age_ < max_age) {
+    if (std::uint64_t{now - scanned_} + oldest_age_ < max_age)
         return nullptr;
-    }
     scanned_ = now;
     oldest_age_ = 0;
     Member* first = nullptr;
     for (const Rank& rank : ranks_) {
         Member& member = *rank.member;
-        if (member.last_probed == 0) {
+        if (member.last_probed == 0)
             member.last_probed = now;  // seen for the first time
-        }
         if (is_worth_probing(member) && now - member.last_probed >= oldest_age_) {
             oldest_age_ = now - member.last_probed;
             first = &member;
@@ -165,31 +155,25 @@ Member* ProbeSchedule::scheduled() const {
         return after_us(next_.owner + slot_distance(round + later, ranks_.size())).member;
     };
     Member* const first = in(0);
-    if (first == ranks_[self_].member) {
+    if (first == ranks_[self_].member)
         return nullptr;  // the slot was taken over from a suspect, and we are its target
-    }
-    for (std::uint64_t later = 0; later < rounds_ahead; ++later) {
-        if (Member* const member = in(later); is_worth_probing(*member)) {
+    for (std::uint64_t later = 0; later < rounds_ahead; ++later)
+        if (Member* const member = in(later); is_worth_probing(*member))
             return member;
-        }
-    }
     return first;
 }
 
 Member* ProbeSchedule::target(TimePoint now, unsigned score) {
     last_slot_ = next_.wall_time;
-    if (!rank()) {
+    if (!rank())
         return nullptr;
-    }
     const auto interval =
         static_cast<std::uint32_t>(now.time_since_epoch() / config_.probe_interval);
     Member* target = overdue(interval, score);
-    if (target == nullptr) {
+    if (target == nullptr)
         target = scheduled();
-    }
-    if (target != nullptr) {
+    if (target != nullptr)
         target->last_probed = interval;
-    }
     return target;
 }
 

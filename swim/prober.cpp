@@ -28,20 +28,17 @@ Prober::Prober(const Config& config, MemberTable& table, Membership& membership,
       schedule_(config, table) {}
 
 void Prober::start(TimePoint now) {
-    if (config_.probe_interval > Duration::zero()) {
+    if (config_.probe_interval > Duration::zero())
         next_tick_ = now + random_.below(config_.probe_interval);
-    }
 }
 
 // At the end of the probe list, reaps members that have been dead or left for long, and reshuffles.
 void Prober::wrap_list(TimePoint now) {
-    if (index_ < table_.size()) {
+    if (index_ < table_.size())
         return;
-    }
     const auto reaped = table_.reap(now - config_.gossip_to_the_dead_time, config_.name);
-    if (!reaped.empty()) {
+    if (!reaped.empty())
         sender_.set_member_population(table_.size());
-    }
     table_.shuffle(random_);
     index_ = 0;
 }
@@ -52,9 +49,8 @@ Member* Prober::next_target(TimePoint now) {
     for (std::size_t visited = 0; visited < n; ++visited) {
         wrap_list(now);
         Member& candidate = *table_.entries()[index_++];
-        if (candidate.is_live() && candidate.name != config_.name) {
+        if (candidate.is_live() && candidate.name != config_.name)
             return &candidate;
-        }
     }
     return nullptr;
 }
@@ -73,9 +69,8 @@ Duration Prober::direct_timeout(const Member& target) const {
 }
 
 void Prober::begin(TimePoint now, Member* target, Output& out) {
-    if (target == nullptr) {
+    if (target == nullptr)
         return;
-    }
     ++counts_.begun;
     Probe& probe = probes_.emplace_back();
     probe.sequence = sequences_.next_sequence();
@@ -134,9 +129,8 @@ void Prober::send_indirect_pings(TimePoint now, Probe& probe, Output& out) {
         const BytesView parts[] = {message_};
         sender_.send(relay->endpoint, parts, Sender::Fill::Piggyback, /*crc=*/false, out);
     }
-    if (config_.stream_pings && probe.versions.protocol_max >= version_with_stream_ping) {
+    if (config_.stream_pings && probe.versions.protocol_max >= version_with_stream_ping)
         ping_stream(now, probe, out);
-    }
 }
 
 void Prober::ping_stream(TimePoint now, Probe& probe, Output& out) {
@@ -146,21 +140,18 @@ void Prober::ping_stream(TimePoint now, Probe& probe, Output& out) {
     open.to = probe.endpoint;
     open.deadline = probe.expires;
     open.kind = MessageType::Ping;
-    if (config_.compression) {
+    if (config_.compression)
         compress_stream(message_, open.bytes);
-    } else {
+    else
         open.bytes = message_;
-    }
     probe.stream = open.id;
     out.opens.push_back(std::move(open));
 }
 
 BytesView Prober::target_of(std::uint32_t sequence) const {
-    for (const Probe& probe : probes_) {
-        if (probe.sequence == sequence) {
+    for (const Probe& probe : probes_)
+        if (probe.sequence == sequence)
             return probe.name;
-        }
-    }
     return {};
 }
 
@@ -185,20 +176,17 @@ bool Prober::ack(TimePoint now, const Ack& ack, Output& out) {
     const auto named = std::find_if(named_.begin(), named_.end(), [&](const NamedPing& ping) {
         return ping.sequence == ack.sequence;
     });
-    if (named == named_.end()) {
+    if (named == named_.end())
         return false;
-    }
     out.pings.push_back({std::move(named->name), named->endpoint, /*answered=*/true});
     named_.erase(named);
     return true;
 }
 
 void Prober::nack(const Nack& nack) {
-    for (Probe& probe : probes_) {
-        if (nack.sequence == probe.sequence && probe.nacks < probe.expected_nacks) {
+    for (Probe& probe : probes_)
+        if (nack.sequence == probe.sequence && probe.nacks < probe.expected_nacks)
             ++probe.nacks;
-        }
-    }
 }
 
 Prober::Probes::iterator Prober::probe_of(StreamId id) {
@@ -208,9 +196,8 @@ Prober::Probes::iterator Prober::probe_of(StreamId id) {
 
 bool Prober::stream_ack(TimePoint now, StreamId id, std::uint32_t sequence, Output& out) {
     const auto probe = probe_of(id);
-    if (probe == probes_.end()) {
+    if (probe == probes_.end())
         return false;
-    }
     probe->stream.reset();
     if (sequence == probe->sequence) {
         note_ack(now, *probe, /*streamed=*/true);
@@ -221,9 +208,8 @@ bool Prober::stream_ack(TimePoint now, StreamId id, std::uint32_t sequence, Outp
 
 bool Prober::stream_failed(StreamId id) {
     const auto probe = probe_of(id);
-    if (probe == probes_.end()) {
+    if (probe == probes_.end())
         return false;
-    }
     probe->stream.reset();
     return true;
 }
@@ -284,9 +270,8 @@ void Prober::suspect(TimePoint now, Member& member, std::uint32_t incarnation, O
     const State before = member.state;
     membership_.suspect(now, {incarnation, member.name, config_.name}, {Origin::Kind::OwnProbe, {}},
                         out);
-    if (!config_.accuse_first || before != State::Alive || member.state != State::Suspect) {
+    if (!config_.accuse_first || before != State::Alive || member.state != State::Suspect)
         return;
-    }
     // Notify the suspect first. If it is alive, its refutation overtakes the suspicion.
     notifier_.start(now, member, out);
 }
@@ -320,15 +305,13 @@ void Prober::abandon_probes(TimePoint until) {
 }
 
 void Prober::refresh_schedule(TimePoint now) {
-    if (in_slots_ && schedule_.stale()) {
+    if (in_slots_ && schedule_.stale())
         next_tick_ = schedule_.next(now, awareness_.score()).value_or(next_tick_);
-    }
 }
 
 void Prober::start_next_probe(TimePoint now, Output& out) {
-    if (table_.size() <= 1) {
+    if (table_.size() <= 1)
         awareness_.apply(-1);  // no peer is left whose ack could lower the score
-    }
     if (in_slots_) {
         next_target(now);  // keep advancing the list, so that it is still reaped and shuffled
         begin(now, schedule_.target(now, awareness_.score()), out);
@@ -349,23 +332,19 @@ void Prober::start_next_probe(TimePoint now, Output& out) {
 }
 
 void Prober::tick(TimePoint now, Output& out) {
-    for (Probe& probe : probes_) {
-        if (!probe.relayed && now >= probe.relays_at) {
+    for (Probe& probe : probes_)
+        if (!probe.relayed && now >= probe.relays_at)
             send_indirect_pings(now, probe, out);
-        }
-    }
     const auto expired = [now](const Probe& probe) { return now >= probe.expires; };
     for (auto probe = std::find_if(probes_.begin(), probes_.end(), expired); probe != probes_.end();
          probe = std::find_if(probes_.begin(), probes_.end(), expired)) {
         fail(now, probe, out);
     }
-    if (now >= next_tick_) {
+    if (now >= next_tick_)
         start_next_probe(now, out);
-    }
     std::erase_if(named_, [&](NamedPing& ping) {
-        if (now < ping.expires) {
+        if (now < ping.expires)
             return false;
-        }
         out.pings.push_back({std::move(ping.name), ping.endpoint, /*answered=*/false});
         return true;
     });
@@ -378,9 +357,8 @@ TimePoint Prober::next_deadline() const {
         next = std::min(next,
                         probe.relayed ? probe.expires : std::min(probe.relays_at, probe.expires));
     }
-    for (const NamedPing& ping : named_) {
+    for (const NamedPing& ping : named_)
         next = std::min(next, ping.expires);
-    }
     return next;
 }
 

@@ -34,9 +34,8 @@ PushPull::PushPull(const Config& config, MemberTable& table, Membership& members
       catch_up_spacing_(config.gossip_interval) {}
 
 void PushPull::start(TimePoint now) {
-    if (config_.push_pull_interval > Duration::zero()) {
+    if (config_.push_pull_interval > Duration::zero())
         next_tick_ = now + random_.below(config_.push_pull_interval);
-    }
 }
 
 void PushPull::schedule(TimePoint now) {
@@ -54,20 +53,16 @@ void PushPull::expedite(TimePoint now) {
 
 void PushPull::count_arrivals(TimePoint now) {
     const std::size_t before = std::exchange(live_, table_.live());
-    if (live_ <= before || config_.push_pull_interval <= Duration::zero()) {
+    if (live_ <= before || config_.push_pull_interval <= Duration::zero())
         return;
-    }
-    if (now - std::max(last_arrival_, last_catch_up_) > max_arrival_gap) {
+    if (now - std::max(last_arrival_, last_catch_up_) > max_arrival_gap)
         arrivals_ = 0;
-    }
-    if (now - last_arrival_ > config_.push_pull_interval) {
+    if (now - last_arrival_ > config_.push_pull_interval)
         catch_up_spacing_ = config_.gossip_interval;
-    }
     arrivals_ += live_ - before;
     last_arrival_ = now;
-    if (arrivals_ >= many_arrivals && catch_up_at_ == never) {
+    if (arrivals_ >= many_arrivals && catch_up_at_ == never)
         schedule_catch_up(now);
-    }
 }
 
 // Waits until gossip has delivered most of the joins. The jitter keeps members from all catching up
@@ -102,9 +97,8 @@ void PushPull::encode_state(bool join, Bytes& out) const {
     const auto count = std::count_if(entries.begin(), entries.end(), included);
     encode_push_pull_header(join, static_cast<std::size_t>(count), user_state.size(), message);
     for (const auto& member : entries) {
-        if (!included(member)) {
+        if (!included(member))
             continue;
-        }
         const auto vsn = member->versions.to_bytes();
         encode(NodeState{member->name, member->endpoint.ip(), member->endpoint.port(), member->meta,
                          member->incarnation, static_cast<std::int64_t>(member->state),
@@ -112,9 +106,8 @@ void PushPull::encode_state(bool join, Bytes& out) const {
                message);
     }
     message += user_state;
-    if (config_.compression) {
+    if (config_.compression)
         compress_stream(plain, out);
-    }
 }
 
 void PushPull::handle_request(TimePoint now, StreamId id, const Endpoint& from,
@@ -124,17 +117,15 @@ void PushPull::handle_request(TimePoint now, StreamId id, const Endpoint& from,
     encode_state(remote.join, reply.bytes);
     out.replies.push_back(std::move(reply));
     const std::string error = merge(now, id, remote, from, /*our_join=*/false, out);
-    if (!error.empty()) {
+    if (!error.empty())
         out.rejected_states.push_back({from, error});
-    }
 }
 
 bool PushPull::handle_reply(TimePoint now, StreamId id, const PushPullMessage& remote,
                             Output& out) {
     const auto found = running_.find(id);
-    if (found == running_.end()) {
+    if (found == running_.end())
         return false;
-    }
     const Session session = found->second;
     running_.erase(found);
     PushPullResult result{id, session.peer, {}, 0};
@@ -148,9 +139,8 @@ bool PushPull::handle_reply(TimePoint now, StreamId id, const PushPullMessage& r
             (own_name && (node.ip != own_endpoint.ip() || node.port != own_endpoint.port()));
     }
     if (session.join && result.others == 0) {
-        if (remote.nodes.empty()) {
+        if (remote.nodes.empty())
             membership_.read_own_entry(remote, {});
-        }
         result.error = name_taken ? "the agent at that address has this agent's name, " +
                                         config_.name + ": rename one of them (--node)"
                        : remote.nodes.empty()
@@ -163,35 +153,30 @@ bool PushPull::handle_reply(TimePoint now, StreamId id, const PushPullMessage& r
         result.rest_follows = pending_.size() > before;
     }
     out.push_pulls.push_back(std::move(result));
-    if (session.periodic) {
+    if (session.periodic)
         schedule(now);
-    }
     // No gossip reaches this node while the peer has its name at another address. Keep trying, so
     // that the replacement of a dead host is accepted as soon as the name is free.
-    if (name_taken && next_tick_ != never) {
+    if (name_taken && next_tick_ != never)
         next_tick_ = std::min(next_tick_, now + config_.push_pull_interval / 10);
-    }
     return true;
 }
 
 bool PushPull::failed(TimePoint now, StreamId id, const std::string& error, Output& out) {
     const auto found = running_.find(id);
-    if (found == running_.end()) {
+    if (found == running_.end())
         return false;
-    }
     out.push_pulls.push_back({id, found->second.peer, error, 0});
-    if (found->second.periodic) {
+    if (found->second.periodic)
         schedule(now);
-    }
     running_.erase(found);
     return true;
 }
 
 std::string PushPull::merge(TimePoint now, StreamId id, const PushPullMessage& remote,
                             const Endpoint& peer, bool our_join, Output& out) {
-    if (auto error = membership_.incompatible(remote)) {
+    if (auto error = membership_.incompatible(remote))
         return *error;
-    }
     const Member* const known = table_.find_by_address(peer, config_.name);
     const BytesView name = known != nullptr ? BytesView(known->name) : BytesView();
     membership_.read_own_entry(remote, name);
@@ -201,9 +186,8 @@ std::string PushPull::merge(TimePoint now, StreamId id, const PushPullMessage& r
     const std::span<const NodeState> nodes = remote.nodes;
     const std::size_t first = merge_all ? nodes.size() : std::min(merge_batch_size, nodes.size());
     merge_batch(now, nodes.first(first), name, out);
-    if (our_join) {
+    if (our_join)
         live_ = table_.live();  // existing members do not count as arrivals
-    }
     UserState user_state{Bytes(remote.user_state), remote.join, our_join, id};
     if (first < nodes.size()) {
         next_batch_ = pending_.empty() ? now : next_batch_;
@@ -230,21 +214,18 @@ void PushPull::merge_next(TimePoint now, Output& out) {
     PendingMerge& first = pending_.front();
     merge_batch(now, first.next(merge_batch_size), first.peer(), out);
     if (first.done()) {
-        if (!first.user_state().payload.empty()) {
+        if (!first.user_state().payload.empty())
             out.user_states.push_back(std::move(first.user_state()));
-        }
         pending_.pop_front();
     }
     next_batch_ = now;
 }
 
 void PushPull::tick(TimePoint now, Output& out) {
-    if (!pending_.empty()) {
+    if (!pending_.empty())
         merge_next(now, out);
-    }
-    if (now < next_tick_ && now < catch_up_at_) {
+    if (now < next_tick_ && now < catch_up_at_)
         return;
-    }
     // Any push/pull also serves as the pending catch-up.
     if (std::exchange(catch_up_at_, never) != never) {
         last_catch_up_ = now;
@@ -252,9 +233,8 @@ void PushPull::tick(TimePoint now, Output& out) {
         // Catch up again if this push/pull brings a new member, or if members are still arriving,
         // because the peer may not know them either.
         arrivals_ = many_arrivals - 1;
-        if (now - last_arrival_ < config_.gossip_interval) {
+        if (now - last_arrival_ < config_.gossip_interval)
             schedule_catch_up(now);
-        }
     }
     table_.choose(
         1, random_,

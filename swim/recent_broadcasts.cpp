@@ -18,9 +18,8 @@ constexpr std::size_t newest_in_offer = max_message_ids / 2;
 
 bool is_alive_or_leave(BytesView update) {
     const auto type = static_cast<MessageType>(octet(update.front()));
-    if (type != MessageType::Dead) {
+    if (type != MessageType::Dead)
         return type == MessageType::Alive;
-    }
     Scratch scratch;
     const Result<Message> message = decode_message(update, scratch);
     const Dead* dead = message ? std::get_if<Dead>(&*message) : nullptr;
@@ -29,9 +28,8 @@ bool is_alive_or_leave(BytesView update) {
 
 template <class Entries>
 void date_new_entries(TimePoint now, Entries& entries) {
-    for (auto entry = entries.rbegin(); entry != entries.rend() && entry->at == never; ++entry) {
+    for (auto entry = entries.rbegin(); entry != entries.rend() && entry->at == never; ++entry)
         entry->at = now;
-    }
 }
 
 }  // namespace
@@ -46,9 +44,8 @@ RecentBroadcasts::RecentBroadcasts(const Config& config)
       random_(xxh3_64(config.name)) {}
 
 void RecentBroadcasts::add_update(BytesView subject, BytesView message) {
-    if (!enabled_) {
+    if (!enabled_)
         return;
-    }
     const std::uint64_t hash = xxh3_64(subject);
     // Only the newest entry of a subject can still have its message.
     const auto earlier = std::find_if(stored_.rbegin(), stored_.rend(),
@@ -57,20 +54,17 @@ void RecentBroadcasts::add_update(BytesView subject, BytesView message) {
         stored_bytes_ -= earlier->message.size();
         Bytes().swap(earlier->message);
     }
-    if (!is_alive_or_leave(message)) {
+    if (!is_alive_or_leave(message))
         return;
-    }
-    if (merging_ && subject != config_.name) {
+    if (merging_ && subject != config_.name)
         mark_known(message_id(message));
-    } else {
+    else
         store(hash, message);
-    }
 }
 
 void RecentBroadcasts::add_user(BytesView message) {
-    if (enabled_) {
+    if (enabled_)
         store(0, message);
-    }
 }
 
 void RecentBroadcasts::store(std::uint64_t subject, BytesView message) {
@@ -78,9 +72,8 @@ void RecentBroadcasts::store(std::uint64_t subject, BytesView message) {
     mark_known(id);
     stored_.push_back({never, subject, id, Bytes(message)});
     stored_bytes_ += message.size();
-    while (stored_.size() > max_stored || stored_bytes_ > max_stored_bytes) {
+    while (stored_.size() > max_stored || stored_bytes_ > max_stored_bytes)
         drop_oldest();
-    }
 }
 
 void RecentBroadcasts::drop_oldest() {
@@ -89,9 +82,8 @@ void RecentBroadcasts::drop_oldest() {
 }
 
 void RecentBroadcasts::mark_known(MessageId id) {
-    if (known_.size() == max_known) {
+    if (known_.size() == max_known)
         known_.pop_front();
-    }
     known_.push_back({never, id});
 }
 
@@ -99,12 +91,10 @@ void RecentBroadcasts::advance(TimePoint now) {
     date_new_entries(now, stored_);
     date_new_entries(now, known_);
     // A message outlasts its last offer, so that the request for it can still be answered.
-    while (!stored_.empty() && now - stored_.front().at >= offer_until_ + config_.interval()) {
+    while (!stored_.empty() && now - stored_.front().at >= offer_until_ + config_.interval())
         drop_oldest();
-    }
-    while (!known_.empty() && now - known_.front().at >= config_.gossip_to_the_dead_time) {
+    while (!known_.empty() && now - known_.front().at >= config_.gossip_to_the_dead_time)
         known_.pop_front();
-    }
 }
 
 // A uniform sample alone would delay repair in a busy cluster, and the newest IDs alone would give
@@ -118,9 +108,8 @@ BytesView RecentBroadcasts::offer(TimePoint now) {
     std::size_t places = std::min(left, max_message_ids);
     offer_.clear();
     for (auto entry = stored_.begin(); places > 0; ++entry) {
-        if (!is_offered(*entry)) {
+        if (!is_offered(*entry))
             continue;
-        }
         if (left == places || random_.below(left - newest_in_offer) < places - newest_in_offer) {
             append_id(entry->id, offer_);
             --places;
@@ -144,9 +133,8 @@ std::optional<BytesView> RecentBroadcasts::find(MessageId id) const {
 
 void RecentBroadcasts::check() const {
     std::size_t bytes = 0;
-    for (const Stored& entry : stored_) {
+    for (const Stored& entry : stored_)
         bytes += entry.message.size();
-    }
     MUSTER_ASSERT(bytes == stored_bytes_ && bytes <= max_stored_bytes);
     MUSTER_ASSERT(stored_.size() <= max_stored && known_.size() <= max_known);
 }

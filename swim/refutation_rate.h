@@ -21,9 +21,8 @@ public:
     // intervals.
     void note(TimePoint now, Duration interval, std::uint32_t rise) {
         const auto passed = interval > Duration::zero() ? (now - noted_) / interval : 0;
-        if (passed < 1) {
+        if (passed < 1)
             return;
-        }
         const Duration::rep times = rise > passed ? 1 : rise;
         // Refutations that are reported together may be hours apart. Assume that they started at
         // the previous report and have decayed since, but always count the last one.

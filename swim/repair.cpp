@@ -36,14 +36,12 @@ void Repair::remove_known(MessageIds& ids) const {
 // ---- requesting ----
 
 void Repair::handle_offer(TimePoint now, BytesView peer, BytesView have, Path path, Output& out) {
-    if (have.empty() || !sender_.recent().enabled() || membership_.leaving()) {
+    if (have.empty() || !sender_.recent().enabled() || membership_.leaving())
         return;
-    }
     // Each unknown ID costs a scan of all known ones, so first drop the offers that cannot be used.
     const Member* member = find_live_peer(peer);
-    if (member == nullptr || (path == Path::Packet && !missing_.empty())) {
+    if (member == nullptr || (path == Path::Packet && !missing_.empty()))
         return;
-    }
     read_ids(have, ids_);
     remove_known(ids_);
     if (ids_.empty() || (path == Path::Stream && start_fallback(now, *member, ids_, out)) ||
@@ -58,9 +56,8 @@ void Repair::handle_offer(TimePoint now, BytesView peer, BytesView have, Path pa
 }
 
 void Repair::tick(TimePoint now, Output& out) {
-    if (now < next_deadline()) {
+    if (now < next_deadline())
         return;
-    }
     remove_known(missing_);
     const Member* peer = find_live_peer(peer_);
     if (peer == nullptr || missing_.empty()) {
@@ -77,9 +74,8 @@ void Repair::tick(TimePoint now, Output& out) {
 
 void Repair::send_want(const Member& peer, Output& out) {
     Bytes ids;
-    for (const MessageId id : missing_) {
+    for (const MessageId id : missing_)
         append_id(id, ids);
-    }
     Bytes message;
     encode(Want{config_.name, ids}, message);
     const BytesView parts[] = {message};
@@ -89,14 +85,12 @@ void Repair::send_want(const Member& peer, Output& out) {
 
 bool Repair::handle_message(TimePoint now, BytesView payload, Output& out) {
     const std::optional<RepairMessage> message = decode_repair_message(payload);
-    if (!message) {
+    if (!message)
         return false;
-    }
-    if (const auto* want = std::get_if<Want>(&*message)) {
+    if (const auto* want = std::get_if<Want>(&*message))
         handle_want(now, *want, out);
-    } else {
+    else
         handle_give(now, std::get<Give>(*message), out);
-    }
     return true;
 }
 
@@ -119,9 +113,8 @@ void Repair::handle_give(TimePoint now, const Give& give, Output& out) {
 
 void Repair::note_repair(TimePoint now, BytesView peer, std::size_t count, Output& out) {
     counts_.repairs += count;
-    if (const Member* member = find_live_peer(peer)) {
+    if (const Member* member = find_live_peer(peer))
         mtu_check_.note_repair(now, *member, membership_.local_endpoint(), out);
-    }
 }
 
 // ---- answering ----
@@ -130,31 +123,26 @@ void Repair::note_repair(TimePoint now, BytesView peer, std::size_t count, Outpu
 // whose message is too large or no longer stored stays unsettled, and the requester falls back.
 void Repair::handle_want(TimePoint now, const Want& want, Output& out) {
     const Member* peer = find_live_peer(want.from);
-    if (peer == nullptr || give_limit_.take(now)) {
+    if (peer == nullptr || give_limit_.take(now))
         return;
-    }
     read_ids(want.ids, ids_);
     std::vector<BytesView> parts(1);  // the first is the Give
     Bytes settled;
     std::size_t size = config_.packet_overhead + give_overhead;
     for (const MessageId id : ids_) {
         const std::optional<BytesView> message = sender_.recent().find(id);
-        if (!message) {
+        if (!message)
             continue;
-        }
         const std::size_t needed = message_id_size + compound_part_overhead + message->size();
-        if (size + needed > small_packet_size) {
+        if (size + needed > small_packet_size)
             continue;
-        }
         size += needed;
         append_id(id, settled);
-        if (!message->empty()) {
+        if (!message->empty())
             parts.push_back(*message);
-        }
     }
-    if (settled.empty()) {
+    if (settled.empty())
         return;
-    }
     Bytes give;
     encode(Give{settled}, give);
     parts.front() = give;
@@ -176,26 +164,21 @@ bool Repair::start_fallback(TimePoint now, const Member& peer, const MessageIds&
 }
 
 void Repair::observe_fallback(TimePoint now, Output& out) {
-    if (!fallback_) {
+    if (!fallback_)
         return;
-    }
     // The user state of a large cluster comes in a later output than the result.
-    for (UserState& state : out.user_states) {
-        if (state.id == fallback_->stream) {
+    for (UserState& state : out.user_states)
+        if (state.id == fallback_->stream)
             state.missing = fallback_->missing;
-        }
-    }
     const bool succeeded = std::any_of(
         out.push_pulls.begin(), out.push_pulls.end(), [this](const PushPullResult& result) {
             return result.id == fallback_->stream && result.error.empty();
         });
-    if (!succeeded || fallback_->finished) {
+    if (!succeeded || fallback_->finished)
         return;
-    }
     fallback_->finished = true;
-    for (const MessageId id : fallback_->missing) {
+    for (const MessageId id : fallback_->missing)
         sender_.recent().mark_known(id);
-    }
     note_repair(now, fallback_->peer, fallback_->missing.size(), out);
 }
 

@@ -17,9 +17,8 @@ constexpr std::size_t user_queue_capacity = 4096;  // docs/protocol/serf.md sect
 std::uint32_t recipient_id(const Endpoint& to) {
     std::uint32_t hash = 2166136261U;
     const auto mix = [&](std::uint8_t byte) { hash = (hash ^ byte) * 16777619U; };
-    for (const char byte : to.ip()) {
+    for (const char byte : to.ip())
         mix(octet(byte));
-    }
     mix(static_cast<std::uint8_t>(to.port()));
     mix(static_cast<std::uint8_t>(to.port() >> 8U));
     return hash != 0 ? hash : 1;
@@ -50,9 +49,8 @@ void Sender::broadcast(BytesView subject, BytesView message, std::uint64_t ticke
 void Sender::broadcast_user(Tier tier, BytesView payload, std::uint64_t ticket, Output& out) {
     message_.assign(1, static_cast<char>(MessageType::User));
     message_ += payload;
-    if (tier != Tier::Query) {
+    if (tier != Tier::Query)
         recent_.add_user(message_);
-    }
     push(users_[static_cast<std::size_t>(tier)], {}, message_, ticket, out);
 }
 
@@ -64,9 +62,8 @@ void Sender::push(BroadcastQueue& queue, BytesView subject, BytesView message, s
     }
     // The message fits no packet. It would stay queued forever and keep the gossip timer running.
     queue.drop(subject, out.finished);
-    if (ticket != 0) {
+    if (ticket != 0)
         out.finished.push_back(ticket);
-    }
 }
 
 void Sender::send(const Endpoint& to, std::span<const BytesView> messages, Fill fill, bool crc,
@@ -74,12 +71,10 @@ void Sender::send(const Endpoint& to, std::span<const BytesView> messages, Fill 
     parts_.assign(messages.begin(), messages.end());
     if (fill == Fill::Piggyback) {
         std::size_t size = compound_header_size + config_.packet_overhead;
-        for (const BytesView message : messages) {
+        for (const BytesView message : messages)
             size += message.size();
-        }
-        if (size < config_.packet_budget) {
+        if (size < config_.packet_budget)
             collect(recipient(to), config_.packet_budget - size, BroadcastQueue::Round::Regular);
-        }
     }
     emit(to, crc, out);
     commit(out);
@@ -108,9 +103,8 @@ bool Sender::gossip(const Endpoint& to, bool crc, BroadcastQueue::Round round,
                     BroadcastQueue::Recipient recipient, Output& out) {
     parts_.clear();
     collect(recipient, gossip_budget(), round);
-    if (parts_.empty()) {
+    if (parts_.empty())
         return false;
-    }
     emit(to, crc, out);
     commit(out);
     return true;
@@ -133,22 +127,18 @@ void Sender::collect(BroadcastQueue::Recipient recipient, std::size_t budget,
         }
     };
     const bool members_first = packets_ % 4 != 0;
-    if (members_first) {
+    if (members_first)
         take(members_, member_limit_);
-    }
-    for (BroadcastQueue& queue : users_) {
+    for (BroadcastQueue& queue : users_)
         take(queue, user_limit_);
-    }
-    if (!members_first) {
+    if (!members_first)
         take(members_, member_limit_);
-    }
 }
 
 void Sender::commit(Output& out) {
     members_.commit(member_limit_, out.finished);
-    for (BroadcastQueue& queue : users_) {
+    for (BroadcastQueue& queue : users_)
         queue.commit(user_limit_, out.finished);
-    }
 }
 
 void Sender::emit(const Endpoint& to, bool crc, Output& out) {
@@ -156,51 +146,45 @@ void Sender::emit(const Endpoint& to, bool crc, Output& out) {
     const std::size_t offset = out.bytes.size();
     frame_packet(parts_, {.compress = config_.compression, .crc = crc}, out.bytes);
     out.datagrams.push_back({to, offset, out.bytes.size() - offset});
-    for (const BytesView part : parts_) {
+    for (const BytesView part : parts_)
         counts_.record(part);
-    }
     ++packets_;
     bytes_ += out.bytes.size() - offset;
 }
 
 void Sender::end_extra_round() {
     members_.end_extra_round();
-    for (BroadcastQueue& queue : users_) {
+    for (BroadcastQueue& queue : users_)
         queue.end_extra_round();
-    }
 }
 
 bool Sender::idle() const {
     bool empty = members_.empty();
-    for (const BroadcastQueue& queue : users_) {
+    for (const BroadcastQueue& queue : users_)
         empty = empty && queue.empty();
-    }
     return empty;
 }
 
 bool Sender::has_new_items() const {
     bool found = members_.has_new_items();
-    for (const BroadcastQueue& queue : users_) {
+    for (const BroadcastQueue& queue : users_)
         found = found || queue.has_new_items();
-    }
     return found;
 }
 
 bool Sender::fits_one_packet() const {
     std::size_t size = compound_header_size + config_.packet_overhead + members_.bytes() +
                        members_.size() * compound_part_overhead;
-    for (const BroadcastQueue& queue : users_) {
+    for (const BroadcastQueue& queue : users_)
         size += queue.bytes() + queue.size() * compound_part_overhead;
-    }
     return size <= config_.packet_budget;
 }
 
 void Sender::check() const {
     members_.check();
     recent_.check();
-    for (const BroadcastQueue& queue : users_) {
+    for (const BroadcastQueue& queue : users_)
         queue.check();
-    }
 }
 
 }  // namespace muster::swim

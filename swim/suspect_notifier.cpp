@@ -42,16 +42,14 @@ void SuspectNotifier::notify(TimePoint now, const Member& member, Output& out) {
     Suspicion& suspicion = *member.suspicion;
     suspicion.notify_at = suspicion.is_local ? now + config_.probe_timeout : window_end_;
     table_.update_deadlines(member);
-    if (!config_.correct_stale || !suspicion.is_overdue(now)) {
+    if (!config_.correct_stale || !suspicion.is_overdue(now))
         return;
-    }
     const auto is_peer = [this](const Member& other) {
         return other.state == State::Alive && other.name != config_.name;
     };
     table_.choose(1, random_, is_peer, chosen_);
-    if (!chosen_.empty()) {
+    if (!chosen_.empty())
         request_verdict(member, chosen_.front()->endpoint, out);
-    }
 }
 
 void SuspectNotifier::request_verdict(const Member& member, const Endpoint& peer, Output& out) {
@@ -69,23 +67,19 @@ void SuspectNotifier::request_verdict(const Member& member, const Endpoint& peer
 }
 
 void SuspectNotifier::tick(TimePoint now, Output& out) {
-    if (now < next_deadline()) {
+    if (now < next_deadline())
         return;
-    }
     waiting_.clear();
     for (const Member* const member : table_.suspects()) {
-        if (now < member->suspicion->notify_at) {
+        if (now < member->suspicion->notify_at)
             continue;
-        }
-        if (member->suspicion->is_local) {
+        if (member->suspicion->is_local)
             notify(now, *member, out);
-        } else {
+        else
             waiting_.push_back(member);
-        }
     }
-    if (waiting_.empty()) {
+    if (waiting_.empty())
         return;
-    }
     if (now >= window_end_) {
         window_end_ = now + config_.probe_timeout;
         window_budget_ = max_notifications_per_window;

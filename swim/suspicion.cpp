@@ -15,9 +15,8 @@ bool Suspicion::would_confirm(BytesView from) const {
 }
 
 bool Suspicion::confirm(BytesView from) {
-    if (!would_confirm(from)) {
+    if (!would_confirm(from))
         return false;
-    }
     reporters_.emplace_back(from);
     expires_ = std::min(expires_, expiry());
     return true;
@@ -33,9 +32,8 @@ TimePoint Suspicion::expiry() const {
 }
 
 bool Suspicion::add_verdict(BytesView from, TimePoint deadline) {
-    if (verdict_from_) {
+    if (verdict_from_)
         return false;
-    }
     verdict_from_ = from;
     expires_ = std::min(expires_, deadline);
     return true;

@@ -45,9 +45,8 @@ void Swim::start(TimePoint now, BytesView meta, Output& out) {
     const bool same_address = previous && previous->endpoint.plain() == config_.advertise.plain();
     const Endpoint& local_endpoint = same_address ? previous->endpoint : config_.advertise;
     const bool moved = previous && !same_address;
-    if (moved) {
+    if (moved)
         membership_.set_old_endpoint(previous->endpoint);
-    }
     if (moved && !previous->left) {
         membership_.start_silently(now, previous->endpoint, local_endpoint, meta, out);
         address_change_.start_check(now);
@@ -61,20 +60,17 @@ void Swim::start(TimePoint now, BytesView meta, Output& out) {
 }
 
 void Swim::receive(TimePoint now, const Endpoint& from, BytesView packet, Output& out) {
-    if (packet.empty()) {
+    if (packet.empty())
         return;
-    }
     ++packets_in_;
     bytes_in_ += packet.size();
     catch_up_after_silence(now, from, out);
     reader_.decode(packet);
-    for (const PacketError& error : reader_.errors()) {
+    for (const PacketError& error : reader_.errors())
         count_rejected(error.reason);
-    }
     const auto first_new = static_cast<std::ptrdiff_t>(out.user_messages.size());
-    for (const Message& message : reader_.messages()) {
+    for (const Message& message : reader_.messages())
         dispatch(now, from, message, out);
-    }
     // Senders pack the newest message first (section 9.1), and memberlist handles received messages
     // in reverse (section 9.7). Do the same, so that consecutive events are delivered in order.
     std::reverse(out.user_messages.begin() + first_new, out.user_messages.end());
@@ -91,9 +87,8 @@ void Swim::dispatch(TimePoint now, const Endpoint& from, const Message& message,
         repair_.handle_offer(now, prober_.target_of(ack->sequence), ack->have, Repair::Path::Packet,
                              out);
         repair_.handle_ack(ack->sequence);
-        if (!prober_.ack(now, *ack, out)) {
+        if (!prober_.ack(now, *ack, out))
             indirect_probes_.ack(now, *ack, out);
-        }
     } else if (const auto* nack = std::get_if<Nack>(&message)) {
         prober_.nack(*nack);
     } else if (const auto* request = std::get_if<IndirectPing>(&message)) {
@@ -114,9 +109,8 @@ void Swim::handle_suspect(TimePoint now, const Endpoint& from, const Suspect& su
                           Output& out) {
     membership_.suspect(now, suspect, {Origin::Kind::Gossip, {}}, out);
     const std::optional<Departure> departure = delegate_.find_departure(suspect.node);
-    if (!departure || departure->incarnation < suspect.incarnation) {
+    if (!departure || departure->incarnation < suspect.incarnation)
         return;
-    }
     Bytes verdict = verdict_on(suspect.node, departure->endpoint);
     if (!verdict.empty()) {
         indirect_probes_.answer_suspicion(now, from, suspect.node, departure->endpoint,
@@ -139,9 +133,8 @@ Bytes Swim::verdict_on(BytesView name, const std::optional<Endpoint>& endpoint) 
 }
 
 void Swim::detect_long_silence(TimePoint now) {
-    if (silence_.take_long_silence(now)) {
+    if (silence_.take_long_silence(now))
         membership_.mark_all_unverified();
-    }
 }
 
 // Starts a push/pull with the first live member that sends a packet after a silence. It brings the
@@ -167,11 +160,9 @@ void Swim::catch_up_after_silence(TimePoint now, const Endpoint& from, Output& o
 void Swim::request_missed_verdicts(const Endpoint& peer, Output& out) {
     constexpr std::size_t max_requests = 16;  // probes find the other members
     std::size_t requests = 0;
-    for (const auto& member : table_.entries()) {
-        if (member->unverified && member->is_live() && requests++ < max_requests) {
+    for (const auto& member : table_.entries())
+        if (member->unverified && member->is_live() && requests++ < max_requests)
             notifier_.request_verdict(*member, peer, out);
-        }
-    }
 }
 
 bool Swim::is_impaired(TimePoint now) const {
@@ -181,30 +172,26 @@ bool Swim::is_impaired(TimePoint now) const {
 }
 
 void Swim::handle_user(TimePoint now, const Endpoint& from, const User& user, Output& out) {
-    if (!is_repair_message(user.payload)) {
+    if (!is_repair_message(user.payload))
         out.user_messages.push_back({Bytes(user.payload), from});
-    } else if (!repair_.handle_message(now, user.payload, out)) {
+    else if (!repair_.handle_message(now, user.payload, out))
         count_rejected(RejectReason::Body);
-    }
 }
 
 // A member that pings us is alive. If our table disagrees, we missed its join and may have missed
 // others too.
 void Swim::check_ping_sender(TimePoint now, BytesView name) {
     const Member* member = table_.find(name);
-    if (config_.exchange_floods && !name.empty() && (member == nullptr || member->is_gone())) {
+    if (config_.exchange_floods && !name.empty() && (member == nullptr || member->is_gone()))
         push_pull_.expedite(now);
-    }
 }
 
 // See section 8.1. A node that has left still responds.
 void Swim::handle_ping(TimePoint now, const Endpoint& from, const Ping& ping, Output& out) {
-    if (!ping.node.empty() && ping.node != config_.name) {
+    if (!ping.node.empty() && ping.node != config_.name)
         return;
-    }
-    if (!address_change_.settled() && reply_address(ping.source, from) == local_endpoint()) {
+    if (!address_change_.settled() && reply_address(ping.source, from) == local_endpoint())
         pinged_self_ = true;
-    }
     payload_.clear();
     delegate_.append_ack_payload(payload_);
     message_.clear();
@@ -223,26 +210,23 @@ void Swim::receive_stream(TimePoint now, StreamId id, const Endpoint& from,
         } else if (const auto* ping = std::get_if<Ping>(&message)) {
             handle_stream_ping(now, id, *ping, out);
         } else {
-            if (const auto* user = std::get_if<User>(&message)) {
+            if (const auto* user = std::get_if<User>(&message))
                 out.user_messages.push_back({Bytes(user->payload), from});
-            } else {
+            else
                 count_rejected(RejectReason::UnknownType);
-            }
             out.replies.push_back({id, {}});
         }
     } else if (const auto* state = std::get_if<PushPullMessage>(&message)) {
-        if (push_pull_.handle_reply(now, id, *state, out)) {
+        if (push_pull_.handle_reply(now, id, *state, out))
             request_missed_verdicts(out.push_pulls.back().peer, out);
-        } else {
+        else
             prober_.stream_failed(id);
-        }
     } else if (const auto* ack = std::get_if<Ack>(&message)) {
         membership_.note_ack(now);
         repair_.handle_offer(now, prober_.target_of(ack->sequence), ack->have, Repair::Path::Stream,
                              out);
-        if (!prober_.stream_ack(now, id, ack->sequence, out)) {
+        if (!prober_.stream_ack(now, id, ack->sequence, out))
             push_pull_.failed(now, id, "the peer responded with an unexpected ack", out);
-        }
     } else if (const auto* error = std::get_if<RemoteError>(&message)) {
         stream_failed(now, id, "remote error: " + std::string(error->text), out);
     } else {
@@ -269,19 +253,17 @@ void Swim::handle_stream_ping(TimePoint now, StreamId id, const Ping& ping, Outp
         repair_.handle_offer(now, ping.source.node, ping.have, Repair::Path::Stream, out);
         message_.clear();
         encode(Ack{ping.sequence, {}, sender_.recent().offer(now)}, message_);
-        if (config_.compression) {
+        if (config_.compression)
             compress_stream(message_, reply.bytes);
-        } else {
+        else
             reply.bytes = message_;
-        }
     }
     out.replies.push_back(std::move(reply));
 }
 
 void Swim::stream_failed(TimePoint now, StreamId id, const std::string& error, Output& out) {
-    if (!push_pull_.failed(now, id, error, out)) {
+    if (!push_pull_.failed(now, id, error, out))
         prober_.stream_failed(id);
-    }
     after_input(now, out);
 }
 
@@ -293,11 +275,10 @@ void Swim::stream_rejected(StreamId id, const StreamError& error, Output& out) {
     if (error.outer) {
         message_.clear();
         encode(RemoteError{error.detail}, message_);
-        if (config_.compression) {
+        if (config_.compression)
             compress_stream(message_, reply.bytes);
-        } else {
+        else
             reply.bytes = message_;
-        }
     }
     out.replies.push_back(std::move(reply));
 }
@@ -327,9 +308,8 @@ void Swim::detect_stall(TimePoint now) {
         membership_.mark_all_unverified();
         push_pull_.expedite(now);
     }
-    if (now < grace_until_ || !prober_.has_verdict()) {
+    if (now < grace_until_ || !prober_.has_verdict())
         return;
-    }
     grace_until_ = now + config_.probe_interval;
     awareness_.apply(1);
     prober_.abandon_probes(grace_until_);
@@ -368,9 +348,8 @@ TimePoint Swim::next_deadline() const {
 }
 
 void Swim::forget_refutations(BytesView name) {
-    if (Member* member = table_.find(name)) {
+    if (Member* member = table_.find(name))
         member->refutation_rate.reset();
-    }
 }
 
 StreamId Swim::push_pull(TimePoint now, const Endpoint& peer, bool join, Output& out) {
@@ -409,9 +388,8 @@ void Swim::update(TimePoint now, BytesView meta, std::uint64_t ticket, Output& o
 
 void Swim::move(TimePoint now, const Endpoint& endpoint, bool has_failed_peers, Output& out) {
     if (address_change_.settled()) {
-        if (membership_.leaving() || endpoint.plain() == local_endpoint().plain()) {
+        if (membership_.leaving() || endpoint.plain() == local_endpoint().plain())
             return;
-        }
         // No peer has learned the old address, so there is nothing to retract.
         if (!config_.previous_run && packets_in_ == 0 && table_.size() == 1) {
             membership_.announce(now, endpoint, Bytes(self().meta), 0, out);
@@ -443,19 +421,16 @@ void Swim::after_input(TimePoint now, Output& out) {
     }
     // Keep a missed deadline until tick() has seen it. Clamp a new one to `now`, because a
     // confirmation can move a suspicion's deadline into the past, and that is not a stall.
-    if (now < expected_tick_) {
+    if (now < expected_tick_)
         expected_tick_ = std::max(now, next_deadline());
-    }
 }
 
 void Swim::advance_address_change(TimePoint now, Output& out) {
-    if (!membership_.old_endpoint()) {
+    if (!membership_.old_endpoint())
         return;
-    }
     observe_address_change(now, out);
-    while (const auto step = address_change_retries_.next(now)) {
+    while (const auto step = address_change_retries_.next(now))
         membership_.send_retry(now, *step, out);
-    }
     switch (address_change_.next(now, table_.live() <= 1)) {
         case AddressChange::Action::None:
             return;
@@ -468,9 +443,8 @@ void Swim::advance_address_change(TimePoint now, Output& out) {
             membership_.depart(now, move_ticket, out);
             break;
         case AddressChange::Action::Arrive:
-            if (address_change_.is_clone()) {
+            if (address_change_.is_clone())
                 membership_.set_old_endpoint(std::nullopt);
-            }
             out.first_announced = membership_.silent();
             membership_.announce(now, Endpoint(local_endpoint()), Bytes(self().meta), move_ticket,
                                  out);
@@ -486,9 +460,8 @@ void Swim::advance_address_change(TimePoint now, Output& out) {
 
 void Swim::observe_address_change(TimePoint now, Output& out) {
     std::erase_if(out.pings, [&](const PingResult& ping) {
-        if (ping.name != config_.name || ping.peer != membership_.old_endpoint()) {
+        if (ping.name != config_.name || ping.peer != membership_.old_endpoint())
             return false;
-        }
         if (ping.answered && !pinged_self_) {
             address_change_.note_clone();
             out.name_in_use_at = ping.peer;
@@ -496,13 +469,11 @@ void Swim::observe_address_change(TimePoint now, Output& out) {
         return true;
     });
     if (const auto report = membership_.take_peer_report()) {
-        if (!membership_.leaving() && address_change_.note_peer_state(now, report->state)) {
+        if (!membership_.leaving() && address_change_.note_peer_state(now, report->state))
             address_change_retries_.add(now, report->peer, report->state, report->incarnation);
-        }
     }
-    if (std::erase(out.finished, move_ticket) > 0) {
+    if (std::erase(out.finished, move_ticket) > 0)
         address_change_.note_sent(now, spread_time(config_.gossip_interval, table_.size()));
-    }
 }
 
 void Swim::broadcast(TimePoint now, Tier tier, BytesView payload, std::uint64_t ticket,
@@ -514,9 +485,8 @@ void Swim::broadcast(TimePoint now, Tier tier, BytesView payload, std::uint64_t 
 void Swim::check() const {
     table_.check();
     sender_.check();
-    if (!table_.entries().empty()) {
+    if (!table_.entries().empty())
         MUSTER_ASSERT(table_.find(config_.name) == &membership_.self());
-    }
 }
 
 }  // namespace muster::swim

@@ -121,9 +121,10 @@ std::vector<LockInfo> Agent::locks(const std::string& name) {
         LockInfo& lock = result.emplace_back();
         lock.name = read.name;
         lock.limit = read.limit;
-        for (const api::LockHolder& holder : read.holders)
+        for (const api::LockHolder& holder : read.holders) {
             lock.holders.push_back(
                 {holder.member, holder.slot, holder.token, holder.ttl, holder.kept});
+        }
         for (const api::LockWaiter& waiter : read.waiters)
             lock.waiters.push_back(waiter.member);
     }

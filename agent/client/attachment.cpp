@@ -20,9 +20,10 @@ struct Attachment::Parts {
         // An exception is not a planned stop. If the request fails, closing the connection
         // detaches.
         if (api::Client* const agent = connection.connected();
-            agent != nullptr && std::uncaught_exceptions() == 0)
+            agent != nullptr && std::uncaught_exceptions() == 0) {
             (void)agent->call(api::commands::service_detach, {},
                               {.deadline = deadline_in(std::chrono::milliseconds(250))});
+        }
     }
 
     void run();

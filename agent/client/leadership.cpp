@@ -102,8 +102,9 @@ void Leadership::Parts::run() {
             agent != nullptr ? countdown->next_poll_at(now) : countdown->kill_at();
         connection.sleep(deadline_in(next - now));
         if (agent != nullptr && !connection.stopped() &&
-            !countdown->is_terminating(os::Clock().now()))
+            !countdown->is_terminating(os::Clock().now())) {
             renew();
+        }
     }
     const std::lock_guard lock(mutex);
     ended.notify_all();
@@ -113,9 +114,10 @@ Leadership::Parts::~Parts() {
     connection.stop();
     if (thread.joinable())
         thread.join();
-    if (agent != nullptr)
+    if (agent != nullptr) {
         (void)agent->call(api::commands::leader_release, {.name = name, .resign = true},
                           {.deadline = deadline_in(timeout)});
+    }
 }
 
 Leadership::Leadership(std::unique_ptr<Parts> parts) : parts_(std::move(parts)) {}

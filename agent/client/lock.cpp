@@ -29,10 +29,9 @@ constexpr auto waiter_release_timeout = std::chrono::milliseconds(500);
 
 locks::Id new_lock_id() {
     locks::Id id = 0;
-    while (id == 0) {
+    while (id == 0)
         if (::getrandom(&id, sizeof id, 0) < 0 && errno != EINTR)
             throw client::Error("cannot get random bytes for a lock's ID");
-    }
     return id;
 }
 
@@ -43,9 +42,10 @@ locks::Holder::Options holder_options(const std::string& name, const LockOptions
     if (lock.limit == 0 || lock.limit > locks::max_limit)
         throw client::Error("the limit must be 1 to 256, got " + std::to_string(lock.limit));
     if (lock.ttl != seconds::zero() && (lock.ttl < seconds(locks::min_ttl_ms / 1000) ||
-                                        lock.ttl > seconds(locks::max_ttl_ms / 1000)))
+                                        lock.ttl > seconds(locks::max_ttl_ms / 1000))) {
         throw client::Error("the TTL must be 2 to 60 seconds, got " +
                             std::to_string(lock.ttl.count()));
+    }
     return {.name = name,
             .limit = static_cast<std::uint32_t>(lock.limit),
             .ttl_ms = static_cast<std::uint32_t>(milliseconds(lock.ttl).count()),

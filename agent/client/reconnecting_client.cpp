@@ -64,18 +64,18 @@ ReconnectingClient::WakeReason ReconnectingClient::poll(int descriptor, Deadline
             deadline ? std::chrono::ceil<std::chrono::milliseconds>(*deadline - now).count() : 1000;
         pollfd fds[] = {{wake_.get(), POLLIN, 0}, {descriptor, POLLIN, 0}};
         if (::poll(fds, 2, static_cast<int>(std::clamp<std::int64_t>(left, 0, 1000))) > 0 &&
-            fds[1].revents != 0)
+            fds[1].revents != 0) {
             return WakeReason::Input;
+        }
         if (deadline && now >= *deadline)
             return WakeReason::Timeout;
     }
 }
 
 api::Client* ReconnectingClient::open(Deadline deadline) {
-    while (!ready_) {
+    while (!ready_)
         if (!(client_ ? await_handshake(deadline) : connect(deadline)))
             return nullptr;
-    }
     return stopped_ ? nullptr : &*client_;
 }
 

@@ -14,10 +14,11 @@ ring::SharedMembers members_of(const api::RingExportReply& exported) {
         static_cast<std::uint32_t>(exported.vnodes)};
     std::vector<ring::Member> members;
     members.reserve(exported.members.size());
-    for (const api::RingExportReply::Member& member : exported.members)
+    for (const api::RingExportReply::Member& member : exported.members) {
         members.push_back({.name = member.name,
                            .weight = static_cast<std::uint32_t>(member.weight),
                            .zone = member.zone});
+    }
     return std::make_shared<const ring::MemberSet>(function, std::move(members));
 }
 
@@ -25,9 +26,10 @@ ring::SharedMembers members_of(const api::RingExportReply& exported) {
 
 Result<RingCopy> copy_ring(const api::RingExportReply& exported, const RingCopy& before) {
     ring::SharedMembers set = members_of(exported);
-    if (ring::fingerprint_text(set->fingerprint()) != exported.fingerprint)
+    if (ring::fingerprint_text(set->fingerprint()) != exported.fingerprint) {
         return muster::Error{"cannot reproduce the agent's ring '" + exported.ring +
                              "' (this library may be older than the agent)"};
+    }
     Result<ring::SharedRing> ring = before ? ring::Ring::build(std::move(set), *before->ring)
                                            : ring::Ring::build(std::move(set));
     if (!ring)

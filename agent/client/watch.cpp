@@ -126,10 +126,9 @@ std::optional<News> Watch::next(Duration patience) {
     if (parts_->initial_gap)
         return std::exchange(parts_->initial_gap, std::nullopt);
     const api::Deadline deadline = deadline_in(patience);
-    for (bool give_up = false; !give_up;) {
+    for (bool give_up = false; !give_up;)
         if (std::optional<News> news = parts_->step(deadline, give_up))
             return news;
-    }
     return std::nullopt;
 }
 

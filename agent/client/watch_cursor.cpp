@@ -36,9 +36,10 @@ Result<WatchCursor> WatchCursor::after(std::string_view cursor) {
     const std::string_view digits = cursor.substr(colon == std::string_view::npos ? 0 : colon + 1);
     std::uint64_t seq = 0;
     const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), seq);
-    if (error != std::errc() || end != digits.data() + digits.size())
+    if (error != std::errc() || end != digits.data() + digits.size()) {
         return muster::Error{"invalid cursor '" + std::string(cursor) +
                              "': use a value of cursor(), a change number or an empty string"};
+    }
     if (colon != std::string_view::npos)
         position.journal_ = cursor.substr(0, colon);
     // Requesting 0 instead of 1 starts at the oldest retained change without reporting a gap.

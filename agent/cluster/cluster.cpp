@@ -100,9 +100,8 @@ void Cluster::member_left_wire(TimePoint now, const swim::WireEvent& event,
     const bool was_present =
         member != nullptr && (member->status == Status::Alive || member->status == Status::Leaving);
     members_.left(now, event, out.events);
-    if (!was_present || event.name == name_) {
+    if (!was_present || event.name == name_)
         return;
-    }
     if (member->status == Status::Failed) {
         reconnect_list_.add(now, event.name, member->endpoint);
         flap_damper_.failed(now, event.name, latest_intent(*member), circumstances(record));
@@ -112,9 +111,8 @@ void Cluster::member_left_wire(TimePoint now, const swim::WireEvent& event,
 }
 
 void Cluster::user_message(TimePoint now, const Endpoint& from, BytesView message, Output& out) {
-    if (message.empty()) {
+    if (message.empty())
         return;
-    }
     if (message.size() > max_user_message) {
         return reject(swim::RejectReason::Body,
                       "user message: expected at most " + std::to_string(max_user_message) +
@@ -124,17 +122,15 @@ void Cluster::user_message(TimePoint now, const Endpoint& from, BytesView messag
     switch (static_cast<MessageType>(octet(message.front()))) {
         case MessageType::Leave: {
             const Result<Leave> leave = decode_leave(message);
-            if (!leave) {
+            if (!leave)
                 return reject(swim::RejectReason::Body, leave.error().text, out);
-            }
             return receive_intent(now, leave->node,
                                   {Intent::Kind::Leave, leave->ltime, leave->prune}, message, out);
         }
         case MessageType::Join: {
             const Result<Join> join = decode_join(message);
-            if (!join) {
+            if (!join)
                 return reject(swim::RejectReason::Body, join.error().text, out);
-            }
             return receive_intent(now, join->node,
                                   {Intent::Kind::Join, join->ltime, /*prune=*/false}, message, out);
         }
@@ -168,22 +164,19 @@ void Cluster::receive_intent(TimePoint now, BytesView name, const Intent& intent
                 : "intent message, field LTime: the Lamport time is at or near its maximum",
             out);
     }
-    if (apply_intent(now, name, intent, out)) {
+    if (apply_intent(now, name, intent, out))
         out.broadcasts.push_back({Tier::Intent, no_broadcast, Bytes(message)});
-    }
     count_members(now);
 }
 
 bool Cluster::apply_intent(TimePoint now, BytesView name, Intent intent, Output& out) {
     clock_.witness(intent.precedence());
-    if (!intent.inferred) {
+    if (!intent.inferred)
         latest_intent_ = std::max(latest_intent_, intent.ltime);
-    }
     const bool leaves = intent.kind == Intent::Kind::Leave;
     const bool is_self = name == name_;
-    if (intent.prune) {
+    if (intent.prune)
         prunes_.add(now, name, intent);
-    }
     const Member* member = members_.find(name);
     if (member == nullptr) {
         const bool is_new = intents_.add(now, name, intent);
@@ -194,48 +187,41 @@ bool Cluster::apply_intent(TimePoint now, BytesView name, Intent intent, Output&
         return is_new;
     }
     if (is_self && leaves && running()) {
-        if (intent.precedence() > member->status_ltime) {
+        if (intent.precedence() > member->status_ltime)
             announce_join(now, out);
-        }
         return false;
     }
     intent.prune = intent.prune && !is_self;
     const bool is_first = member->status_ltime == 0;
     const Verdict verdict = members_.apply(
         now, name, intent, config_.broadcast_timeout + config_.leave_propagate_delay, out.events);
-    if (verdict.applied && leaves) {
+    if (verdict.applied && leaves)
         reconnect_list_.forget(name);
-    }
-    if (verdict.applied && !is_self) {
+    if (verdict.applied && !is_self)
         note_intent(now, name, intent, is_first, out);
-    }
     return verdict.rebroadcast;
 }
 
 void Cluster::skip_past_events(BytesView state) {
     swim::Scratch scratch;
     const Result<PushPull> remote = decode_push_pull(state, scratch);
-    if (remote && is_credible(buffers_.event_time(), remote->event_ltime)) {
+    if (remote && is_credible(buffers_.event_time(), remote->event_ltime))
         buffers_.ignore_events_before(remote->event_ltime);
-    }
 }
 
 void Cluster::merge_user_state(TimePoint now, BytesView bytes, bool fresh_join, Output& out) {
-    if (bytes.empty()) {
+    if (bytes.empty())
         return;
-    }
     swim::Scratch scratch;
     const Result<PushPull> state = decode_push_pull(bytes, scratch);
-    if (!state) {
+    if (!state)
         return reject(swim::RejectReason::Body, state.error().text, out);
-    }
     witness_unused(clock_, state->ltime, fresh_join);
     buffers_.witness(state->event_ltime, state->query_ltime, fresh_join);
 
     const auto merge = [&](BytesView name, const Intent& intent) {
-        if (!name.empty() && is_credible(clock_.time(), intent.precedence())) {
+        if (!name.empty() && is_credible(clock_.time(), intent.precedence()))
             apply_intent(now, name, intent, out);
-        }
     };
     // The state does not always contain the time of a leave, but the leave is later than the
     // preceding join. An inferred leave is applied only to the local node and to failed or restored
@@ -265,9 +251,8 @@ void Cluster::merge_user_state(TimePoint now, BytesView bytes, bool fresh_join, 
                               /*prune=*/false});
         }
     }
-    if (fresh_join) {
+    if (fresh_join)
         buffers_.ignore_events_before(state->event_ltime);
-    }
     merge_events(now, *state, out);
     repeat_missed_prunes(*state, out);
     count_members(now);
@@ -294,13 +279,11 @@ void Cluster::user_state(Bytes& out, std::optional<TimePoint> now) const {
         state.status_ltimes.push_back({name, member.status_ltime});
         // Do not propagate a leave that was restored from the snapshot. The member may have
         // rejoined while this node was down.
-        if (member.status == Status::Left && !member.restored) {
+        if (member.status == Status::Left && !member.restored)
             state.left_members.push_back(name);
-        }
     }
-    if (now) {
+    if (now)
         state.held = flap_damper_.export_holds(*now);
-    }
     encode(state, out);
 }
 
@@ -312,9 +295,8 @@ void Cluster::transmitted(TimePoint now, BroadcastId id, Output& out) {
 }
 
 bool Cluster::ping_acked(BytesView name) {
-    if (name == name_) {
+    if (name == name_)
         queries_.conflict_ping_acked();
-    }
     return reconnect_list_.contains(name) && running();
 }
 
@@ -339,9 +321,8 @@ void Cluster::tick(TimePoint now, Output& out) {
     prune(now, out);
     reap(now, out);
     release_held(now, out);
-    if (now >= own_hold_.next_deadline()) {
+    if (now >= own_hold_.next_deadline())
         update_own_hold(now, out);
-    }
     count_members(now);
     hold_notifier_.tick(now, name_, members_, flap_damper_, out);
     forced_.tick(now, out.done);
@@ -357,9 +338,8 @@ void Cluster::tick(TimePoint now, Output& out) {
     }
     report_phase(before, out);
     if (running()) {
-        if (auto attempt = reconnect_list_.next(now)) {
+        if (auto attempt = reconnect_list_.next(now))
             out.attempt = std::move(attempt);
-        }
         out.resolve_seeds = seeds_.tick(now) || out.resolve_seeds;
         send_beacon(now, out);
     }
@@ -384,17 +364,15 @@ void Cluster::prune(TimePoint now, Output& out) {
         // A held member is still present, although it is reported as failed.
         const bool still_present = event.from == Status::Leaving || flap_damper_.held(event.name);
         flap_damper_.forget(event.name);
-        if (still_present) {
+        if (still_present)
             pruned_[event.name] = now + config_.leaving_timeout;
-        }
     }
 }
 
 // A reaped failed member stays on the reconnect list.
 void Cluster::reap(TimePoint now, Output& out) {
-    if (now < reap_due_) {
+    if (now < reap_due_)
         return;
-    }
     reap_due_ = now + config_.reap_interval;
     const std::size_t before = out.events.size();
     members_.reap(now, config_.reconnect_timeout, config_.tombstone_timeout, out.events);
@@ -409,9 +387,8 @@ void Cluster::reap(TimePoint now, Output& out) {
     // By now SWIM has declared a pruned member dead if it is unresponsive. One that is still alive
     // never received the prune, so it is reported again. Serf would hide it until it restarts.
     std::erase_if(pruned_, [&](const auto& entry) {
-        if (now < entry.second) {
+        if (now < entry.second)
             return false;
-        }
         out.pruned.push_back(entry.first);
         return true;
     });
@@ -445,17 +422,15 @@ bool crashes_serf(const Query& query) {
 std::optional<Error> Cluster::user_event(TimePoint now, RequestId request, BytesView name,
                                          BytesView payload, bool coalesce, Output& out) {
     UserEvent event{coalesce, buffers_.event_time(), name, std::nullopt};
-    if (!payload.empty()) {
+    if (!payload.empty())
         event.payload = payload;
-    }
     if (event.ltime == max_lamport_time) {
         return Error{
             "cannot send the user event: the cluster's event clock has reached its maximum"};
     }
     Result<Bytes> message = encode_user_event(event, config_.user_event_size_limit);
-    if (!message) {
+    if (!message)
         return message.error();
-    }
     buffers_.receive(event);
     report_missed_events(now, out);
     coalescer_.add(now, {event.ltime, Bytes(name), Bytes(payload), coalesce}, out.user_events);
@@ -470,14 +445,12 @@ std::optional<Error> Cluster::user_event(TimePoint now, RequestId request, Bytes
 void Cluster::receive_event(TimePoint now, BytesView message, Output& out) {
     swim::Scratch scratch;
     const Result<UserEvent> event = decode_user_event(message, scratch);
-    if (!event) {
+    if (!event)
         return reject(swim::RejectReason::Body, event.error().text, out);
-    }
     const bool is_new = buffers_.receive(*event);
     report_missed_events(now, out);
-    if (!is_new) {
+    if (!is_new)
         return;
-    }
     coalescer_.add(now,
                    {event->ltime, Bytes(event->name), Bytes(event->payload.value_or(BytesView())),
                     event->coalesce},
@@ -488,9 +461,8 @@ void Cluster::receive_event(TimePoint now, BytesView message, Output& out) {
 void Cluster::merge_events(TimePoint now, const PushPull& state, Output& out) {
     std::vector<IncomingEvent> new_events;
     buffers_.merge(state, new_events);
-    for (IncomingEvent& event : new_events) {
+    for (IncomingEvent& event : new_events)
         coalescer_.add(now, std::move(event), out.user_events);
-    }
     report_missed_events(now, out);
 }
 
@@ -510,37 +482,30 @@ void Cluster::report_missed_events(TimePoint now, Output& out) {
 void Cluster::receive_query(TimePoint now, const Endpoint& from, BytesView message, Output& out) {
     swim::Scratch scratch;
     const Result<Query> query = decode_query(message, scratch);
-    if (!query) {
+    if (!query)
         return reject(swim::RejectReason::Body, query.error().text, out);
-    }
     if (query->source.size() > swim::max_name) {
         return reject(swim::RejectReason::Body, "query message, field SourceNode: " + name_too_long,
                       out);
     }
-    if (const std::optional<HoldNotice> notice = decode_hold_notice(*query)) {
+    if (const std::optional<HoldNotice> notice = decode_hold_notice(*query))
         return receive_hold_notice(now, *notice, out);
-    }
-    if (query->name == beacon_query && is_credible(buffers_.query_time(), query->ltime)) {
+    if (query->name == beacon_query && is_credible(buffers_.query_time(), query->ltime))
         beacon_.receive(now, query->ltime, query->source, query->timeout);
-    }
-    if (!buffers_.receive(*query)) {
+    if (!buffers_.receive(*query))
         return;
-    }
-    if ((query->flags & query_is_not_rebroadcast) == 0 && !crashes_serf(*query)) {
+    if ((query->flags & query_is_not_rebroadcast) == 0 && !crashes_serf(*query))
         out.broadcasts.push_back({Tier::Query, no_broadcast, Bytes(message)});
-    }
-    if (query->name == release_query) {
+    if (query->name == release_query)
         apply_release(now, query->payload.value_or(BytesView()), out);
-    }
     queries_.receive(now, from, *query, members_, out);
 }
 
 void Cluster::receive_response(TimePoint now, BytesView message, Output& out) {
     swim::Scratch scratch;
     const Result<QueryResponse> response = decode_query_response(message, scratch);
-    if (!response) {
+    if (!response)
         return reject(swim::RejectReason::Body, response.error().text, out);
-    }
     if (response->from.size() > swim::max_name) {
         return reject(swim::RejectReason::Body, "query response, field From: " + name_too_long,
                       out);
@@ -551,9 +516,8 @@ void Cluster::receive_response(TimePoint now, BytesView message, Output& out) {
 void Cluster::forward_relayed(BytesView message, Output& out) {
     swim::Scratch scratch;
     const Result<Relay> relay = decode_relay(message, scratch);
-    if (!relay) {
+    if (!relay)
         return reject(swim::RejectReason::Body, relay.error().text, out);
-    }
     std::optional<Direct> direct = unwrap_relay(*relay);
     if (!direct) {
         return reject(swim::RejectReason::Body,
@@ -589,9 +553,8 @@ void Cluster::respond_to_key_query(TimePoint now, QueryHandle handle, const KeyR
 // ---- beacons ----
 
 void Cluster::send_beacon(TimePoint now, Output& out) {
-    if (beacon_.tick(now) && anyone_else_alive()) {
+    if (beacon_.tick(now) && anyone_else_alive())
         queries_.send_beacon(now, beacon_.interval(), members_, buffers_, out);
-    }
 }
 
 // A node whose peers have all left cannot lag behind, so it expects no beacon.
@@ -612,18 +575,16 @@ void Cluster::note_own_address(const swim::WireEvent& event, const WireRecord& r
         self->endpoint == record.endpoint) {
         return;
     }
-    if (previous_addresses_.size() == max_addresses) {
+    if (previous_addresses_.size() == max_addresses)
         previous_addresses_.erase(previous_addresses_.begin());
-    }
     previous_addresses_.push_back(self->endpoint);
 }
 
 void Cluster::resolve_name_conflict(TimePoint now, const swim::WireEvent& conflict, Output& out) {
     const bool was_ours = std::find(previous_addresses_.begin(), previous_addresses_.end(),
                                     conflict.other) != previous_addresses_.end();
-    if (conflict.name == name_ && config_.name_conflict_resolution && running() && !was_ours) {
+    if (conflict.name == name_ && config_.name_conflict_resolution && running() && !was_ours)
         queries_.start_conflict_vote(now, conflict.other, members_, buffers_, out);
-    }
 }
 
 // ---- flap damping (docs/internals/detection.md, "Held out") ----
@@ -634,9 +595,8 @@ Circumstances Cluster::circumstances(const WireRecord& record) const {
 
 bool Cluster::hold_on_return(TimePoint now, const swim::WireEvent& event,
                              const WireRecord& record) {
-    if (event.name == name_ || !config_.hold_out) {
+    if (event.name == name_ || !config_.hold_out)
         return false;
-    }
     const Member* before = members_.find(event.name);
     const Intent* buffered = intents_.find(event.name);
     FlapDamper::Return info;
@@ -657,9 +617,8 @@ void Cluster::track_flapping(TimePoint now, const swim::WireEvent& event,
                              const WireRecord& record) {
     using Kind = swim::WireEvent::Kind;
     const Member* member = event.name == name_ ? nullptr : members_.find(event.name);
-    if (member == nullptr) {
+    if (member == nullptr)
         return;
-    }
     switch (event.kind) {
         case Kind::Suspect:
             return flap_damper_.suspected(event.name);
@@ -686,9 +645,8 @@ void Cluster::track_flapping(TimePoint now, const swim::WireEvent& event,
 // loses much of its traffic.
 void Cluster::hold_if_degraded(TimePoint now, const swim::WireEvent& event,
                                const WireRecord& record, Output& out) {
-    if (!record.degraded || !config_.hold_out || event.name == name_) {
+    if (!record.degraded || !config_.hold_out || event.name == name_)
         return;
-    }
     const Member* const member = members_.find(event.name);
     if (member != nullptr && is_present(member->status) &&
         flap_damper_.hold_degraded(now, event.name, latest_intent(*member),
@@ -727,31 +685,26 @@ LamportTime Cluster::latest_intent(const Member& member) const {
 void Cluster::note_intent(TimePoint now, BytesView name, const Intent& intent, bool is_first,
                           Output& out) {
     const Member* member = members_.find(name);
-    if (member == nullptr || member->status == Status::Left) {
+    if (member == nullptr || member->status == Status::Left)
         return flap_damper_.forget(name);
-    }
-    if (intent.kind != Intent::Kind::Join) {
+    if (intent.kind != Intent::Kind::Join)
         return;
-    }
     if (!is_first) {
         flap_damper_.note_join_intent(now, name);
         out.rate_resets.emplace_back(name);
     }
     const std::optional<HoldReason> before = flap_damper_.reason(name);
-    if (flap_damper_.joined(now, name, intent.ltime)) {
+    if (flap_damper_.joined(now, name, intent.ltime))
         members_.release(now, name, out.events);
-    } else if (before != HoldReason::CrashLoop) {
+    else if (before != HoldReason::CrashLoop)
         log_crash_loop(name, out);
-    }
     hold_if_crash_loop(now, name, out);
 }
 
 void Cluster::forget_erased(std::size_t events_before, const Output& out) {
-    for (std::size_t i = events_before; i < out.events.size(); ++i) {
-        if (out.events[i].kind == MemberEvent::Kind::Reap) {
+    for (std::size_t i = events_before; i < out.events.size(); ++i)
+        if (out.events[i].kind == MemberEvent::Kind::Reap)
             flap_damper_.forget(out.events[i].name);
-        }
-    }
 }
 
 void Cluster::release_held(TimePoint now, Output& out) {
@@ -765,25 +718,21 @@ void Cluster::release_held(TimePoint now, Output& out) {
 
 std::optional<Error> Cluster::release_hold(TimePoint now, BytesView name, Output& out) {
     const Member* member = members_.find(name);
-    if (member == nullptr) {
+    if (member == nullptr)
         return Error{"no member is named " + Bytes(name) + " (see `muster members`)"};
-    }
     if (!is_present(member->status)) {
         return Error{Bytes(name) + " is not held out: it has " + to_string(member->status) +
                      " (see `muster explain`)"};
     }
-    if (auto error = queries_.send_release(now, name, members_, buffers_, out)) {
+    if (auto error = queries_.send_release(now, name, members_, buffers_, out))
         return error;
-    }
     // Gossip occasionally misses a member, and push/pull does not repair a query. Direct copies
     // cover that, unless they would be too large a burst.
     constexpr std::size_t max_direct_copies = 1000;
     if (members_.count(Status::Alive) <= max_direct_copies) {
-        for (const auto& [other_name, other] : members_.table()) {
-            if (other_name != name_ && is_live_musterd(other)) {
+        for (const auto& [other_name, other] : members_.table())
+            if (other_name != name_ && is_live_musterd(other))
                 out.directs.push_back({other.endpoint, out.broadcasts.back().message});
-            }
-        }
     }
     apply_release(now, name, out);
     return std::nullopt;
@@ -802,17 +751,15 @@ void Cluster::apply_release(TimePoint now, BytesView name, Output& out) {
 }
 
 void Cluster::receive_hold_notice(TimePoint now, const HoldNotice& notice, Output& out) {
-    if (notice.member != name_) {
+    if (notice.member != name_)
         return;
-    }
     own_hold_.receive(now, notice, members_);
     update_own_hold(now, out);
 }
 
 void Cluster::update_own_hold(TimePoint now, Output& out) {
-    if (!own_hold_.update(now, name_, members_)) {
+    if (!own_hold_.update(now, name_, members_))
         return;
-    }
     members_.touch(name_);  // the rings must add or drop this agent
     const std::optional<OwnHold>& hold = own_hold_.hold();
     if (!hold) {
@@ -826,21 +773,18 @@ void Cluster::update_own_hold(TimePoint now, Output& out) {
 
 // A decoding error is ignored here because merge_user_state() reports it.
 void Cluster::import_holds(TimePoint now, BytesView bytes) {
-    if (bytes.empty()) {
+    if (bytes.empty())
         return;
-    }
     swim::Scratch scratch;
     const Result<PushPull> state = decode_push_pull(bytes, scratch);
-    if (!state) {
+    if (!state)
         return;
-    }
     for (const HeldTime& held : state->held) {
         const Member* member = members_.find(held.name);
         const bool present = member != nullptr &&
                              (member->status == Status::Alive || member->status == Status::Leaving);
-        if (held.name.empty() || held.name == name_ || present) {
+        if (held.name.empty() || held.name == name_ || present)
             continue;
-        }
         // Use the member's status time, not the peer's clock. When many members return at once, the
         // clock is ahead of join intents that are still in flight (schedule S18 in
         // docs/internals/detection.md).
@@ -858,12 +802,10 @@ void Cluster::restore(TimePoint now, const Clocks& clocks, const std::optional<S
     for (const SavedMember& member : members) {
         const bool left = member.status == Status::Left;
         // A failed member that is too old to be reported still goes on the reconnect list.
-        if (left || now - member.since <= config_.reconnect_timeout) {
+        if (left || now - member.since <= config_.reconnect_timeout)
             members_.restore(member);
-        }
-        if (reconnect && !left) {
+        if (reconnect && !left)
             reconnect_list_.restore(now, member.name, member.endpoint, member.since);
-        }
     }
     count_members(now);
 }
@@ -885,9 +827,8 @@ void Cluster::announce_left(TimePoint now, BytesView name, Output& out) {
 
 std::vector<Bytes> Cluster::take_touched() {
     std::vector<Bytes> names = members_.take_touched();
-    for (Bytes& name : reconnect_list_.take_evicted()) {
+    for (Bytes& name : reconnect_list_.take_evicted())
         names.push_back(std::move(name));
-    }
     return names;
 }
 
@@ -895,9 +836,8 @@ std::vector<Bytes> Cluster::gone() const {
     std::vector<Bytes> names;
     reconnect_list_.for_each(
         [&](const Bytes& name, const Endpoint& /*endpoint*/, TimePoint /*failed*/) {
-            if (members_.find(name) == nullptr) {
+            if (members_.find(name) == nullptr)
                 names.push_back(name);
-            }
         });
     return names;
 }
@@ -918,9 +858,8 @@ std::string Cluster::join_error() const {
 
 void Cluster::joined(TimePoint now, bool announce, Output& out) {
     seeds_.joined(now);
-    if (announce && running()) {
+    if (announce && running())
         announce_join(now, out);
-    }
 }
 
 // This also refutes a false leave intent about the local node. The clock has already witnessed that
@@ -956,21 +895,18 @@ void Cluster::leave(TimePoint now, RequestId request, Output& out) {
     leave_request_ = request;
     const Leave intent{clock_.time(), name_, /*prune=*/false};
     std::optional<BroadcastId> intent_broadcast;
-    if (anyone_else_alive()) {
+    if (anyone_else_alive())
         intent_broadcast = broadcast_leave(intent, out);
-    }
     leave_.start(now, intent_broadcast);
     apply_intent(now, name_, {Intent::Kind::Leave, intent.ltime, /*prune=*/false}, out);
     report_phase(Phase::Running, out);
 }
 
 void Cluster::report_phase(Phase before, Output& out) {
-    if (leave_.phase() == before) {
+    if (leave_.phase() == before)
         return;
-    }
-    if (leave_.phase() == Phase::LeavingWire) {
+    if (leave_.phase() == Phase::LeavingWire)
         out.leave_wire = true;
-    }
     if (leave_.phase() == Phase::Left) {
         out.left = true;
         finish(*std::exchange(leave_request_, std::nullopt), "", out.done);
@@ -980,9 +916,8 @@ void Cluster::report_phase(Phase before, Output& out) {
 // The intent is broadcast even if the target is the only other live member, so that it can refute.
 void Cluster::force_leave(TimePoint now, RequestId request, BytesView name, bool prune,
                           Output& out) {
-    if (name.empty()) {
+    if (name.empty())
         return finish(request, "force-leave requires a member name", out.done);
-    }
     if (name == name_) {
         return finish(request,
                       "cannot force " + name_ + " to leave: it is this agent (use `muster leave`)",

@@ -45,9 +45,8 @@ public:
     // Advances the clock past a received timestamp. An equal timestamp also advances it, because
     // that time is now used.
     void witness(LamportTime seen) {
-        if (seen >= time_) {
+        if (seen >= time_)
             time_ = after(seen);
-        }
     }
 
 private:

@@ -23,10 +23,9 @@ void describe_tag_changes(const cluster::Tags& before, const cluster::Tags& afte
         if (known == before.end() || known->second != value)
             phrases.push_back("tag \"" + key + (known == before.end() ? "\" added" : "\" changed"));
     }
-    for (const auto& [key, value] : before) {
+    for (const auto& [key, value] : before)
         if (!after.contains(key))
             phrases.push_back("tag \"" + key + "\" removed");
-    }
 }
 
 }  // namespace

@@ -48,8 +48,9 @@ history::LiveStatus HistoryController::live(const Bytes& member) const {
         facts.distance = cluster::distance(*ours, *theirs);
     for (const diagnostics::DecryptFailures::Sender& sender : decrypt_failures_.senders()) {
         if (sender.from.plain() == view->endpoint.plain() &&
-            clock_.now() - sender.last <= diagnostics::decrypt_failure_ttl)
+            clock_.now() - sender.last <= diagnostics::decrypt_failure_ttl) {
             facts.decrypt_failures += sender.packets;
+        }
     }
     return facts;
 }

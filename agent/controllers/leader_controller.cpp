@@ -32,11 +32,12 @@ std::optional<Error> LeaderController::open(const std::string& directory, NodeCo
     const bool is_voter = settings.candidate || (slot && slot->state.is_bound());
     const Result<Bytes> tags = cluster::encode_local_meta(
         config.tags, election::longest_candidate_tag(is_voter), /*drained=*/false);
-    if (!tags)
+    if (!tags) {
         return Error{
             tags.error().text +
             ": this host is still a voter, which reserves part of the tag space (see `muster "
             "voters remove`)"};
+    }
     config_ = settings;
     return std::nullopt;
 }

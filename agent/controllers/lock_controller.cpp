@@ -50,9 +50,10 @@ void LockController::on_reply(const locks::Request& request, const locks::Reply&
     if (const auto* keep = std::get_if<locks::Keep>(&request))
         on_hold_reply(now, keep->hold, reply);
     if (const auto* unkeep = std::get_if<locks::Unkeep>(&request);
-        unkeep != nullptr && reply.state == State::Released && reply.token != 0)
+        unkeep != nullptr && reply.state == State::Released && reply.token != 0) {
         report(now, history::LockEvent{history::Kind::LockReleased, unkeep->name, reply.token,
                                        reply.slot, history::lock_unlocked});
+    }
 }
 
 void LockController::on_hold_reply(TimePoint now, const locks::Hold& hold,
@@ -116,8 +117,9 @@ api::Stats::mapped_type LockController::stats() const {
              {"leader_grants", table.grants},
              {"leader_reclaims", table.reclaims},
              {"leader_expirations", table.expirations},
-             {"leader_tables_adopted", table.tables_adopted}})
+             {"leader_tables_adopted", table.tables_adopted}}) {
         section[key] = std::to_string(value);
+    }
     return section;
 }
 

@@ -39,10 +39,9 @@ PendingJoin::PendingJoin(std::vector<net::Resolved> seeds,
         const bool found = !seed.endpoints.empty();
         std::erase_if(seed.endpoints, is_self);
         seed_is_self_.push_back(found && seed.endpoints.empty());
-        for (const Endpoint& endpoint : seed.endpoints) {
+        for (const Endpoint& endpoint : seed.endpoints)
             if (std::find(peers_.begin(), peers_.end(), endpoint) == peers_.end())
                 peers_.push_back(endpoint);
-        }
     }
 }
 

@@ -51,9 +51,10 @@ void RingController::publish(const ring::Change& change) {
                        static_cast<double>(ring::circle_size);
     };
     job.done = [this, event](const std::string& error) {
-        if (!error.empty())
+        if (!error.empty()) {
             return log_.warn("ring " + event->ring +
                              ": cannot publish the ring-changed event: " + error);
+        }
         log_.info("ring " + event->ring + ": " + percent(*event->moved) + " of the keys moved");
         bus_.publish_event(*event);
     };

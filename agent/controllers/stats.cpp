@@ -31,9 +31,10 @@ Section serf(const NodeStats& node, bool encrypted) {
 
 Section rejected(const NodeStats& node) {
     Section section;
-    for (std::size_t i = 0; i < swim::reject_reason_count; ++i)
+    for (std::size_t i = 0; i < swim::reject_reason_count; ++i) {
         section[swim::to_string(static_cast<swim::RejectReason>(i))] =
             std::to_string(node.rejected[i]);
+    }
     return section;
 }
 
@@ -135,9 +136,10 @@ Section round_trips(const swim::ProbeCounts& probes) {
     Section section{{"count", std::to_string(probes.direct)},
                     {"sum_us", microseconds(probes.round_trips_sum)},
                     {"later", std::to_string(probes.round_trips.back())}};
-    for (std::size_t i = 0; i < swim::ProbeCounts::bounds.size(); ++i)
+    for (std::size_t i = 0; i < swim::ProbeCounts::bounds.size(); ++i) {
         section["up_to_" + microseconds(swim::ProbeCounts::bounds[i]) + "_us"] =
             std::to_string(probes.round_trips[i]);
+    }
     return section;
 }
 
@@ -184,9 +186,10 @@ Section loop_section(const diagnostics::LoopLag& lag, Duration worst) {
         return std::to_string(duration / std::chrono::milliseconds(1));
     };
     Section section{{"turns", std::to_string(lag.turns())}, {"worst_ms", milliseconds(worst)}};
-    for (std::size_t i = 0; i < diagnostics::LoopLag::bounds.size(); ++i)
+    for (std::size_t i = 0; i < diagnostics::LoopLag::bounds.size(); ++i) {
         section["up_to_" + milliseconds(diagnostics::LoopLag::bounds[i]) + "_ms"] =
             std::to_string(lag.counts()[i]);
+    }
     section["later"] = std::to_string(lag.counts().back());
     section["sum_us"] = std::to_string(lag.sum() / std::chrono::microseconds(1));
     return section;

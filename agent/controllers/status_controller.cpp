@@ -29,8 +29,9 @@ std::vector<std::string> members_at_address(const std::vector<MemberView>& membe
     std::vector<std::string> names;
     for (const MemberView& member : members) {
         if (!member.self && member.status == cluster::Status::Alive &&
-            member.endpoint.plain() == advertise.plain())
+            member.endpoint.plain() == advertise.plain()) {
             names.push_back(events::quote_name(member.name));
+        }
     }
     return names;
 }
@@ -78,9 +79,10 @@ std::vector<diagnostics::Facts::Conflict> unresolved_conflicts(
     for (const auto& [at, claim] : conflicts) {
         const std::optional<MemberView> member = node.member(claim.name);
         if (member && member->status != cluster::Status::Left &&
-            member->endpoint.plain() != claim.other.plain())
+            member->endpoint.plain() != claim.other.plain()) {
             unresolved.push_back({events::quote_name(claim.name), claim.ours.plain().to_string(),
                                   claim.other.plain().to_string(), claim.name == node.name()});
+        }
     }
     return unresolved;
 }
@@ -187,13 +189,15 @@ std::vector<std::string> StatusController::key_warnings() const {
     }
     if (!seal.encrypts())
         all.emplace_back("outgoing gossip is not encrypted: verify_outgoing is off");
-    if (!seal.requires_encryption())
+    if (!seal.requires_encryption()) {
         all.emplace_back(
             "incoming gossip is accepted even if it is not encrypted: verify_incoming is off");
+    }
     if (!agent_.keyring_file.empty()) {
-        if (const std::optional<Error> error = os::can_replace(agent_.keyring_file))
+        if (const std::optional<Error> error = os::can_replace(agent_.keyring_file)) {
             all.push_back("keys cannot be changed on this agent: " + error->text +
                           " (move the keyring file to the data directory; see --keyring)");
+        }
     }
     return all;
 }
@@ -202,9 +206,10 @@ std::vector<std::string> StatusController::key_warnings() const {
 diagnostics::Facts StatusController::shared_facts() const {
     diagnostics::Facts facts;
     facts.advertise_warning = agent_.discovery.address().choice().warning;
-    if (const auto& failures = agent_.transport.decrypt_failures(); !failures.empty())
+    if (const auto& failures = agent_.transport.decrypt_failures(); !failures.empty()) {
         facts.decrypt_failures =
             diagnostics::recent_senders(failures, now(), agent_.driver.members());
+    }
     if (agent_.seal.has_keys() && agent_.api_config.auth_key.empty())
         facts.rpc_without_token = agent_.api_config.rpc;
     facts.recent = agent_.health.recent_counters();
@@ -239,8 +244,9 @@ std::vector<api::Finding> StatusController::findings() const {
     facts.locks = agent_.locks.facts();
     facts.worst_lag = agent_.loop.lag().worst(now());
     if (const std::optional<diagnostics::HealthWindow::ClockStep> step =
-            agent_.health.window().clock_step(now()))
+            agent_.health.window().clock_step(now())) {
         facts.clock_step = step->by;
+    }
     return diagnostics::diagnose(facts);
 }
 
@@ -277,19 +283,22 @@ void StatusController::add_election_facts(diagnostics::Facts& facts) const {
     }
     std::vector<std::string> unreachable = unreachable_voters(status, agent_.driver.node().name());
     if (const auto since = window.voter_missing_since(now());
-        since && can_elect(status) && !unreachable.empty())
+        since && can_elect(status) && !unreachable.empty()) {
         facts.reduced_quorum = {time_of_day(*since), std::move(unreachable), status.voters.size(),
                                 status.needed};
-    for (const election::StrandedStandby& standby : status.stranded)
+    }
+    for (const election::StrandedStandby& standby : status.stranded) {
         facts.stranded_commands.push_back({events::quote_name(standby.name),
                                            events::quote_name(standby.voter),
                                            events::quote_name(status.leader.value_or(""))});
-    for (const auto& other : status.conflict)
+    }
+    for (const auto& other : status.conflict) {
         facts.other_clusters.push_back("a voter set " +
                                        (other.leader.empty()
                                             ? "with no known leader"
                                             : "led by " + events::quote_name(other.leader)) +
                                        " in term " + std::to_string(other.term));
+    }
 }
 
 }  // namespace muster

@@ -73,26 +73,30 @@ void check_held_out(const Facts& facts, Report& out) {
 
 void check_seeds(const Facts& facts, Report& out) {
     const std::string prefix = facts.alone ? "this agent is alone: " : "";
-    for (const std::string& seed : facts.unresolved_seeds)
+    for (const std::string& seed : facts.unresolved_seeds) {
         out.add({prefix + "a seed's name cannot be resolved", seed,
                  "check name resolution on this host (getent hosts NAME), or correct `join`; "
                  "the lookup is retried, and known members are not affected"});
-    for (const std::string& seed : facts.unreachable_seeds)
+    }
+    for (const std::string& seed : facts.unreachable_seeds) {
         out.add({prefix + "a seed could not be joined", seed,
                  "check that an agent is running there, that its port is open for UDP and TCP, "
                  "and that both agents have the same keys and label; the join is retried"});
-    if (facts.left_without_seeds)
+    }
+    if (facts.left_without_seeds) {
         out.add({"this agent is alone and is not trying to rejoin",
                  "it left its cluster gracefully before it was restarted, and has no seeds",
                  "run muster join ADDRESS with any member's address; to rejoin automatically, set "
                  "`join` or "
                  "`cluster.rejoin_after_leave`"});
-    if (!facts.own_seed.empty())
+    }
+    if (!facts.own_seed.empty()) {
         out.add({"this agent is alone: every seed is its own advertised address",
                  facts.own_seed + " is not an address of this host",
                  "if `advertise` was copied from another host, remove or correct it (musterd "
                  "--advertise "
                  "ADDR[:PORT]); otherwise add another member to `join`"});
+    }
 }
 
 // Reports when most members that acknowledge probes do so only indirectly or over TCP. A single
@@ -186,8 +190,9 @@ void check_tcp(const Facts& facts, Report& out) {
     const HealthCounters& recent = facts.recent;
     if (recent.push_pulls < min_push_pulls ||
         3 * recent.push_pulls_failed < 2 * recent.push_pulls ||
-        recent.probes_failed * probe_failure_divisor >= recent.probes)
+        recent.probes_failed * probe_failure_divisor >= recent.probes) {
         return;
+    }
     out.add({"push/pull over TCP fails, but probes succeed",
              std::to_string(recent.push_pulls_failed) + " of " +
                  format::pluralize(recent.push_pulls, "push/pull", "push/pulls") +
@@ -238,8 +243,9 @@ void check_probe_failures(const Facts& facts, Report& out) {
     const HealthCounters& recent = facts.recent;
     if (recent.probes < min_probes ||
         recent.probes_failed * probe_failure_divisor < recent.probes ||
-        recent.refutations >= min_refutations)
+        recent.refutations >= min_refutations) {
         return;
+    }
     out.add({"many of this agent's probes fail",
              std::to_string(recent.probes_failed) + " of " +
                  format::pluralize(recent.probes, "probe", "probes") + " failed recently",
@@ -273,9 +279,10 @@ void check_health_score(const Facts& facts, Report& out) {
 void check_keys(const Facts& facts, Report& out) {
     for (const RecentSender& sender : facts.decrypt_failures) {
         const std::string packets = format::pluralize(sender.packets, "packet", "packets");
-        if (sender.is_member)
+        if (sender.is_member) {
             out.warn(Rank::Keys, packets + " from " + sender.description +
                                      " could not be decrypted: check its keyring");
+        }
         out.add({"packets from " + sender.description + " cannot be decrypted",
                  packets + " matched no key in this agent's keyring",
                  "compare the keys on both hosts (muster keys status, or the keyring files), and "
@@ -307,11 +314,12 @@ void check_advertise_address(const Facts& facts, Report& out) {
 }
 
 void check_duplicate_address(const Facts& facts, Report& out) {
-    for (const std::string& name : facts.members_at_own_address)
+    for (const std::string& name : facts.members_at_own_address) {
         out.add({name + " and this agent advertise the same address",
                  facts.advertise.plain().to_string(),
                  "if `advertise` was copied from one host to the other, remove or correct it "
                  "(musterd --advertise ADDR[:PORT])"});
+    }
 }
 
 void check_missing_voters(const Facts& facts, Report& out) {
@@ -351,19 +359,21 @@ void check_leader(const Facts& facts, Report& out) {
 }
 
 void check_stranded_commands(const Facts& facts, Report& out) {
-    for (const Facts::StrandedCommand& command : facts.stranded_commands)
+    for (const Facts::StrandedCommand& command : facts.stranded_commands) {
         out.add({"the command " + command.name + " is running nowhere",
                  "it is waiting on " + command.standby + ", but the leader " + command.leader +
                      " does not run it",
                  "start it on " + command.leader + ", or run muster leader transfer " +
                      command.standby + " there, which also moves the leader's other commands"});
+    }
 }
 
 void check_voter_clusters(const Facts& facts, Report& out) {
-    for (const std::string& other : facts.other_clusters)
+    for (const std::string& other : facts.other_clusters) {
         out.add({"the members have more than one voter set", "found " + other,
                  "choose the cluster to keep, and on each voter of the others run muster leader "
                  "reset"});
+    }
 }
 
 void check_locks(const Facts& facts, Report& out) {
@@ -372,7 +382,7 @@ void check_locks(const Facts& facts, Report& out) {
 }
 
 void check_name_conflicts(const Facts& facts, Report& out) {
-    for (const Facts::Conflict& conflict : facts.conflicts)
+    for (const Facts::Conflict& conflict : facts.conflicts) {
         out.add({conflict.own ? "another host uses this agent's name, " + conflict.name
                               : "two hosts use the name " + conflict.name,
                  conflict.other + " recently claimed the name of " + conflict.ours,
@@ -381,14 +391,16 @@ void check_name_conflicts(const Facts& facts, Report& out) {
                                 "the host moved or was "
                                 "replaced, wait: the new address is accepted about two minutes "
                                 "after the old one fails"});
+    }
 }
 
 void check_missed_events(const Facts& facts, Report& out) {
-    if (facts.missed_events > 0)
+    if (facts.missed_events > 0) {
         out.warn(Rank::Partition,
                  "this agent has missed at least " +
                      format::pluralize(facts.missed_events, "user event", "user events") +
                      " (see the gaps in `muster history`)");
+    }
     if (facts.recent.missed_events == 0)
         return;
     out.add({"this agent has missed user events",
@@ -414,11 +426,12 @@ void check_clock(const Facts& facts, Report& out) {
 void check_data_loss(const Facts& facts, Report& out) {
     if (!facts.data_losses.empty())
         out.warn(Rank::Disk, "this agent has lost stored data (see `muster doctor`)");
-    for (const std::string& loss : facts.data_losses)
+    for (const std::string& loss : facts.data_losses) {
         out.add({"this agent has lost stored data", loss,
                  "check the disk and restore what was lost (see docs/state.md); then acknowledge "
                  "the loss by removing " +
                      facts.data_loss_file});
+    }
 }
 
 void check_disk(const Facts& facts, Report& out) {
@@ -441,21 +454,25 @@ void check_disk(const Facts& facts, Report& out) {
              check +
                  "; until a write succeeds, a limited number of changes is buffered in memory"});
     }
-    if (facts.journal_lost > 0)
+    if (facts.journal_lost > 0) {
         out.warn(Rank::Disk, format::pluralize(facts.journal_lost, "change is", "changes are") +
                                  " missing from the history because writes were slow or failed");
-    if (facts.log_dropped > 0)
+    }
+    if (facts.log_dropped > 0) {
         out.warn(Rank::Log, format::pluralize(facts.log_dropped, "log line was", "log lines were") +
                                 " dropped because the log reader was too slow");
-    if (facts.recent.journal_lost > 0)
+    }
+    if (facts.recent.journal_lost > 0) {
         out.add({"changes are missing from the history",
                  format::pluralize(facts.recent.journal_lost, "recent change", "recent changes") +
                      " could not be written",
                  "check whether the disk is slow or full; the member list is not affected"});
-    if (facts.recent.log_dropped > 0)
+    }
+    if (facts.recent.log_dropped > 0) {
         out.add({"log lines were dropped",
                  format::pluralize(facts.recent.log_dropped, "line", "lines") + " dropped recently",
                  "check why the log reader (journald or a pipe) is slow"});
+    }
 }
 
 void check_hooks(const Facts& facts, Report& out) {
@@ -481,11 +498,12 @@ void check_hooks(const Facts& facts, Report& out) {
                      "list them with muster hooks list --dead " + hook.name +
                          ", fix the hook, then run muster hooks replay " + hook.name + " --all"});
         }
-        if (hook.unreported > 0)
+        if (hook.unreported > 0) {
             out.add({"hook " + hook.name + " has missed events",
                      format::pluralize(hook.unreported, "event", "events") +
                          " dropped because its queue was full",
                      "make the hook faster, or raise its `concurrency` or `queue` setting"});
+        }
     }
 }
 
@@ -542,8 +560,9 @@ Report apply_rules(const Facts& facts) {
                             check_data_loss,
                             check_disk,
                             check_services,
-                            check_hooks})
+                            check_hooks}) {
         rule(facts, out);
+    }
     return out;
 }
 

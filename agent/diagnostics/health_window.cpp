@@ -46,10 +46,11 @@ void HealthWindow::record_conflict(TimePoint now, const NameConflict& conflict) 
         *same = {now, conflict};
         return;
     }
-    if (conflicts_.size() >= max_conflicts)
+    if (conflicts_.size() >= max_conflicts) {
         conflicts_.erase(
             std::min_element(conflicts_.begin(), conflicts_.end(),
                              [](const Conflict& a, const Conflict& b) { return a.at < b.at; }));
+    }
     conflicts_.push_back({now, conflict});
 }
 

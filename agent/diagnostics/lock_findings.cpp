@@ -19,8 +19,9 @@ constexpr Duration reboot_time = std::chrono::minutes(10);
 void check_keeper(const LockFacts::Keeper& keeper, std::vector<api::Finding>& out) {
     using cluster::Status;
     if (keeper.status == Status::Alive || keeper.status == Status::Leaving ||
-        (keeper.status == Status::Left && keeper.status_age < reboot_time))
+        (keeper.status == Status::Left && keeper.status_age < reboot_time)) {
         return;
+    }
     const std::string lock = events::quote_name(keeper.lock);
     const std::string member = events::quote_name(keeper.member);
     const std::string ago =
@@ -38,11 +39,12 @@ void check_keeper(const LockFacts::Keeper& keeper, std::vector<api::Finding>& ou
 void check_lock_capacity(const locks::Stats& table, std::vector<api::Finding>& out) {
     const auto check = [&out](std::size_t used, std::size_t limit, const char* finding,
                               const char* unit, const char* remedy) {
-        if (used * 8 >= limit * 7)
+        if (used * 8 >= limit * 7) {
             out.push_back(
                 {finding,
                  std::to_string(used) + " of " + std::to_string(limit) + " " + unit + " are in use",
                  remedy});
+        }
     };
     check(table.holders + table.waiters, locks::max_entries, "the lock table is nearly full",
           "entries", "see muster locks, and reduce the number of holders and waiters");
@@ -76,13 +78,15 @@ void check_lock_losses(const std::vector<history::LockEvent>& losses,
 
 std::vector<api::Finding> lock_findings(const LockFacts& facts) {
     std::vector<api::Finding> out;
-    if (!facts.unserved.empty())
+    if (!facts.unserved.empty()) {
         out.push_back({"this cluster cannot serve locks", facts.unserved,
                        "locks need voters (musterd --voter), and all of them must run a version "
                        "that has locks; see docs/locks.md"});
-    if (!facts.refusal.empty())
+    }
+    if (!facts.refusal.empty()) {
         out.push_back({"the leader recently refused a request for a lock or a job", facts.refusal,
                        "see muster locks, and the limits in docs/locks.md"});
+    }
     for (const LockFacts::Keeper& keeper : facts.keepers)
         check_keeper(keeper, out);
     check_lock_capacity(facts.table, out);
@@ -108,10 +112,9 @@ void RecentLockProblems::on_loss(TimePoint now, const history::LockEvent& loss) 
 LockFacts RecentLockProblems::facts(TimePoint now) const {
     LockFacts found{.unserved = now < unserved_.until ? unserved_.value : "",
                     .refusal = now < refusal_.until ? refusal_.value : ""};
-    for (const auto& [until, loss] : losses_) {
+    for (const auto& [until, loss] : losses_)
         if (now < until)
             found.losses.push_back(loss);
-    }
     return found;
 }
 

@@ -126,10 +126,9 @@ Bytes encode_name(const std::string& text) {
 
 Bytes lower_case(BytesView name) {
     Bytes folded(name);
-    for (char& c : folded) {
+    for (char& c : folded)
         if (c >= 'A' && c <= 'Z')
             c = static_cast<char>(c - 'A' + 'a');
-    }
     return folded;
 }
 

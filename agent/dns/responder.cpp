@@ -146,10 +146,9 @@ bool Responder::add_service(const Zone::Service& service, Type type, ResponseBui
         return false;
     std::vector<Endpoint> addresses = type == Type::A ? service.ipv4 : service.ipv6;
     random_.shuffle(addresses);
-    for (const Endpoint& address : addresses) {
+    for (const Endpoint& address : addresses)
         if (!out.add(Section::Answer, question_name, type, address.ip()))
             break;
-    }
     return !addresses.empty();
 }
 

@@ -42,9 +42,8 @@ PreVoteAnswer Ballot::pre_vote(TimePoint now, const PreVote& request) const {
     response.asked = request.asked;
     response.promise_left_ms = promise_left_ms(now);
     response.granted = request.asked > state.term && request.key >= state.key() && is_free(now);
-    if (state.key() > request.key) {
+    if (state.key() > request.key)
         response.record = state.record;
-    }
     return response;
 }
 
@@ -53,20 +52,17 @@ VoteAnswer Ballot::vote(TimePoint now, VoterId from, Term term, const Vote& requ
     response.asked = term;
     response.promise_left_ms = promise_left_ms(now);
     const bool is_transfer = request.transfer_of != 0 && request.transfer_of == promise_.term;
-    if (is_transfer && startup_wait_over(now)) {
+    if (is_transfer && startup_wait_over(now))
         end_promise(now, request.transfer_of);
-    }
-    if (!is_free(now) || term < state.term) {
+    if (!is_free(now) || term < state.term)
         return response;
-    }
     raise_term(term);
     if (request.key < state.key()) {
         response.record = state.record;
         return response;
     }
-    if (state.voted_for != no_voter && state.voted_for != from) {
+    if (state.voted_for != no_voter && state.voted_for != from)
         return response;
-    }
     state.voted_for = from;
     response.granted = true;
     return response;
@@ -85,41 +81,36 @@ AppendAnswer Ballot::append(TimePoint now, VoterId from, Term term, const Append
             promise_ = {std::max(promise_.until, end), term, from, append.seq};
         }
         response.promised = term > released_term_ && append.seq >= last;
-        if (append.record) {
+        if (append.record)
             adopt_record(*append.record);
-        }
     }
     response.key = state.key();
     return response;
 }
 
 void Ballot::release(TimePoint now, VoterId from, Term term) {
-    if (term <= state.term && (promise_.term != term || promise_.leader == from)) {
+    if (term <= state.term && (promise_.term != term || promise_.leader == from))
         end_promise(now, term);
-    }
 }
 
 // Also prevents delayed Appends of that term from renewing the promise (F14).
 void Ballot::end_promise(TimePoint now, Term term) {
     released_term_ = std::max(released_term_, term);
-    if (promise_.term == term) {
+    if (promise_.term == term)
         promise_.until = std::min(promise_.until, now);
-    }
 }
 
 bool Ballot::adopt_record(const Record& record) {
-    if (record.key <= state.key()) {
+    if (record.key <= state.key())
         return false;
-    }
     raise_term(record.key.term);
     state.record = record;
     return true;
 }
 
 bool Ballot::adopt_term(TimePoint now, Term term) {
-    if (term <= state.term || !is_free(now)) {
+    if (term <= state.term || !is_free(now))
         return false;
-    }
     raise_term(term);
     return true;
 }

@@ -21,9 +21,8 @@ std::vector<Bytes> sorted(std::vector<Bytes> names) {
 std::vector<Bytes> sorted_names(const std::vector<Voter>& voters) {
     std::vector<Bytes> names;
     names.reserve(voters.size());
-    for (const Voter& voter : voters) {
+    for (const Voter& voter : voters)
         names.push_back(voter.name);
-    }
     return sorted(std::move(names));
 }
 
@@ -40,9 +39,8 @@ bool is_abandoned(const HardState& state, const MemberHint& member) {
 }
 
 bool matches_config(const Config& config, const Record& plan) {
-    if (!config.list.empty()) {
+    if (!config.list.empty())
         return sorted_names(plan.voters) == sorted(config.list);
-    }
     return config.expect != 0 && plan.voters.size() == config.expect;
 }
 
@@ -52,31 +50,25 @@ bool matches_config(const Config& config, const Record& plan) {
 std::vector<Voter> initial_voters(const Config& config, const HardState& state,
                                   const GossipHints& hints) {
     const std::size_t needed = config.bootstrap_size();
-    if (!config.candidate || state.record || state.lock || config.cluster || needed == 0) {
+    if (!config.candidate || state.record || state.lock || config.cluster || needed == 0)
         return {};
-    }
     std::vector<Voter> voters{{config.name, state.id, config.priority}};
     for (const auto& [name, member] : hints.members()) {
         const CandidateTag& tag = member.tag;
-        if (!tag.candidate || name == config.name || is_abandoned(state, member)) {
+        if (!tag.candidate || name == config.name || is_abandoned(state, member))
             continue;
-        }
-        if (tag.cluster != no_cluster) {
+        if (tag.cluster != no_cluster)
             return {};  // there is a cluster to join
-        }
         const bool listed = is_listed(config, name);
-        if (listed && tag.expect != config.expect) {
+        if (listed && tag.expect != config.expect)
             return {};  // the candidates disagree on the number of voters
-        }
-        if (member.alive && !member.leaving && listed) {
+        if (member.alive && !member.leaving && listed)
             voters.push_back({name, tag.id, tag.priority});
-        }
     }
     std::sort(voters.begin(), voters.end(),
               [](const Voter& a, const Voter& b) { return a.name < b.name; });
-    if (voters.size() < needed || voters.front().name != config.name) {
+    if (voters.size() < needed || voters.front().name != config.name)
         return {};
-    }
     voters.resize(needed);
     return voters;
 }
@@ -95,27 +87,22 @@ std::string lock_error(const Config& config, const HardState& state, const LockR
                " (if that host lost its state, run `muster leader reset` on " + config.name + ")";
     }
     const Voter* self = request.plan.voter_named(config.name);
-    if (self == nullptr) {
+    if (self == nullptr)
         return "it is not among the proposed voters";
-    }
     if (request.recover) {
-        if (!state.record || state.record->cluster != request.plan.cluster) {
+        if (!state.record || state.record->cluster != request.plan.cluster)
             return "it is not a voter of that cluster";
-        }
         // With the same id, this node could vote twice in one term.
-        if (self->id == state.id) {
+        if (self->id == state.id)
             return "the recovery does not assign it a new id";
-        }
         return isolated ? ""
                         : "it is in contact with a leader or a majority, or its lease promise has "
                           "not expired";
     }
-    if (state.record) {
+    if (state.record)
         return "it already belongs to a voter set";
-    }
-    if (!config.candidate || config.cluster || self->id != state.id) {
+    if (!config.candidate || config.cluster || self->id != state.id)
         return "it is not the expected candidate";
-    }
     return matches_config(config, request.plan) ? ""
                                                 : "it expects a different number or list of voters";
 }
@@ -133,12 +120,10 @@ bool Bootstrap::matches_attempt(const HardState& state, const Body& body) {
         return attempt != no_cluster &&
                (attempt == state.decided || (state.lock && state.lock->attempt == attempt));
     };
-    if (const auto* decision = std::get_if<Founded>(&body)) {
+    if (const auto* decision = std::get_if<Founded>(&body))
         return is_ours(decision->attempt);
-    }
-    if (const auto* ack = std::get_if<FoundedAnswer>(&body)) {
+    if (const auto* ack = std::get_if<FoundedAnswer>(&body))
         return is_ours(ack->attempt);
-    }
     const auto* query = std::get_if<LockAsk>(&body);
     return query != nullptr && is_ours(query->attempt);
 }
@@ -149,27 +134,22 @@ bool Bootstrap::is_coordinator(const HardState& state) {
 
 std::string Bootstrap::blocked_reason(const Config& config, const HardState& state,
                                       const GossipHints& hints) {
-    if (state.record || config.cluster) {
+    if (state.record || config.cluster)
         return {};
-    }
-    if (state.lock) {
+    if (state.lock)
         return "waiting for the voters to confirm the attempt by " + state.lock->founder_name;
-    }
     // All candidates are compared with this node or, if it is not a candidate, with the first one.
     Bytes reference = config.candidate ? "this host" : "";
     std::size_t expect = config.expect;
     std::size_t present = config.candidate ? 1 : 0;
     for (const auto& [name, member] : hints.members()) {
         const CandidateTag& tag = member.tag;
-        if (!tag.candidate || name == config.name || is_abandoned(state, member)) {
+        if (!tag.candidate || name == config.name || is_abandoned(state, member))
             continue;
-        }
-        if (tag.cluster != no_cluster) {
+        if (tag.cluster != no_cluster)
             return {};
-        }
-        if (!is_listed(config, name)) {
+        if (!is_listed(config, name))
             continue;
-        }
         if (reference.empty()) {
             reference = name;
             expect = tag.expect;
@@ -185,12 +165,10 @@ std::string Bootstrap::blocked_reason(const Config& config, const HardState& sta
         present += member.alive && !member.leaving ? 1 : 0;
     }
     const std::size_t needed = config.list.empty() ? expect : config.list.size();
-    if (reference.empty()) {
+    if (reference.empty())
         return {};
-    }
-    if (needed == 0) {
+    if (needed == 0)
         return "the number of voters is not configured (see musterd --expect)";
-    }
     return present < needed
                ? std::to_string(present) + " of " + std::to_string(needed) + " voters are present"
                : "all " + std::to_string(needed) + " voters are present and about to bootstrap";
@@ -205,17 +183,15 @@ void Bootstrap::reschedule(TimePoint now, const Config& config, const HardState&
         begin_at_ = never;
         return;
     }
-    if (complete_since_ == never) {
+    if (complete_since_ == never)
         complete_since_ = now;
-    }
     begin_at_ = std::max(complete_since_ + bootstrap_delay, not_before_);
 }
 
 TimePoint Bootstrap::next_deadline(const HardState& state) const {
     TimePoint next = retransmit_at_;
-    if (is_coordinator(state)) {
+    if (is_coordinator(state))
         next = std::min(next, timeout_at_);
-    }
     return state.lock || state.record ? next : std::min(next, begin_at_);
 }
 
@@ -229,18 +205,14 @@ bool Bootstrap::timed_out(TimePoint now, const HardState& state) const {
 
 std::vector<Envelope> Bootstrap::retransmit(TimePoint now, const Config& config,
                                             const HardState& state) {
-    if (now < retransmit_at_) {
+    if (now < retransmit_at_)
         return {};
-    }
-    if (is_coordinator(state)) {
+    if (is_coordinator(state))
         return request_locks(now, state);
-    }
-    if (state.lock) {
+    if (state.lock)
         return query_outcome(now, config, state);
-    }
-    if (state.record) {
+    if (state.record)
         return repeat_decision(now, state);
-    }
     stop_timers();
     return {};
 }
@@ -265,9 +237,8 @@ std::optional<Lock> Bootstrap::plan_bootstrap(const Config& config, const HardSt
     lock.plan.target = static_cast<std::uint8_t>(lock.plan.voters.size());
     lock.plan.lease_ms = config.timing.lease_ms;
     lock.plan.drift_ppm = config.timing.drift_ppm;
-    if (!validate(lock.plan).empty() || !fits(lock.plan)) {
+    if (!validate(lock.plan).empty() || !fits(lock.plan))
         return std::nullopt;
-    }
     return lock;
 }
 
@@ -304,12 +275,10 @@ Result<Lock> Bootstrap::plan_recovery(const Config& config, const HardState& sta
     lock.plan.added.reset();
     lock.plan.removed.reset();
     lock.plan.lease_before = 0;
-    if (lock.plan.voter_named(config.name) == nullptr) {
+    if (lock.plan.voter_named(config.name) == nullptr)
         return Error{"this agent is not one of the listed voters: run the command on one of them"};
-    }
-    if (std::string error = validate(lock.plan); !error.empty()) {
+    if (std::string error = validate(lock.plan); !error.empty())
         return Error{std::move(error)};
-    }
     return lock;
 }
 
@@ -328,9 +297,8 @@ std::vector<Envelope> Bootstrap::request_locks(TimePoint now, const HardState& s
     const Lock& lock = *state.lock;
     std::vector<Envelope> messages;
     for (const Voter& voter : lock.plan.voters) {
-        if (has_locked(voter.name)) {
+        if (has_locked(voter.name))
             continue;
-        }
         if (const Voter* current = current_identity(state, lock, voter)) {
             messages.push_back(
                 {current->id, voter.name, LockRequest{lock.attempt, lock.recover, lock.plan}});
@@ -342,9 +310,8 @@ std::vector<Envelope> Bootstrap::request_locks(TimePoint now, const HardState& s
 void Bootstrap::count_lock(BytesView name, Term term_floor, const std::optional<Record>& record) {
     locked_.emplace(name);
     term_floor_ = std::max(term_floor_, term_floor);
-    if (record && (!newest_record_ || record->key > newest_record_->key)) {
+    if (record && (!newest_record_ || record->key > newest_record_->key))
         newest_record_ = record;
-    }
 }
 
 bool Bootstrap::all_locked(const Record& plan) const {
@@ -356,9 +323,8 @@ Record Bootstrap::decide(const Lock& lock) const {
     if (!lock.recover || !newest_record_) {
         Record record = lock.plan;
         record.key = {term_floor_ + 1, 1};
-        if (term_floor_ > 0) {
+        if (term_floor_ > 0)
             record.after_reset = true;
-        }
         return record;
     }
     Record record = *newest_record_;
@@ -376,22 +342,18 @@ Record Bootstrap::decide(const Lock& lock) const {
 std::vector<Envelope> Bootstrap::announce(TimePoint now, const Config& config,
                                           const HardState& state, const Record& plan) {
     timeout_at_ = never;
-    for (const Voter& voter : plan.voters) {
-        if (voter.name != config.name) {
+    for (const Voter& voter : plan.voters)
+        if (voter.name != config.name)
             unacked_.insert(voter.name);
-        }
-    }
     return repeat_decision(now, state);
 }
 
 std::vector<Envelope> Bootstrap::repeat_decision(TimePoint now, const HardState& state) {
     retransmit_at_ = unacked_.empty() ? never : now + outcome_retry_interval;
     std::vector<Envelope> messages;
-    for (const Bytes& name : unacked_) {
-        if (const Voter* voter = state.record->voter_named(name)) {
+    for (const Bytes& name : unacked_)
+        if (const Voter* voter = state.record->voter_named(name))
             messages.push_back({voter->id, name, Founded{state.decided, *state.record}});
-        }
-    }
     return messages;
 }
 
@@ -401,9 +363,8 @@ std::vector<Envelope> Bootstrap::cancel(TimePoint now, const Config& config, con
     std::vector<Envelope> messages;
     for (const Voter& voter : lock.plan.voters) {
         const Voter* current = current_identity(state, lock, voter);
-        if (voter.name != config.name && current != nullptr) {
+        if (voter.name != config.name && current != nullptr)
             messages.push_back({current->id, voter.name, Cancel{lock.attempt}});
-        }
     }
     return messages;
 }
@@ -424,9 +385,8 @@ LockAnswer Bootstrap::respond(const Config& config, const HardState& state,
     response.reason = lock_error(config, state, request, isolated);
     response.locked = response.reason.empty();
     response.term_floor = std::max(state.term, state.term_floor);
-    if (response.locked && request.recover) {
+    if (response.locked && request.recover)
         response.record = state.record;
-    }
     return response;
 }
 
@@ -435,12 +395,10 @@ LockAnswer Bootstrap::respond(const Config& config, const HardState& state,
 std::optional<Body> Bootstrap::respond(const HardState& state, const LockAsk& request) {
     const bool decided = state.record && (state.decided == request.attempt ||
                                           state.record->cluster == request.attempt);
-    if (decided) {
+    if (decided)
         return Founded{request.attempt, *state.record};
-    }
-    if (!state.lock || state.lock->attempt != request.attempt) {
+    if (!state.lock || state.lock->attempt != request.attempt)
         return Cancel{request.attempt};
-    }
     return std::nullopt;
 }
 

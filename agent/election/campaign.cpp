@@ -36,9 +36,8 @@ void Campaign::digest(const Ballot& ballot, Digest& digest) const {
     digest.add(failures_);
     for (const auto* ids : {&granted_, &responded_}) {
         digest.add(ids->size());
-        for (const VoterId id : *ids) {
+        for (const VoterId id : *ids)
             digest.add(id);
-        }
     }
 }
 
@@ -48,9 +47,8 @@ Duration Campaign::current_spread() const {
 }
 
 TimePoint Campaign::due(const Ballot& ballot) const {
-    if (phase_ == Phase::StoringVote || own_entry(ballot.state) == nullptr) {
+    if (phase_ == Phase::StoringVote || own_entry(ballot.state) == nullptr)
         return never;
-    }
     const TimePoint free_at =
         std::max({ballot.promise().until, ballot.wait_until(), hold_off_, since_});
     const unsigned extra_spreads =
@@ -59,9 +57,8 @@ TimePoint Campaign::due(const Ballot& ballot) const {
 }
 
 void Campaign::begin(TimePoint now, const HardState& state, Random& random) {
-    if (phase_ != Phase::Waiting) {
+    if (phase_ != Phase::Waiting)
         ++failures_;
-    }
     phase_ = Phase::PreVoting;
     transfer_of_ = 0;
     granted_ = {state.id};
@@ -84,12 +81,10 @@ void Campaign::on_own_vote_stored(VoterId self) {
 }
 
 bool Campaign::count(VoterId from, bool granted, const Record& record) {
-    if (!contains_id(responded_, from)) {
+    if (!contains_id(responded_, from))
         responded_.push_back(from);
-    }
-    if (granted && !contains_id(granted_, from)) {
+    if (granted && !contains_id(granted_, from))
         granted_.push_back(from);
-    }
     return majority(record, [this](VoterId id) { return contains_id(granted_, id); });
 }
 
@@ -107,9 +102,8 @@ void Campaign::reset_election_timer(TimePoint now, bool long_wait, Random& rando
     granted_.clear();
     responded_.clear();
     responded_before_.clear();
-    if (!long_wait) {
+    if (!long_wait)
         failures_ = 0;
-    }
     since_ = now;
     jitter_ = random.below(spread_);
     retry_ = long_wait ? now + std::max(spread_, min_spread) + jitter_ : TimePoint::min();

@@ -18,9 +18,8 @@ public:
     explicit Digest(TimePoint now) : now_(now) {}
 
     void add(std::uint64_t number) {
-        for (unsigned i = 0; i < 8; ++i) {
+        for (unsigned i = 0; i < 8; ++i)
             bytes_.push_back(static_cast<char>(static_cast<std::uint8_t>(number >> (8 * i))));
-        }
     }
     void add(Key key) {
         add(key.term);

@@ -14,14 +14,12 @@ using Phase = Campaign::Phase;
 namespace {
 
 HardState initial_state(const Config& config, const LoadedState& loaded, Random& random) {
-    if (loaded.slot) {
+    if (loaded.slot)
         return loaded.slot->state;
-    }
     HardState state;
     state.name = config.name;
-    while (state.id == no_voter) {
+    while (state.id == no_voter)
         state.id = VoterId{random.next()};
-    }
     return state;
 }
 
@@ -72,17 +70,15 @@ Election::Election(Config config, const LoadedState& loaded, TimePoint start, Ra
       write_gate_(loaded),
       mailbox_(short_name(config_.name)),
       campaign_(spread(), start) {
-    if (config_.candidate) {
+    if (config_.candidate)
         return;
-    }
     // A voter remains a candidate regardless of its configuration, and keeps the priority that is
     // in the record. A former voter drops its record, because it receives no more updates to it.
     config_.candidate = state().is_bound();
-    if (is_voter()) {
+    if (is_voter())
         config_.priority = state().record->voter(state().id)->priority;
-    } else if (!config_.candidate) {
+    else if (!config_.candidate)
         ballot_.state.record.reset();
-    }
 }
 
 // ---- Inputs ----
@@ -90,11 +86,10 @@ Election::Election(Config config, const LoadedState& loaded, TimePoint start, Ra
 void Election::start(TimePoint now, Output& out) {
     campaign_.reset_election_timer(now, /*long_wait=*/false, random_);
     update_priority_delay();
-    if (Bootstrap::is_coordinator(state())) {
+    if (Bootstrap::is_coordinator(state()))
         cancel_attempt(now, out);  // undecided, because the decision would have removed the lock
-    } else if (state().lock) {
+    else if (state().lock)
         bootstrap_.resume(now);
-    }
     reschedule_bootstrap(now);
     persist(now, out);
 }
@@ -105,9 +100,8 @@ void Election::receive(TimePoint now, const Endpoint& from, BytesView bytes, Out
     const bool is_credible = message && !has_implausible_term(state(), *message);
     if (!is_credible || !is_for_this_node(*message)) {
         ++out.refused;
-        if (is_credible) {
+        if (is_credible)
             on_foreign_message(now, *message, out);
-        }
         return;
     }
     mailbox_.remember_address(now, message->header.from, from);
@@ -129,28 +123,22 @@ void Election::dispatch(TimePoint now, const Message& message, Output& out) {
 
 bool Election::is_for_this_node(const Message& message) const {
     const Header& header = message.header;
-    if (Bootstrap::matches_attempt(state(), message.body)) {
+    if (Bootstrap::matches_attempt(state(), message.body))
         return true;
-    }
-    if (header.to != state().id || header.from == state().id) {
+    if (header.to != state().id || header.from == state().id)
         return false;
-    }
-    if (std::holds_alternative<LeaderAnswer>(message.body)) {
+    if (std::holds_alternative<LeaderAnswer>(message.body))
         return true;
-    }
-    if (!config_.candidate) {
+    if (!config_.candidate)
         return false;
-    }
     if (Bootstrap::is_bootstrap_message(message.body) ||
         std::holds_alternative<LeaderAsk>(message.body)) {
         return true;
     }
-    if (state().record) {
+    if (state().record)
         return header.cluster == state().record->cluster;
-    }
-    if (state().lock) {
+    if (state().lock)
         return false;
-    }
     // A node without a record is a spare, and accepts an Append from a leader that wants to add it.
     // The exception is the cluster that it was reset out of after two clusters met. That cluster
     // may still have a leader, which would take the node back as a voter that lost its disk. The
@@ -169,9 +157,8 @@ void Election::on_foreign_message(TimePoint now, const Message& message, Output&
         return;
     }
     greatest_foreign_term_ = std::max(greatest_foreign_term_, header.term);
-    if (lookup_.on_foreign_message(now, message)) {
+    if (lookup_.on_foreign_message(now, message))
         log_cluster_conflict(header.from_name, out);
-    }
 }
 
 // Updates the known clusters from gossip. If `member` belongs to another cluster, asks it who leads
@@ -183,58 +170,49 @@ void Election::update_clusters(const MemberHint& member, Output& out) {
         tag.cluster == state().record->cluster) {
         return;
     }
-    if (std::find(added.begin(), added.end(), tag.cluster) != added.end()) {
+    if (std::find(added.begin(), added.end(), tag.cluster) != added.end())
         log_cluster_conflict(member.name, out);
-    }
     send(lookup_.query(tag.id, member.name), out);
 }
 
 void Election::stored(TimePoint now, std::uint64_t ticket, Output& out) {
     catch_up(now, out);
-    if (!write_gate_.complete_write(ticket)) {
+    if (!write_gate_.complete_write(ticket))
         return;
-    }
     mailbox_.send_deferred(state(), out);
-    if (campaign_.phase() == Phase::StoringVote) {
+    if (campaign_.phase() == Phase::StoringVote)
         request_votes(now, out);
-    }
-    if (lease_) {
+    if (lease_)
         advance(now, out);
-    }
     handle_queued(now, out);
     persist(now, out);
 }
 
 void Election::store_failed(TimePoint now, std::uint64_t ticket, Output& out) {
     catch_up(now, out);
-    if (!write_gate_.fail_write(ticket)) {
+    if (!write_gate_.fail_write(ticket))
         return;
-    }
     mailbox_.drop_deferred();
     out.notices.push_back({Notice::Level::Error,
                            "the election state could not be written: this agent will not vote or "
                            "lead until musterd is restarted (check the disk)"});
     campaign_.reset_election_timer(now, /*long_wait=*/true, random_);
-    if (lease_) {
+    if (lease_)
         step_down(now, "the election state could not be written", out);
-    }
 }
 
 // Handles the queued messages in order, until one of them changes the hard state again.
 void Election::handle_queued(TimePoint now, Output& out) {
-    while (const std::optional<Message> next = write_gate_.dequeue(state())) {
-        if (is_for_this_node(*next)) {
+    while (const std::optional<Message> next = write_gate_.dequeue(state()))
+        if (is_for_this_node(*next))
             dispatch(now, *next, out);
-        }
-    }
 }
 
 // Carries out a pending reset, and begins a write if the hard state has changed. Must follow every
 // step that can change the hard state.
 void Election::persist(TimePoint now, Output& out) {
-    if (resetting_ && !lease_ && !write_gate_.busy()) {
+    if (resetting_ && !lease_ && !write_gate_.busy())
         forget_cluster(now);
-    }
     if (config_.candidate && !write_gate_.busy() && !write_gate_.failed() &&
         !write_gate_.is_durable(state())) {
         out.write = write_gate_.begin_write(now, state());
@@ -245,21 +223,18 @@ void Election::persist(TimePoint now, Output& out) {
 // late this is noticed and whatever responses arrive afterwards (F12).
 void Election::catch_up(TimePoint now, Output& out) {
     mailbox_.expire_addresses(now);
-    if (lease_ && lease_->acquired && now >= lease_end()) {
+    if (lease_ && lease_->acquired && now >= lease_end())
         step_down(now, "the lease expired before a majority responded", out);
-    }
     // A holder that waits for a --once key cannot renew its hold. The commit may take longer than a
     // lease if disks are slow or many keys are queued.
-    if (is_leader(now) && reconfigurator_.has_pending_once()) {
+    if (is_leader(now) && reconfigurator_.has_pending_once())
         handover_.extend_active(now, lease_end());
-    }
 }
 
 void Election::tick(TimePoint now, Output& out) {
     catch_up(now, out);
-    if (lease_ && !lease_->acquired && now >= acquisition_due()) {
+    if (lease_ && !lease_->acquired && now >= acquisition_due())
         step_down(now, "no majority acknowledged the new leader", out);
-    }
     // A leader whose disk hangs cannot commit anything, so its local clients would wait in vain.
     if (lease_ && write_gate_.stalled(now)) {
         out.notices.push_back({Notice::Level::Error,
@@ -267,42 +242,34 @@ void Election::tick(TimePoint now, Output& out) {
                                "not vote or lead until it completes (check the disk)"});
         step_down(now, "the disk is not responding", out);
     }
-    if (is_leader(now) && handover_.all_vanished(now)) {
+    if (is_leader(now) && handover_.all_vanished(now))
         resign(now, {}, out);
-    }
-    if (lease_ && handover_.resigning() && !handover_.any_active(now)) {
+    if (lease_ && handover_.resigning() && !handover_.any_active(now))
         finish_resigning(now, out);
-    }
-    if (lease_ && now >= renewal_due()) {
+    if (lease_ && now >= renewal_due())
         renew(now, out);
-    }
     if (lease_) {
         consider_changes(now, out);
         consider_transfer(now, out);
     }
-    if (!write_gate_.busy() && !write_gate_.failed()) {
+    if (!write_gate_.busy() && !write_gate_.failed())
         tick_bootstrap(now, out);
-    }
-    if (!lease_ && !write_gate_.busy() && !write_gate_.failed() && now >= campaign_.due(ballot_)) {
+    if (!lease_ && !write_gate_.busy() && !write_gate_.failed() && now >= campaign_.due(ballot_))
         start_pre_vote(now, out);
-    }
     persist(now, out);
 }
 
 TimePoint Election::next_deadline() const {
-    if (write_gate_.failed()) {
+    if (write_gate_.failed())
         return never;
-    }
     if (!lease_) {
-        if (write_gate_.busy()) {
+        if (write_gate_.busy())
             return never;
-        }
         return std::min(campaign_.due(ballot_), bootstrap_.next_deadline(state()));
     }
     TimePoint next = std::min(renewal_due(), lease_->acquired ? lease_end() : acquisition_due());
-    if (handover_.resigning()) {
+    if (handover_.resigning())
         next = std::min(next, handover_.last_end());
-    }
     return next;
 }
 
@@ -310,9 +277,8 @@ TimePoint Election::next_deadline() const {
 
 void Election::update_member(TimePoint now, const MemberHint& member, Output& out) {
     catch_up(now, out);
-    if (!hints_.update(member)) {
+    if (!hints_.update(member))
         return;
-    }
     update_clusters(member, out);
     reschedule_bootstrap(now);
 }
@@ -329,9 +295,8 @@ void Election::remove_member(TimePoint now, BytesView name, bool forced_out, Out
     catch_up(now, out);
     // Keep the last candidate unless it left or was forced out. Without any candidate, each side of
     // a partition would fall back to view mode and name its own leader (F20).
-    if (known != nullptr && !known->leaving && !forced_out && hints_.is_last_candidate(name)) {
+    if (known != nullptr && !known->leaving && !forced_out && hints_.is_last_candidate(name))
         return;
-    }
     if (hints_.remove(name)) {
         update_clusters({}, out);
         reschedule_bootstrap(now);
@@ -352,24 +317,21 @@ void Election::send(const Envelope& envelope, Output& out) const {
 }
 
 void Election::send_all(const std::vector<Envelope>& envelopes, Output& out) const {
-    for (const Envelope& envelope : envelopes) {
+    for (const Envelope& envelope : envelopes)
         send(envelope, out);
-    }
 }
 
 // Sends a message that depends on the hard state, as soon as that state is on disk (I7).
 void Election::enqueue(const Envelope& envelope, Output& out) {
-    if (write_gate_.is_durable(state())) {
+    if (write_gate_.is_durable(state()))
         send(envelope, out);
-    } else {
+    else
         mailbox_.defer(envelope);
-    }
 }
 
 void Election::enqueue_all(const std::vector<Envelope>& envelopes, Output& out) {
-    for (const Envelope& envelope : envelopes) {
+    for (const Envelope& envelope : envelopes)
         enqueue(envelope, out);
-    }
 }
 
 void Election::reply(const Message& request, Body body, Output& out) {
@@ -384,21 +346,18 @@ void Election::emit_event(Event::Kind kind, Term term, BytesView leader, Output&
 // ---- As a voter ----
 
 void Election::handle(TimePoint now, const Message& message, const PreVote& body, Output& out) {
-    if (can_vote()) {
+    if (can_vote())
         reply(message, ballot_.pre_vote(now, body), out);
-    }
 }
 
 void Election::handle(TimePoint now, const Message& message, const Vote& body, Output& out) {
-    if (!can_vote()) {
+    if (!can_vote())
         return;
-    }
     const Term before = state().term;
     const VoteAnswer response = ballot_.vote(now, message.header.from, message.header.term, body);
     on_term_change(now, before, out);
-    if (response.granted) {
+    if (response.granted)
         campaign_.reset_election_timer(now, /*long_wait=*/true, random_);
-    }
     reply(message, response, out);
 }
 
@@ -416,12 +375,10 @@ void Election::handle(TimePoint now, const Message& message, const Append& body,
     const bool is_new = promise.term != message.header.term || body.seq > promise.seq;
     AppendAnswer response = ballot_.append(now, message.header.from, message.header.term, body);
     on_term_change(now, before, out);
-    if (state().key() != key_before) {
+    if (state().key() != key_before)
         update_priority_delay();
-    }
-    if (message.header.term == state().term && is_new) {
+    if (message.header.term == state().term && is_new)
         on_leader_append(now, message, body, out);
-    }
     response.stranded = standbys_.report(now, message.header.term);
     response.wants = wants_to_lead_;
     response.departing = departing_;
@@ -432,16 +389,13 @@ void Election::handle(TimePoint now, const Message& message, const Append& body,
 void Election::on_leader_append(TimePoint now, const Message& message, const Append& body,
                                 Output& out) {
     const ObservedLeader& observed = lookup_.observed();
-    if (observed.term != message.header.term || campaign_.phase() != Phase::Waiting) {
+    if (observed.term != message.header.term || campaign_.phase() != Phase::Waiting)
         campaign_.reset_election_timer(now, /*long_wait=*/false, random_);
-    }
     set_quorum_reachable(/*reachable=*/true, out);
-    if (body.held) {
+    if (body.held)
         standbys_.on_held(now, message.header.term, *body.held);
-    }
-    if (lookup_.on_append(now, message.header, body)) {
+    if (lookup_.on_append(now, message.header, body))
         emit_event(Event::Kind::NewLeader, observed.term, observed.name, out);
-    }
 }
 
 void Election::handle(TimePoint now, const Message& message, const Release& /*body*/,
@@ -463,36 +417,30 @@ void Election::handle(TimePoint now, const Message& message, const TransferNow& 
         return;
     }
     ballot_.release(now, message.header.from, message.header.term);
-    if (!ballot_.is_free(now)) {
+    if (!ballot_.is_free(now))
         return;
-    }
     campaign_.begin_transfer(now, message.header.term, random_);
     ballot_.vote_for_self(message.header.term + 1);
 }
 
 // Ends any campaign or leadership if the term has risen above `before`.
 void Election::on_term_change(TimePoint now, Term before, Output& out) {
-    if (state().term == before) {
+    if (state().term == before)
         return;
-    }
-    if (lease_) {
+    if (lease_)
         step_down(now, "a higher term began", out);
-    }
-    if (campaign_.phase() != Phase::Waiting) {
+    if (campaign_.phase() != Phase::Waiting)
         campaign_.reset_election_timer(now, /*long_wait=*/true, random_);
-    }
 }
 
 // ---- As a candidate ----
 
 void Election::start_pre_vote(TimePoint now, Output& out) {
-    if (campaign_.phase() != Phase::Waiting && !campaign_.majority_responded(*state().record)) {
+    if (campaign_.phase() != Phase::Waiting && !campaign_.majority_responded(*state().record))
         set_quorum_reachable(/*reachable=*/false, out);
-    }
     campaign_.begin(now, state(), random_);
-    if (campaign_.count(state().id, /*granted=*/true, *state().record)) {
+    if (campaign_.count(state().id, /*granted=*/true, *state().record))
         return vote_for_self(now);
-    }
     for (const Voter& voter : state().record->electorate()) {
         if (voter.id != state().id) {
             Envelope envelope{voter.id, voter.name, PreVote{state().term + 1, state().key()}};
@@ -508,37 +456,31 @@ void Election::handle(TimePoint now, const Message& message, const PreVoteAnswer
         return;
     }
     const bool elected = campaign_.count(message.header.from, body.granted, *state().record);
-    if (campaign_.majority_responded(*state().record)) {
+    if (campaign_.majority_responded(*state().record))
         set_quorum_reachable(/*reachable=*/true, out);
-    }
-    if (elected) {
+    if (elected)
         vote_for_self(now);
-    } else if (!body.granted) {
+    else if (!body.granted)
         on_vote_rejected(now, message, body.record, out);
-    }
 }
 
 // Votes for this node in a new term, after a successful pre-vote. stored() requests the other votes
 // once this one is on disk.
 void Election::vote_for_self(TimePoint now) {
-    if (!ballot_.is_free(now) || !Campaign::eligible(state())) {
+    if (!ballot_.is_free(now) || !Campaign::eligible(state()))
         return;
-    }
     ballot_.vote_for_self(state().term + 1);
     campaign_.begin_vote();
 }
 
 void Election::request_votes(TimePoint now, Output& out) {
     campaign_.on_own_vote_stored(state().id);
-    if (campaign_.count(state().id, /*granted=*/true, *state().record)) {
+    if (campaign_.count(state().id, /*granted=*/true, *state().record))
         return become_leader(now);
-    }
     const Vote vote{state().key(), campaign_.transfer_of()};
-    for (const Voter& voter : state().record->electorate()) {
-        if (voter.id != state().id) {
+    for (const Voter& voter : state().record->electorate())
+        if (voter.id != state().id)
             enqueue({voter.id, voter.name, vote}, out);
-        }
-    }
 }
 
 void Election::handle(TimePoint now, const Message& message, const VoteAnswer& body, Output& out) {
@@ -546,12 +488,10 @@ void Election::handle(TimePoint now, const Message& message, const VoteAnswer& b
         ++out.refused;
         return;
     }
-    if (campaign_.count(message.header.from, body.granted, *state().record)) {
+    if (campaign_.count(message.header.from, body.granted, *state().record))
         return become_leader(now);
-    }
-    if (!body.granted) {
+    if (!body.granted)
         on_vote_rejected(now, message, body.record, out);
-    }
 }
 
 // Adopts a newer record or a higher term from a rejected vote or pre-vote.
@@ -577,9 +517,8 @@ void Election::set_quorum_reachable(bool reachable, Output& out) {
 
 // Delays this node's campaigns by one spread if another voter has a higher priority.
 void Election::update_priority_delay() {
-    if (!state().record) {
+    if (!state().record)
         return;
-    }
     const Voter* self = state().record->voter(state().id);
     campaign_.set_others_preferred(
         self != nullptr &&
@@ -613,9 +552,8 @@ void Election::propose(Record record) {
 }
 
 TimePoint Election::renewal_due() const {
-    if (lease_->last_round() == TimePoint::min()) {
+    if (lease_->last_round() == TimePoint::min())
         return never;  // the first record is still being written
-    }
     return lease_->last_round() + renewal_interval(state().record->counted_lease_ms());
 }
 
@@ -630,17 +568,13 @@ void Election::renew(TimePoint now, Output& out) {
     const Record& record = *state().record;
     const std::uint64_t seq = lease_->begin_round(now, record);
     ballot_.promise_self(now + milliseconds(record.requested_promise_ms()));
-    if (write_gate_.stored().longest_promise_ms >= record.requested_promise_ms()) {
+    if (write_gate_.stored().longest_promise_ms >= record.requested_promise_ms())
         lease_->promised_self();
-    }
-    for (const Voter& voter : record.electorate()) {
-        if (voter.id != state().id) {
+    for (const Voter& voter : record.electorate())
+        if (voter.id != state().id)
             send_append(now, voter, seq, out);
-        }
-    }
-    for (const Voter& spare : reconfigurator_.spares_to_renew(now, leader_context())) {
+    for (const Voter& spare : reconfigurator_.spares_to_renew(now, leader_context()))
         send_append(now, spare, seq, out);
-    }
 }
 
 void Election::send_append(TimePoint now, const Voter& peer, std::uint64_t seq, Output& out) {
@@ -650,11 +584,10 @@ void Election::send_append(TimePoint now, const Voter& peer, std::uint64_t seq, 
     append.promise_ms = record.requested_promise_ms();
     append.key = record.key;
     const LeaderLease::Peer* known = lease_->peer(peer.id);
-    if (known == nullptr || known->key != record.key) {
+    if (known == nullptr || known->key != record.key)
         append.record = record;
-    } else if (known->wants) {  // a datagram has no room for both
+    else if (known->wants)  // a datagram has no room for both
         append.held = Standbys::encode_held(handover_.held_names(now));
-    }
     append.committed = lease_->committed;
     append.answering = lease_->answering(record, state().id, now);
     lease_->on_sent(peer.id, now);
@@ -667,10 +600,8 @@ void Election::handle(TimePoint now, const Message& message, const AppendAnswer&
         ++out.refused;
         return;
     }
-    if (message.header.term > lease_->term() &&
-        state().record->in_electorate(message.header.from)) {
+    if (message.header.term > lease_->term() && state().record->in_electorate(message.header.from))
         return step_down(now, "a voter is in a higher term", out);
-    }
     if (message.header.term == lease_->term()) {
         lease_->on_response(now, message.header.from, body);
         if (const Voter* voter = state().record->voter(message.header.from);
@@ -685,9 +616,8 @@ void Election::handle(TimePoint now, const Message& message, const AppendAnswer&
 // to an Append and after each completed write.
 void Election::advance(TimePoint now, Output& out) {
     if (lease_->last_round() == TimePoint::min()) {
-        if (!write_gate_.is_durable(state())) {
+        if (!write_gate_.is_durable(state()))
             return;
-        }
         renew(now, out);
     }
     const Record& record = *state().record;
@@ -740,34 +670,29 @@ void Election::step_down(TimePoint now, const char* reason, Output& out) {
 std::optional<std::uint32_t> Election::hold(TimePoint now, HolderId holder, BytesView name,
                                             Output& out) {
     catch_up(now, out);
-    if (!is_leader(now) || !handover_.hold(holder, name, lease_end())) {
+    if (!is_leader(now) || !handover_.hold(holder, name, lease_end()))
         return std::nullopt;
-    }
     return static_cast<std::uint32_t>(std::chrono::floor<milliseconds>(lease_end() - now).count());
 }
 
 void Election::released(TimePoint now, HolderId holder, Output& out) {
     catch_up(now, out);
     handover_.released(holder);
-    if (lease_ && handover_.resigning() && !handover_.any_active(now)) {
+    if (lease_ && handover_.resigning() && !handover_.any_active(now))
         finish_resigning(now, out);
-    }
     persist(now, out);
 }
 
 std::string Election::resign(TimePoint now, const Resignation& resignation, Output& out) {
     catch_up(now, out);
-    if (!lease_) {
+    if (!lease_)
         return "this agent is not the leader";
-    }
-    if (handover_.resigning()) {
+    if (handover_.resigning())
         return "the leader is already resigning";
-    }
     handover_.resign(resignation);
     out.release = handover_.holders();
-    if (!handover_.any_active(now)) {
+    if (!handover_.any_active(now))
         finish_resigning(now, out);
-    }
     persist(now, out);
     return "";
 }
@@ -783,14 +708,11 @@ void Election::finish_resigning(TimePoint now, Output& out) {
         lease_->responded_within(resignation.target, now,
                                  2 * renewal_interval(record.counted_lease_ms())) &&
         record.voter(resignation.target) != nullptr;
-    for (const Voter& voter : record.electorate()) {
-        if (voter.id != state().id) {
+    for (const Voter& voter : record.electorate())
+        if (voter.id != state().id)
             send({voter.id, voter.name, Release{}}, out);
-        }
-    }
-    if (can_transfer) {
+    if (can_transfer)
         send({resignation.target, record.voter(resignation.target)->name, TransferNow{}}, out);
-    }
     const Duration promise = milliseconds(record.requested_promise_ms());
     ballot_.release(now, state().id, lease_->term());
     campaign_.hold_off(now + std::max(resignation.hold_off, 2 * (promise + spread())));
@@ -810,9 +732,8 @@ std::optional<VoterId> Election::transfer_target(TimePoint now) const {
 
 std::string Election::change(TimePoint now, RequestId request, const Change& change, Output& out) {
     catch_up(now, out);
-    if (!is_leader(now)) {
+    if (!is_leader(now))
         return "this agent is not the leader";
-    }
     std::string error = reconfigurator_.request_change(now, leader_context(), request, change);
     if (error.empty()) {
         consider_changes(now, out);
@@ -823,9 +744,8 @@ std::string Election::change(TimePoint now, RequestId request, const Change& cha
 
 std::string Election::use_once(TimePoint now, RequestId request, const OnceKey& key, Output& out) {
     catch_up(now, out);
-    if (!is_leader(now)) {
+    if (!is_leader(now))
         return "this agent is not the leader";
-    }
     std::string error = reconfigurator_.request_once(request, key);
     if (error.empty()) {
         consider_changes(now, out);
@@ -852,13 +772,11 @@ void Election::extend(TimePoint now, const Bytes& entries, std::uint8_t count, O
 std::vector<std::uint64_t> Election::wall_clocks(TimePoint now) const {
     const Record& record = *state().record;
     std::vector<std::uint64_t> walls;
-    for (const Voter& voter : record.voters) {
-        if (voter.id == state().id) {
+    for (const Voter& voter : record.voters)
+        if (voter.id == state().id)
             walls.push_back(wall_clock_);
-        } else if (lease_->responded_within(voter.id, now, milliseconds(record.lease_ms))) {
+        else if (lease_->responded_within(voter.id, now, milliseconds(record.lease_ms)))
             walls.push_back(lease_->peer(voter.id)->wall);
-        }
-    }
     return walls;
 }
 
@@ -869,16 +787,13 @@ void Election::consider_changes(TimePoint now, Output& out) {
         lease_->committed != state().record->key) {
         return;
     }
-    if (state().record->in_flight()) {
+    if (state().record->in_flight())
         return propose_and_send(now, reconfigurator_.complete_change(now, *state().record), out);
-    }
     reconfigurator_.finish_committed(lease_->committed, is_leader(now), out);
-    if (handover_.resigning() || now >= lease_end()) {
+    if (handover_.resigning() || now >= lease_end())
         return;
-    }
-    if (auto record = reconfigurator_.next_record(now, leader_context(), wall_clock_, out)) {
+    if (auto record = reconfigurator_.next_record(now, leader_context(), wall_clock_, out))
         propose_and_send(now, std::move(*record), out);
-    }
 }
 
 void Election::propose_and_send(TimePoint now, Record record, Output& out) {
@@ -903,9 +818,8 @@ void Election::reschedule_bootstrap(TimePoint now) {
 }
 
 void Election::tick_bootstrap(TimePoint now, Output& out) {
-    if (bootstrap_.timed_out(now, state())) {
+    if (bootstrap_.timed_out(now, state()))
         cancel_attempt(now, out);
-    }
     if (bootstrap_.is_due(now, state())) {
         if (auto lock = Bootstrap::plan_bootstrap(config_, state(), hints_, random_)) {
             begin_attempt(now, std::move(*lock), out);
@@ -928,9 +842,8 @@ void Election::begin_attempt(TimePoint now, Lock lock, Output& out) {
                                    random_);  // a locked node must not be elected
     ballot_.state.lock = std::move(lock);
     enqueue_all(bootstrap_.begin(now, state()), out);
-    if (bootstrap_.all_locked(state().lock->plan)) {
+    if (bootstrap_.all_locked(state().lock->plan))
         decide_attempt(now, out);
-    }
 }
 
 void Election::handle(TimePoint now, const Message& message, const LockRequest& body, Output& out) {
@@ -945,9 +858,8 @@ void Election::handle(TimePoint now, const Message& message, const LockRequest& 
 }
 
 void Election::handle(TimePoint now, const Message& message, const LockAnswer& body, Output& out) {
-    if (!Bootstrap::is_coordinator(state()) || state().lock->attempt != body.attempt) {
+    if (!Bootstrap::is_coordinator(state()) || state().lock->attempt != body.attempt)
         return;
-    }
     const Voter* member = state().lock->plan.voter_named(message.header.from_name);
     if (member == nullptr || (!state().lock->recover && member->id != message.header.from)) {
         ++out.refused;
@@ -960,18 +872,16 @@ void Election::handle(TimePoint now, const Message& message, const LockAnswer& b
         return cancel_attempt(now, out);
     }
     bootstrap_.count_lock(message.header.from_name, body.term_floor, body.record);
-    if (bootstrap_.all_locked(state().lock->plan)) {
+    if (bootstrap_.all_locked(state().lock->plan))
         decide_attempt(now, out);
-    }
 }
 
 // The decision takes effect when the new hard state is written. The announcements wait for that.
 void Election::decide_attempt(TimePoint now, Output& out) {
     const Lock lock = *state().lock;
     const Record record = bootstrap_.decide(lock);
-    if (!validate(record).empty() || !can_inherit(record)) {
+    if (!validate(record).empty() || !can_inherit(record))
         return cancel_attempt(now, out);
-    }
     adopt_decision(now, lock, record);
     enqueue_all(bootstrap_.announce(now, config_, state(), lock.plan), out);
 }
@@ -981,9 +891,8 @@ void Election::adopt_decision(TimePoint now, const Lock& lock, const Record& rec
     HardState& hard_state = ballot_.state;
     if (lock.recover) {
         // This node becomes a different voter, so the old voter set can no longer count it.
-        if (const Voter* self = lock.plan.voter_named(config_.name)) {
+        if (const Voter* self = lock.plan.voter_named(config_.name))
             hard_state.id = self->id;
-        }
     }
     hard_state.term = std::max(hard_state.term, record.key.term);
     hard_state.voted_for = no_voter;
@@ -1008,16 +917,14 @@ void Election::handle(TimePoint now, const Message& message, const Founded& body
         body.record.key > state().key()) {
         adopt_decision(now, Lock(*lock), body.record);
     }
-    if (state().decided == body.attempt) {
+    if (state().decided == body.attempt)
         reply(message, FoundedAnswer{body.attempt}, out);
-    }
 }
 
 void Election::handle(TimePoint /*now*/, const Message& message, const FoundedAnswer& body,
                       Output& /*out*/) {
-    if (body.attempt == state().decided) {
+    if (body.attempt == state().decided)
         bootstrap_.count_ack(message.header.from_name);
-    }
 }
 
 // Only the coordinator can cancel an attempt.
@@ -1031,27 +938,23 @@ void Election::handle(TimePoint now, const Message& message, const Cancel& body,
 }
 
 void Election::handle(TimePoint /*now*/, const Message& message, const LockAsk& body, Output& out) {
-    if (std::optional<Body> response = Bootstrap::respond(state(), body)) {
+    if (std::optional<Body> response = Bootstrap::respond(state(), body))
         reply(message, std::move(*response), out);
-    }
 }
 
 std::string Election::recover(TimePoint now, const std::vector<Bytes>& names, Output& out) {
     catch_up(now, out);
-    if (write_gate_.failed()) {
+    if (write_gate_.failed())
         return "the election state could not be written: fix the disk and restart musterd";
-    }
     if (!state().record || state().lock || write_gate_.busy()) {
         return "cannot recover voters: this agent has no stored voter set, or a recovery or write "
                "is in progress";
     }
-    if (!is_isolated(now)) {
+    if (!is_isolated(now))
         return "a leader or a majority of voters is still reachable: use `muster voters replace`";
-    }
     Result<Lock> lock = Bootstrap::plan_recovery(config_, state(), hints_, names, random_);
-    if (!lock) {
+    if (!lock)
         return lock.error().text;
-    }
     begin_attempt(now, std::move(*lock), out);
     persist(now, out);
     return "";
@@ -1059,19 +962,15 @@ std::string Election::recover(TimePoint now, const std::vector<Bytes>& names, Ou
 
 std::string Election::reset(TimePoint now, bool force, Output& out) {
     catch_up(now, out);
-    if (write_gate_.failed()) {
+    if (write_gate_.failed())
         return "the election state could not be written: fix the disk and restart musterd";
-    }
-    if (!force && lease_) {
+    if (!force && lease_)
         return "this agent is the leader; use --force to resign and reset";
-    }
-    if (!force && now < ballot_.promise().until) {
+    if (!force && now < ballot_.promise().until)
         return "this agent is in contact with its cluster's leader; use --force to reset it anyway";
-    }
     resetting_ = true;
-    if (lease_ && !handover_.resigning()) {
+    if (lease_ && !handover_.resigning())
         resign(now, Resignation{}, out);
-    }
     persist(now, out);
     return "";
 }
@@ -1097,9 +996,8 @@ void Election::forget_cluster(TimePoint now) {
 // ---- Leader status and queries ----
 
 Mode Election::mode() const {
-    if (config_.mode != Mode::Auto) {
+    if (config_.mode != Mode::Auto)
         return config_.mode;
-    }
     // If the cluster has any candidates, all of its members use quorum mode (F20).
     return config_.candidate || state().record || hints_.any_candidates() ? Mode::Quorum
                                                                           : Mode::View;
@@ -1120,13 +1018,11 @@ CandidateTag Election::candidate_tag() const {
 }
 
 std::vector<StrandedStandby> Election::stranded_standbys(TimePoint now) const {
-    if (lease_) {
+    if (lease_)
         return standbys_.reported(now, handover_.held_names(now));
-    }
     std::vector<StrandedStandby> own;
-    for (Bytes& name : standbys_.stranded(now, state().term)) {
+    for (Bytes& name : standbys_.stranded(now, state().term))
         own.push_back({std::move(name), config_.name});
-    }
     return own;
 }
 
@@ -1140,17 +1036,15 @@ LeaderStatus Election::leader(TimePoint now) const {
         }
         return status;
     }
-    if (status.mode == Mode::Off) {
+    if (status.mode == Mode::Off)
         return status;
-    }
     status.fenced = true;
     const ClusterId ours = state().record ? state().record->cluster : no_cluster;
     status.conflict = lookup_.other_clusters(now, ours);
     if (is_voter()) {
         fill_voter_status(now, status);
-        if (status.leader) {
+        if (status.leader)
             status.stranded = stranded_standbys(now);
-        }
     } else {
         lookup_.fill_non_voter_status(now, config_, state(), hints_, status);
     }
@@ -1198,11 +1092,9 @@ void Election::fill_voter_status(TimePoint now, LeaderStatus& status) const {
                         std::to_string(record.voters.size()) + " voters reachable" +
                         (some_may_lead ? "" : ", and none of them can lead (priority 0)");
         // A node that is not voting sends no pre-votes, so it cannot tell who is missing.
-        for (const LeaderStatus::VoterStatus& each : status.voters) {
-            if (!each.reachable && can_vote()) {
+        for (const LeaderStatus::VoterStatus& each : status.voters)
+            if (!each.reachable && can_vote())
                 status.missing.push_back(each.name);
-            }
-        }
     }
 }
 
@@ -1216,9 +1108,8 @@ std::uint64_t Election::query_leader(TimePoint /*now*/, QueryScope scope, Output
 }
 
 void Election::handle(TimePoint now, const Message& message, const LeaderAsk& body, Output& out) {
-    if (!is_voter()) {
+    if (!is_voter())
         return;
-    }
     const LeaderStatus status = leader(now);
     LeaderAnswer response;
     response.seq = body.seq;
@@ -1229,14 +1120,12 @@ void Election::handle(TimePoint now, const Message& message, const LeaderAsk& bo
         response.self = status.self;
         response.age_ms = status.age_ms;
     }
-    if (response.self) {
+    if (response.self)
         response.locks = true;
-    }
     for (const LeaderStatus::VoterStatus& voter : status.voters) {
         response.voters.push_back(voter.name);
-        if (voter.reachable) {
+        if (voter.reachable)
             response.answering.push_back(voter.name);
-        }
     }
     // Nine long names do not fit twice, and the recipient would drop the message. It is better that
     // it learns the leader and takes a voter or two for unreachable.
@@ -1260,9 +1149,8 @@ void Election::handle(TimePoint now, const Message& message, const LeaderAnswer&
 // node knows may be stale (F18). A token is old only if a higher term has had a leader.
 TokenVerdict Election::check_token(TimePoint now, Term token) const {
     if (is_leader(now)) {
-        if (token == lease_->term()) {
+        if (token == lease_->term())
             return TokenVerdict::Newest;
-        }
         return token < lease_->term() ? TokenVerdict::Old : TokenVerdict::Unknown;
     }
     return lookup_.newest_leader_term(config_, state()) > token ? TokenVerdict::Old
@@ -1285,9 +1173,8 @@ Bytes Election::digest(TimePoint now) const {
     write_gate_.digest_writes(digest);
     campaign_.digest(ballot_, digest);
     digest.add(std::uint64_t{handover_.resigning()} + 2 * std::uint64_t{resetting_});
-    if (lease_) {
+    if (lease_)
         lease_->digest(2 * milliseconds(state().record->requested_lease_ms()), digest);
-    }
     write_gate_.digest_queue(digest);
     digest.add(mailbox_.deferred_count());
     return digest.bytes();

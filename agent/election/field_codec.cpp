@@ -18,9 +18,8 @@ void encode_value(const Bytes& value, Bytes& out) {
 
 bool decode_value(MsgpackReader& reader, Bytes& value) {
     BytesView view;
-    if (!reader.read_string(view) || view.size() > max_text) {
+    if (!reader.read_string(view) || view.size() > max_text)
         return false;
-    }
     value = view;
     return true;
 }
@@ -49,31 +48,25 @@ void FieldReader::read(BytesView map) {
     swim::Scratch scratch;
     MsgpackReader reader(map, scratch);
     std::size_t fields = 0;
-    if (!reader.read_map(fields) || fields > max_fields) {
+    if (!reader.read_map(fields) || fields > max_fields)
         return fail("", "not a map, or too many fields");
-    }
     for (std::size_t i = 0; i < fields; ++i) {
         Entry entry;
         const std::size_t begin = reader.consumed();
-        if (!reader.read_string(entry.key)) {
+        if (!reader.read_string(entry.key))
             return fail("", "a key is not a string");
-        }
         const std::size_t middle = reader.consumed();
-        if (!reader.skip()) {
+        if (!reader.skip())
             return fail("", "truncated");
-        }
         entry.value = map.substr(middle, reader.consumed() - middle);
         entry.key_and_value = map.substr(begin, reader.consumed() - begin);
-        for (std::size_t other = 0; other < size_; ++other) {
-            if (entries_[other].key == entry.key) {
+        for (std::size_t other = 0; other < size_; ++other)
+            if (entries_[other].key == entry.key)
                 return fail("", "duplicate key");
-            }
-        }
         entries_[size_++] = entry;
     }
-    if (reader.consumed() != map.size()) {
+    if (reader.consumed() != map.size())
         fail("", "trailing bytes");
-    }
 }
 
 BytesView FieldReader::take(const char* key) {
@@ -87,11 +80,9 @@ BytesView FieldReader::take(const char* key) {
 }
 
 bool FieldReader::has(const char* key) const {
-    for (std::size_t i = 0; i < size_; ++i) {
-        if (entries_[i].key == key) {
+    for (std::size_t i = 0; i < size_; ++i)
+        if (entries_[i].key == key)
             return true;
-        }
-    }
     return false;
 }
 
@@ -105,9 +96,8 @@ void FieldReader::rest(Bytes& entries, std::uint8_t& count) const {
 }
 
 void FieldReader::fail(const char* key, const char* reason) {
-    if (error_.empty()) {
+    if (error_.empty())
         error_ = *key == '\0' ? reason : std::string("field ") + key + ": " + reason;
-    }
 }
 
 }  // namespace muster::election

@@ -42,9 +42,8 @@ bool decode_value(swim::MsgpackReader& reader, T& value) {
     std::uint64_t wide = 0;
     if constexpr (std::is_enum_v<T>) {
         using Base = std::underlying_type_t<T>;
-        if (!reader.read_uint(wide, std::numeric_limits<Base>::max())) {
+        if (!reader.read_uint(wide, std::numeric_limits<Base>::max()))
             return false;
-        }
     } else if (!reader.read_uint(wide, std::numeric_limits<T>::max())) {
         return false;
     }
@@ -60,22 +59,18 @@ bool decode_value(swim::MsgpackReader& reader, Bytes& value);
 template <class T>
 void encode_value(const std::vector<T>& values, Bytes& out) {
     swim::write_array(values.size(), out);
-    for (const T& value : values) {
+    for (const T& value : values)
         encode_value(value, out);
-    }
 }
 template <class T>
 bool decode_value(swim::MsgpackReader& reader, std::vector<T>& values) {
     std::size_t count = 0;
-    if (!reader.read_array(count) || count > max_list_size) {
+    if (!reader.read_array(count) || count > max_list_size)
         return false;
-    }
     values.assign(count, T{});
-    for (T& value : values) {
-        if (!decode_value(reader, value)) {
+    for (T& value : values)
+        if (!decode_value(reader, value))
             return false;
-        }
-    }
     return true;
 }
 
@@ -91,9 +86,8 @@ public:
     }
     template <class T>
     void operator()(const char* key, const std::optional<T>& value) {
-        if (value) {
+        if (value)
             (*this)(key, *value);
-        }
     }
     // Adds a value that is already encoded.
     void raw(const char* key, BytesView value);
@@ -115,21 +109,18 @@ public:
     template <class T>
     void operator()(const char* key, T& value) {
         const BytesView bytes = take(key);
-        if (bytes.empty()) {
+        if (bytes.empty())
             return fail(key, "missing");
-        }
         swim::Scratch scratch;
         swim::MsgpackReader reader(bytes, scratch);
-        if (!decode_value(reader, value) || reader.consumed() != bytes.size()) {
+        if (!decode_value(reader, value) || reader.consumed() != bytes.size())
             fail(key, "wrong type or out of range");
-        }
     }
     template <class T>
     void operator()(const char* key, std::optional<T>& value) {
         value.reset();
-        if (has(key)) {
+        if (has(key))
             (*this)(key, value.emplace());
-        }
     }
     // Returns the encoded value, or an empty view if the key is absent.
     BytesView take(const char* key);

@@ -12,15 +12,13 @@ constexpr std::size_t id_digits = 16;
 
 template <class T>
 bool read_number(BytesView& text, char letter, std::size_t max_digits, int base, T& value) {
-    if (text.empty() || text.front() != letter) {
+    if (text.empty() || text.front() != letter)
         return false;
-    }
     const char* begin = text.data() + 1;
     const char* end = begin + std::min(max_digits, text.size() - 1);
     const auto [stopped, error] = std::from_chars(begin, end, value, base);
-    if (error != std::errc{}) {
+    if (error != std::errc{})
         return false;
-    }
     text.remove_prefix(static_cast<std::size_t>(stopped - text.data()));
     return true;
 }
@@ -47,14 +45,12 @@ Bytes longest_candidate_tag(bool candidate) {
 }
 
 std::optional<CandidateTag> decode_candidate_tag(BytesView text) {
-    if (text.empty() || text.front() != '1') {
+    if (text.empty() || text.front() != '1')
         return std::nullopt;
-    }
     CandidateTag tag;
     text.remove_prefix(1);
-    if (text.empty() || text == "d") {  // "d" means drained (agent/cluster/tags/muster_tag.h)
+    if (text.empty() || text == "d")  // "d" means drained (agent/cluster/tags/muster_tag.h)
         return tag;
-    }
     std::uint64_t id = 0;
     std::uint64_t cluster = 0;
     tag.candidate = read_number(text, 'v', id_digits, 16, id) &&
@@ -82,26 +78,23 @@ bool GossipHints::update(const MemberHint& member) {
 
 bool GossipHints::remove(BytesView name) {
     const auto known = members_.find(name);
-    if (known == members_.end()) {
+    if (known == members_.end())
         return false;
-    }
     remove_from_counts(known->second);
     members_.erase(known);
     return true;
 }
 
 void GossipHints::add_to_counts(const MemberHint& member) {
-    if (member.alive && member.tag.candidate && member.tag.cluster != no_cluster) {
+    if (member.alive && member.tag.candidate && member.tag.cluster != no_cluster)
         ++clusters_[member.tag.cluster];
-    }
 }
 
 void GossipHints::remove_from_counts(const MemberHint& member) {
     if (member.alive && member.tag.candidate && member.tag.cluster != no_cluster) {
         const auto counted = clusters_.find(member.tag.cluster);
-        if (--counted->second == 0) {
+        if (--counted->second == 0)
             clusters_.erase(counted);
-        }
     }
 }
 
@@ -135,9 +128,8 @@ const MemberHint* GossipHints::bully_leader() const {
     for (const auto& [name, member] : members_) {
         const bool eligible =
             member.alive && !member.leaving && !member.held_out && member.tag.priority > 0;
-        if (eligible && (best == nullptr || rank(member) > rank(*best))) {
+        if (eligible && (best == nullptr || rank(member) > rank(*best)))
             best = &member;  // members are sorted by name, so the lowest name wins a tie
-        }
     }
     return best;
 }

@@ -12,9 +12,8 @@ void Handover::begin_term() {
 bool Handover::hold(HolderId holder, BytesView name, TimePoint lease_end) {
     const auto known = holders_.find(holder);
     if (known != holders_.end()) {
-        if (known->second.name != name) {
+        if (known->second.name != name)
             return false;
-        }
         known->second.end = std::max(known->second.end, lease_end);
         return true;
     }
@@ -28,11 +27,9 @@ bool Handover::hold(HolderId holder, BytesView name, TimePoint lease_end) {
 }
 
 void Handover::extend_active(TimePoint now, TimePoint lease_end) {
-    for (auto& [id, holder] : holders_) {
-        if (now < holder.end) {
+    for (auto& [id, holder] : holders_)
+        if (now < holder.end)
             holder.end = std::max(holder.end, lease_end);
-        }
-    }
 }
 
 void Handover::released(HolderId holder) {
@@ -57,27 +54,23 @@ bool Handover::vanished(BytesView name, TimePoint now) const {
 
 std::vector<HolderId> Handover::holders() const {
     std::vector<HolderId> all;
-    for (const auto& [id, holder] : holders_) {
+    for (const auto& [id, holder] : holders_)
         all.push_back(id);
-    }
     return all;
 }
 
 std::vector<Bytes> Handover::held_names(TimePoint now) const {
     std::vector<Bytes> names;
-    for (const auto& [id, holder] : holders_) {
-        if (now < holder.end) {
+    for (const auto& [id, holder] : holders_)
+        if (now < holder.end)
             names.push_back(holder.name);
-        }
-    }
     return names;
 }
 
 TimePoint Handover::last_end() const {
     TimePoint last = TimePoint::min();
-    for (const auto& [id, holder] : holders_) {
+    for (const auto& [id, holder] : holders_)
         last = std::max(last, holder.end);
-    }
     return last;
 }
 

@@ -19,17 +19,15 @@ constexpr std::size_t checksum_at = slot_size - 4;
 
 template <class T>
 void put(T value, std::size_t at, Bytes& slot) {
-    for (std::size_t i = 0; i < sizeof(T); ++i) {
+    for (std::size_t i = 0; i < sizeof(T); ++i)
         slot[at + i] = static_cast<char>(static_cast<std::uint8_t>(value >> (8 * i)));
-    }
 }
 
 template <class T>
 T get(BytesView slot, std::size_t at) {
     T value = 0;
-    for (std::size_t i = 0; i < sizeof(T); ++i) {
+    for (std::size_t i = 0; i < sizeof(T); ++i)
         value |= static_cast<T>(static_cast<T>(octet(slot[at + i])) << (8 * i));
-    }
     return value;
 }
 
@@ -41,11 +39,10 @@ void write_record(FieldWriter& writer, const char* key, const Record& record) {
 
 void read_record(FieldReader& reader, const char* key, Record& record) {
     Result<Record> decoded = decode_record(reader.take(key));
-    if (decoded) {
+    if (decoded)
         record = std::move(*decoded);
-    } else {
+    else
         reader.fail(key, "invalid record");
-    }
 }
 
 template <class Fields, class Value>
@@ -71,9 +68,8 @@ void describe_lock(Fields& field, Value& lock) {
 Bytes encode_state(const HardState& state) {
     FieldWriter writer;
     describe_state(writer, state);
-    if (state.record) {
+    if (state.record)
         write_record(writer, "record", *state.record);
-    }
     if (state.lock) {
         FieldWriter lock;
         describe_lock(lock, *state.lock);
@@ -90,26 +86,21 @@ Bytes encode_state(const HardState& state) {
 Result<HardState> decode_state(BytesView bytes) {
     FieldReader reader(bytes);
     HardState state;
-    if (reader.error().empty()) {
+    if (reader.error().empty())
         describe_state(reader, state);
-    }
-    if (reader.has("record")) {
+    if (reader.has("record"))
         read_record(reader, "record", state.record.emplace());
-    }
     if (reader.has("lock")) {
         FieldReader lock(reader.take("lock"));
         describe_lock(lock, state.lock.emplace());
         read_record(lock, "plan", state.lock->plan);
-        if (!lock.error().empty()) {
+        if (!lock.error().empty())
             return Error{"lock: " + lock.error()};
-        }
     }
-    if (reader.error().empty() && state.id == no_voter) {
+    if (reader.error().empty() && state.id == no_voter)
         reader.fail("id", "none");
-    }
-    if (!reader.error().empty()) {
+    if (!reader.error().empty())
         return Error{reader.error()};
-    }
     return state;
 }
 
@@ -137,31 +128,27 @@ namespace {
 std::optional<unsigned> version_of(BytesView bytes) {
     const std::size_t at = magic.size() - 1;
     if (bytes.size() != slot_size || bytes.substr(0, at) != magic.substr(0, at) ||
-        get<std::uint32_t>(bytes, checksum_at) != swim::crc32(bytes.substr(0, checksum_at)))
+        get<std::uint32_t>(bytes, checksum_at) != swim::crc32(bytes.substr(0, checksum_at))) {
         return std::nullopt;
+    }
     return static_cast<unsigned char>(bytes[at]);
 }
 
 }  // namespace
 
 Result<Slot> decode_slot(BytesView bytes) {
-    if (bytes.size() != slot_size) {
+    if (bytes.size() != slot_size)
         return Error{"truncated or unreadable"};
-    }
-    if (get<std::uint32_t>(bytes, checksum_at) != swim::crc32(bytes.substr(0, checksum_at))) {
+    if (get<std::uint32_t>(bytes, checksum_at) != swim::crc32(bytes.substr(0, checksum_at)))
         return Error{"checksum mismatch"};
-    }
-    if (bytes.substr(0, magic.size()) != magic) {
+    if (bytes.substr(0, magic.size()) != magic)
         return Error{"unknown format or version"};
-    }
     const auto length = get<std::uint32_t>(bytes, length_at);
-    if (length > checksum_at - payload_at) {
+    if (length > checksum_at - payload_at)
         return Error{"invalid length"};
-    }
     Result<HardState> state = decode_state(bytes.substr(payload_at, length));
-    if (!state) {
+    if (!state)
         return state.error();
-    }
     return Slot{std::move(*state), get<std::uint64_t>(bytes, counter_at)};
 }
 
@@ -170,9 +157,8 @@ LoadedState choose_slot(BytesView first, BytesView second, BytesView node_name) 
     std::string damage;
     const BytesView slots[] = {first, second};
     for (std::size_t i = 0; i < 2; ++i) {
-        if (blank(slots[i])) {
+        if (blank(slots[i]))
             continue;
-        }
         if (const auto version = version_of(slots[i]); version && *version > slot_version) {
             LoadedState refused;
             refused.newer_version = version;

@@ -17,11 +17,9 @@ void LeaderLease::digest(Duration horizon, Digest& digest) const {
     digest.add_past_time(began_, 4 * horizon);
     digest.add_past_time(last_round_, horizon);
     digest.add_past_time(own_.sent, horizon);
-    for (const Round& round : rounds_) {
-        if (round.seq != 0) {
+    for (const Round& round : rounds_)
+        if (round.seq != 0)
             digest.add_past_time(round.sent, horizon);
-        }
-    }
     for (const auto& [id, peer] : peers_) {
         digest.add(id);
         digest.add_past_time(peer.sent, horizon);
@@ -50,9 +48,8 @@ void LeaderLease::on_sent(VoterId id, TimePoint now) {
             }));
     }
     Peer& peer = known == peers_.end() ? peers_[id] : known->second;
-    if (peer.sent_seq != 0 && peer.acked_seq < peer.sent_seq) {
+    if (peer.sent_seq != 0 && peer.acked_seq < peer.sent_seq)
         peer.steady_since = never;
-    }
     peer.sent_seq = seq_;
     peer.last_sent_at = now;
 }
@@ -60,24 +57,20 @@ void LeaderLease::on_sent(VoterId id, TimePoint now) {
 void LeaderLease::on_response(TimePoint now, VoterId id, const AppendAnswer& response) {
     const auto known = peers_.find(id);
     const Round& round = rounds_[response.seq % rounds_kept];
-    if (known == peers_.end() || round.seq != response.seq ||
-        response.seq > known->second.sent_seq) {
+    if (known == peers_.end() || round.seq != response.seq || response.seq > known->second.sent_seq)
         return;
-    }
     Peer& peer = known->second;
     peer.responded_at = now;
     peer.key = std::max(peer.key, response.key);
-    if (response.seq < peer.acked_seq) {
+    if (response.seq < peer.acked_seq)
         return;
-    }
     peer.acked_seq = response.seq;
     peer.ready = response.ready;
     peer.wants = response.wants;
     peer.departing = response.departing;
     peer.wall = response.wall;
-    if (peer.steady_since == never) {
+    if (peer.steady_since == never)
         peer.steady_since = now;
-    }
     if (response.promised && round.sent >= peer.sent) {
         peer.sent = round.sent;
         peer.lease_ms = round.lease_ms;
@@ -93,11 +86,10 @@ TimePoint LeaderLease::end_for_set(const std::vector<Voter>& set, const Record& 
     };
     for (const Voter& voter : set) {
         const Peer* known = peer(voter.id);
-        if (voter.id == self) {
+        if (voter.id == self)
             ends.push_back(end(own_.sent, own_.lease_ms));
-        } else {
+        else
             ends.push_back(known == nullptr ? TimePoint::min() : end(known->sent, known->lease_ms));
-        }
     }
     const auto quorum_end = ends.begin() + static_cast<std::ptrdiff_t>(set.size() / 2);
     std::nth_element(ends.begin(), quorum_end, ends.end(), std::greater<>());

@@ -30,10 +30,8 @@ std::vector<NamedVoter> tagged_voters(const GossipHints& hints, VoterId self, Cl
     std::vector<NamedVoter> voters;
     for (const auto& [name, member] : hints.members()) {
         const CandidateTag& tag = member.tag;
-        if (tag.candidate && tag.cluster != no_cluster && tag.cluster != excluded &&
-            tag.id != self) {
+        if (tag.candidate && tag.cluster != no_cluster && tag.cluster != excluded && tag.id != self)
             voters.push_back({tag.id, name});
-        }
     }
     return voters;
 }
@@ -58,9 +56,8 @@ void pick_three(const GossipHints& hints, const KnownLeader* known, Random& rand
             return known != nullptr && is_alive(hints, each.name) &&
                    contains_name(known->voters, each.name);
         });
-    if (others - voters.begin() >= 3 && others != voters.end()) {
+    if (others - voters.begin() >= 3 && others != voters.end())
         std::iter_swap(voters.begin() + 2, others);
-    }
     voters.resize(3);
 }
 
@@ -78,9 +75,8 @@ void fill_status_from_gossip(const Config& config, const HardState& state, const
     const bool any_alive = std::any_of(voters.begin(), voters.end(), [&](const NamedVoter& each) {
         return is_alive(hints, each.name);
     });
-    if (status.awaiting_bootstrap || any_alive) {
+    if (status.awaiting_bootstrap || any_alive)
         return;
-    }
     for (const NamedVoter& voter : voters) {
         status.voters.push_back({voter.name, false, voter.id});
         status.missing.push_back(voter.name);
@@ -103,9 +99,8 @@ void fill_status_from_responses(TimePoint now, const KnownLeader& known, const G
         status.reachable = static_cast<std::uint8_t>(status.reachable + (reachable ? 1 : 0));
     }
     status.needed = static_cast<std::uint8_t>(known.voters.size() / 2 + 1);
-    if (hints.find(known.leader) != nullptr) {
+    if (hints.find(known.leader) != nullptr)
         status.last_leader = LeaderStatus::Last{known.leader, known.term};
-    }
     if (responded && is_fresh(known.leader_seen_at)) {
         status.leader = known.leader;
         status.term = known.term;
@@ -121,14 +116,11 @@ void fill_status_from_responses(TimePoint now, const KnownLeader& known, const G
     }
     // The voter set may have changed since the last response. A caller that reports missing voters
     // must query again and wait for the result.
-    for (const Bytes& name : known.voters) {
-        if (!is_alive(hints, name)) {
+    for (const Bytes& name : known.voters)
+        if (!is_alive(hints, name))
             status.missing.push_back(name);
-        }
-    }
-    if (known.voters.size() - status.missing.size() >= status.needed) {
+    if (known.voters.size() - status.missing.size() >= status.needed)
         status.missing.clear();
-    }
 }
 
 }  // namespace
@@ -141,14 +133,12 @@ std::uint32_t age_in_ms(TimePoint now, TimePoint then) {
 // ---- The observed leader ----
 
 bool LeaderLookup::on_append(TimePoint now, const Header& header, const Append& append) {
-    if (observed_.term != header.term) {
+    if (observed_.term != header.term)
         observed_ = {header.term, header.from, header.from_name, now, false, {}};
-    }
     observed_.seen_at = now;
     observed_.answering = append.answering;
-    if (observed_.acquired || append.committed.term != header.term) {
+    if (observed_.acquired || append.committed.term != header.term)
         return false;
-    }
     observed_.acquired = true;
     return true;
 }
@@ -173,34 +163,28 @@ std::vector<Envelope> LeaderLookup::query_voters(const Config& config, const Har
                                                  Random& random) {
     std::vector<NamedVoter> voters;
     if (state.record) {
-        for (const Voter& voter : state.record->voters) {
-            if (voter.id != state.id) {
+        for (const Voter& voter : state.record->voters)
+            if (voter.id != state.id)
                 voters.push_back({voter.id, voter.name});
-            }
-        }
     } else {
         voters = tagged_voters(hints, state.id, no_cluster);
     }
-    if (scope == QueryScope::Three && voters.size() > 3) {
+    if (scope == QueryScope::Three && voters.size() > 3)
         pick_three(hints, find(config.cluster), random, voters);
-    }
     ++query_seq_;
     std::vector<Envelope> queries;
     queries.reserve(voters.size());
-    for (const NamedVoter& voter : voters) {
+    for (const NamedVoter& voter : voters)
         queries.push_back({voter.id, voter.name, LeaderAsk{query_seq_}});
-    }
     return queries;
 }
 
 std::vector<Envelope> LeaderLookup::query_foreign_voters(const HardState& state,
                                                          const GossipHints& hints) {
     std::vector<Envelope> queries;
-    if (state.record) {
-        for (const NamedVoter& voter : tagged_voters(hints, state.id, state.record->cluster)) {
+    if (state.record)
+        for (const NamedVoter& voter : tagged_voters(hints, state.id, state.record->cluster))
             queries.push_back(query(voter.id, voter.name));
-        }
-    }
     return queries;
 }
 
@@ -210,9 +194,8 @@ void LeaderLookup::on_response(TimePoint now, const Config& config, const HardSt
     const MemberHint* member = hints.find(header.from_name);
     const bool known_sender = (member != nullptr && member->tag.id == header.from) ||
                               (state.record && state.record->in_electorate(header.from));
-    if (!known_sender) {
+    if (!known_sender)
         return;
-    }
     merge_response(now, header.cluster, response);
     const KnownLeader* own = find_own(config, state);
     const bool from_own_cluster = own != nullptr && own->cluster == header.cluster;
@@ -225,19 +208,16 @@ void LeaderLookup::on_response(TimePoint now, const Config& config, const HardSt
 
 void LeaderLookup::merge_response(TimePoint now, ClusterId cluster, const LeaderAnswer& response) {
     KnownLeader* known = find_or_add(cluster);
-    if (known == nullptr) {
+    if (known == nullptr)
         return;
-    }
     known->responded_at = now;
     known->voters = response.voters;
     const bool may_still_lead =
         known->leader_seen_at != TimePoint::min() && now - known->leader_seen_at <= leader_list_ttl;
-    if (response.leader == no_voter && !may_still_lead) {
+    if (response.leader == no_voter && !may_still_lead)
         known->answering = response.answering;
-    }
-    if (response.leader == no_voter || response.leader_term < known->term) {
+    if (response.leader == no_voter || response.leader_term < known->term)
         return;
-    }
     const TimePoint seen_at = now - milliseconds(response.age_ms);
     known->leader_seen_at =
         response.leader_term > known->term ? seen_at : std::max(known->leader_seen_at, seen_at);
@@ -252,9 +232,8 @@ bool LeaderLookup::on_foreign_message(TimePoint now, const Message& message) {
     const Header& header = message.header;
     const bool is_new = clusters_.count(header.cluster) == 0;
     KnownLeader* known = find_or_add(header.cluster);
-    if (known == nullptr) {
+    if (known == nullptr)
         return false;
-    }
     known->responded_at = now;
     const bool from_leader = std::holds_alternative<Append>(message.body);
     if (from_leader && header.term > known->term) {
@@ -268,9 +247,8 @@ bool LeaderLookup::on_foreign_message(TimePoint now, const Message& message) {
 std::vector<ClusterId> LeaderLookup::update_clusters(const GossipHints& hints) {
     for (auto& [cluster, known] : clusters_) {
         const bool was_tagged = std::exchange(known.tagged, hints.clusters().count(cluster) != 0);
-        if (was_tagged && !known.tagged) {
+        if (was_tagged && !known.tagged)
             known.responded_at = TimePoint::min();
-        }
     }
     std::vector<ClusterId> added;
     for (const auto& [cluster, count] : hints.clusters()) {
@@ -288,9 +266,8 @@ std::vector<KnownLeader> LeaderLookup::other_clusters(TimePoint now, ClusterId o
     for (const auto& [cluster, known] : clusters_) {
         const bool responded = known.responded_at != TimePoint::min() &&
                                now - known.responded_at < std::chrono::minutes(1);
-        if (cluster != ours && (known.tagged || responded)) {
+        if (cluster != ours && (known.tagged || responded))
             others.push_back(known);
-        }
     }
     return others;
 }
@@ -316,18 +293,14 @@ const KnownLeader* LeaderLookup::find_own(const Config& config, const HardState&
 
 KnownLeader* LeaderLookup::find_or_add(ClusterId cluster) {
     const auto known = clusters_.find(cluster);
-    if (known != clusters_.end()) {
+    if (known != clusters_.end())
         return &known->second;
-    }
-    if (cluster == no_cluster) {
+    if (cluster == no_cluster)
         return nullptr;
-    }
-    if (clusters_.size() >= max_clusters) {
+    if (clusters_.size() >= max_clusters)
         std::erase_if(clusters_, [](const auto& each) { return !each.second.tagged; });
-    }
-    if (clusters_.size() >= max_clusters) {
+    if (clusters_.size() >= max_clusters)
         return nullptr;
-    }
     KnownLeader& added = clusters_[cluster];
     added.cluster = cluster;
     return &added;
@@ -339,18 +312,15 @@ void LeaderLookup::fill_non_voter_status(TimePoint now, const Config& config,
                                          const HardState& state, const GossipHints& hints,
                                          LeaderStatus& status) const {
     std::optional<ClusterId> cluster = config.cluster;
-    if (!cluster && state.record) {
+    if (!cluster && state.record)
         cluster = state.record->cluster;
-    }
     const KnownLeader* known = find(cluster);
-    if (known != nullptr) {
+    if (known != nullptr)
         status.cluster = known->cluster;
-    }
-    if (known == nullptr || known->voters.empty()) {
+    if (known == nullptr || known->voters.empty())
         fill_status_from_gossip(config, state, hints, status);
-    } else {
+    else
         fill_status_from_responses(now, *known, hints, status);
-    }
     // Without a record, every known cluster was listed as a conflict. The one that this status
     // describes is not one.
     std::erase_if(status.conflict,

@@ -21,23 +21,20 @@ void Mailbox::send(const HardState& state, const Envelope& envelope, Output& out
     message.body = envelope.body;
     Outgoing outgoing{envelope.to, envelope.to_name, {}, encode(message)};
     const auto known = addresses_.find(envelope.to);
-    if (known != addresses_.end()) {
+    if (known != addresses_.end())
         outgoing.address = known->second.endpoint;
-    }
     out.messages.push_back(std::move(outgoing));
 }
 
 void Mailbox::send_deferred(const HardState& state, Output& out) {
     const std::vector<Envelope> due = std::exchange(deferred_, {});
-    for (const Envelope& envelope : due) {
+    for (const Envelope& envelope : due)
         send(state, envelope, out);
-    }
 }
 
 void Mailbox::remember_address(TimePoint now, VoterId sender, const Endpoint& endpoint) {
-    if (addresses_.size() < max_addresses || addresses_.count(sender) != 0) {
+    if (addresses_.size() < max_addresses || addresses_.count(sender) != 0)
         addresses_[sender] = {endpoint, now};
-    }
 }
 
 void Mailbox::expire_addresses(TimePoint now) {

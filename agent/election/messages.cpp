@@ -28,17 +28,15 @@ public:
     }
     void operator()(const char* key, Record& record) {
         Result<Record> decoded = decode_record(take(key));
-        if (decoded) {
+        if (decoded)
             record = std::move(*decoded);
-        } else {
+        else
             fail(key, "invalid record");
-        }
     }
     void operator()(const char* key, std::optional<Record>& record) {
         record.reset();
-        if (has(key)) {
+        if (has(key))
             (*this)(key, record.emplace());
-        }
     }
 };
 
@@ -48,15 +46,12 @@ constexpr bool is = std::is_same_v<std::remove_const_t<M>, T>;
 // These describe the fields of each kind of message, for both encoding and decoding.
 template <class Fields, class M>
 void describe_vote(Fields& field, M& body) {
-    if constexpr (is<M, PreVote> || is<M, Vote>) {
+    if constexpr (is<M, PreVote> || is<M, Vote>)
         field("key", body.key);
-    }
-    if constexpr (is<M, PreVote>) {
+    if constexpr (is<M, PreVote>)
         field("asked", body.asked);
-    }
-    if constexpr (is<M, Vote>) {
+    if constexpr (is<M, Vote>)
         field("transfer_of", body.transfer_of);
-    }
     if constexpr (is<M, PreVoteAnswer> || is<M, VoteAnswer>) {
         field("asked", body.asked);
         field("granted", body.granted);
@@ -104,12 +99,10 @@ void describe_bootstrap_and_query(Fields& field, M& body) {
         field("record", body.record);
         field("reason", body.reason);
     }
-    if constexpr (is<M, Founded>) {
+    if constexpr (is<M, Founded>)
         field("record", body.record);
-    }
-    if constexpr (is<M, LeaderAsk> || is<M, LeaderAnswer>) {
+    if constexpr (is<M, LeaderAsk> || is<M, LeaderAnswer>)
         field("seq", body.seq);
-    }
     if constexpr (is<M, LeaderAnswer>) {
         field("leader", body.leader);
         field("leader_term", body.leader_term);
@@ -149,16 +142,13 @@ bool make_body(std::uint8_t kind, Body& body, std::index_sequence<I...> /*all*/)
 }
 
 std::string validate_ranges(const Message& message) {
-    if (message.header.from_name.size() > max_name) {
+    if (message.header.from_name.size() > max_name)
         return "the sender's name is too long";
-    }
     if (const auto* append = std::get_if<Append>(&message.body)) {
-        if (append->promise_ms > max_promise_ms) {
+        if (append->promise_ms > max_promise_ms)
             return "promise out of range";
-        }
-        if (append->record && append->record->key != append->key) {
+        if (append->record && append->record->key != append->key)
             return "the record's key does not match";
-        }
     }
     return "";
 }
@@ -174,21 +164,16 @@ Term greatest_term(const Message& message) {
     const auto note = [&greatest](Term term) { greatest = std::max(greatest, term); };
     std::visit(
         [&](const auto& body) {
-            if constexpr (requires { body.record->key; }) {
+            if constexpr (requires { body.record->key; })
                 note(body.record ? body.record->key.term : 0);
-            }
-            if constexpr (requires { body.record.key; }) {
+            if constexpr (requires { body.record.key; })
                 note(body.record.key.term);
-            }
-            if constexpr (requires { body.plan; }) {
+            if constexpr (requires { body.plan; })
                 note(body.plan.key.term);
-            }
-            if constexpr (requires { body.term_floor; }) {
+            if constexpr (requires { body.term_floor; })
                 note(body.term_floor);
-            }
-            if constexpr (requires { body.leader_term; }) {
+            if constexpr (requires { body.leader_term; })
                 note(body.leader_term);
-            }
         },
         message.body);
     return greatest;
@@ -209,12 +194,10 @@ Bytes encode(const Message& message) {
 }
 
 Result<Message> decode_message(BytesView bytes) {
-    if (bytes.size() < 4 || bytes.front() != message_type) {
+    if (bytes.size() < 4 || bytes.front() != message_type)
         return Error{"election message: missing or invalid header"};
-    }
-    if (bytes.size() > max_message_size) {
+    if (bytes.size() > max_message_size)
         return Error{"election message: too large (" + std::to_string(bytes.size()) + " bytes)"};
-    }
     if (octet(bytes[1]) != message_version) {
         return Error{"election message: version " + std::to_string(octet(bytes[1])) +
                      " is not supported (expected 1)"};
@@ -225,16 +208,13 @@ Result<Message> decode_message(BytesView bytes) {
         return Error{"election message: kind " + std::to_string(octet(bytes[2])) + " is unknown"};
     }
     MessageReader reader(bytes.substr(3));
-    if (reader.error().empty()) {
+    if (reader.error().empty())
         std::visit([&](auto& body) { describe(reader, message.header, body); }, message.body);
-    }
     std::string error = reader.error();
-    if (error.empty()) {
+    if (error.empty())
         error = validate_ranges(message);
-    }
-    if (!error.empty()) {
+    if (!error.empty())
         return Error{std::string("election message ") + to_string(message.body) + ": " + error};
-    }
     return message;
 }
 

@@ -15,9 +15,8 @@ constexpr char once_table_full_error[] =
 
 std::uint64_t majority_wall(std::vector<std::uint64_t> walls, std::size_t voters) {
     const std::size_t needed = voters / 2 + 1;
-    if (walls.size() < needed) {
+    if (walls.size() < needed)
         return 0;
-    }
     std::sort(walls.begin(), walls.end(), std::greater<>());
     return walls[needed - 1];
 }
@@ -34,9 +33,8 @@ std::optional<Error> add_once_key(const OnceKey& key, std::uint64_t wall,
                     [&key](const OnceKey& each) { return each.hash == key.hash; })) {
         return Error{"this key was already used", ErrorCode::KeyUsed};
     }
-    if (table.size() >= max_once) {
+    if (table.size() >= max_once)
         return Error{once_table_full_error};
-    }
     table.push_back(key);
     return std::nullopt;
 }

@@ -26,11 +26,10 @@ std::vector<std::uint64_t> known_wall_clocks(const LeaderContext& context, std::
     std::vector<std::uint64_t> walls;
     for (const Voter& voter : context.record.voters) {
         const LeaderLease::Peer* peer = context.lease.peer(voter.id);
-        if (voter.id == context.self) {
+        if (voter.id == context.self)
             walls.push_back(own_wall);
-        } else if (peer != nullptr && peer->responded_at != TimePoint::min()) {
+        else if (peer != nullptr && peer->responded_at != TimePoint::min())
             walls.push_back(peer->wall);
-        }
     }
     return walls;
 }
@@ -45,12 +44,10 @@ bool has_room_for_once_key(const Record& record, const Record& next) {
 }  // namespace
 
 void Reconfigurator::end_term(Output& out) {
-    if (pending_change_) {
+    if (pending_change_)
         finish_change("leadership was lost: the change may or may not have been made", out);
-    }
-    for (const PendingOnce& each : pending_once_) {
+    for (const PendingOnce& each : pending_once_)
         finish_request(each.request, once_key_in_doubt_error, out);
-    }
     pending_once_.clear();
     pending_voter_.reset();
     unused_since_ = never;
@@ -61,20 +58,17 @@ void Reconfigurator::end_term(Output& out) {
 
 std::string Reconfigurator::request_change(TimePoint now, const LeaderContext& context,
                                            RequestId request, const Change& change) {
-    if (pending_change_) {
+    if (pending_change_)
         return "another voter change is in progress";
-    }
-    if (std::string error = validate_change(context.record, change, context.self); !error.empty()) {
+    if (std::string error = validate_change(context.record, change, context.self); !error.empty())
         return error;
-    }
     pending_change_ = PendingChange{request, change, now + change_timeout, {}};
     return "";
 }
 
 std::string Reconfigurator::request_once(RequestId request, const OnceKey& key) {
-    if (pending_once_.size() >= max_once) {
+    if (pending_once_.size() >= max_once)
         return "too many --once requests are pending";
-    }
     pending_once_.push_back({request, key, {}});
     return "";
 }
@@ -83,14 +77,12 @@ void Reconfigurator::finish_committed(Key committed, bool is_leader, Output& out
     const auto is_committed = [committed](Key proposed) {
         return proposed != Key{} && proposed <= committed;
     };
-    if (pending_change_ && is_committed(pending_change_->proposed)) {
+    if (pending_change_ && is_committed(pending_change_->proposed))
         finish_change("", out);
-    }
     std::erase_if(pending_once_, [&](const PendingOnce& each) {
         const bool done = is_committed(each.proposed);
-        if (done) {
+        if (done)
             finish_request(each.request, is_leader ? "" : once_key_in_doubt_error, out);
-        }
         return done;
     });
 }
@@ -109,9 +101,8 @@ Record Reconfigurator::complete_change(TimePoint now, const Record& record) {
 
 std::optional<Record> Reconfigurator::next_record(TimePoint now, const LeaderContext& context,
                                                   std::uint64_t own_wall, Output& out) {
-    if (std::optional<Record> record = next_once_record(context, own_wall, out)) {
+    if (std::optional<Record> record = next_once_record(context, own_wall, out))
         return record;
-    }
     return next_change_record(now, context, out);
 }
 
@@ -162,9 +153,8 @@ std::optional<Record> Reconfigurator::next_change_record(TimePoint now,
     } else {
         next = automatic_change(now, context);
     }
-    if (!next || !validate_change(context.record, *next, context.self).empty()) {
+    if (!next || !validate_change(context.record, *next, context.self).empty())
         return std::nullopt;
-    }
     pending_voter_ = next->add;
     const bool too_soon = last_change_ != never && now - last_change_ < context.config.change_pause;
     if (too_soon || !safe_to_begin(now, context, *next)) {
@@ -177,12 +167,10 @@ std::optional<Record> Reconfigurator::next_change_record(TimePoint now,
         return std::nullopt;
     }
     Record record = with_change(context.record, *next, context.lease.term());
-    if (requested) {
+    if (requested)
         pending_change_->proposed = record.key;
-    }
-    if (!record.in_flight()) {
+    if (!record.in_flight())
         last_change_ = now;  // otherwise the pause begins in complete_change()
-    }
     return record;
 }
 
@@ -190,17 +178,14 @@ std::optional<Record> Reconfigurator::next_change_record(TimePoint now,
 
 std::vector<Voter> Reconfigurator::spares_to_renew(TimePoint now, const LeaderContext& context) {
     std::vector<Voter> targets;
-    if (pending_voter_ && !context.record.in_electorate(pending_voter_->id)) {
+    if (pending_voter_ && !context.record.in_electorate(pending_voter_->id))
         targets.push_back(*pending_voter_);
-    }
     if (spares_renewed_at_ == TimePoint::min() ||
         now - spares_renewed_at_ >= spare_renewal_interval) {
         spares_renewed_at_ = now;
-        for (const Voter& spare : spares(context)) {
-            if (!pending_voter_ || pending_voter_->id != spare.id) {
+        for (const Voter& spare : spares(context))
+            if (!pending_voter_ || pending_voter_->id != spare.id)
                 targets.push_back(spare);
-            }
-        }
     }
     return targets;
 }
@@ -210,12 +195,10 @@ std::vector<Voter> Reconfigurator::spares_to_renew(TimePoint now, const LeaderCo
 std::optional<VoterId> Reconfigurator::consider_transfer(TimePoint now,
                                                          const LeaderContext& context,
                                                          Usage usage) {
-    if (usage.held || unused_since_ == never) {
+    if (usage.held || unused_since_ == never)
         unused_since_ = now;
-    }
-    if (!usage.is_leader || usage.held || now < next_transfer_) {
+    if (!usage.is_leader || usage.held || now < next_transfer_)
         return std::nullopt;
-    }
     const std::optional<VoterId> target =
         preferred_successor(now, context, usage.wanted, now - unused_since_);
     if (target) {

@@ -45,19 +45,16 @@ void describe_record(Fields& field, Rec& rec) {
 }
 
 std::string validate_voters(const Record& record) {
-    if (record.voters.empty() || record.voters.size() > max_voters) {
+    if (record.voters.empty() || record.voters.size() > max_voters)
         return "1 to 9 voters are needed";
-    }
     for (const Voter& voter : record.voters) {
         const auto same = std::count_if(
             record.voters.begin(), record.voters.end(),
             [&](const Voter& other) { return other.id == voter.id || other.name == voter.name; });
-        if (same != 1) {
+        if (same != 1)
             return "a voter is listed twice";
-        }
-        if (voter.id == no_voter || voter.name.empty() || voter.name.size() > max_name) {
+        if (voter.id == no_voter || voter.name.empty() || voter.name.size() > max_name)
             return "a voter has an invalid name or id";
-        }
     }
     if (std::all_of(record.voters.begin(), record.voters.end(),
                     [](const Voter& each) { return each.priority == 0; })) {
@@ -82,14 +79,11 @@ std::uint32_t Record::requested_promise_ms() const {
 
 std::vector<Voter> Record::previous_voters() const {
     std::vector<Voter> set;
-    for (const Voter& voter : voters) {
-        if (!added || voter.id != added->id) {
+    for (const Voter& voter : voters)
+        if (!added || voter.id != added->id)
             set.push_back(voter);
-        }
-    }
-    if (removed) {
+    if (removed)
         set.push_back(*removed);
-    }
     return set;
 }
 
@@ -109,16 +103,14 @@ bool Record::in_electorate(VoterId id) const {
 
 std::vector<Voter> Record::electorate() const {
     std::vector<Voter> all = voters;
-    if (removed) {
+    if (removed)
         all.push_back(*removed);
-    }
     return all;
 }
 
 std::string validate(const Record& record) {
-    if (record.key.term == 0 || record.key.index == 0 || record.cluster == no_cluster) {
+    if (record.key.term == 0 || record.key.index == 0 || record.cluster == no_cluster)
         return "missing key or cluster id";
-    }
     const auto lease_ok = [](std::uint32_t lease) {
         return lease >= min_lease_ms && lease <= max_lease_ms;
     };
@@ -126,21 +118,16 @@ std::string validate(const Record& record) {
         (record.lease_before != 0 && !lease_ok(record.lease_before))) {
         return "lease or drift out of range";
     }
-    if (record.target == 0 || record.target > max_voters || record.once.size() > max_once) {
+    if (record.target == 0 || record.target > max_voters || record.once.size() > max_once)
         return "target or once keys out of range";
-    }
-    if (std::string error = validate_voters(record); !error.empty()) {
+    if (std::string error = validate_voters(record); !error.empty())
         return error;
-    }
-    if (record.added && (find(record.voters, record.added->id) == nullptr)) {
+    if (record.added && (find(record.voters, record.added->id) == nullptr))
         return "the added voter is not in the set";
-    }
-    if (record.removed && find(record.voters, record.removed->id) != nullptr) {
+    if (record.removed && find(record.voters, record.removed->id) != nullptr)
         return "the removed voter is in the set";
-    }
-    if (record.added && record.voters.size() == 1 && !record.removed) {
+    if (record.added && record.voters.size() == 1 && !record.removed)
         return "the previous voter set is empty";
-    }
     return "";
 }
 
@@ -205,23 +192,18 @@ Result<Record> decode_record(BytesView bytes) {
     const auto too_large = [&bytes] {
         return Error{"record: too large (" + std::to_string(bytes.size()) + " bytes)"};
     };
-    if (bytes.size() > max_inherited_size) {
+    if (bytes.size() > max_inherited_size)
         return too_large();
-    }
     FieldReader reader(bytes);
     Record record;
-    if (reader.error().empty()) {
+    if (reader.error().empty())
         describe_record(reader, record);
-    }
-    if (!reader.error().empty()) {
+    if (!reader.error().empty())
         return Error{"record: " + reader.error()};
-    }
-    if (!can_inherit(record)) {
+    if (!can_inherit(record))
         return too_large();
-    }
-    if (std::string error = validate(record); !error.empty()) {
+    if (std::string error = validate(record); !error.empty())
         return Error{"record: " + error};
-    }
     return record;
 }
 

@@ -13,11 +13,9 @@ constexpr Duration min_unused_time = std::chrono::seconds(2);
 
 std::vector<Voter> ready_spares(TimePoint now, const LeaderContext& context) {
     std::vector<Voter> candidates;
-    for (const Voter& spare : spares(context)) {
-        if (is_ready_spare(now, context, spare, /*settled=*/true)) {
+    for (const Voter& spare : spares(context))
+        if (is_ready_spare(now, context, spare, /*settled=*/true))
             candidates.push_back(spare);
-        }
-    }
     return candidates;
 }
 
@@ -42,9 +40,8 @@ std::optional<Voter> pick_spare(TimePoint now, const LeaderContext& context, Vot
                                        zone_of(context, voter.name) == zone_of(context, spare.name);
                             });
     });
-    if (fresh != candidates.end()) {
+    if (fresh != candidates.end())
         return *fresh;
-    }
     return candidates.empty() ? std::nullopt : std::optional(candidates.front());
 }
 
@@ -64,9 +61,8 @@ std::optional<Change> swap_departing(TimePoint now, const LeaderContext& context
     for (const Voter& voter : context.record.voters) {
         const LeaderLease::Peer* peer = context.lease.peer(voter.id);
         if (peer != nullptr && peer->departing) {
-            if (const auto spare = pick_spare(now, context, voter.id)) {
+            if (const auto spare = pick_spare(now, context, voter.id))
                 return Change{spare, voter.id};
-            }
         }
     }
     return std::nullopt;
@@ -77,22 +73,19 @@ bool is_silent(TimePoint now, const LeaderContext& context, const Voter& voter) 
     const TimePoint responded_at =
         std::max(context.lease.began(), peer == nullptr ? TimePoint::min() : peer->responded_at);
     const MemberHint* hint = context.hints.find(voter.name);
-    if (hint != nullptr && hint->alive) {
+    if (hint != nullptr && hint->alive)
         return false;
-    }
     const Duration promise = milliseconds(context.record.requested_promise_ms());
-    if (hint != nullptr && hint->forced_out && now - responded_at >= promise) {
+    if (hint != nullptr && hint->forced_out && now - responded_at >= promise)
         return true;
-    }
     return context.config.replace_after && now - responded_at >= *context.config.replace_after;
 }
 
 std::optional<Change> swap_silent(TimePoint now, const LeaderContext& context) {
     for (const Voter& voter : context.record.voters) {
         if (voter.id != context.self && is_silent(now, context, voter)) {
-            if (const auto spare = pick_spare(now, context, voter.id)) {
+            if (const auto spare = pick_spare(now, context, voter.id))
                 return Change{spare, voter.id};
-            }
         }
     }
     return std::nullopt;
@@ -103,9 +96,8 @@ std::optional<Change> swap_silent(TimePoint now, const LeaderContext& context) {
 // spare is ready to follow.
 std::optional<Change> add_missing(TimePoint now, const LeaderContext& context) {
     const Record& record = context.record;
-    if (record.voters.size() >= record.target) {
+    if (record.voters.size() >= record.target)
         return std::nullopt;
-    }
     const std::vector<Voter> candidates = ready_spares(now, context);
     const bool to_even = record.voters.size() % 2 == 1;
     const std::size_t needed = to_even && record.target % 2 == 1 ? 2 : 1;
@@ -141,14 +133,11 @@ Record with_change(const Record& record, const Change& change, Term term) {
         next.lease_before = record.lease_ms;
         next.lease_ms = change.lease_ms;
     }
-    if (change.target != 0) {
+    if (change.target != 0)
         next.target = change.target;
-    }
-    for (const Voter& preferred : change.priorities) {
-        for (Voter& voter : next.voters) {
+    for (const Voter& preferred : change.priorities)
+        for (Voter& voter : next.voters)
             voter.priority = voter.id == preferred.id ? preferred.priority : voter.priority;
-        }
-    }
     return next;
 }
 
@@ -162,29 +151,24 @@ Record with_change_completed(const Record& record) {
 }
 
 std::string validate_change(const Record& record, const Change& change, VoterId self) {
-    if (change.remove != no_voter && record.voter(change.remove) == nullptr) {
+    if (change.remove != no_voter && record.voter(change.remove) == nullptr)
         return "the member is not a voter";
-    }
-    if (change.remove == self) {
+    if (change.remove == self)
         return "cannot remove the leader: transfer leadership first";
-    }
     const Record next = with_change(record, change, record.key.term);
-    if (std::string error = validate(next); !error.empty()) {
+    if (std::string error = validate(next); !error.empty())
         return error;
-    }
     return fits(next) ? ""
                       : "the election record would be too large: use shorter names or fewer voters";
 }
 
 bool safe_to_begin(TimePoint now, const LeaderContext& context, const Change& change) {
     const Record& record = context.record;
-    if (record.in_flight() || !context.lease.acquired || context.lease.committed != record.key) {
+    if (record.in_flight() || !context.lease.acquired || context.lease.committed != record.key)
         return false;
-    }
     const Duration lease = milliseconds(record.counted_lease_ms());
-    if (change.add && !context.lease.responded_within(change.add->id, now, lease / 4)) {
+    if (change.add && !context.lease.responded_within(change.add->id, now, lease / 4))
         return false;
-    }
     const Record next = with_change(record, change, record.key.term);
     const Duration next_lease = milliseconds(next.counted_lease_ms());
     return context.lease.lease_end(record, context.self) >= now + lease / 2 &&
@@ -232,9 +216,8 @@ std::optional<VoterId> preferred_successor(TimePoint now, const LeaderContext& c
     if (best == no_voter && !wanted_here && unused_for >= min_unused_time) {
         for (const Voter& voter : context.record.voters) {
             const LeaderLease::Peer* peer = context.lease.peer(voter.id);
-            if (peer != nullptr && peer->wants && peer->ready && may_lead(context, voter)) {
+            if (peer != nullptr && peer->wants && peer->ready && may_lead(context, voter))
                 best = voter.id;
-            }
         }
     }
     return best == no_voter ? std::nullopt : std::optional(best);
@@ -248,9 +231,8 @@ std::optional<VoterId> best_successor(TimePoint now, const LeaderContext& contex
         const bool suitable = voter.id != context.self && peer != nullptr && peer->ready &&
                               !peer->departing && may_lead(context, voter) &&
                               context.lease.responded_within(voter.id, now, window);
-        if (suitable && (best == nullptr || voter.priority > best->priority)) {
+        if (suitable && (best == nullptr || voter.priority > best->priority))
             best = &voter;
-        }
     }
     return best == nullptr ? std::nullopt : std::optional(best->id);
 }
@@ -258,9 +240,8 @@ std::optional<VoterId> best_successor(TimePoint now, const LeaderContext& contex
 std::optional<Change> automatic_change(TimePoint now, const LeaderContext& context) {
     for (const auto rule :
          {swap_wiped, swap_departing, swap_silent, add_missing, follow_priorities}) {
-        if (auto change = rule(now, context)) {
+        if (auto change = rule(now, context))
             return change;
-        }
     }
     return std::nullopt;
 }

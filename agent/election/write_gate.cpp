@@ -32,9 +32,8 @@ Write WriteGate::begin_write(TimePoint now, const HardState& state) {
 }
 
 bool WriteGate::complete_write(std::uint64_t ticket) {
-    if (!busy() || ticket != counter_) {
+    if (!busy() || ticket != counter_)
         return false;
-    }
     stored_ = std::move(*in_flight_);
     in_flight_.reset();
     in_both_slots_ = true;
@@ -42,9 +41,8 @@ bool WriteGate::complete_write(std::uint64_t ticket) {
 }
 
 bool WriteGate::fail_write(std::uint64_t ticket) {
-    if (!busy() || ticket != counter_) {
+    if (!busy() || ticket != counter_)
         return false;
-    }
     in_flight_.reset();
     failed_ = true;
     queued_.clear();
@@ -52,16 +50,14 @@ bool WriteGate::fail_write(std::uint64_t ticket) {
 }
 
 void WriteGate::queue(const Message& message) {
-    if (queued_.size() == max_queued_messages) {
+    if (queued_.size() == max_queued_messages)
         queued_.pop_front();
-    }
     queued_.push_back(message);
 }
 
 std::optional<Message> WriteGate::dequeue(const HardState& state) {
-    if (queued_.empty() || !is_durable(state)) {
+    if (queued_.empty() || !is_durable(state))
         return std::nullopt;
-    }
     Message next = std::move(queued_.front());
     queued_.pop_front();
     return next;
@@ -71,15 +67,13 @@ void WriteGate::digest_writes(Digest& digest) const {
     digest.add(stored_);
     digest.add(std::uint64_t{busy()} + 2 * std::uint64_t{failed_} +
                4 * std::uint64_t{in_both_slots_});
-    if (in_flight_) {
+    if (in_flight_)
         digest.add(*in_flight_);
-    }
 }
 
 void WriteGate::digest_queue(Digest& digest) const {
-    for (const Message& message : queued_) {
+    for (const Message& message : queued_)
         digest.add(encode(message));
-    }
 }
 
 }  // namespace muster::election

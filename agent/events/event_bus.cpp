@@ -19,10 +19,9 @@ void EventBus::publish(const std::function<void(Subscriber&)>& deliver) {
     ++publish_depth_;
     // The list may grow during the loop, which would invalidate iterators.
     // NOLINTNEXTLINE(modernize-loop-convert)
-    for (std::size_t i = 0; i < subscribers_.size(); ++i) {
+    for (std::size_t i = 0; i < subscribers_.size(); ++i)
         if (subscribers_[i] != nullptr)
             deliver(*subscribers_[i]);
-    }
     if (--publish_depth_ == 0)
         std::erase(subscribers_, nullptr);
 }

@@ -40,14 +40,12 @@ const Unit* find_unit(std::string_view text) {
     if (text == "M")
         return nullptr;
     const std::string name = keyword(text);
-    for (const Unit& unit : units) {
+    for (const Unit& unit : units)
         if (unit.name == name)
             return &unit;
-    }
-    for (const Unit& unit : unit_aliases) {
+    for (const Unit& unit : unit_aliases)
         if (unit.name == name || (unit.name.size() > 1 && std::string(unit.name) + "s" == name))
             return &unit;
-    }
     return nullptr;
 }
 

@@ -36,8 +36,9 @@ std::size_t columns_of(std::uint32_t c) {
         return c >= first && c <= last;
     };
     if (in(0x300, 0x36f) || in(0x1ab0, 0x1aff) || in(0x1dc0, 0x1dff) || in(0x20d0, 0x20ff) ||
-        in(0xfe00, 0xfe0f) || in(0xfe20, 0xfe2f))
+        in(0xfe00, 0xfe0f) || in(0xfe20, 0xfe2f)) {
         return 0;
+    }
     const bool wide = in(0x1100, 0x115f) || in(0x2e80, 0x303e) || in(0x3041, 0xa4cf) ||
                       in(0xac00, 0xd7a3) || in(0xf900, 0xfaff) || in(0xfe30, 0xfe6f) ||
                       in(0xff00, 0xff60) || in(0xffe0, 0xffe6) || in(0x1f300, 0x1f64f) ||
@@ -95,10 +96,9 @@ std::size_t utf8_length(BytesView bytes, std::size_t at) {
                                              : 0;
     if (length == 0 || bytes.size() - at < length)
         return 0;
-    for (std::size_t i = 1; i < length; ++i) {
+    for (std::size_t i = 1; i < length; ++i)
         if ((octet(bytes[at + i]) & 0xc0) != 0x80)
             return 0;
-    }
     const std::uint32_t c = code_point(bytes, at, length);
     const bool shortest = length == 2 || (length == 3 ? c >= 0x800 : c >= 0x10000);
     return shortest && c <= 0x10ffff && (c < 0xd800 || c > 0xdfff) ? length : 0;

@@ -40,10 +40,9 @@ std::string_view trim(std::string_view text) {
 
 std::string keyword(std::string_view text) {
     std::string word(trim(text));
-    for (char& c : word) {
+    for (char& c : word)
         if (c >= 'A' && c <= 'Z')
             c = static_cast<char>(c - 'A' + 'a');
-    }
     return word;
 }
 
@@ -74,11 +73,13 @@ std::optional<std::pair<std::string, std::string>> split_pair(std::string_view t
 std::optional<bool> parse_bool(std::string_view text) {
     const std::string word = keyword(text);
     if (word == "true" || word == "yes" || word == "on" || word == "1" || word == "t" ||
-        word == "y")
+        word == "y") {
         return true;
+    }
     if (word == "false" || word == "no" || word == "off" || word == "0" || word == "f" ||
-        word == "n")
+        word == "n") {
         return false;
+    }
     return std::nullopt;
 }
 

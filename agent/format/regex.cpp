@@ -56,12 +56,10 @@ Result<Regex> Regex::compile(BytesView text, Matching matching, Alphabet alphabe
     const bool too_large = compiled->ok()
                                ? compiled->ProgramSize() > max_regex_program_size
                                : compiled->error_code() == re2::RE2::ErrorPatternTooLarge;
-    if (too_large) {
+    if (too_large)
         return Error{"is too complex (avoid large repetition counts)"};
-    }
-    if (!compiled->ok()) {
+    if (!compiled->ok())
         return Error{"is not valid: " + compiled->error()};
-    }
     return Regex(std::move(compiled), matching);
 }
 

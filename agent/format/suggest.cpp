@@ -57,8 +57,9 @@ std::string missing_value_error(const std::vector<std::string>& arguments,
     for (const std::string& value : values) {
         const std::array<std::string, 2> pair{option, value};
         if (!value.starts_with("--") || std::search(arguments.begin(), arguments.end(),
-                                                    pair.begin(), pair.end()) == arguments.end())
+                                                    pair.begin(), pair.end()) == arguments.end()) {
             continue;
+        }
         std::string error = option;
         error.append(" has no value before ").append(value);
         error.append(" (to use that as the value, write ").append(option).append("=").append(value);

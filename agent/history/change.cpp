@@ -75,10 +75,9 @@ constexpr KindInfo kind_table[] = {
 
 constexpr bool has_each_kind_in_order() {
     std::size_t number = 0;
-    for (const KindInfo& info : kind_table) {
+    for (const KindInfo& info : kind_table)
         if (static_cast<std::size_t>(info.kind) != ++number)
             return false;
-    }
     return number == static_cast<std::size_t>(last_kind);
 }
 static_assert(has_each_kind_in_order());
@@ -95,10 +94,9 @@ const KindInfo& info_of(Kind kind) {
 }
 
 const KindInfo* find_kind(std::string_view name) {
-    for (const KindInfo& info : kind_table) {
+    for (const KindInfo& info : kind_table)
         if (name == info.name)
             return &info;
-    }
     return nullptr;
 }
 

@@ -132,10 +132,9 @@ std::string to_json(const ChangeRecord& change) {
 namespace {
 
 MemberState parse_member_state(BytesView name) {
-    for (unsigned state = 0; state <= static_cast<unsigned>(last_member_state); ++state) {
+    for (unsigned state = 0; state <= static_cast<unsigned>(last_member_state); ++state)
         if (name == to_string(static_cast<MemberState>(state)))
             return static_cast<MemberState>(state);
-    }
     return MemberState::None;
 }
 

@@ -44,21 +44,24 @@ void add_voter_phrases(const election::CandidateTag& before, const election::Can
                                  ? "left its voter set"
                                  : "moved to another voter set");
     }
-    if (before.expect != after.expect)
+    if (before.expect != after.expect) {
         phrases.push_back("changed --expect to " + std::to_string(after.expect) + " (was " +
                           std::to_string(before.expect) + ")");
-    if (before.priority != after.priority)
+    }
+    if (before.priority != after.priority) {
         phrases.push_back("changed its leader priority to " + std::to_string(after.priority) +
                           " (was " + std::to_string(before.priority) + ")");
+    }
 }
 
 Phrases muster_tag_phrases(const format::TextMap& before, const format::TextMap& after) {
     Phrases phrases;
     if (muster_tag_of(before) == muster_tag_of(after))
         return phrases;
-    if (cluster::has_muster_tag(before) != cluster::has_muster_tag(after))
+    if (cluster::has_muster_tag(before) != cluster::has_muster_tag(after)) {
         phrases.emplace_back(cluster::has_muster_tag(after) ? "now runs musterd"
                                                             : "no longer runs musterd");
+    }
     if (cluster::is_drained(before) != cluster::is_drained(after))
         phrases.emplace_back(cluster::is_drained(after) ? "was drained" : "is no longer drained");
     const auto decode = [](const format::TextMap& tags) {
@@ -85,10 +88,9 @@ Phrases user_tag_phrases(const format::TextMap& before, const format::TextMap& a
             printable_or_quotes(key) + "=" + printable_or_quotes(value) +
             (old == before.end() ? " (new)" : " (was " + printable_or_quotes(old->second) + ")"));
     }
-    for (const auto& [key, value] : before) {
+    for (const auto& [key, value] : before)
         if (key != cluster::muster_tag_name && !after.contains(key))
             phrases.push_back(printable_or_quotes(key) + " removed");
-    }
     return phrases;
 }
 
@@ -143,10 +145,11 @@ std::string describe_lock_change(const Change& change, std::string_view name) {
         text += ": no leader renewed it in time";
     else if (change.cause == lock_revoked)
         text += ": the leader refused to renew it";
-    if (change.number_before > 0)
+    if (change.number_before > 0) {
         text += "; " +
                 format::pluralize(change.number_before, "earlier hold was", "earlier holds were") +
                 " not recorded";
+    }
     return format::printable(text);
 }
 

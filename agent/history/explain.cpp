@@ -86,9 +86,10 @@ public:
         explanation_.member = member_;
         choose_evidence();
         add_status();
-        for (const Change& change : explanation_.evidence)
+        for (const Change& change : explanation_.evidence) {
             add_sentence(timestamp_text(change.wall_ns) + ": " + describe(change) +
                          health_note(change) + ".");
+        }
         add_flaps();
         if (live_.state != MemberState::None && !live_.self) {
             add_probe_paths();
@@ -125,10 +126,11 @@ private:
             changes_.begin() + static_cast<std::ptrdiff_t>(last_episode_start(changes_));
         const auto rows = static_cast<std::size_t>(changes_.end() - begin);
         explanation_.evidence.assign(begin, changes_.end());
-        if (rows > max_evidence)
+        if (rows > max_evidence) {
             explanation_.evidence.erase(explanation_.evidence.begin() + 1,
                                         explanation_.evidence.begin() +
                                             static_cast<std::ptrdiff_t>(rows - max_evidence + 1));
+        }
         // Include the latest conflict of the last 24 hours that precedes the episode.
         std::vector<Change> conflicts;
         std::copy_if(changes_.begin(), begin, std::back_inserter(conflicts), [&](const Change& c) {
@@ -184,7 +186,7 @@ private:
                      live_.endpoint.plain().to_string() + ", incarnation " +
                      std::to_string(live_.incarnation) + ") " + status_phrase() + " " +
                      time_text(explanation_.since_ns) + ".");
-        if (live_.held_until_ns)
+        if (live_.held_until_ns) {
             add_sentence(
                 std::string("It is held out because it ") +
                 (live_.crash_loop ? "keeps restarting (crash loop)"
@@ -194,6 +196,7 @@ private:
                      ? std::string("until it is no longer suspected and its hold time has passed.")
                      : "until " + timestamp_text(*live_.held_until_ns) +
                            ", or longer if it is suspected again."));
+        }
     }
 
     static std::string describe_resync(const Change& change) {
@@ -220,23 +223,26 @@ private:
     }
 
     std::string describe_suspicion(const Change& change) const {
-        if (change.cause == "probe-failed")
+        if (change.cause == "probe-failed") {
             return "it was suspected because it did not answer a probe from " +
                    name_text(change.by);
+        }
         if (change.cause == "push-pull" || change.by.empty())
             return "it was suspected" + push_pull_note(change);
         return "it was suspected by " + name_text(change.by);
     }
 
     std::string describe_failure(const Change& change) const {
-        if (change.cause == "timed-out")
+        if (change.cause == "timed-out") {
             return "it failed because it did not refute the suspicion in time (suspected by " +
                    name_text(change.by) +
                    (change.others.empty() ? ", not confirmed)"
                                           : ", confirmed by " + list(change.others) + ")");
-        if (change.cause == "relapsing")
+        }
+        if (change.cause == "relapsing") {
             return "it was held out because it kept refuting suspicions, which indicates packet "
                    "loss";
+        }
         if (change.cause == "crash-loop")
             return "it was held out because it kept restarting (crash loop)";
         if (change.from == MemberState::Left)
@@ -322,10 +328,11 @@ private:
         text += newest == live_.direct_ns    ? ", directly over UDP."
                 : newest == live_.relayed_ns ? ", indirectly or late."
                                              : ", over TCP after UDP timed out.";
-        if (newest != live_.direct_ns)
+        if (newest != live_.direct_ns) {
             text += live_.direct_ns
                         ? " Its last direct UDP answer was " + ago(*live_.direct_ns) + "."
                         : std::string(" No direct UDP answer is recorded.");
+        }
         add_sentence(text);
     }
 
@@ -335,9 +342,10 @@ private:
             std::snprintf(text, sizeof text, "%.3g ms", static_cast<double>(time.count()) / 1e6);
             return std::string(text);
         };
-        if (live_.distance)
+        if (live_.distance) {
             add_sentence("The round-trip time estimated from network coordinates is " +
                          ms(*live_.distance) + ".");
+        }
         if (live_.probe_time)
             add_sentence("The last direct probe took " + ms(*live_.probe_time) + ".");
     }
@@ -351,24 +359,28 @@ private:
     void add_advice() {
         const std::string port = std::to_string(live_.endpoint.port());
         const std::size_t count_before = explanation_.sentences.size();
-        if (is_contested())
+        if (is_contested()) {
             add_sentence(
                 live_.self ? "What to do: give one of the two hosts another name (musterd --node)."
                            : "What to do: if two hosts use this name, rename one (musterd --node). "
                              "If the host "
                              "moved or was replaced, wait: the new address is accepted about two "
                              "minutes after the old one fails.");
-        if (live_.decrypt_failures > 0)
+        }
+        if (live_.decrypt_failures > 0) {
             add_sentence("What to do: compare the keys (muster keys status). " +
                          format::pluralize(live_.decrypt_failures, "packet", "packets") +
                          " from its address could not be decrypted.");
-        if (udp_is_blocked())
+        }
+        if (udp_is_blocked()) {
             add_sentence("What to do: check that UDP port " + port +
                          " is open in both directions between the two hosts.");
-        if (live_.health > 0 && !live_.self)
+        }
+        if (live_.health > 0 && !live_.self) {
             add_sentence(
                 "What to do: check this agent first (muster doctor). Its health score is " +
                 std::to_string(live_.health) + " (0 is healthy), so the problem may be local.");
+        }
         add_state_advice(port, /*is_advised=*/explanation_.sentences.size() > count_before);
     }
 
@@ -389,22 +401,26 @@ private:
             live_.state == MemberState::None || live_.leaving || live_.state == MemberState::Left;
         if (needs_no_action && is_advised)
             return;
-        if (needs_no_action)
+        if (needs_no_action) {
             return add_sentence(
                 "What to do: nothing. To bring it back, start its agent and join it to the "
                 "cluster.");
-        if (live_.state == MemberState::Suspect)
+        }
+        if (live_.state == MemberState::Suspect) {
             return add_sentence(
                 "What to do: wait. It will either refute the suspicion or be marked as failed.");
-        if (live_.crash_loop)
+        }
+        if (live_.crash_loop) {
             return add_sentence(
                 "What to do: read its agent's log to find out why it restarts. The hold ends "
                 "automatically.");
-        if (live_.held_until_ns)
+        }
+        if (live_.held_until_ns) {
             return add_sentence(
                 "What to do: check the load and network of its host (run muster doctor there). The "
                 "hold ends automatically.");
-        if (live_.state == MemberState::Failed)
+        }
+        if (live_.state == MemberState::Failed) {
             return add_sentence(
                 "What to do: check that its host is up, its agent is running, and port " + port +
                 " is open for UDP and TCP. This agent tries to reconnect for at most " +
@@ -412,10 +428,12 @@ private:
                 " after a failure (cluster.forget_after). If it is gone permanently, run muster "
                 "force-leave " +
                 shell_quote(explanation_.member) + ".");
-        if (count_recoveries(changes_, explainer_.now_ns - hour) >= flapping_threshold)
+        }
+        if (count_recoveries(changes_, explainer_.now_ns - hour) >= flapping_threshold) {
             return add_sentence(
                 "What to do: check the load and network of its host (run muster doctor there). It "
                 "is flapping.");
+        }
         if (!is_advised)
             add_sentence("What to do: nothing.");
     }

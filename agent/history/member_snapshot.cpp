@@ -85,8 +85,9 @@ bool read_entry(swim::MsgpackReader& reader, MemberSnapshot& snapshot) {
         !reader.read_uint(port, std::numeric_limits<std::uint16_t>::max()) ||
         !reader.read_string(tags) || !reader.read_string(versions) ||
         !reader.read_uint(incarnation, std::numeric_limits<std::uint32_t>::max()) ||
-        !reader.read_int(since))
+        !reader.read_int(since)) {
         return false;
+    }
     MemberEntry entry;
     entry.state = static_cast<MemberState>(state);
     entry.endpoint =
@@ -205,13 +206,13 @@ std::optional<MemberSnapshot> decode_snapshot(BytesView bytes) {
     std::uint64_t version = 0;
     std::size_t members = 0;
     if (!reader.read_array(count) || count != 2 || !reader.read_uint(version, checkpoint_version) ||
-        version != checkpoint_version || !reader.read_array(members))
+        version != checkpoint_version || !reader.read_array(members)) {
         return std::nullopt;
+    }
     MemberSnapshot snapshot;
-    for (std::size_t i = 0; i < members; ++i) {
+    for (std::size_t i = 0; i < members; ++i)
         if (!read_entry(reader, snapshot))
             return std::nullopt;
-    }
     if (reader.consumed() != bytes.size())
         return std::nullopt;
     return snapshot;

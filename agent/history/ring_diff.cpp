@@ -62,7 +62,7 @@ std::vector<Bytes> encode_ring_diff(const RingDiff& diff) {
 
 RingDiff decode_ring_diff(const std::vector<Bytes>& entries) {
     RingDiff diff;
-    for (const Bytes& entry : entries) {
+    for (const Bytes& entry : entries)
         if (entry.starts_with(removed_prefix))
             diff.removed.push_back(entry.substr(1));
         else if (entry.starts_with(added_prefix))
@@ -71,7 +71,6 @@ RingDiff decode_ring_diff(const std::vector<Bytes>& entries) {
             diff.updated.push_back(entry.substr(1));
         else if (entry.starts_with(omitted_prefix))
             std::from_chars(entry.data() + 1, entry.data() + entry.size(), diff.omitted);
-    }
     return diff;
 }
 

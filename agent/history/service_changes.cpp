@@ -66,10 +66,9 @@ std::vector<Change> service_changes(const MemberEntry* before, const Change& cha
             changes.back().cause = reason_for_down(change, find_named(current, instance));
         }
     }
-    for (const Instance& instance : current) {
+    for (const Instance& instance : current)
         if (instance.healthy() && !is_healthy_in(previous, instance))
             changes.push_back(service_change(Kind::ServiceUp, change, instance, change.tags));
-    }
     return changes;
 }
 

@@ -41,12 +41,11 @@ history::Kind keep_net_change(std::vector<BatchItem>& items, std::vector<std::ui
         kinds.push_back(item.kind);
     const std::size_t deciding = deciding_event(kinds);
     std::vector<BatchItem> kept;
-    for (std::size_t i = 0; i < items.size(); ++i) {
+    for (std::size_t i = 0; i < items.size(); ++i)
         if (i == 0 || i == deciding || i + 1 == items.size())
             kept.push_back(std::move(items[i]));
         else
             skipped.push_back(items[i].seq);
-    }
     items = std::move(kept);
     return kinds[deciding];
 }

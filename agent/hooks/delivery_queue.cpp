@@ -82,10 +82,9 @@ void DeliveryQueue::add(TimePoint now, const history::Delivery& delivery, Durati
     // overwrite the list with stale state.
     if (delivery.kind == history::Kind::Gap && !delivery.subject.empty() && !delivery.is_replay) {
         flush_batch(now, replaced);
-        for (const auto& [subject, queue] : by_subject_) {
+        for (const auto& [subject, queue] : by_subject_)
             if (is_member_subject(subject))
                 group.subjects.push_back(subject);
-        }
     }
     enqueue(std::move(group));
 }
@@ -105,12 +104,11 @@ bool DeliveryQueue::debounce(const BatchItem& item, Group& group,
         }
         // A group batched before a reload may cover other members, so it is not merged.
         if (!previous.running && previous.subjects.size() == 1) {
-            if (previous.merged.empty()) {
+            if (previous.merged.empty())
                 for (const std::uint64_t seq : previous.seqs)
                     items.push_back({seq, previous.kind, item.name});
-            } else {
+            else
                 items = previous.merged.begin()->second;
-            }
             finish(id);
         }
     }
@@ -209,10 +207,11 @@ void DeliveryQueue::enqueue(Group group) {
         std::vector<GroupId>& queue = by_subject_[subject];
         auto position = queue.end();
         // A replayed delivery goes after the running group but before newer ones.
-        if (group.is_replay)
+        if (group.is_replay) {
             position = std::find_if(queue.begin(), queue.end(), [&](GroupId other) {
                 return !groups_.at(other).running && groups_.at(other).seqs.back() > id;
             });
+        }
         if (position == queue.begin() && position != queue.end())
             unschedule(*position);
         queue.insert(position, id);

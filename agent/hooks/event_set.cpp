@@ -27,8 +27,9 @@ Error unknown_event_error(std::string_view filter) {
     const std::vector<std::string> known = known_filters();
     std::string text = "unknown event '" + format::printable(filter) + "' (";
     if (const std::string suggestion = format::closest_match(format::keyword(filter), known);
-        !suggestion.empty())
+        !suggestion.empty()) {
         text += "did you mean '" + suggestion + "'? ";
+    }
     text += "valid events: ";
     for (const std::string& name : known)
         text += name + ", ";
@@ -61,18 +62,19 @@ Result<EventSet> EventSet::parse(std::string_view text) {
 }
 
 Result<EventSet> EventSet::parse(const std::vector<std::string>& filters) {
-    if (filters.empty())
+    if (filters.empty()) {
         return Error{
             "no events given (list event names, or use '*' for Serf's events or 'all' for every "
             "event)"};
-    if (filters.size() > max_filters)
+    }
+    if (filters.size() > max_filters) {
         return Error{std::to_string(filters.size()) + " events given, but the limit is " +
                      std::to_string(max_filters) + " (use 'all' for every event)"};
+    }
     EventSet events;
-    for (const std::string& filter : filters) {
+    for (const std::string& filter : filters)
         if (!events.add(filter))
             return unknown_event_error(filter);
-    }
     return events;
 }
 
@@ -113,10 +115,9 @@ bool EventSet::contains(history::Kind kind, BytesView subject) const {
 }
 
 std::optional<Kind> EventSet::sample_kind() const {
-    for (const KindInfo& info : history::all_kinds()) {
+    for (const KindInfo& info : history::all_kinds())
         if ((kinds_ & history::bit_of(info.kind)) != 0)
             return info.kind;
-    }
     return std::nullopt;
 }
 

@@ -62,9 +62,10 @@ Filter::Filter(std::shared_ptr<const Expressions> expressions)
 
 Result<Filter> Filter::compile(const Spec& spec, Bytes self) {
     constexpr auto full_match = Utf8Regex::Matching::FullMatch;
-    if (spec.tags.size() > format::max_tag_regexes)
+    if (spec.tags.size() > format::max_tag_regexes) {
         return Error{"tags: " + std::to_string(spec.tags.size()) +
                      " regexes given, but the limit is " + std::to_string(format::max_tag_regexes)};
+    }
     auto expressions = std::make_shared<Expressions>();
     expressions->hook = spec.name;
     expressions->on = spec.on;

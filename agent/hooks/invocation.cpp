@@ -26,12 +26,11 @@ public:
     void set(std::string_view name, BytesView value) {
         std::string& entry = entries_.emplace_back(name);
         entry += '=';
-        for (const char c : value) {
+        for (const char c : value)
             if (c == '\0')
                 entry += "\\x00";
             else
                 entry += c;
-        }
     }
     void set(std::string_view name, std::uint64_t value) { set(name, std::to_string(value)); }
 
@@ -135,22 +134,20 @@ void set_change(Environment& environment, const Change& change) {
         environment.set("MUSTER_CAUSE", change.cause);
         environment.set("MUSTER_CAUSE_BY", change.by);
     }
-    for (const history::Field& field : history::info_of(change.kind).fields) {
+    for (const history::Field& field : history::info_of(change.kind).fields)
         if (field.variable != nullptr)
             environment.set(field.variable, field_text(field.source, change));
-    }
 }
 
 // Escapes tabs and newlines so that `text` stays in one column. This is Serf's `eventClean`.
 void append_escaped(BytesView text, Bytes& out) {
-    for (const char c : text) {
+    for (const char c : text)
         if (c == '\t')
             out += "\\t";
         else if (c == '\n')
             out += "\\n";
         else
             out += c;
-    }
 }
 
 void append_member(BytesView name, const Endpoint& endpoint, BytesView encoded, Bytes& out) {
@@ -182,16 +179,16 @@ Bytes serf_lines(const Call& call) {
     Bytes out;
     for (const Change& change : call.changes) {
         if (history::is_member_event(change.kind) || history::is_service_event(change.kind) ||
-            change.kind == Kind::Conflict)
+            change.kind == Kind::Conflict) {
             append_member(change.subject, change.endpoint, change.tags, out);
-        else if (change.kind == Kind::UserEvent)
+        } else if (change.kind == Kind::UserEvent) {
             append_payload(change.payload, out);
+        }
     }
     if (call.members) {
-        for (const auto& [name, entry] : *call.members) {
+        for (const auto& [name, entry] : *call.members)
             if (entry.state == MemberState::Alive || entry.state == MemberState::Suspect)
                 append_member(name, entry.endpoint, entry.tags, out);
-        }
     }
     return out;
 }
@@ -200,10 +197,9 @@ Bytes json_lines(const Call& call) {
     Bytes out;
     for (const Change& change : call.changes)
         out += change_json(change) + '\n';
-    if (call.members) {
+    if (call.members)
         for (const auto& [name, entry] : *call.members)
             out += member_json(name, entry) + '\n';
-    }
     return out;
 }
 

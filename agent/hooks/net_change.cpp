@@ -48,10 +48,9 @@ history::Change merge(const std::vector<const history::Change*>& changes) {
 
 std::size_t deciding_event(std::span<const history::Kind> kinds) {
     std::size_t deciding = kinds.size() - 1;
-    for (std::size_t i = kinds.size(); i > 0 && !is_departure(kinds[i - 1]); --i) {
+    for (std::size_t i = kinds.size(); i > 0 && !is_departure(kinds[i - 1]); --i)
         if (rank_of(kinds[i - 1]) > rank_of(kinds[deciding]))
             deciding = i - 1;
-    }
     return deciding;
 }
 

@@ -58,10 +58,9 @@ bool handlers_share_member_events(const std::vector<Spec>& specs) {
     std::set<history::KindBits> sets;
     for (const Spec& spec : specs) {
         history::KindBits kinds = 0;
-        for (const history::KindInfo& info : history::all_kinds()) {
+        for (const history::KindInfo& info : history::all_kinds())
             if (info.category == history::Category::Member && spec.on.contains(info.kind, {}))
                 kinds |= history::bit_of(info.kind);
-        }
         if (spec.serf && kinds != 0)
             sets.insert(kinds);
     }
@@ -278,9 +277,8 @@ void Scheduler::tick_hook(Timestamp timestamp, const Conditions& conditions, Hoo
             hook.queue.finish(*id);
             continue;
         }
-        if (trial) {
+        if (trial)
             hook.last_trial = hook.on_trial = *id;
-        }
         hook.queue.mark_running(*id);
         running_[++last_run_] = {hook.stats.name, *id};
         out.starts.push_back({.run = last_run_,
@@ -397,9 +395,10 @@ Scheduler::Actions Scheduler::on_run_finished(Timestamp timestamp, RunId run,
         out.warnings.push_back(
             {Notice::Level::Warning, "hook " + entry.hook + ": " + result.why, entry.hook});
     } else if (result.ran) {
-        if (hook->breaker.state(timestamp.monotonic) != CircuitBreaker::State::Closed)
+        if (hook->breaker.state(timestamp.monotonic) != CircuitBreaker::State::Closed) {
             out.warnings.push_back(
                 {Notice::Level::Warning, "hook " + entry.hook + " recovered", entry.hook});
+        }
         hook->breaker.record_success();
         hook->last_trial = 0;
         ++hook->stats.done;

@@ -155,10 +155,9 @@ void ApiClient::complete(const api::ResponseHeader& header, api::Value body) {
 void ApiClient::close(const Error& error) {
     closed_ = true;
     bufferevent_disable(socket_, EV_READ | EV_WRITE);
-    for (const Pending& each : std::exchange(pending_, {})) {
+    for (const Pending& each : std::exchange(pending_, {}))
         if (each.done)
             each.done(error);
-    }
     if (std::exchange(watch_seq_, 0) != 0)
         on_record_(error);
 }
@@ -181,10 +180,9 @@ void ApiClient::expire() {
 
 void ApiClient::arm() {
     TimePoint next = never;
-    for (const Pending& each : pending_) {
+    for (const Pending& each : pending_)
         if (each.done)
             next = std::min(next, closed_ ? TimePoint{} : each.deadline);
-    }
     if (next == never) {
         event_del(timer_);
         return;

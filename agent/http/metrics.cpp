@@ -234,12 +234,14 @@ void probes(const MetricsInput& input, MetricsText& out) {
                "Completed probes, by outcome and by the path of the ack. The path relayed means "
                "that indirect probes had been requested. The outcome forgiven means that this "
                "agent had stalled.");
-    for (const std::string_view path : {"direct", "relayed", "tcp"})
+    for (const std::string_view path : {"direct", "relayed", "tcp"}) {
         out.sample(number(input, "probing", "probes_" + std::string(path)),
                    {{"outcome", "answered"}, {"path", path}});
-    for (const std::string_view outcome : {"failed", "forgiven"})
+    }
+    for (const std::string_view outcome : {"failed", "forgiven"}) {
         out.sample(number(input, "probing", "probes_" + std::string(outcome)),
                    {{"outcome", outcome}, {"path", "all"}});
+    }
 }
 
 // Emits one sample for each direction and kind of message.
@@ -262,10 +264,9 @@ void per_key(const MetricsInput& input, std::string_view section, std::string_vi
     const auto found = input.stats.sections.find(section);
     if (found == input.stats.sections.end())
         return;
-    for (const auto& [key, value] : found->second) {
+    for (const auto& [key, value] : found->second)
         if (key.starts_with(prefix))
             out.sample(value, {{label, std::string_view(key).substr(prefix.size())}});
-    }
 }
 
 // Exports the low 48 bits of a hex fingerprint, because a gauge holds only 53 bits exactly.
@@ -494,10 +495,9 @@ std::string metrics(const MetricsInput& input) {
         if (each.parts.front().section == "locks" && !input.stats.sections.contains("locks"))
             continue;
         out.family(each.metric, each.type, each.help);
-        for (const LabelledMetric::Part& part : each.parts) {
+        for (const LabelledMetric::Part& part : each.parts)
             if (!part.value.empty())
                 out.sample(number(input, part.section, part.key), {{each.label, part.value}});
-        }
     }
     out.family("muster_messages_total", Type::Counter, "Messages in UDP packets, by kind.");
     traffic(input, "messages", swim::packet_messages, "", out);

@@ -31,9 +31,10 @@ std::optional<Error> set_status(const Argument& argument, MembersQuery& query) {
         return std::find(statuses.begin(), statuses.end(), status) != statuses.end();
     };
     if (query.statuses.empty() ||
-        !std::all_of(query.statuses.begin(), query.statuses.end(), is_known))
+        !std::all_of(query.statuses.begin(), query.statuses.end(), is_known)) {
         return Error{"expected alive, suspect, leaving, left or failed, got '" + argument.value +
                      "'"};
+    }
     return std::nullopt;
 }
 
@@ -152,8 +153,9 @@ Result<HistoryQuery> parse_history_query(const QueryParams& parameters, std::int
     if (!query)
         return query;
     if (std::string error = api::empty_range_error(query->since_ns, query->until_ns);
-        !error.empty())
+        !error.empty()) {
         return Error{std::move(error)};
+    }
     return query;
 }
 

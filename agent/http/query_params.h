@@ -46,7 +46,7 @@ std::optional<Error> parse_value(const Argument& argument, std::optional<bool>& 
 
 // Returns a parameter that sets one field. The field's type selects the overload of parse_value().
 template <class Request, class T>
-Param<Request> param(std::string_view name, T Request::*field, bool required = false) {
+Param<Request> param(std::string_view name, T Request::* field, bool required = false) {
     const auto set = [field](const Argument& argument, Request& request) {
         return parse_value(argument, request.*field);
     };
@@ -81,10 +81,9 @@ Result<Request> parse_params(const Params<Request>& params, const QueryParams& q
         if (const auto error = params[*index].set({name, value, now_ns}, request))
             return Error{"parameter '" + name + "': " + error->text};
     }
-    for (const Param<Request>& each : params) {
+    for (const Param<Request>& each : params)
         if (each.required && !query.contains(each.name))
             return Error{"parameter '" + std::string(each.name) + "' is required"};
-    }
     return request;
 }
 

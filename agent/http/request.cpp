@@ -137,10 +137,11 @@ void set_headers(evhttp_request* request, std::string_view type) {
 
 void send(evhttp_request* request, const Response& response) {
     if (const std::size_t cost = cost_of(*response.body);
-        cost > 0 && unsent_bytes + cost > max_unsent_bytes)
+        cost > 0 && unsent_bytes + cost > max_unsent_bytes) {
         return send(request, error_response(unavailable,
                                             "too many responses are waiting for slow clients: "
                                             "retry later or request less data"));
+    }
     set_headers(request, response.content_type);
     const std::unique_ptr<evbuffer, void (*)(evbuffer*)> body(evbuffer_new(), &evbuffer_free);
     // The buffer references the body instead of copying it, and releases it once it is sent.
@@ -148,8 +149,9 @@ void send(evhttp_request* request, const Response& response) {
     if (evbuffer_add_reference(
             body.get(), response.body->data(), response.body->size(),
             [](const void*, std::size_t, void* owner) { delete static_cast<PendingBody*>(owner); },
-            pending.get()) == 0)
+            pending.get()) == 0) {
         (void)pending.release();
+    }
     send(request, response.status, body.get());
 }
 
@@ -161,9 +163,10 @@ void refuse_method(evhttp_request* request, const char* allowed, std::string_vie
 // Omits the body for a HEAD request, which evhttp does not do itself.
 void send(evhttp_request* request, int status, evbuffer* body) {
     const bool is_head = evhttp_request_get_command(request) == EVHTTP_REQ_HEAD;
-    if (is_head)
+    if (is_head) {
         evhttp_add_header(evhttp_request_get_output_headers(request), "Content-Length",
                           std::to_string(evbuffer_get_length(body)).c_str());
+    }
     evhttp_send_reply(request, status, reason_phrase(status), is_head ? nullptr : body);
 }
 

@@ -316,10 +316,9 @@ void Routes::on_view(api::MembersReply members) {
 std::list<Routes::LongPoll> Routes::take_long_polls(
     const std::function<bool(const LongPoll&)>& is_due) {
     std::list<LongPoll> due;
-    for (auto next = long_polls_.begin(); next != long_polls_.end();) {
+    for (auto next = long_polls_.begin(); next != long_polls_.end();)
         if (const auto each = next++; is_due(*each))
             due.splice(due.end(), long_polls_, each);
-    }
     return due;
 }
 

@@ -63,10 +63,9 @@ std::string_view content_type_of(std::string_view name) {
         {".yaml", "application/yaml"},
         {".json", "application/json"},
     }};
-    for (const auto& [end, type] : types) {
+    for (const auto& [end, type] : types)
         if (name.ends_with(end))
             return type;
-    }
     return {};
 }
 
@@ -79,7 +78,7 @@ bool add_embedded_file(evbuffer* body, std::string_view name) {
 // Appends the regular file at `path`. Returns false if there is none or it cannot be opened.
 bool add_disk_file(evbuffer* body, const std::string& path) {
     os::Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
-    struct stat status {};
+    struct stat status{};
     if (!file || ::fstat(file.get(), &status) != 0 || !S_ISREG(status.st_mode))
         return false;
     evbuffer_add_file(body, file.release(), 0, status.st_size);
@@ -190,9 +189,10 @@ bool Server::Impl::open_http(os::Descriptor socket) {
         dns_server ? &dns_server->counters() : nullptr);
     streams = std::make_unique<SseStreams>(clock, *routes);
     http.reset(evhttp_new(base.get()));
-    if (http)
+    if (http) {
         listener = evconnlistener_new(base.get(), nullptr, nullptr, LEV_OPT_CLOSE_ON_FREE, 0,
                                       socket.get());
+    }
     if (listener == nullptr)
         return false;
     socket.release();
@@ -250,9 +250,10 @@ void Server::Impl::on_accept_error(const std::string& reason) {
     stop_accepting();
     start_ticking();
     const std::lock_guard lock(mutex);
-    if (config.warn)
+    if (config.warn) {
         config.warn("cannot accept an HTTP connection: " + reason +
                     " (check the limit on open files)");
+    }
 }
 
 void Server::Impl::on_accept() {
@@ -287,10 +288,11 @@ void Server::Impl::serve(evhttp_request* request) const {
         return refuse_method(request, "GET, HEAD", "only GET and HEAD are allowed");
     // Allow a missing Host header. Browsers always send one, but HTTP/1.0 health checks do not.
     const std::string_view host = header(request, "Host");
-    if (!host.empty() && !is_allowed_host(host, config.names))
+    if (!host.empty() && !is_allowed_host(host, config.names)) {
         return send(request, error_response(forbidden,
                                             "the name in the Host header is not allowed: use the "
                                             "agent's IP address, or add the name to http_names"));
+    }
     const Result<Target> target = read_target(request);
     if (!target)
         return send(request, error_response(bad_request, target.error().text));
@@ -301,11 +303,12 @@ void Server::Impl::serve(evhttp_request* request) const {
             return send(request, error_response(bad_request, query.error().text));
         if (is_head)
             return refuse_method(request, "GET", "only GET is allowed for /v1/watch");
-        if (streams->size() >= max_streams)
+        if (streams->size() >= max_streams) {
             return send(
                 request,
                 error_response(unavailable, "too many watch streams (the limit is " +
                                                 std::to_string(max_streams) + "): retry later"));
+        }
         return streams->add(request, *std::move(query));
     }
     const bool known =
@@ -389,9 +392,10 @@ std::optional<Error> Server::start(const Config& config, const Descriptors& desc
         if (!socket)
             return socket.error();
         bound_ = os::local_endpoint(socket->get());
-        if (!impl->open_http(*std::move(socket)))
+        if (!impl->open_http(*std::move(socket))) {
             return Error{"cannot start the HTTP server on " + config.listen.to_string() +
                          ": out of memory or file descriptors"};
+        }
     }
     impl_ = impl;
     std::thread([impl] { impl->run(); }).detach();

@@ -110,8 +110,9 @@ void SseStreams::tick(TimePoint now) {
             advance(stream);
         }
         if (stream->request == nullptr || !stream->has_begun || stream->sending ||
-            now - stream->sent_at < keepalive_interval)
+            now - stream->sent_at < keepalive_interval) {
             continue;
+        }
         std::string text = ": still here\n\n";
         // Move the client past the changes that its filter skipped. They may expire before it
         // reconnects, which it would see as a gap.

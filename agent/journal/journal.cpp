@@ -57,10 +57,11 @@ std::optional<Error> Journal::open(const std::string& directory,
         log_(Notice::Level::Error, warning);
         on_loss_(warning);
     }
-    if (opened->shrink_failure)
+    if (opened->shrink_failure) {
         log_(Notice::Level::Warning, opened->shrink_failure->text +
                                          "; it stays above journal.max_size (free some disk "
                                          "space and restart musterd)");
+    }
     db_ = std::move(opened->db);
     id_ = db_->id();
     bytes_ = db_->bytes();
@@ -78,11 +79,12 @@ std::optional<Error> Journal::open(const std::string& directory,
 }
 
 void Journal::assign_new_id() {
-    if (const std::optional<Error> error = db_->assign_new_id())
+    if (const std::optional<Error> error = db_->assign_new_id()) {
         log_(Notice::Level::Error,
              "the journal id could not be changed after this agent was renamed, so hooks on two "
              "hosts may get the same MUSTER_KEY: " +
                  error->text + " (delete " + path_ + " while musterd is stopped)");
+    }
     id_ = db_->id();
 }
 
@@ -92,9 +94,10 @@ std::vector<cluster::IncomingEvent> Journal::recent_user_events() const {
     Result<history::Page> page = db_->read(last);
     std::vector<cluster::IncomingEvent> events;
     for (history::Change& change : page ? page->changes : std::vector<history::Change>()) {
-        if (change.kind == history::Kind::UserEvent)
+        if (change.kind == history::Kind::UserEvent) {
             events.push_back(
                 {change.ltime(), std::move(change.subject), std::move(change.payload)});
+        }
     }
     return events;
 }
@@ -116,10 +119,9 @@ std::optional<Journal::LastEntry> Journal::last_entry(BytesView member) const {
 cluster::LamportTime Journal::earliest_unwritten_ltime() const {
     cluster::LamportTime earliest = cluster::max_lamport_time;
     const auto scan = [&](const std::vector<history::Change>& changes) {
-        for (const history::Change& change : changes) {
+        for (const history::Change& change : changes)
             if (change.kind == history::Kind::UserEvent)
                 earliest = std::min(earliest, change.ltime());
-        }
     };
     scan(pending_changes_);
     if (write_)
@@ -132,10 +134,11 @@ void Journal::record(history::Change change) {
         return;
     // Once one change is lost, drop the rest too. The reconciliation after the gap covers them.
     if (lost_ > 0 || pending_changes_.size() >= max_pending_changes) {
-        if (lost_++ == 0)
+        if (lost_++ == 0) {
             log_(Notice::Level::Error,
                  "journal writes are falling behind: changes are being dropped from the history "
                  "(check for a slow or full disk)");
+        }
         ++total_lost_;
         return;
     }
@@ -380,12 +383,13 @@ void Journal::finish() {
         if ((failure || !done) && write != write_)
             pending_changes_ = write->batch.changes;
     }
-    if (failure)
+    if (failure) {
         log_(Notice::Level::Error,
              "the last changes were not saved to the history: " + failure->text);
-    else if (!done)
+    } else if (!done) {
         log_(Notice::Level::Error,
              "the last changes were not written to " + path_ + ": the disk is not responding");
+    }
     worker_.reset();
 }
 
@@ -396,10 +400,9 @@ void Journal::set_routes(std::shared_ptr<const history::HookRoutes> routes) {
     if (deferred_until_ != never)
         flush_now();
     // A hook that is removed and added again before the next batch still loses its outbox rows.
-    for (const history::HookRoute& before : routes_ ? *routes_ : history::HookRoutes()) {
+    for (const history::HookRoute& before : routes_ ? *routes_ : history::HookRoutes())
         if (!routes || !history::has_route(*routes, before.hook))
             removed_hooks_.insert(before.hook);
-    }
     // Older changes may still be queued, for example on a full disk. A new hook must not get them.
     std::erase_if(hook_added_at_, [&](const auto& each) {
         return !routes || !history::has_route(*routes, each.first);
@@ -409,11 +412,12 @@ void Journal::set_routes(std::shared_ptr<const history::HookRoutes> routes) {
         for (history::HookRoute& route : *filtered) {
             if (!history::has_route(*routes_, route.hook))
                 hook_added_at_[route.hook] = clock_.now().time_since_epoch().count();
-            if (const auto since = hook_added_at_.find(route.hook); since != hook_added_at_.end())
+            if (const auto since = hook_added_at_.find(route.hook); since != hook_added_at_.end()) {
                 route.matches = [wants = std::move(route.matches),
                                  from = since->second](const history::Change& change) {
                     return change.clock_ns >= from && wants(change);
                 };
+            }
         }
         routes = std::move(filtered);
     }

@@ -290,9 +290,10 @@ Result<history::PastSnapshot> JournalDb::view_at(const history::PointInTime& whe
         return retained.error();
     history::PastSnapshot past;
     past.seq = when.seq ? *when.seq : last_seq_at(connection_->db, *retained, when.wall_ns);
-    if (past.seq > retained->newest)
+    if (past.seq > retained->newest) {
         return absent("there is no change " + std::to_string(past.seq) + " yet: the latest is " +
                       std::to_string(retained->newest));
+    }
     if (past.seq + 1 < retained->oldest) {
         return absent((when.seq ? "change " + std::to_string(*when.seq) : "that time") +
                       before_retention_text + std::to_string(retained->oldest - 1));
@@ -304,8 +305,9 @@ Result<history::PastSnapshot> JournalDb::view_at(const history::PointInTime& whe
     if (!when.seq && past.seq < retained->oldest && retained->newest > 0) {
         std::vector<history::Change> first;
         if (past.members.empty() &&
-            !read_changes(connection_->db, {retained->oldest, 1, {}, false}, first))
+            !read_changes(connection_->db, {retained->oldest, 1, {}, false}, first)) {
             return io_error("read", path_, connection_->db.fault());
+        }
         std::int64_t begins = first.empty() ? when.wall_ns : first.front().wall_ns;
         for (const auto& [name, entry] : past.members)
             begins = std::max(begins, entry.since_ns);
@@ -339,10 +341,9 @@ Result<std::vector<history::DeadLetter>> JournalDb::dead(const std::string& hook
 
 Result<std::vector<history::Overflow>> JournalDb::overflows() {
     return read_all<history::Overflow>([&](auto& rows) {
-        for (const auto& [hook, counts] : connection_->counters.hook_counts) {
+        for (const auto& [hook, counts] : connection_->counters.hook_counts)
             if (counts.lost > 0)
                 rows.push_back({hook, counts.lost});
-        }
         return true;
     });
 }

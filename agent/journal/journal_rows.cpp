@@ -137,10 +137,9 @@ public:
 
 private:
     bool add_service_changes(const MemberEntry* before, const Change& change, bool notify_hooks) {
-        for (Change& derived : history::service_changes(before, change)) {
+        for (Change& derived : history::service_changes(before, change))
             if (!insert(derived) || (notify_hooks && !deliveries_.add_for_matching(derived)))
                 return false;
-        }
         return true;
     }
 
@@ -274,16 +273,16 @@ std::optional<DbFault> read_counters(Database& db, Counters& counters) {
 
 bool write_batch(Database& db, const Batch& batch, Counters& counters, history::AppendResult& put) {
     if (batch.routes && batch.prune_hooks &&
-        !prune_hooks(db, *batch.routes, batch.removed_hooks, counters.hook_counts))
+        !prune_hooks(db, *batch.routes, batch.removed_hooks, counters.hook_counts)) {
         return false;
+    }
     if (!apply_outcomes(db, batch.outcomes, counters.hook_counts, put))
         return false;
     DeliveryWriter deliveries(db, batch.routes.get(), counters.hook_counts, put);
     Writer writer(db, counters.next, deliveries);
-    for (const Change& change : batch.changes) {
+    for (const Change& change : batch.changes)
         if (!writer.add(change))
             return false;
-    }
     if (batch.full_view) {
         MemberSnapshot known;
         if (!read_members(db, known))
@@ -299,13 +298,13 @@ bool write_batch(Database& db, const Batch& batch, Counters& counters, history::
     // Resyncs come last, so that they include the events lost in this batch.
     for (const std::string& hook : batch.forced_resync) {
         if (batch.routes && history::has_route(*batch.routes, hook) &&
-            !writer.write_gap(hook, batch, /*is_forced=*/true))
+            !writer.write_gap(hook, batch, /*is_forced=*/true)) {
             return false;
+        }
     }
-    for (const std::string& hook : batch.resync) {
+    for (const std::string& hook : batch.resync)
         if (!writer.write_gap(hook, batch, /*is_forced=*/false))
             return false;
-    }
     Statement row(db, "UPDATE journal SET next = ?1 WHERE id = 1");
     return deliveries.write_lost_counts() && row.bind(1, to_column(counters.next)).run();
 }
@@ -377,8 +376,9 @@ bool shrink(Database& db, std::uint64_t next, const history::Retention& retentio
     while (history::last_to_prune(extent, /*expired=*/0, retention)) {
         store::Transaction transaction(db);
         if (!transaction || !apply_retention(db, next, /*now=*/0, retention) ||
-            !transaction.commit() || !read_extent(db, next, extent))
+            !transaction.commit() || !read_extent(db, next, extent)) {
             return false;
+        }
     }
     // Held changes can keep the file above its limit with nothing to free.
     return file_size(db) <= extent.size + slack ||
@@ -469,10 +469,9 @@ bool read_view(Database& db, std::uint64_t seq, std::uint64_t newest, MemberSnap
     Statement row(db.get(), "SELECT " CHANGE_COLUMNS
                             " FROM changes WHERE seq > ?1 AND seq <= ?2 ORDER BY seq");
     row.bind(1, to_column(at)).bind(2, to_column(seq));
-    while (row.step()) {
+    while (row.step())
         if (const std::optional<Change> change = change_from(row))
             history::apply(*change, view);
-    }
     return !row.failed();
 }
 

@@ -132,8 +132,9 @@ private:
         if (!clear_output_.bind(1, outcome.hook)
                  .bind(2, history::max_outputs)
                  .bind(3, outcome.at_ns)
-                 .run())
+                 .run()) {
             return false;
+        }
         return remove(outcome, counts) && trim_dead_letters(outcome, counts);
     }
 

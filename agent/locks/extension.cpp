@@ -34,16 +34,14 @@ std::uint64_t epoch_of(const election::Record& record) {
 }
 
 void append_big_endian(std::uint64_t number, unsigned size, Bytes& out) {
-    for (; size > 0; --size) {
+    for (; size > 0; --size)
         out.push_back(static_cast<char>(number >> (8 * (size - 1))));
-    }
 }
 
 std::uint64_t take_big_endian(unsigned size, BytesView& bytes) {
     std::uint64_t number = 0;
-    for (const char byte : bytes.substr(0, size)) {
+    for (const char byte : bytes.substr(0, size))
         number = (number << 8U) | octet(byte);
-    }
     bytes.remove_prefix(size);
     return number;
 }
@@ -74,23 +72,20 @@ static void encode_value(const PackedJobs& value, Bytes& out) {
     swim::write_string_head(value.jobs.size() * job_size, out);
     for (const Job& job : value.jobs) {
         append_big_endian(job.hash, 6, out);
-        for (const std::uint32_t number : {job.start, job.end, job.claimant}) {
+        for (const std::uint32_t number : {job.start, job.end, job.claimant})
             append_big_endian(number, 4, out);
-        }
     }
 }
 
 static bool decode_value(swim::MsgpackReader& reader, PackedJobs& value) {
     BytesView bytes;
-    if (!reader.read_string(bytes) || bytes.size() % job_size != 0) {
+    if (!reader.read_string(bytes) || bytes.size() % job_size != 0)
         return false;
-    }
     while (!bytes.empty()) {
         Job& job = value.jobs.emplace_back();
         job.hash = take_big_endian(6, bytes);
-        for (std::uint32_t* number : {&job.start, &job.end, &job.claimant}) {
+        for (std::uint32_t* number : {&job.start, &job.end, &job.claimant})
             *number = static_cast<std::uint32_t>(take_big_endian(4, bytes));
-        }
     }
     return true;
 }
@@ -120,21 +115,18 @@ StoredExtension read_extension(const election::Record& record) {
     field.rest(extension.unknown, extension.unknown_entries);
     stored.present = stamped.has_value();
     extension.covers.fill(longest_cover);
-    if (!field.error().empty()) {
+    if (!field.error().empty())
         return stored;
-    }
     if (stamped && stamped->epoch == epoch_of(record)) {
         std::transform(stamped->covers.begin(), stamped->covers.end(), extension.covers.begin(),
                        octet);
     } else if (!stamped && epoch_of(record) == 0 && !record.after_reset) {
         extension.covers.fill(0);
     }
-    if (kept) {
+    if (kept)
         extension.kept = std::move(*kept);
-    }
-    if (packed) {
+    if (packed)
         extension.jobs = std::move(packed->jobs);
-    }
     return stored;
 }
 
@@ -149,12 +141,10 @@ election::Record with_extension(election::Record record, const Extension& extens
     };
     add("h",
         StampedCovers{epoch_of(record), Bytes(extension.covers.begin(), extension.covers.end())});
-    if (!extension.kept.empty()) {
+    if (!extension.kept.empty())
         add("p", extension.kept);
-    }
-    if (!extension.jobs.empty()) {
+    if (!extension.jobs.empty())
         add("j", PackedJobs{extension.jobs});
-    }
     record.unknown += extension.unknown;
     return record;
 }

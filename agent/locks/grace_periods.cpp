@@ -28,9 +28,8 @@ std::uint32_t GracePeriods::left_ms(TimePoint now, std::size_t bucket) const {
 
 GraceLeft GracePeriods::left(TimePoint now) const {
     GraceLeft result;
-    for (std::size_t bucket = 0; bucket < bucket_count; ++bucket) {
+    for (std::size_t bucket = 0; bucket < bucket_count; ++bucket)
         result.ms[bucket] = left_ms(now, bucket);
-    }
     return result;
 }
 
@@ -40,18 +39,15 @@ std::uint32_t GracePeriods::longest_ms(TimePoint now) const {
 
 TimePoint GracePeriods::next_end(TimePoint time) const {
     TimePoint next = never;
-    for (const TimePoint end : ends_) {
-        if (end > time) {
+    for (const TimePoint end : ends_)
+        if (end > time)
             next = std::min(next, end);
-        }
-    }
     return next;
 }
 
 void GracePeriods::shorten(TimePoint now, const GraceLeft& inherited) {
-    for (std::size_t bucket = 0; bucket < bucket_count; ++bucket) {
+    for (std::size_t bucket = 0; bucket < bucket_count; ++bucket)
         ends_[bucket] = std::min(ends_[bucket], now + milliseconds(inherited.ms[bucket]));
-    }
 }
 
 }  // namespace muster::locks

@@ -22,9 +22,8 @@ Holder::Holder(Options options, Id id) : options_(std::move(options)), probing_(
 
 Holder::Phase Holder::phase(TimePoint now) const {
     const bool active = phase_ == Phase::Acquiring || phase_ == Phase::Held;
-    if (active && has_lease() && now >= lease_end_) {
+    if (active && has_lease() && now >= lease_end_)
         return Phase::Lost;
-    }
     return now >= release_deadline_ ? Phase::Released : phase_;
 }
 
@@ -39,9 +38,8 @@ Request Holder::next_request(TimePoint now) {
     outstanding_ = true;
     sent_at_ = now;
     due_ = now + retry_interval;
-    if (phase_ == Phase::Releasing) {
+    if (phase_ == Phase::Releasing)
         return Release{hold_.name, hold_.id};
-    }
     if (options_.keep && (probing_ || has_lease())) {
         keep_in_doubt_ = has_lease();
         return Keep{hold_};
@@ -50,17 +48,14 @@ Request Holder::next_request(TimePoint now) {
 }
 
 void Holder::on_reply(TimePoint now, const Reply& reply) {
-    if (!std::exchange(outstanding_, false)) {
+    if (!std::exchange(outstanding_, false))
         return;
-    }
     // A lease that has run out stays lost, whatever the reply says (rule 2).
     phase_ = phase(now);
-    if (phase_ == Phase::Releasing && reply.state != State::Unavailable) {
+    if (phase_ == Phase::Releasing && reply.state != State::Unavailable)
         phase_ = Phase::Released;
-    }
-    if (phase_ != Phase::Acquiring && phase_ != Phase::Held) {
+    if (phase_ != Phase::Acquiring && phase_ != Phase::Held)
         return;
-    }
     last_reply_ = reply;
     switch (reply.state) {
         case State::Held:
@@ -78,9 +73,8 @@ void Holder::on_reply(TimePoint now, const Reply& reply) {
             if (!has_lease() && !probing_) {
                 hold_.place = reply.place;
                 hold_.cluster = reply.cluster;
-                if (!options_.wait && reply.reason == Reason::Full) {
+                if (!options_.wait && reply.reason == Reason::Full)
                     phase_ = Phase::Full;
-                }
             }
             return;
         case State::Unavailable:
@@ -106,9 +100,8 @@ void Holder::on_held(TimePoint now, const Reply& reply) {
     // The leader read the request after sent_at_, so its entry outlasts this (rule 1).
     const TimePoint end = sent_at_ + granted;
     if (!has_lease()) {
-        if (probing_ || end - now <= options_.reserve) {
+        if (probing_ || end - now <= options_.reserve)
             return;
-        }
         remember_grant(reply);
         ttl_ = granted;
         // Name the TTL from now on, because the next leader may have a different default.
@@ -125,9 +118,8 @@ void Holder::on_held(TimePoint now, const Reply& reply) {
         return on_lost(now);  // a different grant, which does not continue this lease
     }
     lease_end_ = std::max(lease_end_, end);
-    if (phase_ == Phase::Held) {
+    if (phase_ == Phase::Held)
         due_ = sent_at_ + std::max(retry_interval, ttl_ / renewals_per_ttl);
-    }
 }
 
 void Holder::on_lost(TimePoint now) {
@@ -151,9 +143,8 @@ void Holder::on_failure() {
 }
 
 void Holder::release(TimePoint now) {
-    if (phase_ == Phase::Releasing || phase_ == Phase::Released) {
+    if (phase_ == Phase::Releasing || phase_ == Phase::Released)
         return;
-    }
     outstanding_ = false;
     if (phase_ == Phase::Kept || sent_at_ == TimePoint::min()) {
         phase_ = Phase::Released;

@@ -35,18 +35,15 @@ const Job* find_job(const std::vector<Job>& jobs, const Job& job) {
 
 JobVerdict judge_claim(const std::vector<Job>& jobs, const Job& job, const VoterClocks& clocks) {
     const Job* last = find_job(jobs, job);
-    if (last != nullptr && *last == job) {
+    if (last != nullptr && *last == job)
         return JobVerdict::Yours;
-    }
     const auto is_current = [&job](std::uint64_t wall) {
         return has_begun(job, wall) && wall < job.end + max_clock_skew_s;
     };
-    if (!majority_of(clocks, is_current)) {
+    if (!majority_of(clocks, is_current))
         return JobVerdict::Implausible;
-    }
-    if (last == nullptr || last->start < job.start) {
+    if (last == nullptr || last->start < job.start)
         return JobVerdict::Free;
-    }
     // If the voters' clocks were set back, "taken" would hide that no member runs the job.
     return majority_of(clocks, [last](std::uint64_t wall) { return has_begun(*last, wall); })
                ? JobVerdict::Taken

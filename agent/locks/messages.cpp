@@ -47,9 +47,8 @@ static bool decode_value(swim::MsgpackReader& reader, TableEntry& value) {
 
 static void encode_value(const GraceLeft& value, Bytes& out) {
     swim::write_array(bucket_count, out);
-    for (const std::uint32_t ms : value.ms) {
+    for (const std::uint32_t ms : value.ms)
         swim::write_uint(ms, out);
-    }
 }
 
 static bool decode_value(swim::MsgpackReader& reader, GraceLeft& value) {
@@ -73,15 +72,12 @@ constexpr bool is = std::is_same_v<std::remove_const_t<M>, T>;
 // These describe the fields of each kind of message, for both encoding and decoding.
 template <class Fields, class M>
 void describe_request(Fields& field, M& body) {
-    if constexpr (is<M, Keep>) {
+    if constexpr (is<M, Keep>)
         describe_request(field, body.hold);
-    }
-    if constexpr (requires { body.name; }) {
+    if constexpr (requires { body.name; })
         field("name", body.name);
-    }
-    if constexpr (is<M, Hold> || is<M, Release> || is<M, ClaimJob>) {
+    if constexpr (is<M, Hold> || is<M, Release> || is<M, ClaimJob>)
         field("id", body.id);
-    }
     if constexpr (is<M, Hold>) {
         field("limit", body.limit);
         field("ttl", body.ttl_ms);
@@ -94,9 +90,8 @@ void describe_request(Fields& field, M& body) {
         field("member", body.member);
         field("token", body.token);
     }
-    if constexpr (is<M, ListPage>) {
+    if constexpr (is<M, ListPage>)
         field("after", body.after);
-    }
     if constexpr (is<M, ClaimJob>) {
         field("start", body.start);
         field("period", body.period);
@@ -186,9 +181,8 @@ Bytes encode(const Message& message) {
 }
 
 Result<Message> decode_message(BytesView bytes) {
-    if (bytes.size() < 4 || bytes.size() > max_message_size || bytes.front() != message_type) {
+    if (bytes.size() < 4 || bytes.size() > max_message_size || bytes.front() != message_type)
         return Error{"lock message: invalid header or size"};
-    }
     Message message;
     if (octet(bytes[1]) != message_version ||
         !make_body(octet(bytes[2]), message.body,
@@ -198,20 +192,17 @@ Result<Message> decode_message(BytesView bytes) {
     election::FieldReader reader(bytes.substr(3));
     describe(reader, message);
     std::string error = reader.error();
-    if (error.empty()) {
+    if (error.empty())
         error = std::visit([](const auto& body) { return validate_body(body); }, message.body);
-    }
-    if (!error.empty()) {
+    if (!error.empty())
         return Error{"lock message: " + error};
-    }
     return message;
 }
 
 bool PageBudget::take(BytesView name, BytesView member) {
     const std::size_t size = name.size() + member.size() + entry_overhead;
-    if (entries_ == election::max_list_size || bytes_ + size > max_page_bytes) {
+    if (entries_ == election::max_list_size || bytes_ + size > max_page_bytes)
         return false;
-    }
     ++entries_;
     bytes_ += size;
     return true;

@@ -71,33 +71,29 @@ void Relay::submit(TimePoint now, RequestId id, const Request& request) {
     }
     std::visit(
         [&]<class T>(const T& each) {
-            if constexpr (std::is_same_v<T, Cancel>) {
+            if constexpr (std::is_same_v<T, Cancel>)
                 cancel(each.request);
-            } else if constexpr (std::is_same_v<T, List>) {
+            else if constexpr (std::is_same_v<T, List>)
                 pending.body = ListPage{each.name, {}};
-            } else {
+            else
                 pending.body = each;
-            }
         },
         request);
-    if (std::holds_alternative<Cancel>(request)) {
+    if (std::holds_alternative<Cancel>(request))
         finish(pending, {State::Released});
-    } else if (pending_.size() >= max_pending) {
+    else if (pending_.size() >= max_pending)
         finish(pending, {State::Unavailable, Reason::Busy});
-    } else {
+    else
         start(now, std::move(pending));
-    }
 }
 
 // The sequence number is random, so that an answer to an earlier run of the agent matches nothing.
 void Relay::start(TimePoint now, Pending pending) {
     std::uint64_t seq = 0;
-    while (seq == 0 || pending_.count(seq) != 0) {
+    while (seq == 0 || pending_.count(seq) != 0)
         seq = random_.next();
-    }
-    if (pending_.empty()) {
+    if (pending_.empty())
         next_due_ = never;
-    }
     send(now, seq, pending_.emplace(seq, std::move(pending)).first->second);
 }
 
@@ -105,11 +101,10 @@ void Relay::send(TimePoint now, std::uint64_t seq, Pending& pending) {
     pending.answered = false;
     pending.resend_at = now + retry_interval;
     next_due_ = std::min({next_due_, pending.resend_at, pending.deadline});
-    if (leader_.empty()) {
+    if (leader_.empty())
         search(now);
-    } else {
+    else
         out_.push_back({{leader_}, seq, pending.body});
-    }
 }
 
 void Relay::cancel(RequestId id) {
@@ -126,21 +121,18 @@ void Relay::cancel(RequestId id) {
 
 void Relay::on_answer(TimePoint now, std::uint64_t seq, const Answer& answer) {
     const auto found = pending_.find(seq);
-    if (found == pending_.end()) {
+    if (found == pending_.end())
         return;
-    }
     searching_since_ = lookup_at_ = never;
     found->second.answered = true;
-    if (withhold(now, found->second, answer)) {
+    if (withhold(now, found->second, answer))
         return;
-    }
     Pending pending = std::move(found->second);
     pending_.erase(found);
-    if (advance(now, pending, answer)) {
+    if (advance(now, pending, answer))
         start(now, std::move(pending));
-    } else {
+    else
         finish(pending, answer);
-    }
 }
 
 // Returns true if the request should wait for a better answer than this one.
@@ -151,9 +143,8 @@ bool Relay::withhold(TimePoint now, Pending& pending, const Answer& answer) {
             hold->place = answer.place;
             hold->cluster = answer.cluster;
         }
-        if (hold != nullptr && !hold->wait && answer.reason != Reason::Commit) {
+        if (hold != nullptr && !hold->wait && answer.reason != Reason::Commit)
             return false;
-        }
     } else if (answer.state == State::Held && std::holds_alternative<Keep>(pending.body)) {
         // The lease is running, so the client must soon get its renewal.
         pending.deadline = std::min(pending.deadline, now + retry_interval);
@@ -174,13 +165,11 @@ bool Relay::advance(TimePoint now, Pending& pending, const Answer& answer) {
         return true;
     }
     auto* list = std::get_if<ListPage>(&pending.body);
-    if (list == nullptr || answer.state != State::Listed) {
+    if (list == nullptr || answer.state != State::Listed)
         return false;
-    }
     pending.entries.insert(pending.entries.end(), answer.entries.begin(), answer.entries.end());
-    if (!answer.more || answer.entries.empty() || pending.entries.size() >= max_listed) {
+    if (!answer.more || answer.entries.empty() || pending.entries.size() >= max_listed)
         return false;
-    }
     list->after = cursor_of(answer.entries.back());
     pending.deadline = now + request_timeout;
     return true;
@@ -210,33 +199,29 @@ void Relay::time_out(Pending& pending) {
 }
 
 void Relay::on_not_leader(TimePoint now, std::uint64_t seq) {
-    if (pending_.count(seq) != 0) {
+    if (pending_.count(seq) != 0)
         search(now);
-    }
 }
 
 void Relay::on_turn(TimePoint now, std::uint64_t seq, const Turn& turn) {
     on_term(now, turn.term);
     for (auto& [own_seq, pending] : pending_) {
         const Hold* hold = hold_in(pending.body);
-        if (own_seq == seq || (hold != nullptr && hold->id == turn.id)) {
+        if (own_seq == seq || (hold != nullptr && hold->id == turn.id))
             send(now, own_seq, pending);
-        }
     }
 }
 
 // ---- Finding the leader ----
 
 void Relay::set_leader(TimePoint now, const Bytes& name, election::Term term) {
-    if (name == leader_ && term == term_) {
+    if (name == leader_ && term == term_)
         return;
-    }
     leader_ = name;
     term_ = newest_term_ = term;
     searching_since_ = lookup_at_ = never;
-    for (auto& [seq, pending] : pending_) {
+    for (auto& [seq, pending] : pending_)
         send(now, seq, pending);
-    }
 }
 
 void Relay::on_term(TimePoint now, election::Term term) {
@@ -249,15 +234,13 @@ void Relay::on_term(TimePoint now, election::Term term) {
 // Begins to ask the voters who leads, unless that is under way. A search pauses while the relay is
 // idle, and starts over after a long pause.
 void Relay::search(TimePoint now) {
-    if (lookup_at_ == never || now - lookup_at_ > request_timeout) {
+    if (lookup_at_ == never || now - lookup_at_ > request_timeout)
         searching_since_ = lookup_at_ = now;
-    }
 }
 
 bool Relay::tick(TimePoint now) {
-    if (pending_.empty()) {
+    if (pending_.empty())
         return false;
-    }
     if (now >= next_due_) {
         next_due_ = never;
         for (auto each = pending_.begin(); each != pending_.end();) {
@@ -268,18 +251,16 @@ bool Relay::tick(TimePoint now) {
                 continue;
             }
             if (now >= pending.resend_at) {
-                if (!pending.answered) {
+                if (!pending.answered)
                     search(now);
-                }
                 send(now, each->first, pending);
             }
             next_due_ = std::min({next_due_, pending.resend_at, pending.deadline});
             ++each;
         }
     }
-    if (now < lookup_at_) {
+    if (now < lookup_at_)
         return false;
-    }
     // A planned change of leader takes milliseconds, but an outage must not flood the voters.
     lookup_at_ =
         now + std::clamp((now - searching_since_) / 4, min_lookup_interval, retry_interval);

@@ -30,20 +30,17 @@ bool Replicated::is_settled(const Job& job) const {
 std::vector<KeptHold> Replicated::kept_anywhere(BytesView name) const {
     std::vector<KeptHold> holds;
     for (const Extension* version : versions()) {
-        for (const KeptHold& hold : version->kept) {
-            if (hold.name == name) {
+        for (const KeptHold& hold : version->kept)
+            if (hold.name == name)
                 holds.push_back(hold);
-            }
-        }
     }
     return holds;
 }
 
 bool Replicated::want(Extension next, const election::Record& record, std::size_t max_size) {
     const std::size_t size = election::greatest_size(with_extension(record, next));
-    if (size > std::max(max_size, election::greatest_size(record))) {
+    if (size > std::max(max_size, election::greatest_size(record)))
         return false;
-    }
     wanted_ = std::move(next);
     return true;
 }
@@ -60,9 +57,8 @@ std::optional<election::Record> Replicated::propose(const election::Record& reco
 }
 
 bool Replicated::on_committed(election::Key key) {
-    if (!in_flight_ || key < *in_flight_) {
+    if (!in_flight_ || key < *in_flight_)
         return false;
-    }
     in_flight_.reset();
     committed_ = proposed_;
     return true;

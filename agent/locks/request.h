@@ -200,25 +200,21 @@ struct Reply {
 
 // These return why a request is invalid, or an empty string if it is valid.
 inline std::string validate_name(BytesView name) {
-    if (name.empty() || name.size() > max_name_size) {
+    if (name.empty() || name.size() > max_name_size)
         return "the name must have 1 to 64 bytes, got " + std::to_string(name.size());
-    }
     return "";
 }
 inline std::string validate(const Release& request) {
     return request.id == 0 ? "the ID must not be 0" : validate_name(request.name);
 }
 inline std::string validate(const Hold& request) {
-    if (request.limit == 0 || request.limit > max_limit) {
+    if (request.limit == 0 || request.limit > max_limit)
         return "the limit must be 1 to 256, got " + std::to_string(request.limit);
-    }
     const std::uint32_t ttl = request.ttl_ms;
-    if (ttl != 0 && (ttl < min_ttl_ms || ttl > max_ttl_ms || ttl % 1000 != 0)) {
+    if (ttl != 0 && (ttl < min_ttl_ms || ttl > max_ttl_ms || ttl % 1000 != 0))
         return "the TTL must be 2 to 60 whole seconds, got " + std::to_string(ttl) + " ms";
-    }
-    if (request.slot >= max_limit) {
+    if (request.slot >= max_limit)
         return "the slot must be 0 to 255, got " + std::to_string(request.slot);
-    }
     return validate(Release{request.name, request.id});
 }
 inline std::string validate(const Keep& request) {
@@ -236,9 +232,8 @@ inline std::string validate(const ClaimJob& request) {
         return "the period must be 1 minute to 366 days, got " + std::to_string(request.period) +
                " s";
     }
-    if (request.start > UINT32_MAX - request.period) {
+    if (request.start > UINT32_MAX - request.period)
         return "the period must end before the year 2106 (check this host's clock)";
-    }
     return validate(Release{request.name, request.id});
 }
 inline std::string validate(const Cancel& /*request*/) {

@@ -33,11 +33,9 @@ bool any_cover(const Covers& covers) {
 template <class Predicate>
 std::optional<KeptHold> newest_kept(const std::vector<KeptHold>& holds, Predicate matches) {
     std::optional<KeptHold> newest;
-    for (const KeptHold& hold : holds) {
-        if (matches(hold) && (!newest || hold.token > newest->token)) {
+    for (const KeptHold& hold : holds)
+        if (matches(hold) && (!newest || hold.token > newest->token))
             newest = hold;
-        }
-    }
     return newest;
 }
 
@@ -68,9 +66,8 @@ void Server::serve(const Context& context, const Body& request) {
             if constexpr (requires { this->answer(context, body); }) {
                 Answer response = this->answer(context, body);
                 response.cluster = cluster_;
-                if (response.reason == Reason::Commit && awaiting_commit_.size() < max_entries) {
+                if (response.reason == Reason::Commit && awaiting_commit_.size() < max_entries)
                     awaiting_commit_[context.seq] = context.from;
-                }
                 out_.push_back({context.from, context.seq, std::move(response)});
             }
         },
@@ -79,22 +76,19 @@ void Server::serve(const Context& context, const Body& request) {
 
 void Server::tick(TimePoint now, const election::Record& record) {
     const std::size_t size_before = table_.size();
-    if (now >= table_.next_expiry()) {
+    if (now >= table_.next_expiry())
         counters_.expirations += table_.expire(now);
-    }
     if (table_.size() != size_before || now >= grace_ends_at_) {
         grace_ends_at_ = grace_.next_end(now);
         notify_all(now);
     }
-    if (in_use_ && now >= lower_at_) {
+    if (in_use_ && now >= lower_at_)
         lower_covers(now, record);
-    }
 }
 
 TimePoint Server::next_deadline() const {
-    if (!in_use_) {
+    if (!in_use_)
         return never;
-    }
     return std::min({table_.next_expiry(), grace_ends_at_,
                      any_cover(replicated_.wanted().covers) ? lower_at_ : never});
 }
@@ -106,22 +100,18 @@ Answer Server::answer(const Context& context, const Hold& request) {
     Client* client = table_.find(request.name, request.id);
     const bool holds = client != nullptr && client->token != 0;
     if (request.token != 0) {
-        if (request.cluster != cluster_ || (holds && client->token != request.token)) {
+        if (request.cluster != cluster_ || (holds && client->token != request.token))
             return {State::Lost};
-        }
         const auto kept = newest_kept(replicated_.wanted().kept, [&](const KeptHold& hold) {
             return hold.token == request.token && hold.name == request.name;
         });
-        if (kept && !holds) {
+        if (kept && !holds)
             return kept_answer(*kept);
-        }
     }
-    if (holds) {
+    if (holds)
         return renew(context, *client);
-    }
-    if (released_.contains(request.id)) {
+    if (released_.contains(request.id))
         return {State::Lost};
-    }
     return request.token != 0 ? reclaim(context, request) : acquire(context, request);
 }
 
@@ -147,15 +137,13 @@ Answer Server::reclaim(const Context& context, const Hold& request) {
         ttl_ms > cover_ms) {
         return {State::Lost};
     }
-    if (table_.size() >= max_entries_with_reclaims) {
+    if (table_.size() >= max_entries_with_reclaims)
         return {State::Refused, Reason::TableFull};
-    }
     Client* holder =
         install(request.name, {request.id, context.from, request.limit, ttl_ms, request.place,
                                request.token, request.slot, context.now});
-    if (holder == nullptr) {
+    if (holder == nullptr)
         return {State::Lost};
-    }
     ++counters_.reclaims;
     return renew(context, *holder);
 }
@@ -169,9 +157,8 @@ Client* Server::install(const Bytes& name, Client holder) {
         return nullptr;
     }
     if (const Client* rival = table_.in_slot(name, holder.slot)) {
-        if (rival->token >= holder.token) {
+        if (rival->token >= holder.token)
             return nullptr;
-        }
         table_.remove(name, rival->id);
     }
     table_.remove(name, holder.id);
@@ -183,13 +170,11 @@ Client* Server::install(const Bytes& name, Client holder) {
 Answer Server::acquire(const Context& context, const Hold& request) {
     const std::size_t bucket = bucket_of(request.name);
     Client* waiter = table_.find(request.name, request.id);
-    if (waiter == nullptr && table_.size() >= max_entries) {
+    if (waiter == nullptr && table_.size() >= max_entries)
         return {State::Refused, Reason::TableFull};
-    }
     const std::uint32_t ttl_ms = request.ttl_ms != 0 ? request.ttl_ms : default_ttl_ms_;
-    if (!raise_cover(context, bucket, ttl_ms)) {
+    if (!raise_cover(context, bucket, ttl_ms))
         return {State::Refused, Reason::RecordFull};
-    }
     if (waiter == nullptr) {
         const bool has_place = request.place != 0 && request.cluster == cluster_ &&
                                request.place <= (term_ << 32U) + issued_;
@@ -226,9 +211,8 @@ Answer Server::grant(const Context& context, const Bytes& name, Client client,
     table_.remove(name, client.id);
     client.token = next_number();
     client.slot = 0;
-    while (used.slots[client.slot]) {
+    while (used.slots[client.slot])
         ++client.slot;
-    }
     client.expires = context.now + std::chrono::milliseconds(client.ttl_ms);
     ++counters_.grants;
     return renew(context, table_.add(name, std::move(client)));
@@ -252,12 +236,10 @@ Server::Occupancy Server::occupancy(const Bytes& name) const {
         used.slots.set(holder.slot);
         used.limit = std::min(used.limit, holder.limit);
     };
-    for (const KeptHold& hold : replicated_.kept_anywhere(name)) {
+    for (const KeptHold& hold : replicated_.kept_anywhere(name))
         count(hold);
-    }
-    if (const auto lock = table_.all().find(name); lock != table_.all().end()) {
+    if (const auto lock = table_.all().find(name); lock != table_.all().end())
         std::for_each(lock->second.holders.begin(), lock->second.holders.end(), count);
-    }
     return used;
 }
 
@@ -265,9 +247,8 @@ Server::Occupancy Server::occupancy(const Bytes& name) const {
 void Server::notify(TimePoint now, const Bytes& name) {
     Table::Lock* lock = table_.find(name);
     const std::size_t bucket = bucket_of(name);
-    if (lock == nullptr || lock->waiters.empty() || grace_.running(now, bucket)) {
+    if (lock == nullptr || lock->waiters.empty() || grace_.running(now, bucket))
         return;
-    }
     const Occupancy used = occupancy(name);
     for (std::size_t i = 0; i < lock->waiters.size() && i < used.limit; ++i) {
         Client& waiter = lock->waiters[i];
@@ -280,9 +261,8 @@ void Server::notify(TimePoint now, const Bytes& name) {
 }
 
 void Server::notify_all(TimePoint now) {
-    for (const auto& [name, lock] : table_.all()) {
+    for (const auto& [name, lock] : table_.all())
         notify(now, name);
-    }
 }
 
 Token Server::next_number() {
@@ -297,13 +277,11 @@ bool Server::exhausted() const {
 
 Answer Server::answer(const Context& context, const Keep& request) {
     const Hold& hold = request.hold;
-    if (hold.token == 0) {
+    if (hold.token == 0)
         return refresh_kept(context, hold);
-    }
     Answer response = answer(context, hold);
-    if (response.state != State::Held) {
+    if (response.state != State::Held)
         return response;
-    }
     // In a grace period this could be a delayed copy of a request whose hold has since been ended.
     if (grace_.running(context.now, bucket_of(hold.name))) {
         response.reason = Reason::Grace;
@@ -316,9 +294,8 @@ Answer Server::answer(const Context& context, const Keep& request) {
                     [&hold](const KeptHold& each) { return each.token == hold.token; })) {
         return response;
     }
-    if (next.kept.size() >= max_kept) {
+    if (next.kept.size() >= max_kept)
         return {State::Refused, Reason::TooManyKept};
-    }
     next.kept.push_back({hold.name, election::short_name(context.from.member), response.slot,
                          table_.find(hold.name, hold.id)->limit, hold.token});
     return want_more(context, std::move(next)) ? response
@@ -331,26 +308,23 @@ Answer Server::refresh_kept(const Context& context, const Hold& request) {
     std::optional<KeptHold> kept = newest_kept(
         replicated_.wanted().kept,
         [&](const KeptHold& hold) { return hold.name == request.name && hold.member == member; });
-    if (!kept) {
+    if (!kept)
         return {State::Lost};
-    }
     // The token of a hold that is not settled yet still belongs to the client that is keeping it.
     if (!refreshed_.contains(request.id) && replicated_.is_settled(*kept)) {
         Extension next = replicated_.wanted();
         KeptHold& stored = *std::find(next.kept.begin(), next.kept.end(), *kept);
         stored.token = kept->token = next_number();
-        if (!replicated_.want(std::move(next), context.record, election::max_record_size)) {
+        if (!replicated_.want(std::move(next), context.record, election::max_record_size))
             return {State::Refused, Reason::RecordFull};
-        }
         refreshed_.add(request.id);
     }
     return kept_answer(*kept);
 }
 
 Answer Server::kept_answer(const KeptHold& hold) const {
-    if (!replicated_.is_settled(hold)) {
+    if (!replicated_.is_settled(hold))
         return {State::Waiting, Reason::Commit};
-    }
     return {.state = State::Kept, .token = hold.token, .slot = hold.slot};
 }
 
@@ -363,17 +337,14 @@ Answer Server::answer(const Context& context, const Unkeep& request) {
                (request.token == 0 || hold.token <= request.token);
     };
     const auto kept = newest_kept(replicated_.kept_anywhere(request.name), matches);
-    if (!kept) {
+    if (!kept)
         return {State::Released};
-    }
-    if (request.token == 0) {
+    if (request.token == 0)
         return {.state = State::Kept, .token = kept->token, .slot = kept->slot};
-    }
     Extension next = replicated_.wanted();
     std::erase_if(next.kept, matches);
-    if (!replicated_.want(std::move(next), context.record, election::max_record_size)) {
+    if (!replicated_.want(std::move(next), context.record, election::max_record_size))
         return {State::Refused, Reason::RecordFull};
-    }
     return {.state = State::Waiting,
             .reason = Reason::Commit,
             .token = kept->token,
@@ -384,9 +355,8 @@ Answer Server::answer(const Context& context, const Unkeep& request) {
 // together with the leader.
 Answer Server::answer(const Context& context, const ClaimJob& request) {
     const Job job = make_job(request);
-    if (!replicated_.is_settled(job) || 2 * context.clocks.walls.size() <= context.clocks.voters) {
+    if (!replicated_.is_settled(job) || 2 * context.clocks.walls.size() <= context.clocks.voters)
         return {State::Waiting, Reason::Commit};
-    }
     switch (judge_claim(replicated_.wanted().jobs, job, context.clocks)) {
         case JobVerdict::Yours:
             return {State::Claimed};
@@ -401,21 +371,18 @@ Answer Server::answer(const Context& context, const ClaimJob& request) {
     }
     Extension next = replicated_.wanted();
     store_job(job, next.jobs);
-    if (next.jobs.size() > max_jobs) {
+    if (next.jobs.size() > max_jobs)
         remove_ended_jobs(context.clocks, next.jobs);
-    }
-    if (next.jobs.size() > max_jobs) {
+    if (next.jobs.size() > max_jobs)
         return {State::Refused, Reason::TooManyJobs};
-    }
     return want_more(context, std::move(next)) ? Answer{State::Waiting, Reason::Commit}
                                                : Answer{State::Refused, Reason::RecordFull};
 }
 
 // Wants an extension with a new kept hold or job, if rule 13 allows it. Ended jobs make room.
 bool Server::want_more(const Context& context, Extension next) {
-    if (replicated_.want(next, context.record, max_record_bytes)) {
+    if (replicated_.want(next, context.record, max_record_bytes))
         return true;
-    }
     remove_ended_jobs(context.clocks, next.jobs);
     return replicated_.want(std::move(next), context.record, max_record_bytes);
 }
@@ -424,11 +391,9 @@ bool Server::want_more(const Context& context, Extension next) {
 
 std::vector<Entry> Server::entries_of(const Bytes& name) const {
     std::vector<Entry> entries;
-    for (const KeptHold& hold : replicated_.committed().kept) {
-        if (hold.name == name) {
+    for (const KeptHold& hold : replicated_.committed().kept)
+        if (hold.name == name)
             entries.push_back(to_entry(hold));
-        }
-    }
     if (const auto lock = table_.all().find(name); lock != table_.all().end()) {
         for (const Client& each : lock->second.holders) {
             entries.push_back({name, each.peer.member, State::Held, each.limit, each.slot,
@@ -456,9 +421,8 @@ Answer Server::answer(const Context& /*context*/, const ListPage& request) const
              lock != table_.all().end() && names.size() < names_per_page; ++lock) {
             names.insert(lock->first);
         }
-        for (const KeptHold& hold : replicated_.committed().kept) {
+        for (const KeptHold& hold : replicated_.committed().kept)
             names.insert(hold.name);
-        }
     } else {
         names.insert(request.name);
     }
@@ -466,9 +430,8 @@ Answer Server::answer(const Context& /*context*/, const ListPage& request) const
     PageBudget budget;
     for (const Bytes& name : names) {
         for (Entry& entry : entries_of(name)) {
-            if (cursor_of(entry) <= request.after) {
+            if (cursor_of(entry) <= request.after)
                 continue;
-            }
             if (!budget.take(entry.name, entry.member)) {
                 page.more = true;
                 return page;
@@ -494,9 +457,8 @@ void Server::describe(TimePoint now, Stats& stats) const {
 // Requests a cover for `ttl_ms` (rule 8). Returns false if the record has no room for covers.
 bool Server::raise_cover(const Context& context, std::size_t bucket, std::uint32_t ttl_ms) {
     note_ttl(bucket, ttl_ms);
-    if (1000U * replicated_.wanted().covers[bucket] >= ttl_ms) {
+    if (1000U * replicated_.wanted().covers[bucket] >= ttl_ms)
         return true;
-    }
     Extension next = replicated_.wanted();
     next.covers[bucket] = static_cast<std::uint8_t>(ttl_ms / 1000);
     return replicated_.want(std::move(next), context.record, election::max_record_size);
@@ -510,19 +472,15 @@ void Server::note_ttl(std::size_t bucket, std::uint32_t ttl_ms) {
 // Rule 9. During a grace period the table may lack valid leases, so the cover must stay (L4).
 void Server::lower_covers(TimePoint now, const election::Record& record) {
     Extension next = replicated_.wanted();
-    for (std::size_t bucket = 0; bucket < bucket_count; ++bucket) {
-        if (!grace_.running(now, bucket)) {
+    for (std::size_t bucket = 0; bucket < bucket_count; ++bucket)
+        if (!grace_.running(now, bucket))
             next.covers[bucket] = std::min(next.covers[bucket], longest_ttls_[bucket]);
-        }
-    }
     (void)replicated_.want(std::move(next), record, election::max_record_size);
     lower_at_ = now + lowering_interval;
     longest_ttls_ = {};
-    for (const auto& [name, lock] : table_.all()) {
-        for (const Client& holder : lock.holders) {
+    for (const auto& [name, lock] : table_.all())
+        for (const Client& holder : lock.holders)
             note_ttl(bucket_of(name), holder.ttl_ms);
-        }
-    }
 }
 
 std::optional<election::Record> Server::propose(const election::Record& record) {
@@ -530,9 +488,8 @@ std::optional<election::Record> Server::propose(const election::Record& record) 
 }
 
 void Server::on_committed(TimePoint now, election::Key key) {
-    if (!replicated_.on_committed(key)) {
+    if (!replicated_.on_committed(key))
         return;
-    }
     // A kept hold replaces its lease.
     for (const KeptHold& hold : replicated_.committed().kept) {
         if (const Client* holder = table_.in_slot(hold.name, hold.slot)) {
@@ -540,9 +497,8 @@ void Server::on_committed(TimePoint now, election::Key key) {
             table_.remove(hold.name, holder->id);
         }
     }
-    for (const auto& [seq, peer] : std::exchange(awaiting_commit_, {})) {
+    for (const auto& [seq, peer] : std::exchange(awaiting_commit_, {}))
         out_.push_back({peer, seq, Turn{0, term_}});
-    }
     notify_all(now);
 }
 
@@ -571,9 +527,8 @@ void Server::adopt(TimePoint now, const FinalTable& table) {
     ++counters_.tables_adopted;
     for (const TableEntry& entry : table.entries) {
         // Once a grace period is over, the leases in its bucket have been reclaimed or have ended.
-        if (released_.contains(entry.id) || !grace_.running(now, bucket_of(entry.name))) {
+        if (released_.contains(entry.id) || !grace_.running(now, bucket_of(entry.name)))
             continue;
-        }
         Client client{entry.id,    {entry.member},
                       entry.limit, entry.ttl_ms,
                       entry.place, entry.token,

@@ -7,9 +7,8 @@ namespace muster::locks {
 
 void RecentIds::add(Id id) {
     constexpr std::size_t capacity = 1024;
-    if (!ids_.insert(id).second) {
+    if (!ids_.insert(id).second)
         return;
-    }
     order_.push_back(id);
     if (order_.size() > capacity) {
         ids_.erase(order_.front());
@@ -25,11 +24,9 @@ Table::Lock* Table::find(BytesView name) {
 Client* Table::find(BytesView name, Id id) {
     if (Lock* lock = find(name)) {
         for (std::vector<Client>* clients : {&lock->holders, &lock->waiters}) {
-            for (Client& client : *clients) {
-                if (client.id == id) {
+            for (Client& client : *clients)
+                if (client.id == id)
                     return &client;
-                }
-            }
         }
     }
     return nullptr;
@@ -37,11 +34,9 @@ Client* Table::find(BytesView name, Id id) {
 
 const Client* Table::in_slot(BytesView name, std::uint32_t slot) {
     if (const Lock* lock = find(name)) {
-        for (const Client& holder : lock->holders) {
-            if (holder.slot == slot) {
+        for (const Client& holder : lock->holders)
+            if (holder.slot == slot)
                 return &holder;
-            }
-        }
     }
     return nullptr;
 }
@@ -60,23 +55,20 @@ Client& Table::add(const Bytes& name, Client client) {
 
 void Table::remove(BytesView name, Id id) {
     const auto found = locks_.find(name);
-    if (found == locks_.end()) {
+    if (found == locks_.end())
         return;
-    }
     Lock& lock = found->second;
     const auto matches = [id](const Client& client) { return client.id == id; };
     size_ -= std::erase_if(lock.holders, matches) + std::erase_if(lock.waiters, matches);
-    if (lock.holders.empty() && lock.waiters.empty()) {
+    if (lock.holders.empty() && lock.waiters.empty())
         locks_.erase(found);
-    }
 }
 
 std::size_t Table::expire(TimePoint now) {
     next_expiry_ = never;
     const auto has_expired = [this, now](const Client& client) {
-        if (now < client.expires) {
+        if (now < client.expires)
             next_expiry_ = std::min(next_expiry_, client.expires);
-        }
         return now >= client.expires;
     };
     std::size_t holders = 0;

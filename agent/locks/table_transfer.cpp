@@ -28,16 +28,13 @@ void TableTransfer::offer(Source source, const FinalTable& table, const std::vec
     }
     kept_ = source;
     pages_.clear();
-    if (parts.size() > max_table_pages) {
+    if (parts.size() > max_table_pages)
         return;
-    }
     const auto total = static_cast<std::uint32_t>(parts.size());
-    for (std::uint32_t i = 0; i < total; ++i) {
+    for (std::uint32_t i = 0; i < total; ++i)
         pages_[i] = {source.cluster, source.term, i, total, table.grace, std::move(parts[i])};
-    }
-    for (const Bytes& voter : voters) {
+    for (const Bytes& voter : voters)
         send_pages({voter}, 0, pages_per_offer, out);
-    }
 }
 
 void TableTransfer::on_page(TablePage page) {
@@ -53,17 +50,14 @@ void TableTransfer::on_page(TablePage page) {
 
 void TableTransfer::on_ask(const Peer& from, const TableAsk& ask,
                            std::vector<Outgoing>& out) const {
-    if (kept_ == Source{ask.cluster, ask.term}) {
+    if (kept_ == Source{ask.cluster, ask.term})
         send_pages(from, ask.index, pages_per_ask, out);
-    }
 }
 
 void TableTransfer::send_pages(const Peer& to, std::uint32_t first, std::size_t count,
                                std::vector<Outgoing>& out) const {
-    for (auto page = pages_.lower_bound(first); page != pages_.end() && count > 0;
-         ++page, --count) {
+    for (auto page = pages_.lower_bound(first); page != pages_.end() && count > 0; ++page, --count)
         out.push_back({to, 0, page->second});
-    }
 }
 
 void TableTransfer::fetch(TimePoint now, Source source, std::vector<Bytes> voters) {
@@ -74,31 +68,26 @@ void TableTransfer::fetch(TimePoint now, Source source, std::vector<Bytes> voter
 }
 
 std::optional<FinalTable> TableTransfer::take(Source source) {
-    if (kept_ != source || pages_.empty() || pages_.size() != pages_.begin()->second.total) {
+    if (kept_ != source || pages_.empty() || pages_.size() != pages_.begin()->second.total)
         return std::nullopt;
-    }
     FinalTable table;
     table.grace = pages_.begin()->second.grace;
-    for (const auto& [index, page] : pages_) {
+    for (const auto& [index, page] : pages_)
         table.entries.insert(table.entries.end(), page.entries.begin(), page.entries.end());
-    }
     pages_.clear();
     stop_fetching();
     return table;
 }
 
 void TableTransfer::tick(TimePoint now, std::vector<Outgoing>& out) {
-    if (now < ask_at_) {
+    if (now < ask_at_)
         return;
-    }
     ask_at_ = --asks_left_ > 0 ? now + ask_interval : never;
     std::uint32_t missing = 0;
-    while (kept_ == wanted_ && pages_.count(missing) != 0) {
+    while (kept_ == wanted_ && pages_.count(missing) != 0)
         ++missing;
-    }
-    for (const Bytes& voter : voters_) {
+    for (const Bytes& voter : voters_)
         out.push_back({{voter}, 0, TableAsk{wanted_.cluster, wanted_.term, missing}});
-    }
 }
 
 }  // namespace muster::locks

@@ -45,7 +45,7 @@ void append_journal_message(int priority, std::string_view text, std::string& ou
 }
 
 bool is_journal_stream(int fd, const char* journal_stream) {
-    struct stat status {};
+    struct stat status{};
     if (journal_stream == nullptr || ::fstat(fd, &status) != 0)
         return false;
     return std::to_string(status.st_dev) + ":" + std::to_string(status.st_ino) == journal_stream;

@@ -1,6 +1,5 @@
 // Make spdlog print the level names that --log-level accepts.
-#define SPDLOG_LEVEL_NAMES \
-    { "trace", "debug", "info", "warn", "error", "critical", "off" }
+#define SPDLOG_LEVEL_NAMES {"trace", "debug", "info", "warn", "error", "critical", "off"}
 
 #include "agent/log/log.h"
 

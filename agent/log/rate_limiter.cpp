@@ -7,10 +7,11 @@ namespace muster {
 std::optional<std::uint64_t> RateLimiter::admit(TimePoint now, std::string_view kind) {
     auto found = buckets_.find(kind);
     if (found == buckets_.end()) {
-        if (buckets_.size() >= max_kinds)
+        if (buckets_.size() >= max_kinds) {
             std::erase_if(buckets_, [now](const auto& each) {
                 return now - each.second.window_start >= window;
             });
+        }
         if (buckets_.size() >= max_kinds)
             kind = {};
         found = buckets_.try_emplace(std::string(kind)).first;

@@ -14,9 +14,10 @@ os::Descriptor open_address_notifications() {
     sockaddr_nl groups{};
     groups.nl_family = AF_NETLINK;
     groups.nl_groups = RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR;
-    if (!notifications ||
-        ::bind(notifications.get(), reinterpret_cast<const sockaddr*>(&groups), sizeof groups) != 0)
+    if (!notifications || ::bind(notifications.get(), reinterpret_cast<const sockaddr*>(&groups),
+                                 sizeof groups) != 0) {
         return {};
+    }
     return notifications;
 }
 

@@ -51,10 +51,9 @@ AdvertiseFacts AdvertiseAddress::facts() const {
     std::erase_if(targets, [&](const Endpoint& target) { return is_bound(target, own); });
     if (targets.size() > max_seed_routes)
         targets.resize(max_seed_routes);
-    for (const Endpoint& target : targets) {
+    for (const Endpoint& target : targets)
         if (const std::optional<Endpoint> source = source_toward(target))
             facts.toward_seeds.push_back(*source);
-    }
     if (!first_responder_)
         facts.current = choice().endpoint;
     facts.default_route_ipv4 = default_source_ipv4();
@@ -91,11 +90,13 @@ std::optional<AdvertiseChoice> AdvertiseAddress::refresh() {
     // Peers may listen only on IPv4, so only a seed can justify replacing a lost address with IPv6.
     if (prefer_ipv4_ && choice().endpoint.is_ipv4() && !next->endpoint.is_ipv4() &&
         next->reason > AdvertiseReason::Joined &&
-        find_address(current_facts.own, choice().endpoint) == nullptr)
+        find_address(current_facts.own, choice().endpoint) == nullptr) {
         return std::nullopt;
-    if (settled)
+    }
+    if (settled) {
         return tracker_.poll(*next, ips_of(current_facts.own)) ? std::optional(choice())
                                                                : std::nullopt;
+    }
     const bool changed = next->endpoint != choice().endpoint;
     tracker_.adopt(*next);
     return changed ? std::optional(choice()) : std::nullopt;
@@ -107,8 +108,9 @@ void AdvertiseAddress::set_seeds(std::vector<Endpoint> seeds) {
 
 bool AdvertiseAddress::record_response(const Endpoint& peer) {
     if (first_responder_ || !is_automatic() ||
-        std::find(seeds_.begin(), seeds_.end(), peer.plain()) == seeds_.end())
+        std::find(seeds_.begin(), seeds_.end(), peer.plain()) == seeds_.end()) {
         return false;
+    }
     first_responder_ = peer.plain();
     settled_ = false;
     return true;

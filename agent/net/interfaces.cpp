@@ -83,10 +83,9 @@ void apply_ipv6_flags(std::vector<HostAddress>& addresses) {
         const auto matches = [&](const HostAddress& address) { return address.ip.ip() == ip; };
         if ((flags & IFA_F_DADFAILED) != 0)
             std::erase_if(addresses, matches);
-        for (HostAddress& address : addresses) {
+        for (HostAddress& address : addresses)
             if ((flags & (IFA_F_TEMPORARY | IFA_F_DEPRECATED)) != 0 && matches(address))
                 address.kind = HostAddress::Kind::Temporary;
-        }
     }
 }
 

@@ -89,7 +89,7 @@ Result<std::vector<Endpoint>> look_up_host(const std::string& name) {
 }
 
 Result<std::vector<SrvRecord>> look_up_srv(const std::string& name) {
-    struct __res_state state {};
+    struct __res_state state{};
     Bytes response(NS_MAXMSG, '\0');
     if (res_ninit(&state) != 0)
         return Error{"cannot initialise the resolver: " + errno_text(errno)};

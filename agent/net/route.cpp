@@ -59,28 +59,31 @@ std::optional<Endpoint> remembered_address(const AdvertiseFacts& facts) {
 
 std::optional<Endpoint> seed_route_address(const AdvertiseFacts& facts) {
     std::vector<Endpoint> sources;
-    for (const Endpoint& source : facts.toward_seeds) {
+    for (const Endpoint& source : facts.toward_seeds)
         if (is_routable(facts, source))
             sources.push_back(stabilised(facts, source));
-    }
     const auto any_source = [&](const auto& matches) {
         return std::any_of(sources.begin(), sources.end(), matches);
     };
     const std::optional<Endpoint> remembered = remembered_address(facts);
     if (remembered && kind_of(facts, *remembered) == HostAddress::Kind::Stable &&
-        any_source([&](const Endpoint& source) { return share_link(facts, source, *remembered); }))
+        any_source(
+            [&](const Endpoint& source) { return share_link(facts, source, *remembered); })) {
         return remembered;
+    }
     if (facts.current &&
-        any_source([&](const Endpoint& source) { return source.same_host(*facts.current); }))
+        any_source([&](const Endpoint& source) { return source.same_host(*facts.current); })) {
         return facts.current;
+    }
     if (facts.prefer_ipv4)
         std::stable_partition(sources.begin(), sources.end(), std::mem_fn(&Endpoint::is_ipv4));
     if (!sources.empty())
         return sources.front();
     // If all seeds are on loopback, the peers run on this host and expect a loopback address.
     if (!facts.toward_seeds.empty() && !facts.has_remote_seeds &&
-        serves(facts.bind, facts.toward_seeds.front()))
+        serves(facts.bind, facts.toward_seeds.front())) {
         return facts.toward_seeds.front();
+    }
     return std::nullopt;
 }
 
@@ -98,8 +101,9 @@ std::optional<Endpoint> interface_address(const AdvertiseFacts& facts) {
     const HostAddress* best = nullptr;
     for (const HostAddress& own : facts.own) {
         if (is_routable(facts, own.ip) &&
-            (best == nullptr || is_better(own, *best, /*prefer_ipv4=*/true)))
+            (best == nullptr || is_better(own, *best, /*prefer_ipv4=*/true))) {
             best = &own;
+        }
     }
     return best != nullptr ? std::optional(best->ip) : std::nullopt;
 }
@@ -107,8 +111,9 @@ std::optional<Endpoint> interface_address(const AdvertiseFacts& facts) {
 std::optional<Endpoint> default_route_address(const AdvertiseFacts& facts) {
     const auto usable = [&](const std::optional<Endpoint>& source) -> std::optional<Endpoint> {
         if (!source || !is_routable(facts, *source) ||
-            kind_of(facts, *source) >= HostAddress::Kind::Container)
+            kind_of(facts, *source) >= HostAddress::Kind::Container) {
             return std::nullopt;
+        }
         return stabilised(facts, *source);
     };
     const std::optional<Endpoint> ipv4 = usable(facts.default_route_ipv4);
@@ -130,10 +135,9 @@ AdvertiseChoice for_wildcard(const AdvertiseFacts& facts, std::uint16_t port) {
         {remembered_address, AdvertiseReason::Restored},
         {default_route_address, AdvertiseReason::DefaultRoute},
         {interface_address, AdvertiseReason::Interface}};
-    for (const auto& [rule, reason] : rules) {
+    for (const auto& [rule, reason] : rules)
         if (const std::optional<Endpoint> address = rule(facts))
             return {address->with_port(port).mapped(), reason, {}};
-    }
     return {Endpoint::parse("127.0.0.1", port)->mapped(), AdvertiseReason::OnlyLoopback, {}};
 }
 
@@ -183,8 +187,9 @@ unsigned AdvertiseTracker::polls_needed(const AdvertiseChoice& next, bool lost) 
     // Switch at once for a stronger reason, or to leave a loopback address that was chosen while
     // only local seeds were known.
     if (next.reason < choice_.reason ||
-        (next.reason == choice_.reason && choice_.endpoint.is_loopback()))
+        (next.reason == choice_.reason && choice_.endpoint.is_loopback())) {
         return 1;
+    }
     if (lost)
         return next.reason == AdvertiseReason::Interface && choice_.reason < next.reason ? 6 : 1;
     const bool is_as_good = lost_address_ && next.reason <= choice_.reason;

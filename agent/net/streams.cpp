@@ -356,10 +356,9 @@ void Streams::expire(TimePoint now) {
         s.accept();
     }
     std::vector<std::shared_ptr<Connection>> due;
-    for (const auto& [id, connection] : s.connections) {
+    for (const auto& [id, connection] : s.connections)
         if (connection->deadline() <= now)
             due.push_back(connection);
-    }
     for (const std::shared_ptr<Connection>& connection : due) {
         if (connection->phase() == Phase::Closed)
             continue;

@@ -9,14 +9,12 @@ namespace muster {
 
 std::optional<Error> DeferredEvents::send(TimePoint now, RequestId request, BytesView name,
                                           BytesView payload, bool coalesce, cluster::Output& out) {
-    if (!deadline_ || (events_.empty() && now >= *deadline_)) {
+    if (!deadline_ || (events_.empty() && now >= *deadline_))
         return cluster_.user_event(now, request, name, payload, coalesce, out);
-    }
     const cluster::UserEvent event{coalesce, cluster_.event_time(), name,
                                    payload.empty() ? std::nullopt : std::optional(payload)};
-    if (const Result<Bytes> message = cluster::encode_user_event(event, size_limit_); !message) {
+    if (const Result<Bytes> message = cluster::encode_user_event(event, size_limit_); !message)
         return message.error();
-    }
     if (events_.size() >= max_events) {
         const auto wait = std::chrono::ceil<std::chrono::milliseconds>(max_wait).count();
         return Error{"too many user events: " + std::to_string(max_events) +
@@ -28,9 +26,8 @@ std::optional<Error> DeferredEvents::send(TimePoint now, RequestId request, Byte
 }
 
 void DeferredEvents::release(TimePoint now, bool ready, cluster::Output& out) {
-    if (!deadline_ || (!ready && now < *deadline_)) {
+    if (!deadline_ || (!ready && now < *deadline_))
         return;
-    }
     deadline_.reset();
     for (const Deferred& event : std::exchange(events_, {})) {
         if (std::optional<Error> error = cluster_.user_event(now, event.request, event.name,

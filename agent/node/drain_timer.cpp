@@ -18,25 +18,22 @@ bool DrainTimer::set(std::optional<TimePoint> until) {
 }
 
 bool DrainTimer::tick(TimePoint now) {
-    if (!until_ || now < next_deadline()) {
+    if (!until_ || now < next_deadline())
         return false;
-    }
     until_.reset();
     return true;
 }
 
 TimePoint DrainTimer::next_deadline() const {
-    if (!until_ || set_in_this_run_) {
+    if (!until_ || set_in_this_run_)
         return until_.value_or(never);
-    }
     return std::max(*until_, wall_clock_trusted_at);
 }
 
 void DrainTimer::set_wall(Duration offset) {
     const Duration before = std::exchange(wall_offset_, offset).value_or(offset);
-    if (!set_in_this_run_ && until_ && *until_ != never) {
+    if (!set_in_this_run_ && until_ && *until_ != never)
         *until_ -= offset - before;
-    }
 }
 
 }  // namespace muster

@@ -37,18 +37,15 @@ std::optional<CandidateTag> candidate_tag_of(const cluster::Tags& tags) {
 const cluster::Members::Table::value_type* find_by_short_name(const cluster::Members& members,
                                                               BytesView name) {
     const cluster::Members::Table& table = members.table();
-    if (const auto found = table.find(name); found != table.end()) {
+    if (const auto found = table.find(name); found != table.end())
         return &*found;
-    }
     const BytesView prefix = election::shortened_prefix(name);
-    if (prefix.empty()) {
+    if (prefix.empty())
         return nullptr;
-    }
     for (auto each = table.lower_bound(prefix);
          each != table.end() && each->first.starts_with(prefix); ++each) {
-        if (election::short_name(each->first) == name) {
+        if (election::short_name(each->first) == name)
             return &*each;
-        }
     }
     return nullptr;
 }
@@ -56,17 +53,15 @@ const cluster::Members::Table::value_type* find_by_short_name(const cluster::Mem
 ElectionDriver::ElectionDriver(std::optional<election::Setup> setup, const Bytes& name,
                                swim::Swim& swim, cluster::Cluster& cluster, Random random)
     : setup_(std::move(setup)), name_(name), swim_(swim), cluster_(cluster), random_(random) {
-    if (setup_) {
+    if (setup_)
         setup_->config.name = name;
-    }
 }
 
 ElectionDriver::~ElectionDriver() = default;
 
 Bytes ElectionDriver::muster_tag() const {
-    if (election_) {
+    if (election_)
         return election::encode(election_->candidate_tag());
-    }
     // The first alive message precedes start(). It must already have the stored identity, or a
     // restart would look like a demotion and a promotion.
     if (may_use_voters() && setup_->loaded.slot) {
@@ -77,9 +72,8 @@ Bytes ElectionDriver::muster_tag() const {
 }
 
 Bytes ElectionDriver::longest_muster_tag(const std::optional<election::Setup>& setup) {
-    if (!setup) {
+    if (!setup)
         return Bytes(cluster::plain_muster_tag);
-    }
     const auto& slot = setup->loaded.slot;
     return election::longest_candidate_tag(setup->config.candidate ||
                                            (slot && slot->state.is_bound()));
@@ -105,29 +99,23 @@ bool ElectionDriver::knows_candidates() const {
 }
 
 void ElectionDriver::start(TimePoint now, Effects& effects) {
-    if (setup_ && needs_election()) {
+    if (setup_ && needs_election())
         create_election(now, effects);
-    }
 }
 
 void ElectionDriver::create_election(TimePoint now, Effects& effects) {
     election_ = std::make_unique<Election>(setup_->config, setup_->loaded, now, random_.split());
     election_->set_wall_clock(wall_);
-    if (!setup_->loaded.problem.empty()) {
+    if (!setup_->loaded.problem.empty())
         effects.notices.push_back({Notice::Level::Error, setup_->loaded.problem});
-    }
     election_->start(now, out_);
-    for (const auto& [name, member] : cluster_.members().table()) {
-        if (const auto tag = candidate_tag_of(cluster::decode_tags(member.meta))) {
+    for (const auto& [name, member] : cluster_.members().table())
+        if (const auto tag = candidate_tag_of(cluster::decode_tags(member.meta)))
             election_->update_member(now, make_hint(name, member, *tag), out_);
-        }
-    }
-    if (joined_) {
+    if (joined_)
         election_->set_joined(now, out_);
-    }
-    if (!election_->is_voter()) {
+    if (!election_->is_voter())
         look_up_leader(now);
-    }
     flush(now, effects);
 }
 
@@ -142,38 +130,32 @@ MemberHint ElectionDriver::make_hint(const Bytes& name, const cluster::Member& m
     hint.leaving = status == Status::Leaving || status == Status::Left;
     hint.forced_out = forced_out_.count(name) != 0;
     const cluster::Tags tags = cluster::decode_tags(member.meta);
-    if (const auto zone = tags.find(zone_tag); zone != tags.end()) {
+    if (const auto zone = tags.find(zone_tag); zone != tags.end())
         hint.zone = zone->second;
-    }
     hint.drained = cluster::is_drained(tags);
     return hint;
 }
 
 void ElectionDriver::on_member_event(TimePoint now, const MemberEvent& event, Effects& effects) {
-    if (!setup_ || setup_->config.mode == Mode::Off || setup_->config.mode == Mode::View) {
+    if (!setup_ || setup_->config.mode == Mode::Off || setup_->config.mode == Mode::View)
         return;
-    }
     using Kind = MemberEvent::Kind;
-    if (event.kind == Kind::Join && event.name != name_) {
+    if (event.kind == Kind::Join && event.name != name_)
         on_joined(now, effects);
-    }
     // A change from failed to left usually means force-leave, with two exceptions. A held-out
     // member is reported as failed even when it leaves by itself. A leave that is learned from a
     // push/pull does not say how the member left.
     const swim::Member* member = swim_.table().find(event.name);
     const bool left_itself = event.cause.kind == swim::CauseKind::PushPull ||
                              (member != nullptr && member->state == swim::State::Left);
-    if (event.kind == Kind::Leave && event.from == cluster::Status::Failed && !left_itself) {
+    if (event.kind == Kind::Leave && event.from == cluster::Status::Failed && !left_itself)
         forced_out_.insert(event.name);
-    } else if (event.kind == Kind::Join) {
+    else if (event.kind == Kind::Join)
         forced_out_.erase(event.name);
-    }
-    if (event.kind != Kind::Suspect && event.kind != Kind::Cleared) {
+    if (event.kind != Kind::Suspect && event.kind != Kind::Cleared)
         report_member(now, event.name, effects);
-    }
-    if (event.kind == Kind::Reap) {
+    if (event.kind == Kind::Reap)
         forced_out_.erase(event.name);
-    }
 }
 
 // Passes a member's state to the election, or creates the election if the member is a candidate.
@@ -182,20 +164,17 @@ void ElectionDriver::on_member_event(TimePoint now, const MemberEvent& event, Ef
 void ElectionDriver::report_member(TimePoint now, const Bytes& name, Effects& effects) {
     const cluster::Member* member = cluster_.members().find(name);
     std::optional<CandidateTag> tag;
-    if (member != nullptr) {
+    if (member != nullptr)
         tag = candidate_tag_of(cluster::decode_tags(member->meta));
-    }
     if (!election_) {
-        if (tag && tag->candidate) {
+        if (tag && tag->candidate)
             create_election(now, effects);
-        }
         return;
     }
-    if (tag) {
+    if (tag)
         election_->update_member(now, make_hint(name, *member, *tag), out_);
-    } else {
+    else
         election_->remove_member(now, name, forced_out_.count(name) != 0, out_);
-    }
     flush(now, effects);
 }
 
@@ -207,9 +186,8 @@ void ElectionDriver::look_up_leader(TimePoint now) {
 // ---- inputs ----
 
 bool ElectionDriver::receive(TimePoint now, const swim::UserMessage& message, Effects& effects) {
-    if (message.payload.empty() || message.payload.front() != election::message_type) {
+    if (message.payload.empty() || message.payload.front() != election::message_type)
         return false;
-    }
     if (election_) {
         election_->receive(now, message.from, message.payload, out_);
         flush(now, effects);
@@ -228,30 +206,26 @@ void ElectionDriver::on_user_event(TimePoint now, const cluster::IncomingEvent& 
 }
 
 void ElectionDriver::on_joined(TimePoint now, Effects& effects) {
-    if (std::exchange(joined_, true) || !election_) {
+    if (std::exchange(joined_, true) || !election_)
         return;
-    }
     election_->set_joined(now, out_);
     flush(now, effects);
 }
 
 void ElectionDriver::on_write_done(TimePoint now, std::uint64_t ticket, bool succeeded,
                                    Effects& effects) {
-    if (!election_) {
+    if (!election_)
         return;
-    }
-    if (succeeded) {
+    if (succeeded)
         election_->stored(now, ticket, out_);
-    } else {
+    else
         election_->store_failed(now, ticket, out_);
-    }
     flush(now, effects);
 }
 
 void ElectionDriver::tick(TimePoint now, Effects& effects) {
-    if (!election_) {
+    if (!election_)
         return;
-    }
     election_->set_wants_to_lead(requests_.wants_leadership(now));
     election_->tick(now, out_);
     set_draining(now, draining_, effects);
@@ -264,9 +238,8 @@ TimePoint ElectionDriver::next_deadline() const {
 
 void ElectionDriver::set_wall(std::uint64_t seconds) {
     wall_ = seconds;
-    if (election_) {
+    if (election_)
         election_->set_wall_clock(seconds);
-    }
 }
 
 void ElectionDriver::submit(TimePoint now, RequestId id, const election::Request& request,
@@ -279,9 +252,8 @@ void ElectionDriver::submit(TimePoint now, RequestId id, const election::Request
                                           .leader = current,
                                           .is_candidate = setup_ && setup_->config.candidate};
     requests_.submit(context, id, request, effects.leader_replies);
-    if (election_) {
+    if (election_)
         flush(now, effects);
-    }
 }
 
 // ---- the election's output ----
@@ -289,12 +261,10 @@ void ElectionDriver::submit(TimePoint now, RequestId id, const election::Request
 // Turns the election's output into effects, and replies to the requests that have finished.
 // REQUIRES: the election exists.
 void ElectionDriver::flush(TimePoint now, Effects& effects) {
-    for (const election::Outgoing& message : out_.messages) {
+    for (const election::Outgoing& message : out_.messages)
         send(message, effects);
-    }
-    if (out_.write) {
+    if (out_.write)
         effects.election_write = std::move(out_.write);
-    }
     effects.leadership.insert(effects.leadership.end(), out_.events.begin(), out_.events.end());
     for (const election::Event& event : out_.events) {
         if (event.kind == election::Event::Kind::NewLeader) {
@@ -302,12 +272,10 @@ void ElectionDriver::flush(TimePoint now, Effects& effects) {
             reported_term_ = event.term;
         }
     }
-    if (out_.announce) {
+    if (out_.announce)
         announcement_ = std::move(out_.announce);
-    }
-    for (const RequestDone& done : out_.done) {
+    for (const RequestDone& done : out_.done)
         requests_.on_done(done);
-    }
     effects.notices.insert(effects.notices.end(), out_.notices.begin(), out_.notices.end());
     out_.clear();
     report_new_leader(now, effects);
@@ -317,9 +285,8 @@ void ElectionDriver::flush(TimePoint now, Effects& effects) {
 // Sends to the address that the voter last sent from, and also to its address in the member list,
 // whatever its status. Either may be out of date, and the first may come from a replayed message.
 void ElectionDriver::send(const election::Outgoing& message, Effects& effects) {
-    if (message.address) {
+    if (message.address)
         swim_.send(*message.address, message.bytes, effects.wire);
-    }
     const auto* found = find_by_short_name(cluster_.members(), message.to_name);
     const cluster::Member* member = found == nullptr ? nullptr : &found->second;
     if (member != nullptr &&
@@ -330,9 +297,8 @@ void ElectionDriver::send(const election::Outgoing& message, Effects& effects) {
 
 // Emits a NewLeader event on a non-voter, which learns of a new leader only through lookups.
 void ElectionDriver::report_new_leader(TimePoint now, Effects& effects) {
-    if (election_->is_voter()) {
+    if (election_->is_voter())
         return;
-    }
     const LeaderStatus view = election_->leader(now);
     if (!view.leader || !view.term ||
         (view.cluster == reported_cluster_ && *view.term <= reported_term_)) {
@@ -345,9 +311,8 @@ void ElectionDriver::report_new_leader(TimePoint now, Effects& effects) {
 }
 
 void ElectionDriver::send_announcement(TimePoint now, cluster::Output& cluster_out) {
-    if (!announcement_) {
+    if (!announcement_)
         return;
-    }
     const election::Announcement announcement = *std::exchange(announcement_, std::nullopt);
     const Bytes payload = hex16(static_cast<std::uint64_t>(announcement.cluster)) + " " +
                           std::to_string(announcement.term) + " " +
@@ -399,17 +364,15 @@ void ElectionDriver::prepare_leave(TimePoint now, bool for_good, Effects& effect
 }
 
 bool ElectionDriver::may_leave(TimePoint now) const {
-    if (!election_ || now >= leave_deadline_) {
+    if (!election_ || now >= leave_deadline_)
         return true;
-    }
     return !election_->lease() && !(for_good_ && election_->is_voter());
 }
 
 void ElectionDriver::set_draining(TimePoint now, bool draining, Effects& effects) {
     draining_ = draining;
-    if (election_) {
+    if (election_)
         election_->set_drained(draining);
-    }
     const auto target = draining && election_ ? election_->transfer_target(now) : std::nullopt;
     if (target) {
         // Name the target explicitly, because it may be holding off after a drain of its own.
@@ -444,19 +407,16 @@ bool ElectionDriver::may_use_voters() const {
 
 const LeaderStatus& ElectionDriver::view_mode_leader() const {
     const std::uint64_t index = cluster_.members().index();
-    if (!view_mode_cache_ || view_mode_cache_->index != index) {
+    if (!view_mode_cache_ || view_mode_cache_->index != index)
         view_mode_cache_ = ViewModeCache{index, find_view_mode_leader()};
-    }
     return view_mode_cache_->leader;
 }
 
 LeaderStatus ElectionDriver::find_view_mode_leader() const {
     election::GossipHints view;
-    for (const auto& [name, member] : cluster_.members().table()) {
-        if (const auto tag = candidate_tag_of(cluster::decode_tags(member.meta))) {
+    for (const auto& [name, member] : cluster_.members().table())
+        if (const auto tag = candidate_tag_of(cluster::decode_tags(member.meta)))
             view.update(make_hint(name, member, *tag));
-        }
-    }
     LeaderStatus result;
     result.mode = Mode::View;
     if (const MemberHint* best = view.bully_leader()) {

@@ -36,9 +36,8 @@ std::vector<PendingResponses::Entry> PendingResponses::take_due(TimePoint now) {
 
 TimePoint PendingResponses::next_deadline() const {
     TimePoint next = never;
-    for (const Entry& each : waiting_) {
+    for (const Entry& each : waiting_)
         next = std::min(next, each.at);
-    }
     return next;
 }
 
@@ -53,18 +52,16 @@ void InternalResponder::intercept(TimePoint now, std::vector<cluster::IncomingQu
     for (const cluster::IncomingQuery& query : queries) {
         // The node that started a trace has no sender to report.
         const bool began_here = query.name == cluster::trace_query && query.from.is_unspecified();
-        if (is_internal(query) && !began_here) {
+        if (is_internal(query) && !began_here)
             pending_.add(now, query, cluster_.members().count(cluster::Status::Alive));
-        }
     }
     std::erase_if(queries, is_internal);
 }
 
 void InternalResponder::tick(TimePoint now, const ring::Rings& rings,
                              cluster::Output& cluster_out) {
-    if (now < pending_.next_deadline()) {
+    if (now < pending_.next_deadline())
         return;
-    }
     for (const PendingResponses::Entry& due : pending_.take_due(now)) {
         const Bytes payload = due.query.name == cluster::trace_query
                                   ? trace_response(now, due)
@@ -80,9 +77,8 @@ void InternalResponder::tick(TimePoint now, const ring::Rings& rings,
 Bytes InternalResponder::ring_response(TimePoint now, const ring::Rings& rings,
                                        BytesView request) const {
     std::vector<Bytes> held;
-    for (const cluster::FlapDamper::Hold& hold : cluster_.flap_damper().list(now)) {
+    for (const cluster::FlapDamper::Hold& hold : cluster_.flap_damper().list(now))
         held.emplace_back(hold.name);
-    }
     const std::size_t overhead = response_overhead + swim_.self().name.size();
     return ring::encode_status(
         ring::make_status_response(now, rings, request, std::move(held)),

@@ -39,11 +39,9 @@ void JoinCoordinator::rejoin(TimePoint now, const std::vector<cluster::SavedMemb
     // A node that was in a cluster before its restart wants the user events that it has missed.
     has_met_peer_ = had_peers;
     std::vector<cluster::ReconnectAttempt> targets;
-    for (const cluster::SavedMember& member : members) {
-        if (was_present(member.status)) {
+    for (const cluster::SavedMember& member : members)
+        if (was_present(member.status))
             targets.push_back({member.name, member.endpoint});
-        }
-    }
     random.shuffle(targets);
     rejoin_.start(now, std::move(targets), wire);
 }
@@ -74,9 +72,8 @@ void JoinCoordinator::merge_user_states(TimePoint now, const std::vector<swim::U
     for (const swim::UserState& state : states) {
         const bool is_our_join = state.join && state.our_join;
         const bool skip_old_events = is_our_join && !joins_.replays(state.id);
-        if (!has_met_peer_ && !is_our_join) {
+        if (!has_met_peer_ && !is_our_join)
             cluster_.skip_past_events(state.payload);
-        }
         cluster_.merge_user_state(now, state.payload, skip_old_events, cluster_out);
         if (announce_after_ == state.id) {
             announce_after_.reset();
@@ -84,15 +81,13 @@ void JoinCoordinator::merge_user_states(TimePoint now, const std::vector<swim::U
         }
     }
     // If the node is still alone, it has exchanged state with itself.
-    if (states.empty() || swim_.table().live() <= 1) {
+    if (states.empty() || swim_.table().live() <= 1)
         return;
-    }
     has_met_peer_ = true;
     has_merged_state_ = true;
     first_join_done_ = true;
-    for (const cluster::SavedMember& member : std::exchange(left_behind_, {})) {
+    for (const cluster::SavedMember& member : std::exchange(left_behind_, {}))
         snapshot_tracker_.mark_member_dirty(member.name);
-    }
 }
 
 void JoinCoordinator::on_push_pull_result(TimePoint now, const swim::PushPullResult& result,
@@ -104,16 +99,14 @@ void JoinCoordinator::on_push_pull_result(TimePoint now, const swim::PushPullRes
     if (!had_rejoined && rejoin_.has_succeeded()) {
         // The join intent needs a later Lamport time than any intent that the peer has for this
         // node, so it must wait for the peer's user state.
-        if (result.rest_follows) {
+        if (result.rest_follows)
             announce_after_ = result.id;
-        }
         cluster_.joined(now, /*announce=*/!result.rest_follows, cluster_out);
     }
     state_follows_ = state_follows_ || result.rest_follows;
     first_join_done_ = first_join_done_ || joins_.has_ended() || rejoin_.has_succeeded();
-    if (handled) {
+    if (handled)
         return;
-    }
     ++push_pulls_;
     if (!result.error.empty()) {
         ++push_pulls_failed_;
@@ -135,9 +128,8 @@ bool JoinCoordinator::has_joined() const {
 }
 
 bool JoinCoordinator::serves_view() const {
-    if (has_joined() || (joins_.has_ended() && !state_follows_ && !remembers_peers())) {
+    if (has_joined() || (joins_.has_ended() && !state_follows_ && !remembers_peers()))
         return true;
-    }
     return has_waited_ && (has_met_peer_ || remembers_peers() ||
                            cluster::may_have_service_tags(swim_.self().meta));
 }

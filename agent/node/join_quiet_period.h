@@ -23,16 +23,14 @@ public:
 
     // Call when this node opens a stream. Until it has a peer, that is an attempt to join.
     void on_join_started(TimePoint now) {
-        if (!has_peer_) {
+        if (!has_peer_)
             end_ = now + first_reply_timeout;
-        }
     }
 
     // Call for each member-join of another member.
     void on_peer_joined(TimePoint now, const MemberEvent& event) {
-        if (has_serf_peer_) {
+        if (has_serf_peer_)
             return;
-        }
         has_peer_ = true;
         has_serf_peer_ = !cluster::has_muster_tag(cluster::decode_tags(event.tags));
         end_ = has_serf_peer_ ? now + serf_window : now;

@@ -29,13 +29,11 @@ void Joins::start(TimePoint now, Options options, std::span<const Endpoint> peer
     const Endpoint self = swim_.local_endpoint().plain();
     for (const Endpoint& peer : peers) {
         const auto& known = join.waiting;
-        if (peer.plain() != self && std::find(known.begin(), known.end(), peer) == known.end()) {
+        if (peer.plain() != self && std::find(known.begin(), known.end(), peer) == known.end())
             join.waiting.push_back(peer);
-        }
     }
-    if (!options.request) {
+    if (!options.request)
         seeds_.assign(join.waiting.begin(), join.waiting.end());
-    }
     join.next_batch = now + join_batch_interval;
     advance(now, running_.emplace(++last_key_, std::move(join)).first, join_batch_size, effects);
 }
@@ -58,9 +56,8 @@ void Joins::tick(TimePoint now, Effects& effects) {
 
 TimePoint Joins::next_deadline() const {
     TimePoint next = never;
-    for (const auto& [key, join] : running_) {
+    for (const auto& [key, join] : running_)
         next = std::min(next, batch_due(join));
-    }
     return next;
 }
 
@@ -68,9 +65,8 @@ void Joins::on_member_left(TimePoint now, const Endpoint& endpoint) {
     const bool is_seed = std::any_of(seeds_.begin(), seeds_.end(), [&](const Endpoint& seed) {
         return seed.plain() == endpoint.plain();
     });
-    if (is_seed) {
+    if (is_seed)
         cluster_.seeds_tried(now, /*any_unreachable=*/true);
-    }
 }
 
 bool Joins::replays(swim::StreamId id) const {
@@ -96,9 +92,8 @@ void Joins::advance(TimePoint now, Running::iterator position, std::size_t limit
 bool Joins::on_push_pull_result(TimePoint now, const swim::PushPullResult& result,
                                 cluster::Output& cluster_out, Effects& effects) {
     const auto stream = streams_.find(result.id);
-    if (stream == streams_.end()) {
+    if (stream == streams_.end())
         return false;
-    }
     const auto position = running_.find(stream->second);
     streams_.erase(stream);
     Join& join = position->second;
@@ -117,9 +112,8 @@ void Joins::finish(TimePoint now, Join join, Effects& effects) {
     const bool has_failures = !join.done.failures.empty() || join.options.unresolved;
     has_ended_ = has_ended_ || join.done.succeeded > 0 || !has_failures;
     if (join.options.request) {
-        if (join.done.error.empty() && join.done.succeeded == 0 && !join.done.failures.empty()) {
+        if (join.done.error.empty() && join.done.succeeded == 0 && !join.done.failures.empty())
             join.done.error = "no member was reached";
-        }
         effects.done.push_back(std::move(join.done));
         return;
     }

@@ -49,9 +49,8 @@ bool in_quorum_mode(const LeaderRequests::Context& context) {
 // name of the leader.
 bool require_leader(const LeaderRequests::Context& context, const char* error,
                     election::Reply& reply) {
-    if (context.election != nullptr && context.election->is_leader(context.now)) {
+    if (context.election != nullptr && context.election->is_leader(context.now))
         return true;
-    }
     const LeaderStatus& view = context.leader;
     reply.not_leader = view.mode != Mode::View;
     reply.error = reply.not_leader ? std::string(error) + "; " + describe_leader(view) +
@@ -72,11 +71,10 @@ void hold_unfenced(const LeaderStatus& view, const election::Hold& request,
         return;
     }
     reply.not_leader = !view.self;
-    if (view.self) {
+    if (view.self)
         reply.lease_ms = reply.full_ms = unfenced_lease_ms;
-    } else {
+    else
         reply.error = describe_leader(view);
-    }
 }
 
 // Sets the error of a Hold request for `name` on a node that is not the leader.
@@ -99,44 +97,37 @@ void explain_not_leader(const LeaderStatus& view, const Bytes& name, election::R
 std::string transfer_error(const LeaderRequests::Context& context, const Bytes& name) {
     const Election& election = *context.election;
     const election::Voter* target = election.state().record->voter_named(name);
-    if (target == nullptr) {
+    if (target == nullptr)
         return name + " is not a voter (see `muster voters list`)";
-    }
-    if (target->priority == 0) {
+    if (target->priority == 0)
         return name + " has priority 0: it votes but cannot lead";
-    }
     const cluster::Member* member = context.members.find(name);
-    if (member != nullptr && cluster::is_drained(cluster::decode_tags(member->meta))) {
+    if (member != nullptr && cluster::is_drained(cluster::decode_tags(member->meta)))
         return name + " is drained and cannot lead (see `muster drain`)";
-    }
-    if (target->id == election.state().id) {
+    if (target->id == election.state().id)
         return name + " is already the leader";
-    }
     // A transfer stops the commands that run under this leader, so it must be likely to succeed.
     const Duration lease = std::chrono::milliseconds(election.state().record->counted_lease_ms());
     if (!election.lease() || !election.lease()->responded_within(target->id, context.now, lease)) {
         return name +
                " is not responding: try again when `muster voters list` shows it as reachable";
     }
-    if (!election.lease()->peer(target->id)->ready) {
+    if (!election.lease()->peer(target->id)->ready)
         return name + " has just started and cannot lead yet: try again in a few seconds";
-    }
     return "";
 }
 
 // Returns the member `name` as a voter, or nullopt if it is unknown or not a candidate.
 std::optional<election::Voter> find_candidate(const cluster::Members& members, BytesView name) {
     const cluster::Member* member = members.find(name);
-    if (member == nullptr) {
+    if (member == nullptr)
         return std::nullopt;
-    }
     const cluster::Tags tags = cluster::decode_tags(member->meta);
     const auto found = tags.find(cluster::muster_tag_name);
     const auto tag =
         found == tags.end() ? std::nullopt : election::decode_candidate_tag(found->second);
-    if (!tag || !tag->candidate) {
+    if (!tag || !tag->candidate)
         return std::nullopt;
-    }
     return election::Voter{Bytes(name), tag->id, tag->priority};
 }
 
@@ -154,16 +145,14 @@ std::string make_voter_change(const LeaderRequests::Context& context, const Chan
             return request.name +
                    " is not a candidate: it must be a known member that runs musterd with --voter";
         }
-        if (record.voter_named(request.name) != nullptr) {
+        if (record.voter_named(request.name) != nullptr)
             return request.name + " is already a voter (see `muster voters list`)";
-        }
     }
     if (removes) {
         const Bytes& removed = request.action == Action::Replace ? request.old : request.name;
         const election::Voter* voter = record.voter_named(removed);
-        if (voter == nullptr) {
+        if (voter == nullptr)
             return removed + " is not a voter (see `muster voters list`)";
-        }
         change.remove = voter->id;
         // Lower the target size too. Otherwise the leader would add the voter back.
         if (request.action == Action::Remove && record.target >= record.voters.size() &&
@@ -171,12 +160,10 @@ std::string make_voter_change(const LeaderRequests::Context& context, const Chan
             change.target = static_cast<std::uint8_t>(record.voters.size() - 1);
         }
     }
-    if (request.action == Action::Add && record.voters.size() >= record.target) {
+    if (request.action == Action::Add && record.voters.size() >= record.target)
         change.target = static_cast<std::uint8_t>(record.voters.size() + 1);
-    }
-    if (request.action == Action::Target) {
+    if (request.action == Action::Target)
         change.target = request.target;
-    }
     return "";
 }
 
@@ -192,9 +179,8 @@ void LeaderRequests::submit(const Context& context, RequestId id, const election
     reply.request = id;
     const std::size_t pending_before = pending_.size();
     std::visit([&](const auto& each) { this->handle(context, each, reply); }, request);
-    if (pending_.size() == pending_before) {
+    if (pending_.size() == pending_before)
         replies.push_back(std::move(reply));
-    }
 }
 
 // ---- pending requests ----
@@ -218,9 +204,8 @@ void LeaderRequests::on_done(const RequestDone& done) {
 void LeaderRequests::poll(TimePoint now, const Election& election, std::vector<Reply>& replies) {
     std::erase_if(pending_, [&](Pending& pending) {
         const bool finished = try_finish(now, election, pending);
-        if (finished) {
+        if (finished)
             replies.push_back(std::move(pending.reply));
-        }
         return finished;
     });
 }
@@ -250,9 +235,8 @@ bool LeaderRequests::try_finish(TimePoint now, const Election& election, Pending
                 pending.reply.error = write_failed_error;
                 return true;
             }
-            if (election.state().decided == pending.attempt) {
+            if (election.state().decided == pending.attempt)
                 return !election.writing();
-            }
             if (expired || !election.state().lock) {
                 pending.reply.error =
                     "not all listed voters agreed, so nothing was changed (all must be running and "
@@ -274,9 +258,8 @@ bool LeaderRequests::try_finish(TimePoint now, const Election& election, Pending
 
 TimePoint LeaderRequests::next_deadline() const {
     TimePoint next = never;
-    for (const Pending& pending : pending_) {
+    for (const Pending& pending : pending_)
         next = std::min(next, pending.deadline);
-    }
     return next;
 }
 
@@ -300,9 +283,8 @@ void LeaderRequests::handle(const Context& context, const election::CheckToken& 
     reply.verdict = election.check_token(context.now, request.token);
     reply.term = context.leader.term.value_or(0);
     // If this node is the leader, no other voter knows more.
-    if (reply.verdict != TokenVerdict::Unknown || election.is_leader(context.now)) {
+    if (reply.verdict != TokenVerdict::Unknown || election.is_leader(context.now))
         return;
-    }
     Pending& pending =
         defer(reply, Until::TokenChecked, context.now + election::token_check_timeout);
     pending.token = request.token;
@@ -325,9 +307,8 @@ void LeaderRequests::handle(const Context& context, const election::Hold& reques
     if (request.waits) {
         wants_until_ = now + wants_leadership_for;
         election.set_wants_to_lead(true);
-        if (!request.one_off) {
+        if (!request.one_off)
             election.add_standby(now, request.name);
-        }
     }
     const bool leads = election.is_leader(now);
     const std::optional<std::uint32_t> lease =
@@ -360,9 +341,8 @@ void LeaderRequests::handle(const Context& context, const election::Hold& reques
 
 void LeaderRequests::handle(const Context& context, const election::Released& request,
                             Reply& reply) {
-    if (context.election == nullptr) {
+    if (context.election == nullptr)
         return;
-    }
     Election& election = *context.election;
     const TimePoint now = context.now;
     reply.term = election.lease_term();
@@ -375,18 +355,16 @@ void LeaderRequests::handle(const Context& context, const election::Released& re
 }
 
 void LeaderRequests::handle(const Context& context, const election::Resign& request, Reply& reply) {
-    if (!require_leader(context, "this agent is not the leader", reply)) {
+    if (!require_leader(context, "this agent is not the leader", reply))
         return;
-    }
     Election& election = *context.election;
     election::Resignation resignation;
     resignation.request = reply.request;
     resignation.hold_off = request.hold_off;
     if (!request.target.empty()) {
         reply.error = transfer_error(context, request.target);
-        if (!reply.error.empty()) {
+        if (!reply.error.empty())
             return;
-        }
         resignation.target = election.state().record->voter_named(request.target)->id;
     }
     reply.term = election.lease_term();
@@ -397,35 +375,30 @@ void LeaderRequests::handle(const Context& context, const election::Resign& requ
 
 void LeaderRequests::handle(const Context& context, const election::UseOnce& request,
                             Reply& reply) {
-    if (!require_leader(context, "this agent is not the leader", reply)) {
+    if (!require_leader(context, "this agent is not the leader", reply))
         return;
-    }
     Election& election = *context.election;
     reply.term = election.lease_term();
     reply.error = election.use_once(context.now, reply.request,
                                     {hash_once_key(request.key), request.expiry}, context.out);
-    if (reply.error.empty()) {
+    if (reply.error.empty())
         defer(reply, Until::Done);
-    }
 }
 
 // ---- voters ----
 
 void LeaderRequests::handle(const Context& context, const ChangeVoters& request, Reply& reply) {
-    if (!require_leader(context, "only the leader can change the voters", reply)) {
+    if (!require_leader(context, "only the leader can change the voters", reply))
         return;
-    }
     Election& election = *context.election;
     reply.term = election.lease_term();
     election::Change change;
     reply.error = make_voter_change(context, request, change);
-    if (!reply.error.empty()) {
+    if (!reply.error.empty())
         return;
-    }
     reply.error = election.change(context.now, reply.request, change, context.out);
-    if (reply.error.empty()) {
+    if (reply.error.empty())
         defer(reply, Until::Done);
-    }
 }
 
 void LeaderRequests::handle(const Context& context, const election::Recover& request,
@@ -435,9 +408,8 @@ void LeaderRequests::handle(const Context& context, const election::Recover& req
         return;
     }
     reply.error = context.election->recover(context.now, request.names, context.out);
-    if (!reply.error.empty()) {
+    if (!reply.error.empty())
         return;
-    }
     const auto& state = context.election->state();
     Pending& pending = defer(reply, Until::RecoveryEnded, context.now + recover_timeout);
     pending.attempt = state.lock ? state.lock->attempt : state.decided;
@@ -449,9 +421,8 @@ void LeaderRequests::handle(const Context& context, const election::Reset& reque
         return;
     }
     reply.error = context.election->reset(context.now, request.force, context.out);
-    if (reply.error.empty()) {
+    if (reply.error.empty())
         defer(reply, Until::ResetStored);
-    }
 }
 
 }  // namespace muster

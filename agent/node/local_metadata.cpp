@@ -56,9 +56,8 @@ void LocalMetadata::warn_of_dropped_tags(const Snapshot& snapshot, Effects& effe
 
 std::optional<Error> LocalMetadata::validate(
     const cluster::Tags& tags, const std::vector<cluster::ServiceTag>& instances) const {
-    if (tags.find(cluster::muster_tag_name) != tags.end()) {
+    if (tags.find(cluster::muster_tag_name) != tags.end())
         return Error{"the tag 'muster' is reserved for musterd: use a different name"};
-    }
     return services::check_room(tags, instances, longest_muster_tag_);
 }
 
@@ -77,9 +76,8 @@ void LocalMetadata::set_tags(TimePoint now, RequestId request, const cluster::Ta
 }
 
 bool LocalMetadata::announce_services(TimePoint now, Effects& effects) {
-    if (now < announcer_.next_deadline(quiet_period_.end())) {
+    if (now < announcer_.next_deadline(quiet_period_.end()))
         return false;
-    }
     announcer_.announce(now);
     announce(now, std::nullopt, effects);
     return true;
@@ -87,9 +85,8 @@ bool LocalMetadata::announce_services(TimePoint now, Effects& effects) {
 
 bool LocalMetadata::set_muster_tag(TimePoint now, Bytes muster_tag, Effects& effects) {
     muster_tag_deferred_ = muster_tag != muster_tag_ && now < quiet_period_.end();
-    if (muster_tag == muster_tag_ || muster_tag_deferred_) {
+    if (muster_tag == muster_tag_ || muster_tag_deferred_)
         return false;
-    }
     muster_tag_ = std::move(muster_tag);
     announce(now, std::nullopt, effects);
     return true;
@@ -109,27 +106,24 @@ bool LocalMetadata::set_drain(TimePoint now, RequestId request, std::optional<Ti
 bool LocalMetadata::on_broadcast_finished(std::uint64_t ticket, Effects& effects) {
     const auto update = std::find_if(updates_.begin(), updates_.end(),
                                      [&](const auto& each) { return each.ticket == ticket; });
-    if (update == updates_.end()) {
+    if (update == updates_.end())
         return false;
-    }
     effects.done.push_back({update->request, 0, {}, {}});
     updates_.erase(update);
     return true;
 }
 
 bool LocalMetadata::expire_drain(TimePoint now, Effects& effects) {
-    if (!drain_.tick(now)) {
+    if (!drain_.tick(now))
         return false;
-    }
     announce(now, std::nullopt, effects);
     return true;
 }
 
 void LocalMetadata::expire_updates(TimePoint now, Effects& effects) {
     std::erase_if(updates_, [&](const PendingUpdate& update) {
-        if (now < update.deadline) {
+        if (now < update.deadline)
             return false;
-        }
         // The request still succeeds, because the update stays queued for later packets.
         effects.done.push_back({update.request, 0, {}, {}});
         return true;
@@ -140,9 +134,8 @@ TimePoint LocalMetadata::next_deadline() const {
     TimePoint next =
         std::min(drain_.next_deadline(), muster_tag_deferred_ ? quiet_period_.end() : never);
     next = std::min(next, announcer_.next_deadline(quiet_period_.end()));
-    for (const PendingUpdate& update : updates_) {
+    for (const PendingUpdate& update : updates_)
         next = std::min(next, update.deadline);
-    }
     return next;
 }
 
@@ -152,9 +145,8 @@ Bytes LocalMetadata::encode() const {
     cluster::Tags all = tags_;
     all.merge(announcer_.tags());
     Result<Bytes> meta = cluster::encode_local_meta(all, muster_tag_, drain_.active());
-    if (!meta && all.size() == tags_.size() + 1) {
+    if (!meta && all.size() == tags_.size() + 1)
         meta = cluster::encode_local_meta(tags_, muster_tag_, drain_.active());
-    }
     MUSTER_ASSERT(meta.has_value());
     return *std::move(meta);
 }
@@ -167,20 +159,17 @@ void LocalMetadata::announce(TimePoint now, std::optional<RequestId> request, Ef
     // and then detect it as failed. If the metadata is unchanged, peers would mistake the new
     // incarnation for a refutation.
     if (has_left_ || meta == swim_.self().meta) {
-        if (request) {
+        if (request)
             effects.done.push_back({*request, 0, {}, {}});
-        }
         return;
     }
     const std::uint64_t ticket = ++last_ticket_;
-    if (request) {
+    if (request)
         updates_.push_back({ticket, *request, now + broadcast_timeout_});
-    }
     const bool alone = swim_.table().live() <= 1;
     swim_.update(now, meta, ticket, effects.wire);
-    if (alone) {
+    if (alone)
         effects.wire.finished.push_back(ticket);
-    }
 }
 
 }  // namespace muster

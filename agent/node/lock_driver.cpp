@@ -42,9 +42,8 @@ bool LockDriver::is_lock_message(BytesView payload) {
 
 bool LockDriver::receive(TimePoint now, const swim::UserMessage& message) {
     Result<locks::Message> decoded = locks::decode_message(message.payload);
-    if (!decoded) {
+    if (!decoded)
         return false;
-    }
     follow_leadership(now);
     dispatch(now, {decoded->from, message.from}, decoded->seq, std::move(decoded->body));
     return true;
@@ -82,16 +81,14 @@ void LockDriver::poll(TimePoint now, Effects& effects) {
         update_route(now);
         // Deliver first, so that the relay does not search for a leader that is about to answer.
         deliver(now, effects);
-        if (relay_->tick(now) && has_quorum_mode()) {
+        if (relay_->tick(now) && has_quorum_mode())
             election_.confirm_leader(now, effects);
-        }
     }
     deliver(now, effects);
     propose(now, effects);
     for (locks::Reply& reply : replies_) {
-        if (reply.reason == locks::Reason::NoLeader) {
+        if (reply.reason == locks::Reason::NoLeader)
             explain_no_leader(now, reply);
-        }
         restore_names(reply.entries);
         effects.lock_replies.push_back(std::move(reply));
     }
@@ -127,9 +124,8 @@ void LockDriver::follow_leadership(TimePoint now) {
         server_ =
             std::make_unique<locks::Server>(now, *state->state().record, outgoing_, counters_);
         adopted_ = false;
-        if (server_->in_use()) {
+        if (server_->in_use())
             transfer_.fetch(now, {server_->cluster(), state->inherited_term()}, other_voters());
-        }
         adopt_table(now);
     }
 }
@@ -137,9 +133,8 @@ void LockDriver::follow_leadership(TimePoint now) {
 // Rule 14. Every leader commits a record in its own term before it serves, and that record would
 // have been inherited instead. The table of the inherited term is therefore the newest one.
 void LockDriver::adopt_table(TimePoint now) {
-    if (!server_ || adopted_) {
+    if (!server_ || adopted_)
         return;
-    }
     if (const auto table =
             transfer_.take({server_->cluster(), election_.election()->inherited_term()})) {
         adopted_ = true;
@@ -150,11 +145,9 @@ void LockDriver::adopt_table(TimePoint now) {
 std::vector<Bytes> LockDriver::other_voters() const {
     std::vector<Bytes> names;
     if (const auto& record = election_.election()->state().record) {
-        for (const election::Voter& voter : record->voters) {
-            if (voter.name != name_) {
+        for (const election::Voter& voter : record->voters)
+            if (voter.name != name_)
                 names.push_back(voter.name);
-            }
-        }
     }
     return names;
 }
@@ -172,18 +165,16 @@ void LockDriver::serve(TimePoint now, const locks::Peer& from, std::uint64_t seq
 }
 
 void LockDriver::propose(TimePoint now, Effects& effects) {
-    if (!server_) {
+    if (!server_)
         return;
-    }
     const election::Election& state = *election_.election();
     if (server_->exhausted()) {
         election_.resign(now, effects);
         follow_leadership(now);
         deliver(now, effects);
     } else if (server_->has_proposal() && state.can_extend(now)) {
-        if (const auto record = server_->propose(*state.state().record)) {
+        if (const auto record = server_->propose(*state.state().record))
             election_.extend_record(now, record->unknown, record->unknown_entries, effects);
-        }
     }
 }
 
@@ -211,17 +202,14 @@ void LockDriver::deliver(TimePoint now, Effects& effects) {
 void LockDriver::dispatch(TimePoint now, const locks::Peer& from, std::uint64_t seq,
                           locks::Body body) {
     if (const auto* answer = std::get_if<locks::Answer>(&body)) {
-        if (relay_) {
+        if (relay_)
             relay_->on_answer(now, seq, *answer);
-        }
     } else if (std::holds_alternative<locks::NotLeader>(body)) {
-        if (relay_) {
+        if (relay_)
             relay_->on_not_leader(now, seq);
-        }
     } else if (const auto* turn = std::get_if<locks::Turn>(&body)) {
-        if (relay_) {
+        if (relay_)
             relay_->on_turn(now, seq, *turn);
-        }
     } else if (auto* page = std::get_if<locks::TablePage>(&body)) {
         const election::Election* state = election_.election();
         if (state != nullptr && state->is_voter() && page->term <= state->state().term &&
@@ -242,19 +230,17 @@ void LockDriver::dispatch(TimePoint now, const locks::Peer& from, std::uint64_t 
 // Requests go only to a leader that has said that it serves locks.
 void LockDriver::update_route(TimePoint now) {
     const election::Election* state = election_.election();
-    if (state == nullptr) {
+    if (state == nullptr)
         return;
-    }
     const election::LeaderConfirmation& confirmed = state->confirmed();
     if (server_) {
         relay_->set_leader(now, name_, server_->term());
         return;
     }
-    if (confirmed.locks) {
+    if (confirmed.locks)
         relay_->set_leader(now, confirmed.leader, confirmed.term);
-    } else {
+    else
         relay_->set_leader(now, {}, 0);
-    }
     relay_->on_term(now, state->newest_term());
 }
 
@@ -281,26 +267,22 @@ void LockDriver::explain_no_leader(TimePoint now, locks::Reply& reply) const {
 // The record has only the short names of the members that keep holds.
 void LockDriver::restore_names(std::vector<locks::Entry>& entries) const {
     for (locks::Entry& entry : entries) {
-        if (entry.state != locks::State::Kept) {
+        if (entry.state != locks::State::Kept)
             continue;
-        }
-        if (const auto* member = find_by_short_name(members_, entry.member)) {
+        if (const auto* member = find_by_short_name(members_, entry.member))
             entry.member = member->first;
-        }
     }
 }
 
 locks::Stats LockDriver::stats(TimePoint now) const {
     locks::Stats result = counters_;
     const election::Election* state = election_.election();
-    if (state == nullptr || !state->is_voter()) {
+    if (state == nullptr || !state->is_voter())
         return result;
-    }
     const election::Record& record = *state->state().record;
     const locks::StoredExtension stored = locks::read_extension(record);
-    for (const locks::KeptHold& hold : stored.extension.kept) {
+    for (const locks::KeptHold& hold : stored.extension.kept)
         result.kept_holds.push_back(locks::to_entry(hold));
-    }
     restore_names(result.kept_holds);
     if (server_) {
         server_->describe(now, result);

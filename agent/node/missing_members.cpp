@@ -8,15 +8,13 @@ namespace muster {
 
 void MissingMembers::restore(TimePoint now, std::optional<TimePoint> settled_before) {
     // The wall clock may have been set back.
-    if (settled_before) {
+    if (settled_before)
         settled_before_ = std::min(*settled_before, now);
-    }
 }
 
 bool MissingMembers::tick(TimePoint now) {
-    if (now < next_check_) {
+    if (now < next_check_)
         return false;
-    }
     // SWIM's count would already lack a member whose failure has not reached the reconnect list.
     const cluster::Members& members = cluster_.members();
     const std::size_t live =
@@ -24,14 +22,12 @@ bool MissingMembers::tick(TimePoint now) {
     // A check reads every member, so it runs only eight times in a round of probes.
     next_check_ = now + probe_interval_ * static_cast<Duration::rep>(live) / 8;
     const std::size_t unsettled = failures_since(settled_before_);
-    if (unsettled == 0) {
+    if (unsettled == 0)
         return false;
-    }
     // This node and half of the members, rounded down, are a majority.
     const std::optional<TimePoint> confirmed = acked_since((live + unsettled) / 2);
-    if (!confirmed || failures_since(confirmed) >= unsettled) {
+    if (!confirmed || failures_since(confirmed) >= unsettled)
         return false;
-    }
     settled_before_ = confirmed;
     return true;
 }
@@ -59,13 +55,11 @@ std::optional<TimePoint> MissingMembers::acked_since(std::size_t peers) const {
     for (const auto& member : swim_.table().entries()) {
         const swim::LastHeard& acks = member->last_heard;
         const auto last = std::max({acks.direct(), acks.relayed(), acks.streamed()});
-        if (last && member->is_live()) {
+        if (last && member->is_live())
             times.push_back(*last);
-        }
     }
-    if (peers == 0 || times.size() < peers) {
+    if (peers == 0 || times.size() < peers)
         return std::nullopt;
-    }
     const auto oldest = times.begin() + static_cast<std::ptrdiff_t>(peers - 1);
     std::nth_element(times.begin(), oldest, times.end(), std::greater<>());
     return *oldest;

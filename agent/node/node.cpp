@@ -186,9 +186,8 @@ Node::Impl::Impl(NodeConfig initial)
 
 // Returns empty Effects, with recycled buffers if there are any.
 Effects Node::Impl::acquire_effects() {
-    if (spare_effects.empty()) {
+    if (spare_effects.empty())
         return {};
-    }
     Effects effects = std::move(spare_effects.back());
     spare_effects.pop_back();
     return effects;
@@ -196,9 +195,8 @@ Effects Node::Impl::acquire_effects() {
 
 // Finishes a request that was passed to the cluster layer. A rejected request has no effects.
 Result<Effects> Node::Impl::finish_request(TimePoint now, std::optional<Error> error) {
-    if (error) {
+    if (error)
         return *std::move(error);
-    }
     Effects effects = acquire_effects();
     run_to_quiescence(now, effects);
     return effects;
@@ -206,9 +204,8 @@ Result<Effects> Node::Impl::finish_request(TimePoint now, std::optional<Error> e
 
 // Moves output between the layers until none is left, then updates the rings and the snapshot.
 void Node::Impl::run_to_quiescence(TimePoint now, Effects& effects) {
-    if (leave_request && election.may_leave(now)) {
+    if (leave_request && election.may_leave(now))
         cluster.leave(now, *std::exchange(leave_request, std::nullopt), cluster_out);
-    }
     bool again = true;
     while (again) {
         drain_swim_output(now, effects);
@@ -222,18 +219,16 @@ void Node::Impl::run_to_quiescence(TimePoint now, Effects& effects) {
         again = feeds_swim || tag_changed || services_changed || election.has_announcement();
     }
     lock_driver.poll(now, effects);
-    if (!effects.wire.opens.empty()) {
+    if (!effects.wire.opens.empty())
         metadata.quiet_period().on_join_started(now);
-    }
     const std::vector<Bytes> touched = cluster.take_touched();
     const bool only_tags = touched.size() == effects.events.size() &&
                            std::all_of(effects.events.begin(), effects.events.end(), is_tag_change);
     for (const Bytes& name : touched) {
-        if (only_tags) {
+        if (only_tags)
             snapshot_tracker.mark_tags_dirty(name);
-        } else {
+        else
             snapshot_tracker.mark_member_dirty(name);
-        }
         rings.update_member(now, name, name == config.swim.name && cluster.own_hold());
         failure_peak.reset();
     }
@@ -253,9 +248,8 @@ void Node::Impl::run_to_quiescence(TimePoint now, Effects& effects) {
 // A member from the snapshot is only presumed to have failed.
 std::optional<swim::Departure> Node::Impl::find_departure(BytesView name) const {
     const cluster::Member* member = cluster.members().find(name);
-    if (member == nullptr || is_present(member->status) || member->restored) {
+    if (member == nullptr || is_present(member->status) || member->restored)
         return std::nullopt;
-    }
     return swim::Departure{member->endpoint, member->incarnation};
 }
 
@@ -279,11 +273,9 @@ void Node::Impl::drain_swim_output(TimePoint now, Effects& effects) {
 
 void Node::Impl::deliver_wire_events(TimePoint now, swim::Output& wire) {
     // The cluster layer must know which members the peer holds out before it sees them join.
-    for (const swim::UserState& state : wire.user_states) {
-        if (state.join && state.our_join) {
+    for (const swim::UserState& state : wire.user_states)
+        if (state.join && state.our_join)
             cluster.import_holds(now, state.payload);
-        }
-    }
     for (const swim::WireEvent& event : wire.events) {
         cluster::WireRecord record;
         if (const swim::Member* member = swim.table().find(event.name)) {
@@ -296,9 +288,8 @@ void Node::Impl::deliver_wire_events(TimePoint now, swim::Output& wire) {
             const bool has_third = swim.table().live() > (member->is_live() ? 2U : 1U);
             record.observer_impaired = !has_third || swim.is_impaired(now);
         }
-        if (event.kind == swim::WireEvent::Kind::Leave) {
+        if (event.kind == swim::WireEvent::Kind::Leave)
             record.suspects = count_suspects_since(now - config.swim.probe_timeout, swim.table());
-        }
         cluster.wire_event(now, event, record, cluster_out);
     }
     wire.events.clear();
@@ -306,13 +297,11 @@ void Node::Impl::deliver_wire_events(TimePoint now, swim::Output& wire) {
 
 void Node::Impl::deliver_user_messages(TimePoint now, Effects& effects) {
     for (const swim::UserMessage& message : effects.wire.user_messages) {
-        if (has_unknown_election_version(message.payload)) {
+        if (has_unknown_election_version(message.payload))
             ++rejected_messages[static_cast<std::size_t>(swim::RejectReason::UnknownType)];
-        }
         if (LockDriver::is_lock_message(message.payload)) {
-            if (!lock_driver.receive(now, message)) {
+            if (!lock_driver.receive(now, message))
                 ++rejected_messages[static_cast<std::size_t>(swim::RejectReason::Body)];
-            }
         } else if (!election.receive(now, message, effects)) {
             cluster.user_message(now, message.from, message.payload, cluster_out);
         }
@@ -362,40 +351,32 @@ void Node::Impl::deliver_results(TimePoint now, Effects& effects) {
     const auto pings = std::exchange(wire.pings, {});
     const auto tickets = std::exchange(wire.finished, {});
     for (const swim::PushPullResult& result : push_pulls) {
-        if (result.error.empty()) {
+        if (result.error.empty())
             election.on_joined(now, effects);
-        }
         joins.on_push_pull_result(now, result, cluster_out, effects);
     }
-    for (const swim::PingResult& ping : pings) {
+    for (const swim::PingResult& ping : pings)
         joins.on_ping_result(now, ping, effects);
-    }
-    if (std::exchange(wire.address_changed, false)) {
+    if (std::exchange(wire.address_changed, false))
         cluster.address_changed(now, cluster_out);
-    }
-    if (std::exchange(wire.first_announced, false) && config.has_seeds) {
+    if (std::exchange(wire.first_announced, false) && config.has_seeds)
         effects.resolve_seeds = true;
-    }
     joins.maybe_announce_rename(now, cluster_out, wire);
-    for (const std::uint64_t ticket : tickets) {
-        if (ticket == leave_ticket) {
+    for (const std::uint64_t ticket : tickets)
+        if (ticket == leave_ticket)
             cluster.wire_left(now, cluster_out);
-        } else if (!metadata.on_broadcast_finished(ticket, effects)) {
+        else if (!metadata.on_broadcast_finished(ticket, effects))
             cluster.transmitted(now, ticket, cluster_out);
-        }
-    }
 }
 
 // ---- output of the cluster layer ----
 
 // Consumes `cluster_out`. Messages go to SWIM, and events and replies go to `effects`.
 void Node::Impl::drain_cluster_output(TimePoint now, Effects& effects) {
-    for (const Bytes& name : cluster_out.pruned) {
+    for (const Bytes& name : cluster_out.pruned)
         report_again(now, name);
-    }
-    for (const Bytes& name : cluster_out.rate_resets) {
+    for (const Bytes& name : cluster_out.rate_resets)
         swim.forget_refutations(name);
-    }
     send_cluster_messages(now, effects.wire);
     observe_events(now, effects);
     publish_cluster_output(effects);
@@ -410,9 +391,8 @@ void Node::Impl::drain_cluster_output(TimePoint now, Effects& effects) {
 void Node::Impl::report_again(TimePoint now, BytesView name) {
     using Kind = swim::WireEvent::Kind;
     const swim::Member* member = swim.table().find(name);
-    if (member == nullptr || !member->is_live()) {
+    if (member == nullptr || !member->is_live())
         return;
-    }
     swim::WireEvent event{Kind::Join,
                           member->name,
                           swim::State::Dead,
@@ -435,39 +415,33 @@ void Node::Impl::send_cluster_messages(TimePoint now, swim::Output& wire) {
         swim.broadcast(now, static_cast<swim::Tier>(broadcast.tier), broadcast.message,
                        broadcast.id, wire);
     }
-    for (const cluster::Direct& direct : cluster_out.directs) {
+    for (const cluster::Direct& direct : cluster_out.directs)
         swim.send(direct.to, direct.message, wire);
-    }
-    if (cluster_out.attempt) {
+    if (cluster_out.attempt)
         swim.ping_by_name(now, cluster_out.attempt->name, cluster_out.attempt->endpoint, wire);
-    }
     if (cluster_out.leave_wire) {
         const bool alone = swim.table().live() <= 1;
         swim.leave(now, leave_ticket, wire);
-        if (alone) {
+        if (alone)
             wire.finished.push_back(leave_ticket);
-        }
     }
 }
 
 // Passes the cluster layer's events and queries to the parts of the node that react to them.
 void Node::Impl::observe_events(TimePoint now, Effects& effects) {
-    for (const MemberEvent& event : cluster_out.events) {
+    for (const MemberEvent& event : cluster_out.events)
         election.on_member_event(now, event, effects);
-    }
-    for (const cluster::IncomingEvent& event : cluster_out.user_events) {
+    for (const cluster::IncomingEvent& event : cluster_out.user_events)
         election.on_user_event(now, event, effects);
-    }
     responder.intercept(now, cluster_out.queries);
     for (const MemberEvent& event : cluster_out.events) {
         churn.count(last_input, event);
-        if (event.kind == MemberEvent::Kind::Reap) {
+        if (event.kind == MemberEvent::Kind::Reap)
             coordinates.forget(event.name);
-        } else if (event.kind == MemberEvent::Kind::Leave && event.name != config.swim.name) {
+        else if (event.kind == MemberEvent::Kind::Leave && event.name != config.swim.name)
             joins.on_member_left(now, event.endpoint);
-        } else if (event.kind == MemberEvent::Kind::Join && event.name != config.swim.name) {
+        else if (event.kind == MemberEvent::Kind::Join && event.name != config.swim.name)
             metadata.quiet_period().on_peer_joined(now, event);
-        }
     }
 }
 
@@ -480,15 +454,13 @@ void Node::Impl::publish_cluster_output(Effects& effects) {
     move_append(cluster_out.queries, effects.queries);
     move_append(cluster_out.replies, effects.query_replies);
     move_append(cluster_out.key_requests, effects.key_requests);
-    for (cluster::KeyReport& report : cluster_out.key_reports) {
+    for (cluster::KeyReport& report : cluster_out.key_reports)
         report.gone = cluster.gone();
-    }
     move_append(cluster_out.key_reports, effects.key_reports);
     move_append(cluster_out.done, effects.done);
     move_append(cluster_out.notices, effects.notices);
-    for (const swim::PacketError& error : cluster_out.rejected) {
+    for (const swim::PacketError& error : cluster_out.rejected)
         ++rejected_messages[static_cast<std::size_t>(error.reason)];
-    }
     effects.resolve_seeds = effects.resolve_seeds || cluster_out.resolve_seeds;
     effects.name_lost = effects.name_lost || cluster_out.name_lost;
 }
@@ -498,21 +470,17 @@ void Node::Impl::publish_cluster_output(Effects& effects) {
 // Restores the state of the previous run and starts to look for its members.
 void Node::Impl::restore_snapshot(TimePoint now, Effects& effects) {
     const Snapshot snapshot = std::exchange(config.snapshot, {});  // large, so do not keep it
-    if (snapshot.empty()) {
+    if (snapshot.empty())
         return;
-    }
     metadata.warn_of_dropped_tags(snapshot, effects);
-    if (snapshot.name != config.swim.name && !snapshot.left) {
+    if (snapshot.name != config.swim.name && !snapshot.left)
         joins.retire_previous_name(now, snapshot, effects.wire);
-    }
-    if (snapshot.coordinate) {
+    if (snapshot.coordinate)
         coordinates.restore(*snapshot.coordinate);
-    }
     missing.restore(now, snapshot.failures_settled_before);
     RestoredMembers restored = restore_members(now, snapshot, config.swim.name, config.cluster);
-    for (const Bytes& name : restored.forgotten) {
+    for (const Bytes& name : restored.forgotten)
         snapshot_tracker.mark_member_dirty(name);
-    }
     if (should_rejoin(snapshot, config.has_seeds, config.cluster.rejoin_after_leave)) {
         cluster.restore(now, snapshot.clocks, snapshot.events, snapshot.delivered_events,
                         restored.members,
@@ -554,11 +522,9 @@ SnapshotDelta Node::Impl::take_snapshot(bool full) {
     };
     const auto changed = snapshot_tracker.take(counters);
     if (full) {
-        for (const auto& [name, member] : table) {
-            if (name != config.swim.name) {
+        for (const auto& [name, member] : table)
+            if (name != config.swim.name)
                 save(name, member);
-            }
-        }
         // Failed members stay on the reconnect list after they are reaped from the table.
         cluster.reconnect_list().for_each(
             [&](const Bytes& name, const Endpoint& endpoint, TimePoint failed) {
@@ -571,15 +537,13 @@ SnapshotDelta Node::Impl::take_snapshot(bool full) {
         return delta;
     }
     for (const Bytes& name : changed) {
-        if (name == config.swim.name) {
+        if (name == config.swim.name)
             continue;
-        }
         const auto position = table.find(name);
-        if (position != table.end()) {
+        if (position != table.end())
             save(name, position->second);
-        } else if (!cluster.reconnect_list().contains(name)) {
+        else if (!cluster.reconnect_list().contains(name))
             delta.forgotten.push_back(name);
-        }
     }
     return delta;
 }
@@ -598,9 +562,8 @@ std::optional<Error> Node::Impl::check_event_backlog() const {
     const std::size_t queued = swim.sender().queued(swim::Tier::Event);
     const bool within_limits =
         queued <= buffer / 2 && swim.sender().backlog(swim::Tier::Event) <= 3 * buffer / 4;
-    if (within_limits || swim.table().live() <= 1) {
+    if (within_limits || swim.table().live() <= 1)
         return std::nullopt;
-    }
     const auto pause =
         std::chrono::ceil<std::chrono::milliseconds>(config.swim.gossip_interval).count();
     return Error{"too many user events: " + std::to_string(queued) +
@@ -614,12 +577,10 @@ std::optional<Error> Node::Impl::check_event_backlog() const {
 // Adding an entry touches its member, which resets the cache. Removing one changes the size.
 std::size_t Node::Impl::count_absent(std::size_t failed) const {
     const cluster::ReconnectList& list = cluster.reconnect_list();
-    if (list.size() <= failed) {
+    if (list.size() <= failed)
         return failed;
-    }
-    if (!failure_peak || failure_peak->list_size != list.size()) {
+    if (!failure_peak || failure_peak->list_size != list.size())
         failure_peak = FailurePeak{list.size(), list.max_failures_per_day()};
-    }
     return std::max(failed, failure_peak->count);
 }
 
@@ -680,14 +641,12 @@ Effects Node::start(TimePoint now) {
     impl_->restore_snapshot(now, effects);
     impl_->rings.start(now, impl_->config.rings, impl_->joins.has_join_targets());
     impl_->cluster.start(now, impl_->cluster_out);
-    if (impl_->joins.has_join_targets()) {
+    if (impl_->joins.has_join_targets())
         impl_->deferred_events.start(now);
-    }
     impl_->election.start(now, effects);
     impl_->election.set_draining(now, impl_->metadata.draining(), effects);
-    if (!impl_->config.has_seeds) {
+    if (!impl_->config.has_seeds)
         impl_->election.on_joined(now, effects);
-    }
     impl_->run_to_quiescence(now, effects);
     return effects;
 }
@@ -697,9 +656,8 @@ Effects Node::tick(TimePoint now) {
     impl_->swim.tick(now, effects.wire);
     impl_->cluster.tick(now, impl_->cluster_out);
     impl_->joins.tick(now, effects);
-    if (impl_->missing.tick(now)) {
+    if (impl_->missing.tick(now))
         impl_->snapshot_tracker.mark_self_dirty();
-    }
     impl_->responder.tick(now, impl_->rings.rings(), impl_->cluster_out);
     if (impl_->metadata.expire_drain(now, effects)) {
         impl_->election.set_draining(now, /*draining=*/false, effects);
@@ -719,9 +677,8 @@ TimePoint Node::next_deadline() const {
                   impl_->rings.next_deadline(), impl_->election.next_deadline(),
                   impl_->deferred_events.next_deadline(), impl_->lock_driver.next_deadline()});
     next = std::min(next, impl_->joins.next_deadline());
-    if (impl_->leave_request) {
+    if (impl_->leave_request)
         next = std::min(next, impl_->election.leave_deadline());
-    }
     return next;
 }
 
@@ -738,9 +695,8 @@ Effects Node::seeds_resolved(TimePoint now, std::span<const Endpoint> seeds, boo
     Effects effects = impl_->acquire_effects();
     impl_->joins.join_seeds(now, seeds, unresolved, effects);
     // The seeds resolved to no address, so there is no join to wait for.
-    if (seeds.empty() && !unresolved) {
+    if (seeds.empty() && !unresolved)
         impl_->election.on_joined(now, effects);
-    }
     impl_->run_to_quiescence(now, effects);
     return effects;
 }
@@ -784,16 +740,14 @@ Effects Node::force_leave(TimePoint now, RequestId request, BytesView name, bool
 
 Result<Effects> Node::release_hold(TimePoint now, RequestId request, BytesView name) {
     std::optional<Error> error = impl_->cluster.release_hold(now, name, impl_->cluster_out);
-    if (!error) {
+    if (!error)
         cluster::finish(request, "", impl_->cluster_out.done);
-    }
     return impl_->finish_request(now, std::move(error));
 }
 
 Result<Effects> Node::set_tags(TimePoint now, RequestId request, const cluster::Tags& tags) {
-    if (std::optional<Error> error = impl_->metadata.validate(tags, announcer().wanted())) {
+    if (std::optional<Error> error = impl_->metadata.validate(tags, announcer().wanted()))
         return *std::move(error);
-    }
     Effects effects = impl_->acquire_effects();
     impl_->metadata.set_tags(now, request, tags, effects);
     impl_->run_to_quiescence(now, effects);
@@ -803,12 +757,10 @@ Result<Effects> Node::set_tags(TimePoint now, RequestId request, const cluster::
 Result<Effects> Node::configure_tags(TimePoint now, RequestId request, const cluster::Tags& tags,
                                      std::optional<std::vector<cluster::ServiceTag>> instances) {
     LocalMetadata& metadata = impl_->metadata;
-    if (!instances) {
+    if (!instances)
         instances = metadata.announcer().wanted();
-    }
-    if (std::optional<Error> error = check_configuration(tags, *instances)) {
+    if (std::optional<Error> error = check_configuration(tags, *instances))
         return *std::move(error);
-    }
     const cluster::Tags next = metadata.tags_after_configuring(tags, *instances);
     metadata.set_configured_tags(tags);
     metadata.set_services(*std::move(instances));
@@ -835,9 +787,8 @@ std::optional<Error> Node::check_services(const std::vector<cluster::ServiceTag>
 
 Result<Effects> Node::user_event(TimePoint now, RequestId request, BytesView name,
                                  BytesView payload, bool coalesce) {
-    if (std::optional<Error> error = impl_->check_event_backlog()) {
+    if (std::optional<Error> error = impl_->check_event_backlog())
         return *std::move(error);
-    }
     return impl_->finish_request(now, impl_->deferred_events.send(now, request, name, payload,
                                                                   coalesce, impl_->cluster_out));
 }
@@ -869,9 +820,8 @@ Effects Node::respond_to_key_query(TimePoint now, cluster::QueryHandle handle,
 
 Effects Node::drain(TimePoint now, RequestId request, std::optional<TimePoint> until) {
     Effects effects = impl_->acquire_effects();
-    if (impl_->metadata.set_drain(now, request, until, effects)) {
+    if (impl_->metadata.set_drain(now, request, until, effects))
         impl_->election.set_draining(now, impl_->metadata.draining(), effects);
-    }
     impl_->run_to_quiescence(now, effects);
     return effects;
 }
@@ -954,9 +904,8 @@ void Node::members(std::vector<MemberView>& out) const {
 std::optional<MemberView> Node::member(BytesView name) const {
     const auto& table = impl_->cluster.members().table();
     const auto found = table.find(name);
-    if (found == table.end()) {
+    if (found == table.end())
         return std::nullopt;
-    }
     return make_member_view(found->first, found->second, impl_->cluster.flap_damper(),
                             impl_->config.swim.name);
 }
@@ -964,12 +913,10 @@ std::optional<MemberView> Node::member(BytesView name) const {
 std::optional<Endpoint> Node::only_member_at(const Endpoint& host) const {
     std::optional<Endpoint> found;
     for (const auto& [name, member] : impl_->cluster.members().table()) {
-        if (!member.endpoint.same_host(host)) {
+        if (!member.endpoint.same_host(host))
             continue;
-        }
-        if (found) {
+        if (found)
             return std::nullopt;
-        }
         found = member.endpoint.plain();
     }
     return found;
@@ -1043,17 +990,14 @@ ProbePaths Node::probe_paths(TimePoint now) const {
     for (const auto& member : impl_->swim.table().entries()) {
         const swim::LastHeard& acks = member->last_heard;
         const auto last = std::max({acks.direct(), acks.relayed(), acks.streamed()});
-        if (!member->is_live() || member->name == impl_->config.swim.name) {
+        if (!member->is_live() || member->name == impl_->config.swim.name)
             continue;
-        }
         ++paths.others;
-        if (!last || now - *last > recent) {
+        if (!last || now - *last > recent)
             continue;
-        }
         ++paths.responded;
-        if (!acks.direct() || *last - *acks.direct() >= direct_gap) {
+        if (!acks.direct() || *last - *acks.direct() >= direct_gap)
             ++(last == acks.streamed() ? paths.streamed : paths.relayed);
-        }
     }
     return paths;
 }
@@ -1123,9 +1067,8 @@ std::uint64_t Node::view_fingerprint() const {
     std::uint64_t sum = 0;
     Bytes record;
     for (const auto& [name, member] : impl_->cluster.members().table()) {
-        if (cluster::reported_status(member) != cluster::Status::Alive) {
+        if (cluster::reported_status(member) != cluster::Status::Alive)
             continue;
-        }
         record.clear();
         for (const BytesView part :
              {BytesView(name), member.endpoint.ip(), BytesView(member.meta)}) {

@@ -20,9 +20,8 @@ void NodeRename::start(TimePoint now, Bytes name, const Endpoint& endpoint,
 }
 
 bool NodeRename::on_ping_result(TimePoint now, const swim::PingResult& ping, Effects& effects) {
-    if (name_.empty() || ping.name != name_ || unanswered_ == max_rename_pings) {
+    if (name_.empty() || ping.name != name_ || unanswered_ == max_rename_pings)
         return false;
-    }
     if (ping.answered) {
         effects.notices.push_back(
             {Notice::Level::Error,
@@ -38,9 +37,8 @@ bool NodeRename::on_ping_result(TimePoint now, const swim::PingResult& ping, Eff
 
 void NodeRename::maybe_announce_leave(TimePoint now, cluster::Output& cluster_out,
                                       swim::Output& wire) {
-    if (name_.empty() || unanswered_ < max_rename_pings || swim_.table().live() <= 1) {
+    if (name_.empty() || unanswered_ < max_rename_pings || swim_.table().live() <= 1)
         return;
-    }
     const Bytes name = std::exchange(name_, {});
     // Another host may have taken the name in the meantime.
     const swim::Member* current_owner = swim_.table().find(name);

@@ -14,9 +14,8 @@ void Reconnects::on_ping_result(TimePoint now, const swim::PingResult& ping, swi
 bool Reconnects::on_push_pull_result(TimePoint now, const swim::PushPullResult& result,
                                      swim::Output& wire) {
     const auto found = running_.find(result.id);
-    if (found == running_.end()) {
+    if (found == running_.end())
         return false;
-    }
     const Attempt attempt = std::move(found->second);
     running_.erase(found);
     // After a partition each side considers the other dead, and the first push/pull only makes both

@@ -50,24 +50,21 @@ void Rejoin::advance(TimePoint now, std::size_t limit, swim::Output& wire) {
 
 bool Rejoin::on_ping_result(TimePoint now, const swim::PingResult& ping, swim::Output& wire) {
     const auto found = pings_.find(ping.name);
-    if (found == pings_.end()) {
+    if (found == pings_.end())
         return false;
-    }
     pings_.erase(found);
-    if (ping.answered && push_pulls_.size() < max_concurrent_rejoins) {
+    if (ping.answered && push_pulls_.size() < max_concurrent_rejoins)
         push_pulls_.insert(swim_.push_pull(now, ping.peer, /*join=*/false, wire));
-    } else if (ping.answered && !has_succeeded_) {
+    else if (ping.answered && !has_succeeded_)
         waiting_.push_back({ping.name, ping.peer});
-    }
     advance(now, max_concurrent_rejoins, wire);
     return true;
 }
 
 bool Rejoin::on_push_pull_result(TimePoint now, const swim::PushPullResult& result,
                                  swim::Output& wire) {
-    if (push_pulls_.erase(result.id) == 0) {
+    if (push_pulls_.erase(result.id) == 0)
         return false;
-    }
     if (result.error.empty()) {
         has_succeeded_ = true;
         waiting_.clear();

@@ -17,18 +17,16 @@ namespace {
 std::optional<Bytes> original_message(const cluster::IncomingEvent& event,
                                       const swim::MessageIds& ids) {
     cluster::UserEvent original{/*coalesce=*/false, event.ltime, event.name, std::nullopt};
-    if (!event.payload.empty()) {
+    if (!event.payload.empty())
         original.payload = event.payload;
-    }
     for (const bool coalesce : {false, true}) {
         original.coalesce = coalesce;
         Bytes payload;
         encode(original, payload);
         Bytes message;
         encode(swim::User{payload}, message);
-        if (std::find(ids.begin(), ids.end(), swim::message_id(message)) != ids.end()) {
+        if (std::find(ids.begin(), ids.end(), swim::message_id(message)) != ids.end())
             return payload;
-        }
     }
     return std::nullopt;
 }
@@ -37,9 +35,8 @@ std::optional<Bytes> original_message(const cluster::IncomingEvent& event,
 
 void broadcast_repaired_events(std::span<const swim::UserState> states, cluster::Output& out) {
     for (const swim::UserState& state : states) {
-        if (state.missing.empty()) {
+        if (state.missing.empty())
             continue;
-        }
         for (const cluster::IncomingEvent& event : out.user_events) {
             if (std::optional<Bytes> message = original_message(event, state.missing)) {
                 out.broadcasts.push_back(

@@ -11,9 +11,8 @@ namespace muster {
 namespace {
 
 ring::Eligibility eligibility_of(const cluster::Member* member, bool held_out) {
-    if (member == nullptr) {
+    if (member == nullptr)
         return ring::Eligibility::Unavailable;
-    }
     switch (member->status) {
         case cluster::Status::Alive:
             return held_out || member->held ? ring::Eligibility::HeldOut
@@ -33,18 +32,16 @@ ring::Eligibility eligibility_of(const cluster::Member* member, bool held_out) {
 void RingUpdater::start(TimePoint now, const std::vector<ring::RingSettings>& settings,
                         bool wait_for_join) {
     rings_.emplace(settings, now);
-    if (wait_for_join) {
+    if (wait_for_join)
         rings_->wait_for_join();
-    }
 }
 
 void RingUpdater::update_member(TimePoint now, BytesView name, bool held_out) {
     const cluster::Member* member = members_.find(name);
     const ring::Eligibility eligibility = eligibility_of(member, held_out);
     cluster::Tags tags;
-    if (eligibility == ring::Eligibility::Eligible || eligibility == ring::Eligibility::HeldOut) {
+    if (eligibility == ring::Eligibility::Eligible || eligibility == ring::Eligibility::HeldOut)
         tags = cluster::decode_tags(member->meta);
-    }
     rings_->update_member(now, name, eligibility, tags, cluster::is_drained(tags));
 }
 
@@ -65,9 +62,8 @@ const ring::Rings& RingUpdater::rings() const {
 }
 
 void RingUpdater::check(TimePoint now) const {
-    if (rings_) {
+    if (rings_)
         rings_->check(now);
-    }
 }
 
 }  // namespace muster

@@ -11,9 +11,8 @@ using cluster::Status;
 
 void apply(const SnapshotDelta& delta, Snapshot& snapshot) {
     std::vector<SavedMember> members;
-    if (!delta.full) {
+    if (!delta.full)
         members = std::move(snapshot.members);
-    }
     const auto find = [&](BytesView name) {
         return std::lower_bound(
             members.begin(), members.end(), name,
@@ -21,26 +20,23 @@ void apply(const SnapshotDelta& delta, Snapshot& snapshot) {
     };
     for (const Bytes& name : delta.forgotten) {
         const auto found = find(name);
-        if (found != members.end() && found->name == name) {
+        if (found != members.end() && found->name == name)
             members.erase(found);
-        }
     }
     for (const SavedMember& member : delta.state.members) {
         const auto found = find(member.name);
-        if (found != members.end() && found->name == member.name) {
+        if (found != members.end() && found->name == member.name)
             *found = member;
-        } else {
+        else
             members.insert(found, member);
-        }
     }
     snapshot = delta.state;
     snapshot.members = std::move(members);
 }
 
 std::optional<swim::PreviousRun> previous_run(const Snapshot& snapshot, BytesView name) {
-    if (snapshot.empty() || snapshot.name != name) {
+    if (snapshot.empty() || snapshot.name != name)
         return std::nullopt;
-    }
     return swim::PreviousRun{snapshot.advertise, snapshot.incarnation, snapshot.left};
 }
 
@@ -63,11 +59,10 @@ RestoredMembers restore_members(TimePoint now, const Snapshot& snapshot, BytesVi
                                    : std::max(config.reconnect_timeout, config.forget_after);
         const bool keep = entry.name != self && !entry.name.empty() &&
                           entry.status != Status::None && now - entry.since <= limit;
-        if (keep) {
+        if (keep)
             out.members.push_back(std::move(entry));
-        } else {
+        else
             out.forgotten.push_back(std::move(entry.name));
-        }
     }
     const std::size_t max_members = config.max_members;
     if (out.members.size() > max_members) {
@@ -75,9 +70,8 @@ RestoredMembers restore_members(TimePoint now, const Snapshot& snapshot, BytesVi
         std::nth_element(
             out.members.begin(), rest, out.members.end(),
             [](const SavedMember& a, const SavedMember& b) { return a.since > b.since; });
-        for (auto entry = rest; entry != out.members.end(); ++entry) {
+        for (auto entry = rest; entry != out.members.end(); ++entry)
             out.forgotten.push_back(entry->name);
-        }
         out.members.resize(max_members);
     }
     return out;
@@ -87,9 +81,8 @@ cluster::Tags live_tags(const cluster::Tags& configured, const cluster::Tags& cu
     cluster::Tags live;
     for (const auto& [key, value] : current) {
         const auto found = configured.find(key);
-        if (found == configured.end() || found->second != value) {
+        if (found == configured.end() || found->second != value)
             live.emplace(key, value);
-        }
     }
     return live;
 }
@@ -97,12 +90,10 @@ cluster::Tags live_tags(const cluster::Tags& configured, const cluster::Tags& cu
 cluster::Tags tags_after_reload(const cluster::Tags& current, const cluster::Tags& before,
                                 const cluster::Tags& after) {
     cluster::Tags tags = current;
-    for (const auto& [key, value] : live_tags(after, before)) {  // removed or changed
+    for (const auto& [key, value] : live_tags(after, before))  // removed or changed
         tags.erase(key);
-    }
-    for (const auto& [key, value] : live_tags(before, after)) {  // added or changed
+    for (const auto& [key, value] : live_tags(before, after))  // added or changed
         tags[key] = value;
-    }
     return tags;
 }
 

@@ -23,9 +23,8 @@ void SnapshotTracker::mark_tags_dirty(BytesView member) {
 }
 
 void SnapshotTracker::add(BytesView member) {
-    if (enabled_ && dirty_members_.find(member) == dirty_members_.end()) {
+    if (enabled_ && dirty_members_.find(member) == dirty_members_.end())
         dirty_members_.emplace(member);
-    }
 }
 
 bool SnapshotTracker::can_wait(const Counters& counters) const {

@@ -55,9 +55,10 @@ std::optional<Error> replace_file(const std::string& path, BytesView content, mo
     // Sync the directory, so that the rename survives a crash.
     const Descriptor directory(
         ::open(directory_of(target).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    if (!directory || ::fsync(directory.get()) != 0)
+    if (!directory || ::fsync(directory.get()) != 0) {
         return Error{target +
                      " was replaced, but the change may not survive a crash: " + errno_text(errno)};
+    }
     return std::nullopt;
 }
 

@@ -118,7 +118,7 @@ void close_from(unsigned first) {
 // parent's handlers would write to descriptors that the parent uses.
 [[noreturn]] void exec_child(Program& program, const ChildDescriptors& fds) {
     setpgid(0, 0);
-    struct sigaction default_action {};
+    struct sigaction default_action{};
     default_action.sa_handler = SIG_DFL;
     for (int signal = 1; signal < NSIG; ++signal)
         sigaction(signal, &default_action, nullptr);
@@ -148,8 +148,9 @@ os::Descriptor make_input(BytesView bytes) {
         return std::move(pipe.reading);
     os::Descriptor file(memfd_create("input", MFD_CLOEXEC));
     if (!file || !Pipe::lift(file) || !os::write_all(file.get(), bytes) ||
-        lseek(file.get(), 0, SEEK_SET) != 0)
+        lseek(file.get(), 0, SEEK_SET) != 0) {
         return {};
+    }
     return file;
 }
 

@@ -43,7 +43,7 @@ bool is_delegated(const std::string& path, const char* attribute) {
 
 // A cgroup must have a single writer, so systemd's cgroups are left alone unless delegated.
 bool may_subdivide(const std::string& path) {
-    struct stat found {};
+    struct stat found{};
     if (stat(path.c_str(), &found) != 0)
         return false;
     // Every cgroup except the root has a cgroup.type file.
@@ -79,10 +79,9 @@ std::optional<std::string> own_cgroup(const std::string& cgroup, const std::stri
     std::istringstream memberships(cgroup);
     std::string line;
     std::optional<std::string> own;
-    while (std::getline(memberships, line)) {
+    while (std::getline(memberships, line))
         if (line.starts_with("0::/"))
             own = line.substr(3);
-    }
     std::istringstream mounts(mountinfo);
     // A path with ".." is outside this process's cgroup namespace.
     while (own && own->find("/..") == std::string::npos && std::getline(mounts, line)) {

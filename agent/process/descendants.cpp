@@ -29,10 +29,9 @@ template <class Visitor>
 void for_each_process(Visitor visit) {
     const std::unique_ptr<DIR, int (*)(DIR*)> proc(opendir("/proc"), &closedir);
     // The stream is not shared. NOLINTNEXTLINE(concurrency-mt-unsafe)
-    while (const dirent* entry = proc ? readdir(proc.get()) : nullptr) {
+    while (const dirent* entry = proc ? readdir(proc.get()) : nullptr)
         if (const std::optional<pid_t> pid = parse_pid(entry->d_name))
             visit(*pid);
-    }
 }
 
 std::string stat_of(pid_t pid) {

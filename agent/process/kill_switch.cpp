@@ -14,10 +14,9 @@ KillSwitch::KillSwitch() {
 }
 
 KillSwitch::~KillSwitch() {
-    for (const int end : ends_) {
+    for (const int end : ends_)
         if (end >= 0)
             close(end);
-    }
 }
 
 bool KillSwitch::arm(pid_t leader) const {

@@ -30,10 +30,9 @@ std::vector<char*> pointers(std::vector<std::string>& texts) {
 }
 
 std::string path_of(const std::vector<std::string>& environment) {
-    for (const std::string& variable : environment) {
+    for (const std::string& variable : environment)
         if (variable.starts_with(path_variable))
             return variable.substr(path_variable.size());
-    }
     return "/bin:/usr/bin";
 }
 
@@ -87,15 +86,17 @@ Result<Program> Program::prepare(std::vector<std::string> arguments,
         return Error{"cannot run the command: the program name is empty"};
     const std::string name = arguments.front();
     for (std::size_t i = 0; i < arguments.size(); ++i) {
-        if (contains_nul(arguments[i]))
+        if (contains_nul(arguments[i])) {
             return Error{"cannot run " + name.substr(0, name.find('\0')) + ": word " +
                          std::to_string(i + 1) + " of the command contains a NUL byte (encode it)"};
+        }
     }
     for (const std::string& variable : environment) {
-        if (contains_nul(variable))
+        if (contains_nul(variable)) {
             return Error{"cannot run " + name + ": the variable " +
                          variable.substr(0, variable.find_first_of(std::string_view("=\0", 2))) +
                          " contains a NUL byte (encode it)"};
+        }
     }
     if (contains_nul(directory))
         return Error{"cannot run " + name + ": the working directory path contains a NUL byte"};
@@ -122,7 +123,7 @@ Result<Program> Program::prepare(std::vector<std::string> arguments,
 int Program::check_executable() const {
     int error = ENOENT;
     for (const std::string& path : paths_) {
-        struct stat file {};
+        struct stat file{};
         if (stat(path.c_str(), &file) != 0)
             continue;
         if (S_ISREG(file.st_mode) && faccessat(AT_FDCWD, path.c_str(), X_OK, AT_EACCESS) == 0)
@@ -153,12 +154,13 @@ void Program::execute() {
         if (!should_try_next(errno))
             break;
     }
-    if (error == ENOENT && !search_path_.empty())
+    if (error == ENOENT && !search_path_.empty()) {
         write_stderr({"muster: cannot run ", arguments_.front(), ": ", text_of(error),
                       " (searched PATH: ", search_path_, ")\n"});
-    else
+    } else {
         write_stderr(
             {"muster: cannot run ", arguments_.front(), ": ", text_of(error), hint(error), "\n"});
+    }
     _exit(error == ENOENT ? not_found : cannot_execute);
 }
 

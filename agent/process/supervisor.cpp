@@ -128,9 +128,10 @@ private:
         prctl(PR_SET_PDEATHSIG, SIGKILL);
         if (getppid() != supervisor)
             _exit(cannot_execute);
-        if (!inherited_group_.arm(supervisor) || !own_group_.arm(getpid()))
+        if (!inherited_group_.arm(supervisor) || !own_group_.arm(getpid())) {
             print_warning("the command may keep running if both muster processes are killed: " +
                           errno_text(errno));
+        }
     }
 
     // Reports the survivors in place of a guard that has exited, and then gives up.

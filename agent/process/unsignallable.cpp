@@ -34,10 +34,9 @@ std::vector<pid_t> walk_children(const std::vector<pid_t>& excluded) {
     std::set<pid_t> seen(excluded.begin(), excluded.end());
     std::vector<pid_t> found{getpid()};
     for (std::size_t next = 0; next < found.size(); ++next) {
-        for (const pid_t child : children_of(found[next])) {
+        for (const pid_t child : children_of(found[next]))
             if (seen.insert(child).second)
                 found.push_back(child);
-        }
     }
     found.erase(found.begin());
     return found;
@@ -61,8 +60,7 @@ std::string describe_processes(const std::vector<pid_t>& pids) {
         std::string name;
         std::getline(std::ifstream("/proc/" + pid + "/comm"), name);
         // A process chooses its own name, which may contain terminal escapes.
-        std::replace_if(
-            name.begin(), name.end(), [](char c) { return c < ' ' || c > '~'; }, '?');
+        std::replace_if(name.begin(), name.end(), [](char c) { return c < ' ' || c > '~'; }, '?');
         text += (i == 0 ? "" : ", ") + pid + (name.empty() ? "" : " (" + name + ")");
     }
     if (pids.size() > max_listed)

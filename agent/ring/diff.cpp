@@ -24,9 +24,8 @@ std::vector<std::uint32_t> ranks_after(const MemberSet& before, const MemberSet&
     const std::vector<Member>& new_members = after.members();
     std::uint32_t rank = 0;
     for (const Member& member : before.members()) {
-        while (rank < new_members.size() && new_members[rank].name < member.name) {
+        while (rank < new_members.size() && new_members[rank].name < member.name)
             ++rank;
-        }
         ranks.push_back(rank < new_members.size() && new_members[rank].name == member.name
                             ? rank
                             : removed_rank);
@@ -48,9 +47,8 @@ public:
         result_.moved += share;
         if (result_.listed) {
             result_.moves.push_back({from, to, share});
-            if (result_.moves.size() / 2 >= move_limit_) {
+            if (result_.moves.size() / 2 >= move_limit_)
                 merge_duplicates();
-            }
         }
     }
 
@@ -69,13 +67,11 @@ private:
             return std::tie(a.from, a.to) < std::tie(b.from, b.to);
         });
         std::size_t kept = 0;
-        for (const Move& move : moves) {
-            if (kept > 0 && moves[kept - 1].from == move.from && moves[kept - 1].to == move.to) {
+        for (const Move& move : moves)
+            if (kept > 0 && moves[kept - 1].from == move.from && moves[kept - 1].to == move.to)
                 moves[kept - 1].share += move.share;
-            } else {
+            else
                 moves[kept++] = move;
-            }
-        }
         moves.resize(kept);
         if (kept > move_limit_) {
             moves = {};
@@ -97,9 +93,8 @@ public:
     std::uint32_t owner() const { return points_->rank(at_end() ? 0 : next_); }
     // Skips all points at `position`. Only the first of them owns any keys.
     void advance_past(std::uint64_t position) {
-        while (!at_end() && points_->position(next_) == position) {
+        while (!at_end() && points_->position(next_) == position)
             ++next_;
-        }
     }
 
 private:
@@ -118,9 +113,8 @@ Difference compare_vnodes(const Ring& before, const Ring& after, std::size_t mov
     while (next < circle_size) {
         const std::uint64_t end =
             std::min({old_cursor.position(), new_cursor.position(), circle_size - 1});
-        if (new_ranks[old_cursor.owner()] != new_cursor.owner()) {
+        if (new_ranks[old_cursor.owner()] != new_cursor.owner())
             accumulator.add(old_cursor.owner(), new_cursor.owner(), end + 1 - next);
-        }
         old_cursor.advance_past(end);
         new_cursor.advance_past(end);
         next = end + 1;
@@ -145,9 +139,8 @@ std::vector<Tickets> tickets_of(const Ring& before, const Ring& after) {
     }
     std::uint32_t rank = 0;
     for (const std::uint32_t new_rank : ranks_after(before.set(), after.set())) {
-        if (new_rank == removed_rank) {
+        if (new_rank == removed_rank)
             all.emplace_back();
-        }
         Tickets& tickets = new_rank == removed_rank ? all.back() : all[new_rank];
         tickets.from = rank;
         tickets.before = before.set().members()[rank].weight;
@@ -195,9 +188,8 @@ Difference compare_rendezvous(const Ring& before, const Ring& after, std::size_t
         totals.either += std::max(tickets.before, tickets.after);
         losers += tickets.lost() > 0 ? 1U : 0U;
         all_tickets.push_back(&tickets);
-        if (tickets.won() > 0) {
+        if (tickets.won() > 0)
             winners.push_back(&tickets);
-        }
     }
     MUSTER_ASSERT(totals.before > 0 && totals.after > 0 && totals.either > 0);
     // An upper bound, because some pairs are counted twice.
@@ -206,9 +198,8 @@ Difference compare_rendezvous(const Ring& before, const Ring& after, std::size_t
     for (std::size_t i = 0; i < all.size() && accumulator.listed(); ++i) {
         for (const Tickets* to : all[i].lost() > 0 ? all_tickets : winners) {
             const std::uint64_t share = to == &all[i] ? 0 : expected_move(all[i], *to, totals);
-            if (share > 0) {
+            if (share > 0)
                 accumulator.add(all[i].from, to->to, share);
-            }
         }
     }
     Difference result = std::move(accumulator).finish();
@@ -225,14 +216,12 @@ Difference compare_mixed(const Ring& before, const Ring& after, std::size_t move
                                                                                     : 0);
     std::uint64_t stay = 0;
     for (std::uint32_t from = 0; from < old_shares.size(); ++from) {
-        if (new_ranks[from] != removed_rank) {
+        if (new_ranks[from] != removed_rank)
             stay += product(old_shares[from], new_shares[new_ranks[from]]);
-        }
         for (std::uint32_t to = 0; to < new_shares.size() && accumulator.listed(); ++to) {
             const std::uint64_t share = product(old_shares[from], new_shares[to]);
-            if (new_ranks[from] != to && share > 0) {
+            if (new_ranks[from] != to && share > 0)
                 accumulator.add(from, to, share);
-            }
         }
     }
     Difference result = std::move(accumulator).finish();
@@ -245,11 +234,9 @@ Difference compare_with_empty(const Ring& before, const Ring& after, std::size_t
     const bool was_empty = before.set().total_weight() == 0;
     const std::vector<std::uint64_t> shares = (was_empty ? after : before).shares();
     MoveAccumulator accumulator(move_limit);
-    for (std::uint32_t rank = 0; rank < shares.size(); ++rank) {
-        if (shares[rank] > 0) {
+    for (std::uint32_t rank = 0; rank < shares.size(); ++rank)
+        if (shares[rank] > 0)
             accumulator.add(was_empty ? no_rank : rank, was_empty ? rank : no_rank, shares[rank]);
-        }
-    }
     Difference result = std::move(accumulator).finish();
     result.moved = circle_size;
     return result;
@@ -261,9 +248,8 @@ Difference compare(const Ring& before, const Ring& after, std::size_t move_limit
     const bool had_points = before.points().size() > 0;
     const bool has_points = after.points().size() > 0;
     Difference result;
-    if (was_empty && is_empty) {
+    if (was_empty && is_empty)
         return result;
-    }
     if (was_empty || is_empty) {
         result = compare_with_empty(before, after, move_limit);
         result.exact = had_points || has_points;

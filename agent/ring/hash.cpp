@@ -4,9 +4,8 @@ namespace muster::ring {
 namespace {
 
 void append(std::uint64_t value, unsigned width, Bytes& out) {
-    for (unsigned i = 0; i < width; ++i) {
+    for (unsigned i = 0; i < width; ++i)
         out.push_back(static_cast<char>(value >> (8U * i)));
-    }
 }
 
 }  // namespace
@@ -31,9 +30,8 @@ void HashSeries::begin(BytesView first, BytesView second) {
 
 std::uint64_t HashSeries::operator()(std::uint32_t j) {
     char* const at = buffer_.data() + buffer_.size() - 4;
-    for (unsigned i = 0; i < 4; ++i) {
+    for (unsigned i = 0; i < 4; ++i)
         at[i] = static_cast<char>(j >> (8U * i));
-    }
     return xxh3_64(buffer_);
 }
 

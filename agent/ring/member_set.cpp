@@ -16,17 +16,14 @@ void normalize(std::vector<Member>& members) {
     std::erase_if(members, [](const Member& member) {
         return member.name.size() > max_text_size || member.zone.size() > max_text_size;
     });
-    if (!std::is_sorted(members.begin(), members.end(), by_name)) {
+    if (!std::is_sorted(members.begin(), members.end(), by_name))
         std::stable_sort(members.begin(), members.end(), by_name);
-    }
     std::size_t kept = 0;
     for (std::size_t i = 0; i < members.size(); ++i) {
-        if (i + 1 < members.size() && members[i + 1].name == members[i].name) {
+        if (i + 1 < members.size() && members[i + 1].name == members[i].name)
             continue;
-        }
-        if (kept != i) {
+        if (kept != i)
             members[kept] = std::move(members[i]);
-        }
         ++kept;
     }
     members.resize(kept);
@@ -54,14 +51,12 @@ const char* to_string(Algorithm algorithm) {
 }
 
 std::optional<std::uint32_t> parse_weight(BytesView text) {
-    if (text.empty() || text.size() > 3) {
+    if (text.empty() || text.size() > 3)
         return std::nullopt;
-    }
     std::uint32_t weight = 0;
     for (const char c : text) {
-        if (c < '0' || c > '9') {
+        if (c < '0' || c > '9')
             return std::nullopt;
-        }
         weight = weight * 10 + static_cast<std::uint32_t>(c - '0');
     }
     return weight <= max_weight ? std::optional(weight) : std::nullopt;
@@ -71,29 +66,25 @@ Member member_of(BytesView name, const cluster::Tags& tags, const MemberTags& ta
                  bool drained) {
     Member member;
     member.name = name;
-    if (const auto zone = tags.find(tag_names.zone); zone != tags.end()) {
+    if (const auto zone = tags.find(tag_names.zone); zone != tags.end())
         member.zone = zone->second;
-    }
     if (const auto weight_tag = tags.find(tag_names.weight); weight_tag != tags.end()) {
         const auto weight = parse_weight(weight_tag->second);
         member.weight = weight.value_or(1);
         member.bad_weight = !weight.has_value();
     }
-    if (drained) {
+    if (drained)
         member.weight = 0;
-    }
     return member;
 }
 
 MemberSet::MemberSet(Placement placement, std::vector<Member> members)
     : placement_(placement), members_(std::move(members)) {
-    if (placement_.algorithm == Algorithm::Rendezvous) {
+    if (placement_.algorithm == Algorithm::Rendezvous)
         placement_.vnodes = 0;
-    }
     normalize(members_);
-    for (const Member& member : members_) {
+    for (const Member& member : members_)
         total_weight_ += member.weight;
-    }
     fingerprint_ = fingerprint_of(placement_, members_);
 }
 
@@ -109,11 +100,9 @@ std::uint32_t MemberSet::find(BytesView name) const {
 std::size_t MemberSet::memory() const {
     const std::size_t inline_capacity = Bytes().capacity();  // small-string capacity
     std::size_t bytes = sizeof(MemberSet) + members_.capacity() * sizeof(Member);
-    for (const Member& member : members_) {
-        for (const Bytes* text : {&member.name, &member.zone}) {
+    for (const Member& member : members_)
+        for (const Bytes* text : {&member.name, &member.zone})
             bytes += text->capacity() > inline_capacity ? text->capacity() + 1 : 0;
-        }
-    }
     return bytes;
 }
 

@@ -16,9 +16,8 @@ OwnerSelector::OwnerSelector(const CandidatePool& pool, OwnerRequest request,
 }
 
 void OwnerSelector::offer(std::uint32_t rank) {
-    if (complete() || seen_[rank]) {
+    if (complete() || seen_[rank])
         return;
-    }
     seen_[rank] = true;
     if (zones_left_ == 0) {
         chosen_->push_back(rank);
@@ -32,11 +31,9 @@ void OwnerSelector::offer(std::uint32_t rank) {
     zone_taken_[zone] = true;
     chosen_->push_back(rank);
     if (--zones_left_ == 0) {
-        for (const std::uint32_t next : skipped_) {
-            if (!complete()) {
+        for (const std::uint32_t next : skipped_)
+            if (!complete())
                 chosen_->push_back(next);
-            }
-        }
     }
 }
 

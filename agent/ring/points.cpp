@@ -17,9 +17,8 @@ void append_points(BytesView name, std::uint32_t rank, std::uint32_t first, std:
                    Packed& out) {
     HashSeries hash;
     hash.begin(name);
-    for (std::uint32_t j = first; j < last; ++j) {
+    for (std::uint32_t j = first; j < last; ++j)
         out.push_back(position_of(hash(j)) << (64 - position_bits) | rank);
-    }
 }
 
 // The points that differ between two member sets. Removed points carry their old ranks and added
@@ -84,9 +83,8 @@ Points::Points(const MemberSet& set) {
     Packed unsorted;
     unsorted.reserve(count_points(set));
     std::uint32_t rank = 0;
-    for (const Member& member : set.members()) {
+    for (const Member& member : set.members())
         append_points(member.name, rank++, 0, set.placement().vnodes * member.weight, unsorted);
-    }
     bucket_sort(unsorted);
 }
 
@@ -94,17 +92,14 @@ Points::Points(const MemberSet& set) {
 // each bucket is short.
 void Points::bucket_sort(const Packed& unsorted) {
     resize_index(unsorted.size());
-    for (const std::uint64_t point : unsorted) {
+    for (const std::uint64_t point : unsorted)
         ++index_[bucket_of(point)];
-    }
     std::uint32_t start = 0;
-    for (std::uint32_t& first : index_) {
+    for (std::uint32_t& first : index_)
         start += std::exchange(first, start);
-    }
     points_.resize(unsorted.size());
-    for (const std::uint64_t point : unsorted) {
+    for (const std::uint64_t point : unsorted)
         points_[index_[bucket_of(point)]++] = point;
-    }
     // Each index entry now holds the start of the following bucket. Shift the entries back.
     start = 0;
     for (std::uint32_t& first : index_) {
@@ -116,14 +111,12 @@ void Points::bucket_sort(const Packed& unsorted) {
 
 Points Points::updated(const MemberSet& before, const MemberSet& after) const {
     MUSTER_ASSERT(after.members().size() <= max_members && count_points(after) <= max_points);
-    if (before.placement() != after.placement()) {
+    if (before.placement() != after.placement())
         return Points(after);
-    }
     const PointDelta delta = compare(before, after);
     // Merging visits every point, so with many changes a full rebuild is just as fast.
-    if (delta.removed.size() + delta.added.size() > points_.size() / 2) {
+    if (delta.removed.size() + delta.added.size() > points_.size() / 2)
         return Points(after);
-    }
     Points result;
     result.points_.resize(points_.size() - (delta.removed.size() - 1) + (delta.added.size() - 1));
     auto out = result.points_.begin();
@@ -137,9 +130,8 @@ Points Points::updated(const MemberSet& before, const MemberSet& after) const {
             continue;
         }
         const std::uint64_t renumbered = (point & ~rank_mask) | new_rank[point & rank_mask];
-        while (*added < renumbered) {
+        while (*added < renumbered)
             *out++ = *added++;
-        }
         *out++ = renumbered;
     }
     std::copy(added, delta.added.end() - 1, out);
@@ -157,14 +149,11 @@ void Points::resize_index(std::size_t points) {
 void Points::build_index() {
     resize_index(points_.size());
     std::size_t bucket = 0;
-    for (std::size_t i = 0; i < points_.size(); ++i) {
-        for (const std::size_t last = bucket_of(points_[i]); bucket <= last; ++bucket) {
+    for (std::size_t i = 0; i < points_.size(); ++i)
+        for (const std::size_t last = bucket_of(points_[i]); bucket <= last; ++bucket)
             index_[bucket] = static_cast<std::uint32_t>(i);
-        }
-    }
-    for (; bucket < index_.size(); ++bucket) {
+    for (; bucket < index_.size(); ++bucket)
         index_[bucket] = static_cast<std::uint32_t>(points_.size());
-    }
 }
 
 std::size_t Points::memory() const {

@@ -48,9 +48,8 @@ public:
     std::size_t first_at(std::uint64_t position) const {
         const std::uint64_t target = position << rank_bits;
         std::size_t i = index_[position >> index_shift_];
-        while (i < points_.size() && points_[i] < target) {
+        while (i < points_.size() && points_[i] < target)
             ++i;
-        }
         return i < points_.size() ? i : 0;
     }
 

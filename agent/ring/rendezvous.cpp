@@ -17,9 +17,8 @@ public:
     std::uint64_t operator()(const Member& member) {
         hash_.begin(key_, member.name);
         std::uint64_t score = 0;
-        for (std::uint32_t j = 0; j < member.weight; ++j) {
+        for (std::uint32_t j = 0; j < member.weight; ++j)
             score = std::max(score, hash_(j));
-        }
         return score;
     }
 
@@ -54,17 +53,15 @@ std::vector<std::uint32_t> rendezvous_order(const MemberSet& set, std::uint64_t 
     scored.reserve(set.members().size());
     std::uint32_t rank = 0;
     for (const Member& member : set.members()) {
-        if (member.weight > 0) {
+        if (member.weight > 0)
             scored.emplace_back(~score_of(member), rank);
-        }
         ++rank;
     }
     std::sort(scored.begin(), scored.end());
     std::vector<std::uint32_t> ranks;
     ranks.reserve(scored.size());
-    for (const auto& [score, scored_rank] : scored) {
+    for (const auto& [score, scored_rank] : scored)
         ranks.push_back(scored_rank);
-    }
     return ranks;
 }
 

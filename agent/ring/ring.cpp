@@ -45,29 +45,25 @@ Ring::Ring(SharedMembers set, Points points) : set_(std::move(set)), points_(std
 }
 
 Result<SharedRing> Ring::build(SharedMembers set) {
-    if (auto error = check_limits(*set)) {
+    if (auto error = check_limits(*set))
         return *std::move(error);
-    }
     Points points = has_points(*set) ? Points(*set) : Points();
     return SharedRing(new Ring(std::move(set), std::move(points)));
 }
 
 Result<SharedRing> Ring::build(SharedMembers set, const Ring& before) {
-    if (!has_points(*set) || !has_points(before.set())) {
+    if (!has_points(*set) || !has_points(before.set()))
         return build(std::move(set));
-    }
-    if (auto error = check_limits(*set)) {
+    if (auto error = check_limits(*set))
         return *std::move(error);
-    }
     Points points = before.points_.updated(before.set(), *set);
     return SharedRing(new Ring(std::move(set), std::move(points)));
 }
 
 std::uint32_t Ring::owner(BytesView key) const {
     const std::uint64_t hash = xxh3_64(key);
-    if (!has_points(*set_)) {
+    if (!has_points(*set_))
         return rendezvous_owner(*set_, hash);
-    }
     return points_.size() == 0 ? no_rank : points_.rank(points_.first_at(position_of(hash)));
 }
 
@@ -77,14 +73,12 @@ void Ring::owners(BytesView key, OwnerRequest request, std::vector<std::uint32_t
     OwnerSelector selector(pool, request, out);
     const std::uint64_t hash = xxh3_64(key);
     if (!has_points(*set_)) {
-        for (const std::uint32_t rank : rendezvous_order(*set_, hash)) {
+        for (const std::uint32_t rank : rendezvous_order(*set_, hash))
             selector.offer(rank);
-        }
         return;
     }
-    if (selector.complete()) {
+    if (selector.complete())
         return;
-    }
     for (std::size_t i = points_.first_at(position_of(hash)); !selector.complete();) {
         selector.offer(points_.rank(i));
         i = i + 1 == points_.size() ? 0 : i + 1;
@@ -94,9 +88,8 @@ void Ring::owners(BytesView key, OwnerRequest request, std::vector<std::uint32_t
 std::vector<std::uint64_t> Ring::shares() const {
     std::vector<std::uint64_t> shares(set_->members().size());
     if (!has_points(*set_)) {
-        for (std::size_t rank = 0; rank < shares.size() && set_->total_weight() > 0; ++rank) {
+        for (std::size_t rank = 0; rank < shares.size() && set_->total_weight() > 0; ++rank)
             shares[rank] = circle_size * set_->members()[rank].weight / set_->total_weight();
-        }
         return shares;
     }
     // A point owns the positions after the previous point, up to and including its own. The first
@@ -106,9 +99,8 @@ std::vector<std::uint64_t> Ring::shares() const {
         shares[points_.rank(i)] += points_.position(i) + 1 - next;
         next = points_.position(i) + 1;
     }
-    if (points_.size() > 0) {
+    if (points_.size() > 0)
         shares[points_.rank(0)] += circle_size - next;
-    }
     return shares;
 }
 

@@ -14,9 +14,8 @@ using ParseError = std::optional<std::string>;
 ParseError parse_number(const std::string& text, std::uint32_t max, std::uint32_t& out) {
     std::uint32_t number = 0;
     const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (error != std::errc{} || end != text.data() + text.size() || number < 1 || number > max) {
+    if (error != std::errc{} || end != text.data() + text.size() || number < 1 || number > max)
         return "'" + text + "' is not valid (use an integer from 1 to " + std::to_string(max) + ")";
-    }
     out = number;
     return std::nullopt;
 }
@@ -36,9 +35,8 @@ ParseError parse_name(const std::string& text, Bytes& out) {
 }
 
 ParseError parse_tag(const std::string& text, Bytes& out) {
-    if (text.empty()) {
+    if (text.empty())
         return "a tag needs a name";
-    }
     out = text;
     return std::nullopt;
 }
@@ -46,20 +44,17 @@ ParseError parse_tag(const std::string& text, Bytes& out) {
 ParseError parse_filter(const std::vector<std::pair<std::string, std::string>>& filter,
                         cluster::Tags& out) {
     for (const auto& [tag, value] : filter) {
-        if (tag.empty()) {
+        if (tag.empty())
             return "a tag needs a name";
-        }
-        if (!out.emplace(tag, value).second) {
+        if (!out.emplace(tag, value).second)
             return "the tag '" + tag + "' appears twice";
-        }
     }
     return std::nullopt;
 }
 
 ParseError parse_service(const std::string& text, Bytes& out) {
-    if (const std::optional<Error> error = cluster::validate_service_name(text)) {
+    if (const std::optional<Error> error = cluster::validate_service_name(text))
         return error->text;
-    }
     out = text;
     return std::nullopt;
 }
@@ -75,16 +70,14 @@ ParseError parse_algorithm(const std::string& text, Placement& out) {
 }
 
 ParseError parse_vnodes(const std::string& text, Placement& out) {
-    if (out.algorithm == Algorithm::Rendezvous) {
+    if (out.algorithm == Algorithm::Rendezvous)
         return "rendezvous has no virtual nodes: remove this key, or use algorithm = \"vnodes\"";
-    }
     return parse_number(text, max_vnodes, out.vnodes);
 }
 
 ParseError parse_settle(Duration settle, Duration& out) {
-    if (settle < Duration::zero() || settle > max_settle) {
+    if (settle < Duration::zero() || settle > max_settle)
         return "must be from 0s to 1m";
-    }
     out = settle;
     return std::nullopt;
 }
@@ -110,9 +103,8 @@ public:
 }  // namespace
 
 bool RingSettings::matches_filter(const cluster::Tags& member) const {
-    if (!service.empty() && !cluster::offers_service(member, service)) {
+    if (!service.empty() && !cluster::offers_service(member, service))
         return false;
-    }
     return std::all_of(filter.begin(), filter.end(), [&member](const auto& required) {
         const auto found = member.find(required.first);
         return found == member.end() ? required.second.empty() : found->second == required.second;
@@ -120,9 +112,8 @@ bool RingSettings::matches_filter(const cluster::Tags& member) const {
 }
 
 Result<RingSettings> settings_of(const RawRingSettings& text, std::string_view* invalid_key) {
-    if (!text.name) {
+    if (!text.name)
         return Error{"a [[ring]] needs a name"};
-    }
     RingSettings settings;
     FieldParser parse;
     parse("name", text.name, [&](const auto& value) { return parse_name(value, settings.name); });
@@ -147,14 +138,12 @@ Result<RingSettings> settings_of(const RawRingSettings& text, std::string_view* 
         parse.failed_key = "weight_tag";
     }
     if (parse.error) {
-        if (invalid_key != nullptr) {
+        if (invalid_key != nullptr)
             *invalid_key = parse.failed_key;
-        }
         return Error{"ring '" + *text.name + "': " + *parse.error};
     }
-    if (settings.placement.algorithm == Algorithm::Rendezvous) {
+    if (settings.placement.algorithm == Algorithm::Rendezvous)
         settings.placement.vnodes = 0;
-    }
     return settings;
 }
 

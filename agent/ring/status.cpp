@@ -22,9 +22,8 @@ constexpr std::size_t response_overhead = 48;
 
 // Appends `entry` and increments `count` if `out` stays within `limit` bytes.
 bool append_if_fits(const Bytes& entry, std::size_t limit, Bytes& out, std::size_t& count) {
-    if (out.size() + entry.size() > limit) {
+    if (out.size() + entry.size() > limit)
         return false;
-    }
     out += entry;
     ++count;
     return true;
@@ -40,21 +39,18 @@ Bytes ring_entry(const Bytes& name, const RingState& state) {
         cluster::write_field("InMs", static_cast<std::uint64_t>(wait.count()), entry);
     }
     cluster::write_field("InUse", state.in_use, entry);
-    if (state.pending) {
+    if (state.pending)
         cluster::write_field("Pending", *state.pending, entry);
-    }
     return entry;
 }
 
 bool read_state(MsgpackReader& reader, RecordError& fault, RingState& state) {
     std::uint64_t wait = 0;
     const bool read = cluster::read_record(reader, [&](BytesView key) {
-        if (key == "InMs") {
+        if (key == "InMs")
             return in_field(fault, "Rings.InMs", reader.read_uint(wait, 0xFFFFFFFF));
-        }
-        if (key == "InUse") {
+        if (key == "InUse")
             return in_field(fault, "Rings.InUse", reader.read_uint(state.in_use, any_u64));
-        }
         if (key == "Pending") {
             std::uint64_t pending = 0;
             const bool ok = reader.read_uint(pending, any_u64);
@@ -69,16 +65,14 @@ bool read_state(MsgpackReader& reader, RecordError& fault, RingState& state) {
 
 bool read_rings(MsgpackReader& reader, RecordError& fault, StatusResponse& response) {
     std::size_t count = 0;
-    if (!reader.read_map(count) || !cluster::within(fault, "Rings", count, max_rings)) {
+    if (!reader.read_map(count) || !cluster::within(fault, "Rings", count, max_rings))
         return false;
-    }
     response.rings.clear();
     for (std::size_t i = 0; i < count; ++i) {
         BytesView name;
         RingState state;
-        if (!reader.read_string(name) || !read_state(reader, fault, state)) {
+        if (!reader.read_string(name) || !read_state(reader, fault, state))
             return false;
-        }
         response.rings.insert_or_assign(Bytes(name), state);
     }
     return true;
@@ -86,15 +80,13 @@ bool read_rings(MsgpackReader& reader, RecordError& fault, StatusResponse& respo
 
 bool read_names(MsgpackReader& reader, RecordError& fault, std::vector<Bytes>& names) {
     std::size_t count = 0;
-    if (!reader.read_array(count) || !cluster::within(fault, "Held", count, max_held_names)) {
+    if (!reader.read_array(count) || !cluster::within(fault, "Held", count, max_held_names))
         return false;
-    }
     names.clear();
     for (std::size_t i = 0; i < count; ++i) {
         BytesView name;
-        if (!reader.read_string(name)) {
+        if (!reader.read_string(name))
             return false;
-        }
         names.emplace_back(name);
     }
     return true;
@@ -106,9 +98,8 @@ StatusResponse make_status_response(TimePoint now, const Rings& rings, BytesView
                                     std::vector<Bytes> held) {
     StatusResponse response;
     for (const Tracker& tracker : rings.all()) {
-        if (!payload.empty() && payload != tracker.settings().name) {
+        if (!payload.empty() && payload != tracker.settings().name)
             continue;
-        }
         RingState state;
         state.in_use = tracker.in_use()->fingerprint();
         if (const SharedMembers pending = tracker.pending()) {
@@ -130,9 +121,8 @@ Bytes encode_status(const StatusResponse& response, std::size_t limit) {
     const std::size_t space = limit > response_overhead ? limit - response_overhead : 0;
     Bytes rings;
     std::size_t ring_count = 0;
-    for (const auto& [name, state] : response.rings) {
+    for (const auto& [name, state] : response.rings)
         append_if_fits(ring_entry(name, state), space, rings, ring_count);
-    }
     Bytes held;
     std::size_t held_count = 0;
     for (const Bytes& name : response.held) {
@@ -158,23 +148,20 @@ Result<StatusResponse> decode_status(BytesView payload) {
     StatusResponse response;
     RecordError fault;
     const bool read = cluster::read_record(reader, [&](BytesView key) {
-        if (key == "Held") {
+        if (key == "Held")
             return in_field(fault, "Held", read_names(reader, fault, response.held));
-        }
         if (key == "HeldMore") {
             std::uint64_t more = 0;
             const bool ok = reader.read_uint(more, any_u64);
             response.held_more = more;
             return in_field(fault, "HeldMore", ok);
         }
-        if (key == "Rings") {
+        if (key == "Rings")
             return in_field(fault, "Rings", read_rings(reader, fault, response));
-        }
         return reader.skip();
     });
-    if (!read) {
+    if (!read)
         return cluster::message_error("ring status", fault, reader);
-    }
     return response;
 }
 
@@ -184,13 +171,11 @@ AgreementCount::AgreementCount(Bytes ring, std::set<Bytes, std::less<>> expected
     : ring_(std::move(ring)), waiting_(std::move(expected)) {}
 
 void AgreementCount::add_response(BytesView from, BytesView payload) {
-    if (responses_.find(from) != responses_.end()) {
+    if (responses_.find(from) != responses_.end())
         return;
-    }
     responses_.emplace(Bytes(from), decode_status(payload));
-    if (const auto position = waiting_.find(from); position != waiting_.end()) {
+    if (const auto position = waiting_.find(from); position != waiting_.end())
         waiting_.erase(position);
-    }
 }
 
 Agreement AgreementCount::finish(std::uint64_t local_fingerprint) const {

@@ -30,12 +30,10 @@ void Tracker::update_member(TimePoint now, BytesView name, Eligibility eligibili
         held_.insert_or_assign(Bytes(name), member);
         return set_eligible(now, name, uses_held_ ? std::optional(member) : std::nullopt);
     }
-    if (const auto held = held_.find(name); held != held_.end()) {
+    if (const auto held = held_.find(name); held != held_.end())
         held_.erase(held);
-    }
-    if (eligibility == Eligibility::Eligible && settings_.matches_filter(tags)) {
+    if (eligibility == Eligibility::Eligible && settings_.matches_filter(tags))
         return set_eligible(now, name, member_of(name, tags, settings_.tags, drained));
-    }
     set_eligible(now, name, std::nullopt);
     // This also covers a member that failed earlier and is still in use.
     if (eligibility == Eligibility::Left && in_use_->find(name) != no_rank) {
@@ -48,14 +46,12 @@ void Tracker::set_eligible(TimePoint now, BytesView name, std::optional<Member> 
     const auto equals = [&member](const Member* other) {
         return other == nullptr ? !member : member == *other;
     };
-    if (equals(find_eligible(name))) {
+    if (equals(find_eligible(name)))
         return;
-    }
-    if (equals(find_in_use(name))) {
+    if (equals(find_in_use(name)))
         differences_.erase(Bytes(name));
-    } else {
+    else
         differences_.insert_or_assign(Bytes(name), std::move(member));
-    }
     record_change(now);
 }
 
@@ -64,9 +60,8 @@ void Tracker::on_join_finished() {
 }
 
 void Tracker::record_change(TimePoint now) {
-    if (first_change_ == never) {
+    if (first_change_ == never)
         first_change_ = now;
-    }
     last_change_ = now;
 }
 
@@ -91,11 +86,9 @@ bool Tracker::has_unheld_owner() const {
 // Decides whether the held-out members are needed, and whether the eligible set can wait.
 void Tracker::protect_last_owners(TimePoint now) {
     const bool needs_held = !held_.empty() && !has_unheld_owner();
-    if (needs_held != std::exchange(uses_held_, needs_held)) {
-        for (const auto& [name, member] : held_) {
+    if (needs_held != std::exchange(uses_held_, needs_held))
+        for (const auto& [name, member] : held_)
             set_eligible(now, name, needs_held ? std::optional(member) : std::nullopt);
-        }
-    }
     const std::vector<Member>& used = in_use_->members();
     lacks_owner_ = std::none_of(used.begin(), used.end(),
                                 [this](const Member& each) { return keeps_owning(each); }) &&
@@ -106,15 +99,12 @@ void Tracker::protect_last_owners(TimePoint now) {
 // ---- Timing ----
 
 TimePoint Tracker::settled_at() const {
-    if (first_change_ == never) {
+    if (first_change_ == never)
         return never;
-    }
-    if (apply_immediately_) {
+    if (apply_immediately_)
         return last_change_;
-    }
-    if (last_change_ < startup_end_ || lacks_owner_) {
+    if (last_change_ < startup_end_ || lacks_owner_)
         return std::max(last_change_, since_ + min_change_interval);
-    }
     return std::min(last_change_ + settings_.settle,
                     first_change_ + max_settle_factor * settings_.settle);
 }
@@ -124,9 +114,8 @@ TimePoint Tracker::next_deadline() const {
 }
 
 void Tracker::tick(TimePoint now, std::vector<Change>& ring_changes) {
-    if (std::exchange(has_updates_, false)) {
+    if (std::exchange(has_updates_, false))
         protect_last_owners(now);
-    }
     if (settled_at() <= now) {
         lacks_owner_ = false;
         apply(now, eligible_now(), ring_changes);
@@ -144,9 +133,8 @@ void Tracker::tick(TimePoint now, std::vector<Change>& ring_changes) {
 // keep waiting.
 void Tracker::drop_left(TimePoint now, std::vector<Change>& ring_changes) {
     std::erase_if(left_, [this](const Bytes& name) { return find_eligible(name) != nullptr; });
-    if (left_.empty()) {
+    if (left_.empty())
         return;
-    }
     std::set<Bytes, std::less<>> applied = std::exchange(left_, {});
     std::vector<Member> members;
     for (const auto& [name, member] : differences_) {
@@ -156,25 +144,20 @@ void Tracker::drop_left(TimePoint now, std::vector<Change>& ring_changes) {
             applied.insert(name);
         }
     }
-    for (const Member& used : in_use_->members()) {
-        if (!applied.contains(used.name)) {
+    for (const Member& used : in_use_->members())
+        if (!applied.contains(used.name))
             members.push_back(used);
-        }
-    }
-    for (const Bytes& name : applied) {
+    for (const Bytes& name : applied)
         differences_.erase(name);
-    }
     apply(now, std::make_shared<const MemberSet>(in_use_->placement(), std::move(members)),
           ring_changes);
-    if (differences_.empty()) {
+    if (differences_.empty())
         first_change_ = last_change_ = never;
-    }
 }
 
 void Tracker::apply(TimePoint now, SharedMembers after, std::vector<Change>& ring_changes) {
-    if (*after == *in_use_) {
+    if (*after == *in_use_)
         return;
-    }
     ring_changes.push_back({settings_.name, in_use_, after});
     in_use_ = std::move(after);
     since_ = now;
@@ -190,22 +173,19 @@ const Member* Tracker::find_in_use(BytesView name) const {
 
 const Member* Tracker::find_eligible(BytesView name) const {
     const auto found = differences_.find(name);
-    if (found == differences_.end()) {
+    if (found == differences_.end())
         return find_in_use(name);
-    }
     const std::optional<Member>& member = found->second;
     return member ? &*member : nullptr;
 }
 
 std::size_t Tracker::eligible() const {
     std::size_t count = in_use_->members().size();
-    for (const auto& [name, member] : differences_) {
-        if (!member) {
+    for (const auto& [name, member] : differences_)
+        if (!member)
             --count;
-        } else if (find_in_use(name) == nullptr) {
+        else if (find_in_use(name) == nullptr)
             ++count;
-        }
-    }
     return count;
 }
 
@@ -216,14 +196,11 @@ SharedMembers Tracker::eligible_now() const {
     auto used = in_use_->members().begin();
     const auto end = in_use_->members().end();
     for (const auto& [name, member] : differences_) {
-        for (; used != end && used->name <= name; ++used) {
-            if (used->name != name) {
+        for (; used != end && used->name <= name; ++used)
+            if (used->name != name)
                 members.push_back(*used);
-            }
-        }
-        if (member) {
+        if (member)
             members.push_back(*member);
-        }
     }
     members.insert(members.end(), used, end);
     return std::make_shared<const MemberSet>(settings_.placement, std::move(members));

@@ -107,10 +107,9 @@ void Discovery::on_seed_resolved(std::size_t position, net::Resolved seed, bool 
         notices_.write({Notice::Level::Warning, "seed " + seed.seed + ": " + seed.error});
     resolved_seeds_[position] = std::move(seed);
     unresolved_seeds_.clear();
-    for (const net::Resolved& each : resolved_seeds_) {
+    for (const net::Resolved& each : resolved_seeds_)
         if (!each.error.empty())
             unresolved_seeds_.push_back(each.seed + ": " + each.error);
-    }
     join_due_ = join_due_ || has_addresses;
     if (resolving_.empty() && join_due_) {
         join_seeds();
@@ -186,20 +185,19 @@ std::vector<std::string> Discovery::silent_seeds(bool alone) const {
     };
     // If a name has several addresses, one that responds is enough.
     std::vector<Endpoint> ignored;
-    for (const net::Resolved& seed : resolved_seeds_) {
+    for (const net::Resolved& seed : resolved_seeds_)
         if (std::any_of(seed.endpoints.begin(), seed.endpoints.end(), responds))
             ignored.insert(ignored.end(), seed.endpoints.begin(), seed.endpoints.end());
-    }
-    if (!alone && !failures.empty()) {
+    if (!alone && !failures.empty())
         for (const MemberView& member : driver_.members())
             ignored.push_back(member.endpoint);
-    }
     std::vector<std::string> silent;
     for (const RequestDone::Failure& seed : failures) {
         if (std::none_of(ignored.begin(), ignored.end(), [&](const Endpoint& endpoint) {
                 return endpoint.plain() == seed.peer.plain();
-            }))
+            })) {
             silent.push_back(seed.peer.to_string() + ": " + seed.error);
+        }
     }
     return silent;
 }

@@ -38,8 +38,9 @@ void HealthMonitor::check_reachability(TimePoint now) {
     next_reachability_check_ = now + min_reachability_interval;
     checked_index_ = driver_.node().index();
     if (const std::optional<events::Reachability> crossing =
-            partition_.check(now, driver_.reachability()))
+            partition_.check(now, driver_.reachability())) {
         recorder_.record(*crossing);
+    }
 }
 
 void HealthMonitor::sample(TimePoint now) {

@@ -18,8 +18,9 @@ void HeapTrimmer::on_output(TimePoint now, const swim::Output& output) {
         return stream.bytes.size() >= large_state_size;
     };
     if (std::any_of(output.opens.begin(), output.opens.end(), is_large) ||
-        std::any_of(output.replies.begin(), output.replies.end(), is_large))
+        std::any_of(output.replies.begin(), output.replies.end(), is_large)) {
         trim_at_ = std::min(trim_at_, now + trim_delay);
+    }
 }
 
 void HeapTrimmer::tick(TimePoint now) {

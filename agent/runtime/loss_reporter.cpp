@@ -38,10 +38,11 @@ void LossReporter::open(const std::string& directory, store::Snapshotter& snapsh
 void LossReporter::note_keys(bool has_keys, const std::string& recreated_file) {
     if (directory_.empty())
         return;
-    if (!recreated_file.empty())
+    if (!recreated_file.empty()) {
         report(recreated_file +
                " was missing and was created from the systemd credential, which lacks any keys "
                "that were installed later (see `muster keys list`)");
+    }
     if (const auto error = store::set_marker(directory_ + store::encrypted_marker, has_keys))
         log_.warn(error->text + "; the next start cannot tell whether this run had keys");
 }
@@ -68,10 +69,9 @@ void LossReporter::record(const std::string& text, bool affects_hooks) {
 void LossReporter::resync_hooks() {
     if (!is_started_ || !std::exchange(needs_resync_, false))
         return;
-    for (const hooks::Spec& spec : hooks_.specs()) {
+    for (const hooks::Spec& spec : hooks_.specs())
         if (follows_members(spec))
             journal_.resync_after_loss(spec.name);
-    }
 }
 
 }  // namespace muster

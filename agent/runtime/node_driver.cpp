@@ -165,10 +165,9 @@ Result<cluster::LamportTime> NodeDriver::apply_broadcast(RequestId request,
     if (!effects)
         return effects.error();
     cluster::LamportTime ltime = 0;
-    for (const RequestDone& done : effects->done) {
+    for (const RequestDone& done : effects->done)
         if (done.request == request)
             ltime = done.ltime;
-    }
     apply(*std::move(effects));
     return ltime;
 }

@@ -24,8 +24,9 @@ cluster::Tags journaled_tags(BytesView name, const journal::Journal& journal, os
     const auto last = journal.last_entry(name);
     const TimePoint now = clock.now();
     if (!last || !services::is_same_boot({Duration(last->wall_ns), Duration(last->clock_ns)},
-                                         {Duration(clock.wall(now)), now.time_since_epoch()}))
+                                         {Duration(clock.wall(now)), now.time_since_epoch()})) {
         return {};
+    }
     return cluster::decode_tags(last->member.tags);
 }
 

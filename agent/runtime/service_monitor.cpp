@@ -184,9 +184,10 @@ void ServiceMonitor::review_damping() {
     reviewed_index_ = node.index();
     reviewed_at_ = loop_.now();
     // Before the join, every service seems to have no other instance.
-    if (node.has_joined())
+    if (node.has_joined()) {
         instances_.release_last(reviewed_at_,
                                 [this](BytesView service) { return can_spare(service); });
+    }
 }
 
 void ServiceMonitor::publish() {
@@ -206,9 +207,10 @@ void ServiceMonitor::log_changes() {
     };
     std::erase_if(logged_, [&](const auto& each) {
         const bool is_gone = !instances_.all().contains(each.first);
-        if (is_gone)
+        if (is_gone) {
             log_(Notice::Level::Info, label(each.first) + " is no longer offered",
                  each.first.to_string());
+        }
         return is_gone;
     });
     for (const auto& [name, entry] : instances_.all()) {
@@ -218,13 +220,14 @@ void ServiceMonitor::log_changes() {
         const auto [last, is_first] = logged_.emplace(name, check.passing());
         if (!is_first && std::exchange(last->second, check.passing()) == check.passing())
             continue;
-        if (check.passing())
+        if (check.passing()) {
             log_(Notice::Level::Info, label(name) + " passes its check", name.to_string());
-        else
+        } else {
             log_(Notice::Level::Warning,
                  label(name) + " fails its check" + (check.output().empty() ? "" : ": ") +
                      check.output(),
                  name.to_string());
+        }
     }
 }
 

@@ -41,10 +41,11 @@ std::optional<Error> check_room(const cluster::Tags& tags, const std::vector<Ser
                                 BytesView muster_tag) {
     cluster::Tags all = reserved_tags(instances);
     for (const auto& [key, value] : tags) {
-        if (!all.emplace(key, value).second)
+        if (!all.emplace(key, value).second) {
             return Error{"the tag '" + key +
                          "' cannot be set by hand, because musterd uses it for a service of this "
                          "agent"};
+        }
     }
     const Result<Bytes> longest = cluster::encode_local_meta(all, muster_tag, /*drained=*/false);
     if (longest)

@@ -9,21 +9,20 @@ namespace {
 
 void use_reserves_if_needed(std::span<Instance> service) {
     if (std::any_of(service.begin(), service.end(),
-                    [](const Instance& each) { return each.healthy(); }))
+                    [](const Instance& each) { return each.healthy(); })) {
         return;
-    for (Instance& instance : service) {
+    }
+    for (Instance& instance : service)
         if (instance.is_reserve)
             instance.health = Health::Healthy;
-    }
 }
 
 }  // namespace
 
 Catalog::Catalog(std::span<const Host> hosts) {
-    for (const Host& host : hosts) {
+    for (const Host& host : hosts)
         for (Instance& instance : instances_of(host))
             instances_.push_back(std::move(instance));
-    }
     std::sort(instances_.begin(), instances_.end(), [](const Instance& a, const Instance& b) {
         return std::tie(a.name.service, a.member, a.name.id) <
                std::tie(b.name.service, b.member, b.name.id);

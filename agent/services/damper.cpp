@@ -37,10 +37,9 @@ void Damper::release(TimePoint now, const InstanceName& name) {
 }
 
 void Damper::expire(TimePoint now) {
-    for (const auto& [name, each] : series_) {
+    for (const auto& [name, each] : series_)
         if (now >= each.release_time())
             release(now, name);
-    }
 }
 
 TimePoint Damper::next_deadline() const {

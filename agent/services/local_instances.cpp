@@ -30,16 +30,19 @@ std::optional<Error> attach_error(const LocalInstances::Entry& entry, std::uint1
     const Spec& spec = entry.check.spec();
     if (spec.check != CheckKind::Attached)
         return wrong_check_error(spec, CheckKind::Attached);
-    if (entry.ticket != 0)
+    if (entry.ticket != 0) {
         return Error{"another process is attached to " + label_of(spec.name) +
                          " (for a second instance on this host, use NAME.ID)",
                      ErrorCode::AlreadyAttached};
-    if (port != 0 && port != spec.port)
+    }
+    if (port != 0 && port != spec.port) {
         return Error{label_of(spec.name) + " is declared with port " + std::to_string(spec.port) +
                      ", not " + std::to_string(port)};
-    if (weight && *weight != spec.weight)
+    }
+    if (weight && *weight != spec.weight) {
         return Error{label_of(spec.name) + " is declared with weight " +
                      std::to_string(spec.weight) + ", not " + std::to_string(*weight)};
+    }
     return std::nullopt;
 }
 
@@ -63,12 +66,11 @@ std::vector<std::string> LocalInstances::configure(TimePoint now, const std::vec
         old.mapped().declared = true;
         entries_.insert(std::move(old));
     }
-    for (auto& [name, entry] : before) {
+    for (auto& [name, entry] : before)
         if (entry.declared)
             changes.push_back(label_of(name) + " removed");
         else
             entries_.emplace(name, std::move(entry));
-    }
     return changes;
 }
 
@@ -173,9 +175,10 @@ bool LocalInstances::is_attached(Ticket ticket) const {
 std::optional<Error> LocalInstances::report(TimePoint now, const InstanceName& name,
                                             CheckResult result) {
     const auto found = entries_.find(name);
-    if (found == entries_.end())
+    if (found == entries_.end()) {
         return Error{label_of(name) +
                      " is not declared on this agent (see `muster services --local`)"};
+    }
     Check& check = found->second.check;
     if (check.spec().check != CheckKind::Ttl)
         return wrong_check_error(check.spec(), CheckKind::Ttl);
@@ -239,8 +242,9 @@ void LocalInstances::release_last(TimePoint now,
     };
     for (const auto& [name, entry] : entries_) {
         if (is_withheld(entry.check) && !is_offered_here(name.service) &&
-            !is_offered_elsewhere(name.service))
+            !is_offered_elsewhere(name.service)) {
             damper_.release(now, name);
+        }
     }
 }
 

@@ -10,10 +10,9 @@ std::vector<SavedInstance> instances_from_tags(const cluster::Tags& announced,
     std::vector<SavedInstance> instances;
     if (!counter_from_tags(announced))
         return instances;  // the agent checked nothing
-    for (ServiceTag& tag : cluster::service_tags(announced)) {
+    for (ServiceTag& tag : cluster::service_tags(announced))
         if (!by_hand.contains(tag.name.tag_name()))
             instances.push_back({.tag = std::move(tag)});
-    }
     return instances;
 }
 
@@ -29,8 +28,9 @@ std::optional<std::uint8_t> counter_from_tags(const cluster::Tags& announced) {
 
 bool is_same_boot(const ClockReading& earlier, const ClockReading& later) {
     if (earlier.since_boot < Duration::zero() || earlier.since_boot > later.since_boot ||
-        earlier.wall < later.wall - later.since_boot || earlier.wall > later.wall)
+        earlier.wall < later.wall - later.since_boot || earlier.wall > later.wall) {
         return false;
+    }
     // NTP corrects the wall clock's rate by up to 500 ppm.
     const Duration elapsed = later.since_boot - earlier.since_boot;
     return std::chrono::abs(later.wall - earlier.wall - elapsed) <=

@@ -34,12 +34,10 @@ public:
     // Returns the earliest world time at which the clock reads at least `local`. If the clock had
     // reached `local` by the last set_drift() or leap(), returns the time of that call.
     TimePoint world(TimePoint local) const {
-        if (local == never) {
+        if (local == never)
             return never;
-        }
-        if (local <= local_) {
+        if (local <= local_)
             return world_;
-        }
         return world_ + Duration(-floor_scaled(-(local - local_).count(), billion, rate()));
     }
 

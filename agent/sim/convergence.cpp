@@ -15,12 +15,10 @@ std::string view_error(const Host& observer, const Host& subject) {
         const bool gone = status != cluster::Status::Alive && status != cluster::Status::Leaving;
         return gone ? "" : std::string(cluster::to_string(status)) + ", which does not run";
     }
-    if (status != cluster::Status::Alive) {
+    if (status != cluster::Status::Alive)
         return std::string(cluster::to_string(status)) + ", which runs";
-    }
-    if (view->suspect) {
+    if (view->suspect)
         return "suspect, which runs";
-    }
     if (view->incarnation != subject.node->incarnation()) {
         return "at incarnation " + std::to_string(view->incarnation) + ", which is at " +
                std::to_string(subject.node->incarnation());
@@ -30,18 +28,16 @@ std::string view_error(const Host& observer, const Host& subject) {
                subject.node->advertise().to_string();
     }
     cluster::Tags tags = cluster::decode_tags(view->tags);
-    if (!cluster::has_muster_tag(tags) || cluster::is_drained(tags) != subject.node->draining()) {
+    if (!cluster::has_muster_tag(tags) || cluster::is_drained(tags) != subject.node->draining())
         return "with a mark that it does not have";
-    }
     tags.erase(Bytes(cluster::muster_tag_name));
     cluster::Tags expected = subject.node->tags();
     expected.merge(subject.node->announcer().tags());
     // The counter is left out when it does not fit, and the incarnations already match.
     tags.erase(Bytes(cluster::service_counter_tag_name));
     expected.erase(Bytes(cluster::service_counter_tag_name));
-    if (tags != expected) {
+    if (tags != expected)
         return "with tags that it does not have";
-    }
     return {};
 }
 
@@ -59,18 +55,15 @@ const std::string& Convergence::divergence(const std::deque<Host>& hosts, std::u
 std::string Convergence::find_divergence(const std::deque<Host>& hosts) {
     const std::size_t pairs = hosts.size() * hosts.size();
     for (std::size_t checked = 0; checked < pairs; ++checked, ++next_pair_) {
-        if (next_pair_ >= pairs) {
+        if (next_pair_ >= pairs)
             next_pair_ = 0;
-        }
         const Host& observer = hosts[next_pair_ / hosts.size()];
-        if (observer.process != ProcessState::Running) {
+        if (observer.process != ProcessState::Running)
             continue;
-        }
         const Host& subject = hosts[next_pair_ % hosts.size()];
         const std::string error = view_error(observer, subject);
-        if (!error.empty()) {
+        if (!error.empty())
             return observer.config.swim.name + " reports " + subject.config.swim.name + " " + error;
-        }
     }
     return {};
 }

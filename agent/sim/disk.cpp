@@ -18,9 +18,8 @@ Disk::Due Disk::set_health(TimePoint now, const DiskHealth& health, Random& rand
 }
 
 Disk::Due Disk::start_next(TimePoint now, Random& random) {
-    if (writing_ || queue_.empty() || health_.stuck) {
+    if (writing_ || queue_.empty() || health_.stuck)
         return std::nullopt;
-    }
     writing_ = true;
     return now + health_.delay_min +
            random.below((health_.delay_mean - health_.delay_min) * 2 + Duration(1));
@@ -28,18 +27,16 @@ Disk::Due Disk::start_next(TimePoint now, Random& random) {
 
 std::optional<Disk::Completion> Disk::advance(TimePoint now, Random& random) {
     writing_ = false;
-    if (health_.stuck || queue_.empty()) {
+    if (health_.stuck || queue_.empty())
         return std::nullopt;
-    }
     DiskWrite record = std::move(queue_.front());
     queue_.pop_front();
     Completion completion{.ticket = record.ticket, .stored = false, .next = std::nullopt};
     if (write_succeeds(record, random)) {
         completion.stored = true;
         put(std::move(record));
-        if (!health_.lies) {
+        if (!health_.lies)
             flush();  // writes are ordered, so all earlier ones are durable too
-        }
     }
     completion.next = start_next(now, random);
     return completion;
@@ -50,11 +47,10 @@ void Disk::crash(Random& random) {
     for (std::uint64_t lost = random.below(unsynced_.size() + 1); lost > 0; --lost) {
         UndoRecord undo = std::move(unsynced_.back());
         unsynced_.pop_back();
-        if (undo.value) {
+        if (undo.value)
             records_[undo.key] = std::move(*undo.value);
-        } else {
+        else
             records_.erase(undo.key);
-        }
         queue_.clear();  // a write cannot survive the loss of an earlier one
     }
     abandon(random);
@@ -64,15 +60,13 @@ void Disk::crash(Random& random) {
 void Disk::abandon(Random& random) {
     writing_ = false;
     for (std::uint64_t kept = random.below(queue_.size() + 1); kept > 0; --kept) {
-        if (fits(queue_.front())) {
+        if (fits(queue_.front()))
             put(std::move(queue_.front()));
-        }
         queue_.pop_front();
     }
     queue_.clear();
-    if (!health_.lies) {
+    if (!health_.lies)
         flush();
-    }
 }
 
 bool Disk::accepts_write(Random& random) const {
@@ -85,9 +79,8 @@ bool Disk::write_succeeds(const DiskWrite& record, Random& random) const {
 
 bool Disk::fits(const DiskWrite& record) const {
     std::size_t used = record.key.size() + record.value.size();
-    for (const auto& [key, value] : records_) {
+    for (const auto& [key, value] : records_)
         used += key == record.key ? 0 : key.size() + value.size();
-    }
     return used <= health_.capacity;
 }
 

@@ -28,19 +28,16 @@ void EventChecker::restore(std::span<const MemberView> members) {
 void EventChecker::observe(TimePoint now, std::span<const MemberEvent> events,
                            std::uint64_t index) {
     const bool went_back = index < index_;
-    if (went_back) {
+    if (went_back)
         add_violation({}, "its index went back");
-    }
     for (const MemberEvent& event : events) {
-        if (event.index <= index_) {
+        if (event.index <= index_)
             add_violation(event.name, "an event's index does not rise");
-        }
         index_ = event.index;
         observe(now, event);
     }
-    if (!went_back && index_ > index) {
+    if (!went_back && index_ > index)
         add_violation({}, "an event's index is beyond the view's");
-    }
     index_ = index;
 }
 
@@ -61,17 +58,14 @@ void EventChecker::observe(TimePoint now, const MemberEvent& event) {
         add_violation(event.name, "it had left, and is back without a new life");
     }
     record.status = event.to;
-    if (is_gone(event.to) && (!is_gone(event.from) || held_out_at_join)) {
+    if (is_gone(event.to) && (!is_gone(event.from) || held_out_at_join))
         record.departed = now;
-    }
 }
 
 void EventChecker::observe(std::span<const cluster::IncomingEvent> events) {
-    for (const cluster::IncomingEvent& event : events) {
-        if (!seen_user_events_.emplace(event.ltime, event.name, event.payload).second) {
+    for (const cluster::IncomingEvent& event : events)
+        if (!seen_user_events_.emplace(event.ltime, event.name, event.payload).second)
             add_violation({}, "it is told twice of the user event " + event.name);
-        }
-    }
 }
 
 void EventChecker::check(TimePoint now, const MemberView& member, bool self_active) {
@@ -90,18 +84,14 @@ void EventChecker::check(TimePoint now, const MemberView& member, bool self_acti
                                        std::to_string(before.incarnation) + " to " +
                                        std::to_string(member.incarnation));
     }
-    if (held_out_at_join) {
+    if (held_out_at_join)
         before.departed = now;
-    }
-    if (member.self && self_active && !is_present(member.status)) {
+    if (member.self && self_active && !is_present(member.status))
         add_violation(member.name, "it holds itself for gone");
-    }
-    if (member.suspect && !is_present(member.status)) {
+    if (member.suspect && !is_present(member.status))
         add_violation(member.name, "it is gone and suspect");
-    }
-    if (is_present(member.status)) {
+    if (is_present(member.status))
         before.departed = {};
-    }
     before.status = member.status;
     before.incarnation = member.incarnation;
     before.endpoint = member.endpoint;
@@ -122,9 +112,8 @@ void EventChecker::check(TimePoint now, std::span<const MemberView> members, con
         count(Status::Failed) != stats.failed) {
         add_violation({}, "it counts other members than it lists");
     }
-    if (self_active && self_count != 1) {
+    if (self_active && self_count != 1)
         add_violation({}, "it lists itself " + std::to_string(self_count) + " times");
-    }
     check(stats);
 }
 
@@ -134,12 +123,10 @@ void EventChecker::check(const NodeStats& stats) {
         add_violation({}, "a queue has outgrown its limit");
     }
     // A queued update replaces any older one about the same member.
-    if (stats.member_queue > name_count_) {
+    if (stats.member_queue > name_count_)
         add_violation({}, "it queues more statements than there are members");
-    }
-    if (stats.members > name_count_) {
+    if (stats.members > name_count_)
         add_violation({}, "it reports more members than there are names");
-    }
 }
 
 bool EventChecker::reaped(TimePoint now, const MemberRecord& record) const {

@@ -32,9 +32,8 @@ void Guarantees::expect_agreement(Duration bound) {
 
 void Guarantees::on_effects(HostId host, const Effects& effects) {
     for (const MemberEvent& event : effects.events) {
-        if (!accurate_ || event.kind != MemberEvent::Kind::Failed) {
+        if (!accurate_ || event.kind != MemberEvent::Kind::Failed)
             continue;
-        }
         for (HostId subject = 0; subject < world_.size(); ++subject) {
             if (world_.name(subject) == event.name && world_.running(subject) &&
                 !exempt_.contains(subject)) {
@@ -50,16 +49,13 @@ void Guarantees::on_effects(HostId host, const Effects& effects) {
 
 void Guarantees::check() {
     for (HostId subject = 0; subject < world_.size(); ++subject) {
-        if (!has_exited(world_.process(subject))) {
+        if (!has_exited(world_.process(subject)))
             continue;  // entries from an earlier run are reset by their run ID
-        }
-        for (HostId observer = 0; observer < world_.size(); ++observer) {
-            if (world_.running(observer)) {
+        for (HostId observer = 0; observer < world_.size(); ++observer)
+            if (world_.running(observer))
                 check_completeness(observer, subject);
-            } else {
+            else
                 stale_entries_.erase({observer, subject});
-            }
-        }
     }
     check_agreement();
 }
@@ -89,9 +85,8 @@ void Guarantees::check_completeness(HostId observer, HostId subject) {
 }
 
 void Guarantees::check_agreement() {
-    if (!agreement_due_) {
+    if (!agreement_due_)
         return;
-    }
     if (world_.converged()) {
         agreed_after_ = world_.now() - agreement_from_;
         agreement_due_.reset();
@@ -104,9 +99,8 @@ void Guarantees::check_agreement() {
 }
 
 void Guarantees::add_violation(HostId host, const std::string& message) {
-    if (broken_.size() < max_guarantee_violations) {
+    if (broken_.size() < max_guarantee_violations)
         broken_.push_back(in_seconds(world_.elapsed()) + ", " + world_.name(host) + " " + message);
-    }
 }
 
 }  // namespace muster::sim

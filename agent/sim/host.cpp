@@ -13,19 +13,16 @@ void Host::persist(const Effects& effects, TimePoint now, Duration interval, Ran
     constexpr std::size_t max_journaled = 1000;
     journaled_events.insert(journaled_events.end(), effects.user_events.begin(),
                             effects.user_events.end());
-    if (journaled_events.size() > max_journaled) {
+    if (journaled_events.size() > max_journaled)
         journaled_events.erase(journaled_events.begin(), journaled_events.end() - max_journaled);
-    }
     snapshot_dirty = snapshot_dirty || effects.snapshot_dirty;
-    if (!snapshot_dirty || (!effects.left && now < snapshot_due)) {
+    if (!snapshot_dirty || (!effects.left && now < snapshot_due))
         return;
-    }
     snapshot_due = now + std::max(interval, disk.health().delay_mean);
     SnapshotDelta delta = node->take_snapshot(clock.local(now), needs_full_snapshot);
     needs_full_snapshot = !disk.accepts_write(random);
-    if (needs_full_snapshot) {
+    if (needs_full_snapshot)
         return;
-    }
     constexpr std::size_t max_unsynced = 8;
     unsynced.push_back(std::move(delta));
     if (unsynced.size() > max_unsynced) {

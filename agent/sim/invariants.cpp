@@ -20,13 +20,11 @@ Invariants::Invariants(World& world) : world_(world) {
 }
 
 void Invariants::check(HostId host, const Effects& effects) {
-    while (observers_.size() <= host) {
+    while (observers_.size() <= host)
         observers_.push_back({.run_id = 0, .checker = EventChecker({}), .changes = 0});
-    }
     Observer& observer = observers_[host];
-    if (observer.run_id != world_.run_id(host)) {
+    if (observer.run_id != world_.run_id(host))
         reset_checker(host);
-    }
     observer.checker.set_name_count(world_.size());
     if (++steps_ % std::max<std::uint64_t>(deep_check_every, world_.size() / 4) == 0) {
         world_.node(host).check();
@@ -76,11 +74,9 @@ void Invariants::check_members(HostId host, Observer& observer, const Effects& e
         observer.checker.check(clock(host), members_, node.stats(), self_active);
         return;
     }
-    for (const MemberEvent& event : effects.events) {
-        if (const auto member = node.member(event.name)) {
+    for (const MemberEvent& event : effects.events)
+        if (const auto member = node.member(event.name))
             observer.checker.check(clock(host), *member, self_active);
-        }
-    }
 }
 
 }  // namespace muster::sim

@@ -12,9 +12,8 @@ constexpr Duration leader_sample_interval = std::chrono::milliseconds(10);
 
 LeaderMonitor::LeaderMonitor(World& world, std::size_t voters) : world_(world) {
     times_.voters = voters;
-    if (voters > 0) {
+    if (voters > 0)
         world_.after(leader_sample_interval, [this] { sample(); });
-    }
 }
 
 void LeaderMonitor::begin() {
@@ -28,9 +27,8 @@ std::optional<HostId> LeaderMonitor::leader() const {
     std::optional<HostId> leader;
     election::Term newest = 0;
     for (HostId host = 0; host < times_.voters; ++host) {
-        if (!world_.running(host)) {
+        if (!world_.running(host))
             continue;
-        }
         const auto view = world_.leader(host);
         if (view.self && view.term >= newest) {
             leader = host;

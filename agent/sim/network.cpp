@@ -33,19 +33,16 @@ void Network::set_asleep(HostId id, bool asleep) {
 }
 
 Network::HostRules& Network::host(HostId id) {
-    if (hosts_.size() <= id) {
+    if (hosts_.size() <= id)
         hosts_.resize(id + 1);
-    }
     return hosts_[id];
 }
 
 void Network::block(HostId from, HostId to, Traffic traffic) {
-    if (traffic != Traffic::Streams) {
+    if (traffic != Traffic::Streams)
         blocked_datagrams_.insert({from, to});
-    }
-    if (traffic != Traffic::Datagrams) {
+    if (traffic != Traffic::Datagrams)
         blocked_streams_.insert({from, to});
-    }
 }
 
 void Network::unblock(HostId from, HostId to) {
@@ -59,9 +56,8 @@ void Network::partition(const std::vector<Hosts>& groups) {
     for (const Hosts& group : groups) {
         ++number;
         for (const HostId host : group) {
-            if (group_.size() <= host) {
+            if (group_.size() <= host)
                 group_.resize(host + 1);
-            }
             group_[host] = number;
         }
     }
@@ -71,9 +67,8 @@ void Network::heal() {
     group_.clear();
     blocked_datagrams_.clear();
     blocked_streams_.clear();
-    for (HostRules& host : hosts_) {
+    for (HostRules& host : hosts_)
         host.in_blocked = host.out_blocked = false;
-    }
 }
 
 Fate Network::datagram(HostId from, HostId to, std::size_t size) {
@@ -88,9 +83,8 @@ Fate Network::datagram(HostId from, HostId to, std::size_t size) {
         fate.verdict = Fate::Verdict::Lost;
     } else {
         fate.copies = link.duplication > 0 && random_.chance(link.duplication) ? 2 : 1;
-        for (unsigned i = 0; i < fate.copies; ++i) {
+        for (unsigned i = 0; i < fate.copies; ++i)
             fate.delay[i] = delay(link);
-        }
     }
     return fate;
 }
@@ -128,21 +122,18 @@ bool Network::stream_open(HostId from, HostId to) const {
 }
 
 const Link& Network::rules(HostId from, HostId to) const {
-    if (links_.empty()) {
+    if (links_.empty())
         return link_;
-    }
     const auto found = links_.find({from, to});
     return found == links_.end() ? link_ : found->second;
 }
 
 double Network::loss(HostId from, HostId to, const Link& rules) const {
     double arrives = 1 - rules.loss;
-    if (from < hosts_.size()) {
+    if (from < hosts_.size())
         arrives *= 1 - hosts_[from].out;
-    }
-    if (to < hosts_.size()) {
+    if (to < hosts_.size())
         arrives *= 1 - hosts_[to].in;
-    }
     return 1 - arrives;
 }
 

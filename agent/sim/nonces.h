@@ -11,11 +11,9 @@ namespace muster::sim {
 // `random`.
 inline swim::Nonce nonce_for(const swim::Seal& seal, Random& random) {
     swim::Nonce nonce{};
-    if (seal.encrypts()) {
-        for (char& byte : nonce) {
+    if (seal.encrypts())
+        for (char& byte : nonce)
             byte = static_cast<char>(random.below(256));
-        }
-    }
     return nonce;
 }
 

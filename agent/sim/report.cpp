@@ -27,9 +27,8 @@ std::string line(const char* label, const std::string& text) {
 }
 
 std::string format_value(const Distribution& spread) {
-    if (spread.count == 0) {
+    if (spread.count == 0)
         return "none";
-    }
     return print("first %.2f s, median %.2f s, p99 %.2f s, last %.2f s", to_seconds(spread.first),
                  to_seconds(spread.median), to_seconds(spread.p99), to_seconds(spread.last));
 }
@@ -49,9 +48,8 @@ std::string format_value(const LeaderTimes& leader) {
 std::string to_text(const Report& r) {
     std::string text =
         print("%s: %zu members, seed %llu\n", r.scenario.c_str(), r.nodes, number(r.seed));
-    for (const std::string& fault : r.faults) {
+    for (const std::string& fault : r.faults)
         text += line("fault", fault);
-    }
     text += line("cluster formed",
                  std::string(r.joined ? "by joining, " : "from a full member list, ") +
                      (r.agreed ? "converged" : "NOT converged") +
@@ -68,9 +66,8 @@ std::string to_text(const Report& r) {
                  r.converged ? print("%.1f s after the faults (bound %.0f s)",
                                      to_seconds(r.convergence), to_seconds(r.bound))
                              : print("NOT within %.0f s: ", to_seconds(r.bound)) + r.divergence);
-    if (r.leader.voters > 0) {
+    if (r.leader.voters > 0)
         text += line("leader", format_value(r.leader));
-    }
     text += line("packets", format_value(r.traffic.packets, "packets"));
     text += line("packet bytes", format_value(r.traffic.bytes, "bytes"));
     text += line("stream bytes", format_value(r.traffic.stream_bytes, "bytes"));
@@ -78,9 +75,8 @@ std::string to_text(const Report& r) {
                                     "%016llx",
                                     to_seconds(r.simulated), to_seconds(r.measured),
                                     number(r.events), number(r.transcript)));
-    for (const std::string& broken : r.broken) {
+    for (const std::string& broken : r.broken)
         text += line("BROKEN", broken);
-    }
     return text;
 }
 

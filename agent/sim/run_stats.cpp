@@ -17,9 +17,8 @@ Duration quantile(const std::vector<Duration>& sorted, std::size_t percent) {
 }  // namespace
 
 Distribution distribution_of(std::vector<Duration> durations) {
-    if (durations.empty()) {
+    if (durations.empty())
         return {};
-    }
     std::sort(durations.begin(), durations.end());
     return {.count = durations.size(),
             .first = durations.front(),
@@ -33,9 +32,8 @@ RunStats::RunStats(World& world, Duration grace)
       grace_(grace),
       subjects_(world.size()),
       reported_(world.size() * world.size()) {
-    for (HostId host = 0; host < world.size(); ++host) {
+    for (HostId host = 0; host < world.size(); ++host)
         ids_.emplace(world.name(host), host);
-    }
     begin();
     world_.watch([this](HostId host, const Effects& effects) { on_effects(host, effects); });
 }
@@ -43,12 +41,10 @@ RunStats::RunStats(World& world, Duration grace)
 void RunStats::begin() {
     begin_ = world_.now();
     traffic_at_begin_.clear();
-    for (HostId host = 0; host < world_.size(); ++host) {
+    for (HostId host = 0; host < world_.size(); ++host)
         traffic_at_begin_.push_back(world_.traffic(host));
-    }
-    for (Subject& subject : subjects_) {
+    for (Subject& subject : subjects_)
         subject.total_absence = {};
-    }
     first_.clear();
     detections_.clear();
     false_positives_ = late_ = impaired_reports_ = missed_ = 0;
@@ -72,18 +68,15 @@ void RunStats::record_return(HostId subject) {
 void RunStats::record_partition(const Hosts& a, const Hosts& b) {
     partition_ = ++last_absence_;
     partitioned_since_ = world_.now();
-    for (const HostId host : a) {
+    for (const HostId host : a)
         subjects_[host].side = 1;
-    }
-    for (const HostId host : b) {
+    for (const HostId host : b)
         subjects_[host].side = 2;
-    }
 }
 
 void RunStats::record_heal() {
-    for (HostId host = 0; host < subjects_.size(); ++host) {
+    for (HostId host = 0; host < subjects_.size(); ++host)
         missed_ += subjects_[host].absence == 0 ? unreported(host) : 0;
-    }
     partition_ = 0;
     for (Subject& subject : subjects_) {
         if (subject.side != 0) {
@@ -109,33 +102,30 @@ void RunStats::on_effects(HostId observer, const Effects& effects) {
         const bool departs = event.to == Status::Failed || event.to == Status::Left;
         if (is_present(event.from) && departs) {
             const auto subject = ids_.find(event.name);
-            if (subject != ids_.end() && subject->second != observer) {
+            if (subject != ids_.end() && subject->second != observer)
                 classify(observer, subject->second);
-            }
         }
     }
 }
 
 void RunStats::classify(HostId observer, HostId subject) {
     const Subject& state = subjects_[subject];
-    if (state.absence != 0) {
+    if (state.absence != 0)
         detected(observer, subject, state.absence, state.since);
-    } else if (partitioned(observer, subject)) {
+    else if (partitioned(observer, subject))
         detected(observer, subject, partition_, partitioned_since_);
-    } else if (state.impaired) {
+    else if (state.impaired)
         ++impaired_reports_;
-    } else if (state.has_returned && world_.now() - state.returned_at <= grace_) {
+    else if (state.has_returned && world_.now() - state.returned_at <= grace_)
         ++late_;
-    } else {
+    else
         ++false_positives_;
-    }
 }
 
 void RunStats::detected(HostId observer, HostId subject, std::uint32_t absence, TimePoint since) {
     std::uint32_t& reported = reported_[observer * subjects_.size() + subject];
-    if (reported == absence) {
+    if (reported == absence)
         return;
-    }
     reported = absence;
     detections_.push_back(world_.now() - since);
     first_.try_emplace({absence, subject}, detections_.back());
@@ -166,18 +156,16 @@ std::uint64_t RunStats::unreported(HostId subject) const {
 
 std::uint64_t RunStats::unreported() const {
     std::uint64_t total = missed_;
-    for (HostId subject = 0; subject < subjects_.size(); ++subject) {
+    for (HostId subject = 0; subject < subjects_.size(); ++subject)
         total += unreported(subject);
-    }
     return total;
 }
 
 Distribution RunStats::first_detections() const {
     std::vector<Duration> durations;
     durations.reserve(first_.size());
-    for (const auto& [absence, duration] : first_) {
+    for (const auto& [absence, duration] : first_)
         durations.push_back(duration);
-    }
     return distribution_of(std::move(durations));
 }
 
@@ -191,12 +179,10 @@ TrafficRates RunStats::traffic() const {
     TrafficRates rates;
     const Duration measured = world_.now() - begin_;
     Duration total_uptime{};
-    for (HostId host = 0; host < traffic_at_begin_.size(); ++host) {
+    for (HostId host = 0; host < traffic_at_begin_.size(); ++host)
         total_uptime += measured - absence_time(host);
-    }
-    if (total_uptime <= Duration::zero()) {
+    if (total_uptime <= Duration::zero())
         return rates;
-    }
     const auto per_second = [](std::uint64_t amount, Duration time) {
         return static_cast<double>(amount) / std::chrono::duration<double>(time).count();
     };

@@ -40,9 +40,8 @@ World& with_hosts(World& world, const Rehearsal& rehearsal) {
             election.reset();
             continue;
         }
-        if (!election) {
+        if (!election)
             election.emplace();
-        }
         election->config.candidate = world.size() <= rehearsal.voters;
         election->config.expect = static_cast<std::uint8_t>(rehearsal.voters);
         election->config.list.clear();
@@ -78,9 +77,8 @@ std::string ScenarioRunner::seconds_text(Duration duration) {
 void ScenarioRunner::assemble() {
     report_progress("starting " + std::to_string(size()) + " members");
     Hosts seeds;
-    for (HostId host = 0; host < std::min(seeds_max, size()); ++host) {
+    for (HostId host = 0; host < std::min(seeds_max, size()); ++host)
         seeds.push_back(host);
-    }
     for (HostId host = 0; host < size(); ++host) {
         world_.set_seeds(host, seeds);
         world_.boot(host);
@@ -103,9 +101,8 @@ void ScenarioRunner::assemble() {
 bool ScenarioRunner::agree_within(Duration bound) {
     const TimePoint end = world_.now() + bound;
     while (!world_.converged()) {
-        if (world_.now() >= end) {
+        if (world_.now() >= end)
             return false;
-        }
         world_.run_for(agreement_poll_interval);
     }
     return true;
@@ -140,11 +137,9 @@ Report ScenarioRunner::report(std::string_view scenario) const {
 
 Hosts ScenarioRunner::pick_random(std::size_t count) {
     Hosts all;
-    for (HostId host = 0; host < size(); ++host) {
-        if (world_.running(host)) {
+    for (HostId host = 0; host < size(); ++host)
+        if (world_.running(host))
             all.push_back(host);
-        }
-    }
     random_.shuffle(all);
     all.resize(std::min(count, all.size()));
     return all;
@@ -184,9 +179,8 @@ void ScenarioRunner::stutter(HostId host, Duration pause_time, Duration run_time
 
 void ScenarioRunner::stutter_cycle(HostId host, Duration pause_time, Duration run_time,
                                    TimePoint end) {
-    if (!world_.running(host) || world_.now() >= end) {
+    if (!world_.running(host) || world_.now() >= end)
         return;
-    }
     world_.pause(host);
     world_.after(pause_time, [=, this] {
         world_.resume(host);

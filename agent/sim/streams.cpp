@@ -61,9 +61,8 @@ void Streams::reply(TimePoint now, HostId host, swim::StreamReply&& reply) {
     Connection& connection = found->second;
     connection.replied = true;
     connection.bytes.clear();
-    if (!reply.bytes.empty()) {
+    if (!reply.bytes.empty())
         write(host, reply.bytes, connection.bytes);
-    }
     connection.sent = 0;
     connection.backoff = segment_retransmission_first;
     connection.reader = swim::StreamReader(swim::StreamReader::From::Listener);
@@ -73,9 +72,8 @@ void Streams::reply(TimePoint now, HostId host, swim::StreamReply&& reply) {
 
 StreamInput Streams::advance(TimePoint now, const Event& event, const std::vector<RunId>& run_ids) {
     const auto found = connections_.find(event.item);
-    if (found == connections_.end()) {
+    if (found == connections_.end())
         return {};
-    }
     Connection& connection = found->second;
     const auto alive = [&](const StreamEnd& end) {
         return end.host < run_ids.size() && end.run_id == run_ids[end.host];
@@ -94,9 +92,8 @@ StreamInput Streams::advance(TimePoint now, const Event& event, const std::vecto
                            connection.accepted ? "connection reset by peer" : "connection refused");
             break;
         case Step::Closed:
-            if (stalled(now, event, connection)) {
+            if (stalled(now, event, connection))
                 return input;
-            }
             input = failed(connection, "the peer closed the stream without an answer");
             break;
         case Step::OpenerDeadline:
@@ -109,9 +106,8 @@ StreamInput Streams::advance(TimePoint now, const Event& event, const std::vecto
             }
             return input;
     }
-    if (!alive(connection.opener)) {
+    if (!alive(connection.opener))
         input = {};
-    }
     retire(event.item, input);
     return input;
 }
@@ -127,9 +123,8 @@ void Streams::process_died(TimePoint now, HostId host) {
                      connection.opener.host, number, Step::Refused);
         }
     }
-    for (const std::uint64_t number : gone) {
+    for (const std::uint64_t number : gone)
         connections_.erase(number);
-    }
 }
 
 void Streams::schedule(TimePoint at, HostId host, std::uint64_t number, Step step) {
@@ -154,9 +149,8 @@ void Streams::address_lost(const Endpoint& address) {
 bool Streams::stalled(TimePoint now, const Event& event, Connection& connection) {
     const HostId from = connection.opener.host;
     const HostId to = connection.target.host;
-    if (!connection.severed && network_.stream_open(from, to) && network_.stream_open(to, from)) {
+    if (!connection.severed && network_.stream_open(from, to) && network_.stream_open(to, from))
         return false;
-    }
     if (now + connection.backoff < connection.deadline + timeout_) {
         schedule(now + connection.backoff, event.host, event.item, static_cast<Step>(event.step));
         connection.backoff *= 2;
@@ -167,9 +161,8 @@ bool Streams::stalled(TimePoint now, const Event& event, Connection& connection)
 // The kernel accepts connections for a paused process. It refuses them only if there is no process.
 void Streams::dialed(TimePoint now, const Event& event, Connection& connection,
                      RunId listener_run) {
-    if (stalled(now, event, connection)) {
+    if (stalled(now, event, connection))
         return;
-    }
     const HostId opener = connection.opener.host;
     const HostId target = connection.target.host;
     if (listener_run == 0) {
@@ -187,9 +180,8 @@ void Streams::dialed(TimePoint now, const Event& event, Connection& connection,
 }
 
 StreamInput Streams::request_piece(TimePoint now, const Event& event, Connection& connection) {
-    if (stalled(now, event, connection) || connection.replied) {
+    if (stalled(now, event, connection) || connection.replied)
         return {};
-    }
     const HostId opener = connection.opener.host;
     const HostId target = connection.target.host;
     if (network_.stream_breaks(opener, target)) {
@@ -197,9 +189,8 @@ StreamInput Streams::request_piece(TimePoint now, const Event& event, Connection
         schedule(now + network_.stream_delay(target, opener), opener, event.item, Step::Refused);
         return {};
     }
-    if (network_.stream_stalls(opener, target)) {
+    if (network_.stream_stalls(opener, target))
         return {};
-    }
     StreamInput input;
     input.host = target;
     input.id = {event.item, /*inbound=*/true};
@@ -214,16 +205,14 @@ StreamInput Streams::request_piece(TimePoint now, const Event& event, Connection
     } else if (connection.sent < connection.bytes.size()) {
         schedule(now + network_.stream_delay(opener, target), target, event.item, Step::Request);
     }
-    if (input.kind != StreamInput::Kind::Nothing && !connection.expects_reply) {
+    if (input.kind != StreamInput::Kind::Nothing && !connection.expects_reply)
         retire(event.item, input);
-    }
     return input;
 }
 
 StreamInput Streams::reply_piece(TimePoint now, const Event& event, Connection& connection) {
-    if (stalled(now, event, connection)) {
+    if (stalled(now, event, connection))
         return {};
-    }
     const HostId opener = connection.opener.host;
     const HostId target = connection.target.host;
     StreamInput input;
@@ -232,9 +221,8 @@ StreamInput Streams::reply_piece(TimePoint now, const Event& event, Connection& 
         retire(event.item, input);
         return input;
     }
-    if (network_.stream_stalls(target, opener)) {
+    if (network_.stream_stalls(target, opener))
         return {};
-    }
     const auto progress = connection.reader.feed(seal_of_(opener), next_piece(connection));
     if (progress == swim::StreamReader::Progress::Done) {
         input.kind = StreamInput::Kind::Message;
@@ -264,9 +252,8 @@ void Streams::write(HostId host, BytesView message, Bytes& out) {
 BytesView Streams::next_piece(Connection& connection) {
     const std::size_t left = connection.bytes.size() - connection.sent;
     std::size_t size = left;
-    if (random_.chance(0.5)) {
+    if (random_.chance(0.5))
         size = std::min<std::size_t>(left, 1 + random_.below(piece_max));
-    }
     const BytesView piece = BytesView(connection.bytes).substr(connection.sent, size);
     connection.sent += size;
     return piece;
@@ -284,12 +271,10 @@ void Streams::retire(std::uint64_t number, StreamInput& input) {
     const auto found = connections_.find(number);
     retired_.emplace(std::move(found->second));
     connections_.erase(found);
-    if (input.message != nullptr) {
+    if (input.message != nullptr)
         input.message = &retired_->reader.message();
-    }
-    if (input.fault != nullptr) {
+    if (input.fault != nullptr)
         input.fault = &retired_->reader.error();
-    }
 }
 
 }  // namespace muster::sim

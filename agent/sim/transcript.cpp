@@ -57,12 +57,10 @@ std::string describe_packet(BytesView packet) {
     swim::PacketReader reader;
     reader.decode(packet);
     std::string text;
-    for (const swim::Message& message : reader.messages()) {
+    for (const swim::Message& message : reader.messages())
         text += (text.empty() ? "" : " ") + describe(message);
-    }
-    for (const swim::PacketError& fault : reader.errors()) {
+    for (const swim::PacketError& fault : reader.errors())
         text += (text.empty() ? "" : " ") + std::string("fault(") + fault.detail + ")";
-    }
     return text;
 }
 
@@ -76,26 +74,22 @@ void Transcript::mix(BytesView bytes) {
     const auto word_of = [&](std::size_t size) {
         const char* const first = bytes.data();
         std::uint64_t word = 0;
-        for (std::size_t i = 0; i < size; ++i) {
+        for (std::size_t i = 0; i < size; ++i)
             word |= std::uint64_t{octet(first[i])} << (8 * i);
-        }
         return word;
     };
     constexpr std::size_t word_size = sizeof(std::uint64_t);
-    for (; bytes.size() >= word_size; bytes.remove_prefix(word_size)) {
+    for (; bytes.size() >= word_size; bytes.remove_prefix(word_size))
         mix(word_of(word_size));  // a constant size compiles to a single load
-    }
-    if (!bytes.empty()) {
+    if (!bytes.empty())
         mix(word_of(bytes.size()));
-    }
 }
 
 void Transcript::begin(TimePoint at, HostId host) {
     mix(static_cast<std::uint64_t>(at.time_since_epoch().count()));
     mix(host);
-    if (keep_text_) {
+    if (keep_text_)
         text_ += stamp(at) + " " + host_text(host) + " ";
-    }
 }
 
 void Transcript::datagram(TimePoint at, std::string_view label, HostId from, HostId to,
@@ -152,9 +146,8 @@ void Transcript::lock_reply(TimePoint at, HostId host, const locks::Reply& reply
 void Transcript::line(TimePoint at, HostId host, std::string_view text) {
     begin(at, host);
     mix(text);
-    if (keep_text_) {
+    if (keep_text_)
         text_ += std::string(text) + "\n";
-    }
 }
 
 }  // namespace muster::sim

@@ -71,9 +71,8 @@ void World::boot(HostId id) {
     host.config.has_seeds = !host.seeds.empty();
     host.config.saves_snapshots = options_.disks;
     host.config.seed = random_.next();
-    if (host.config.election) {
+    if (host.config.election)
         host.load_election_state();
-    }
     host.node.reset();
     host.sync(host.unsynced.size());
     host.needs_full_snapshot = false;
@@ -93,9 +92,8 @@ void World::kill(HostId id) {
 }
 
 void World::restart(HostId id) {
-    if (run_ids_[id] != 0) {
+    if (run_ids_[id] != 0)
         kill(id);
-    }
     boot(id);
 }
 
@@ -104,9 +102,8 @@ void World::end_process(Host& host, ProcessState state) {
     host.process = state;
     host.wake = never;
     run_ids_[host.id] = 0;
-    for (const std::uint64_t parcel : host.waiting) {
+    for (const std::uint64_t parcel : host.waiting)
         drop_parcel(parcel);
-    }
     host.waiting.clear();
     host.waiting_bytes = 0;
     host.working = false;
@@ -143,18 +140,16 @@ void World::resume(HostId id) {
     host.wake = never;
     ++version_;
     read_waiting(host);
-    for (const Disk::Completion& completion : std::exchange(host.deferred_completions, {})) {
+    for (const Disk::Completion& completion : std::exchange(host.deferred_completions, {}))
         notify_stored(host, completion);
-    }
     rearm(host);
 }
 
 // Handles the input that queued up while the process was not reading: first datagrams, then stream
 // events, with stream deadlines last.
 void World::read_waiting(Host& host) {
-    if (host.clogged) {
+    if (host.clogged)
         return;
-    }
     if (host.work == Duration::zero()) {
         while (!host.waiting.empty() && host.process == ProcessState::Running) {
             const std::uint64_t parcel = host.waiting.front();
@@ -169,9 +164,8 @@ void World::read_waiting(Host& host) {
     host.deferred_stream_events.clear();
     std::stable_partition(stopped.begin(), stopped.end(),
                           [](const Event& event) { return !Streams::is_deadline(event); });
-    for (const Event& event : stopped) {
+    for (const Event& event : stopped)
         advance_stream(event);
-    }
 }
 
 void World::set_work(HostId id, Duration work) {
@@ -180,9 +174,8 @@ void World::set_work(HostId id, Duration work) {
 
 void World::move(HostId id) {
     Host& host = at(id);
-    if (run_ids_[id] != 0) {
+    if (run_ids_[id] != 0)
         streams_.address_lost(endpoint(id));
-    }
     owners_[host.address].reset();
     host.address = new_address(id);
 }
@@ -213,18 +206,16 @@ void World::reseal(Host& host) const {
 void World::set_seeds(HostId id, const Hosts& seeds) {
     Host& host = at(id);
     host.seeds.clear();
-    for (const HostId seed : seeds) {
+    for (const HostId seed : seeds)
         host.seeds.push_back(endpoint(seed));
-    }
 }
 
 // ---- requests ----
 
 RequestId World::join(HostId id, const Hosts& peers) {
     std::vector<Endpoint> endpoints;
-    for (const HostId peer : peers) {
+    for (const HostId peer : peers)
         endpoints.push_back(endpoint(peer));
-    }
     return join_endpoints(id, endpoints);
 }
 
@@ -286,9 +277,8 @@ void World::run_for(Duration time) {
 bool World::run_until(const std::function<bool()>& condition, Duration bound) {
     const TimePoint end = now_ + bound;
     bool holds = condition();
-    while (!holds && step(end)) {
+    while (!holds && step(end))
         holds = condition();
-    }
     return holds;
 }
 
@@ -303,9 +293,8 @@ bool World::step(TimePoint limit) {
         return false;
     }
     const Event event = queue_.pop();
-    if (event.at > now_) {
+    if (event.at > now_)
         same_time_wakes_ = 0;
-    }
     now_ = std::max(now_, event.at);
     ++steps_;
     dispatch(event);
@@ -382,12 +371,10 @@ void World::finish_input(Host& host, Effects&& effects) {
         host.index = index;
         ++version_;
     }
-    for (const cluster::KeyRequest& request : effects.key_requests) {
+    for (const cluster::KeyRequest& request : effects.key_requests)
         perform(host, request);
-    }
-    for (const cluster::IncomingQuery& query : effects.queries) {
+    for (const cluster::IncomingQuery& query : effects.queries)
         perform(host, query);
-    }
     host.node->recycle(std::move(effects));
     if (left || name_lost) {
         transcript_.line(now_, host.id, left ? "has left" : "has lost its name");
@@ -402,9 +389,8 @@ void World::rearm(Host& host) {
     const TimePoint wake = deadline == never ? never : std::max(deadline, now_);
     if (wake != host.wake) {
         host.wake = wake;
-        if (wake != never) {
+        if (wake != never)
             queue_.push({.at = wake, .host = host.id, .kind = Event::Kind::Wake});
-        }
     }
 }
 
@@ -436,9 +422,8 @@ void World::lock_request(HostId id, RequestId number, const locks::Request& requ
 }
 
 void World::observe_election(Host& host, Effects& effects) {
-    for (const locks::Reply& reply : effects.lock_replies) {
+    for (const locks::Reply& reply : effects.lock_replies)
         transcript_.lock_reply(now_, host.id, reply);
-    }
     for (election::Reply& answer : effects.leader_replies) {
         const auto found = leader_replies_.find(answer.request);
         MUSTER_ASSERT(found != leader_replies_.end() && !found->second);
@@ -448,9 +433,8 @@ void World::observe_election(Host& host, Effects& effects) {
         transcript_.line(now_, host.id,
                          std::string(election::to_string(event.kind)) + " " + event.leader +
                              " term " + std::to_string(event.term));
-        if (options_.keep_events) {
+        if (options_.keep_events)
             host.leadership.push_back(event);
-        }
     }
 }
 
@@ -466,19 +450,15 @@ void World::clog(HostId id) {
 
 void World::unclog(HostId id) {
     Host& host = at(id);
-    if (!std::exchange(host.clogged, false)) {
+    if (!std::exchange(host.clogged, false))
         return;
-    }
     transcript_.line(now_, id, "is free again");
-    for (const UnsentPacket& unsent : std::exchange(host.unsent, {})) {
+    for (const UnsentPacket& unsent : std::exchange(host.unsent, {}))
         send(host, unsent.to, unsent.packet);
-    }
-    for (swim::StreamOpen& request : std::exchange(host.undialled, {})) {
+    for (swim::StreamOpen& request : std::exchange(host.undialled, {}))
         dial(host, std::move(request));
-    }
-    if (host.process == ProcessState::Running) {
+    if (host.process == ProcessState::Running)
         read_waiting(host);
-    }
 }
 
 // ---- machine and clock faults ----
@@ -510,18 +490,16 @@ void World::set_drift(HostId id, DriftPpb drift) {
     Host& host = at(id);
     transcript_.line(now_, id, "drifts by " + std::to_string(drift));
     host.clock.set_drift(now_, drift);
-    if (host.process == ProcessState::Running) {
+    if (host.process == ProcessState::Running)
         rearm(host);
-    }
 }
 
 void World::leap(HostId id, Duration by) {
     Host& host = at(id);
     transcript_.line(now_, id, "leaps by " + std::to_string(by.count()));
     host.clock.leap(now_, by);
-    if (host.process == ProcessState::Running) {
+    if (host.process == ProcessState::Running)
         rearm(host);
-    }
 }
 
 void World::step_wall(HostId id, Duration by) {
@@ -558,20 +536,17 @@ void World::await_disk(Host& host, Disk::Due due) {
 
 void World::advance_disk(const Event& event) {
     Host& host = at(event.host);
-    if (host.disk_due != event.at) {
+    if (host.disk_due != event.at)
         return;
-    }
     host.disk_due = never;
     const std::optional<Disk::Completion> completion = host.disk.advance(now_, disk_random_);
-    if (!completion) {
+    if (!completion)
         return;
-    }
     await_disk(host, completion->next);
-    if (host.process == ProcessState::Paused) {
+    if (host.process == ProcessState::Paused)
         host.deferred_completions.push_back(*completion);
-    } else {
+    else
         notify_stored(host, *completion);
-    }
 }
 
 void World::notify_stored(Host& host, const Disk::Completion& completion) {
@@ -580,9 +555,8 @@ void World::notify_stored(Host& host, const Disk::Completion& completion) {
                          std::to_string(completion.ticket));
     const std::optional<bool> stored = host.config.election ? host.election_write_result(completion)
                                                             : std::optional(completion.stored);
-    if (!stored) {
+    if (!stored)
         return;
-    }
     input(host, [&](Node& node, TimePoint now) {
         return *stored ? node.stored(now, completion.ticket)
                        : node.store_failed(now, completion.ticket);
@@ -607,9 +581,8 @@ void World::flip_host(HostId host, bool in, bool out, Flip flip) {
 
 void World::flip(const std::function<void(bool shut)>& set, Flip flip, TimePoint end) {
     MUSTER_ASSERT(flip.shut > Duration::zero() && flip.open > Duration::zero());
-    if (now_ >= end) {
+    if (now_ >= end)
         return;
-    }
     set(/*shut=*/true);
     after(std::min(flip.shut, end - now_), [this, set, flip, end] {
         set(/*shut=*/false);
@@ -650,9 +623,8 @@ void World::drain(HostId host, std::optional<Duration> time) {
     submit(host, time ? "is drained" : "is drained no longer",
            [time](Node& node, TimePoint now, RequestId number) -> Result<Effects> {
                std::optional<TimePoint> until;
-               if (time) {
+               if (time)
                    until = *time == Duration::max() ? never : now + *time;
-               }
                return node.drain(now, number, until);
            });
 }
@@ -681,9 +653,8 @@ void World::schedule_input(const Host& host, Duration delay,
                            std::function<Effects(Host&, TimePoint)> call) {
     after(delay, [this, id = host.id, life = host.run_id, call = std::move(call)] {
         Host& target = at(id);
-        if (target.process == ProcessState::Running && target.run_id == life) {
+        if (target.process == ProcessState::Running && target.run_id == life)
             input(target, [&](Node& /*node*/, TimePoint now) { return call(target, now); });
-        }
     });
 }
 
@@ -698,9 +669,8 @@ void World::perform(const Host& receiver, const cluster::KeyRequest& request) {
 
 void World::perform(const Host& receiver, const cluster::IncomingQuery& query) {
     std::optional<Bytes> answer = responder_ ? responder_(receiver.id, query) : std::nullopt;
-    if (!answer) {
+    if (!answer)
         return;
-    }
     schedule_input(receiver, Duration::zero(),
                    [handle = query.handle, answer = *std::move(answer)](Host& host, TimePoint now) {
                        Result<Effects> result = host.node->respond(now, handle, answer);
@@ -719,13 +689,11 @@ Endpoint World::endpoint_of(std::uint32_t address) {
 
 std::optional<HostId> World::owner_of(const Endpoint& endpoint) const {
     const BytesView ip = endpoint.ip();
-    if (endpoint.port() != port || !endpoint.is_ipv4()) {
+    if (endpoint.port() != port || !endpoint.is_ipv4())
         return std::nullopt;
-    }
     std::uint32_t number = 0;
-    for (const char c : ip.substr(ip.size() - 4)) {
+    for (const char c : ip.substr(ip.size() - 4))
         number = number << 8U | octet(c);
-    }
     const std::uint32_t address = number - network_prefix - 1;
     return address < owners_.size() ? owners_[address] : std::nullopt;
 }
@@ -768,9 +736,8 @@ void World::deliver(std::uint64_t number) {
 }
 
 void World::work(Host& host) {
-    if (host.waiting.empty() || host.process != ProcessState::Running || host.clogged) {
+    if (host.waiting.empty() || host.process != ProcessState::Running || host.clogged)
         return;
-    }
     const std::uint64_t parcel = host.waiting.front();
     host.waiting.pop_front();
     host.waiting_bytes -= parcels_[parcel].bytes.size() + datagram_overhead;
@@ -800,16 +767,14 @@ void World::handle_parcel(Host& host, std::uint64_t number) {
 
 void World::arrive(HostId id, const Endpoint& source, BytesView datagram) {
     Host& host = at(id);
-    if (const std::optional<BytesView> packet = open_datagram(host, datagram)) {
+    if (const std::optional<BytesView> packet = open_datagram(host, datagram))
         inject(id, source, *packet);
-    }
 }
 
 std::optional<BytesView> World::open_datagram(Host& host, BytesView datagram) {
     const swim::Opened opened = host.seal.open_packet(datagram);
-    if (!opened.reject_reason) {
+    if (!opened.reject_reason)
         return opened.content;
-    }
     host.decrypt_failures += *opened.reject_reason == swim::RejectReason::Decrypt ? 1U : 0U;
     host.node->count_rejected(*opened.reject_reason);
     return std::nullopt;
@@ -817,9 +782,8 @@ std::optional<BytesView> World::open_datagram(Host& host, BytesView datagram) {
 
 void World::advance_stream(const Event& event) {
     const StreamInput stream = streams_.advance(now_, event, run_ids_);
-    if (stream.kind == StreamInput::Kind::Nothing) {
+    if (stream.kind == StreamInput::Kind::Nothing)
         return;
-    }
     Host& host = at(stream.host);
     transcript_.line(now_, host.id, stream.error.empty() ? "reads a stream" : stream.error);
     input(host, [&](Node& node, TimePoint now) {
@@ -837,20 +801,16 @@ void World::advance_stream(const Event& event) {
 // ---- sending and other effects ----
 
 void World::perform(Host& host, Effects& effects) {
-    for (const swim::Datagram& datagram : effects.wire.datagrams) {
-        if (host.clogged) {
+    for (const swim::Datagram& datagram : effects.wire.datagrams)
+        if (host.clogged)
             host.unsent.push_back({datagram.to, Bytes(effects.wire.view(datagram))});
-        } else {
+        else
             send(host, datagram.to, effects.wire.view(datagram));
-        }
-    }
-    for (swim::StreamOpen& request : effects.wire.opens) {
-        if (host.clogged) {
+    for (swim::StreamOpen& request : effects.wire.opens)
+        if (host.clogged)
             host.undialled.push_back(std::move(request));
-        } else {
+        else
             dial(host, std::move(request));
-        }
-    }
     for (swim::StreamReply& reply : effects.wire.replies) {
         transcript_.stream(now_, "answers", host.id, host.id, reply.bytes);
         host.traffic.stream_bytes_sent += reply.bytes.size();
@@ -863,9 +823,8 @@ void World::perform(Host& host, Effects& effects) {
                      .host = host.id,
                      .kind = Event::Kind::Seeds});
     }
-    if (effects.election_write) {
+    if (effects.election_write)
         write_election(host, *effects.election_write);
-    }
     observe(host, effects);
 }
 
@@ -876,9 +835,8 @@ void World::send(Host& host, const Endpoint& target, BytesView packet) {
         .at = now_, .from = host.id, .to = to, .packet = packet, .datagram = sealed_};
     ++host.traffic.datagrams_sent;
     host.traffic.bytes_sent += sealed_.size();
-    for (const Tap& tap : taps_) {
+    for (const Tap& tap : taps_)
         tap(sent);
-    }
     if (!to || (filter_ && filter_(sent))) {
         ++host.traffic.dropped_by_network;
         transcript_.datagram(now_, to ? "filtered" : "to nobody", host.id, to.value_or(host.id),
@@ -909,9 +867,8 @@ void World::send(Host& host, const Endpoint& target, BytesView packet) {
 void World::dial(Host& host, swim::StreamOpen&& request) {
     const std::optional<HostId> to = owner_of(request.to);
     std::optional<StreamEnd> target;
-    if (to) {
+    if (to)
         target = StreamEnd{.host = *to, .run_id = 0, .endpoint = request.to};
-    }
     ++host.traffic.streams_opened;
     host.traffic.stream_bytes_sent += request.bytes.size();
     transcript_.stream(now_, "dials", host.id, to.value_or(host.id), request.bytes);
@@ -922,25 +879,21 @@ void World::dial(Host& host, swim::StreamOpen&& request) {
 }
 
 void World::observe(Host& host, Effects& effects) {
-    for (MemberEvent& event : effects.events) {
+    for (MemberEvent& event : effects.events)
         transcript_.event(now_, host.id, event);
-    }
-    for (const cluster::IncomingEvent& event : effects.user_events) {
+    for (const cluster::IncomingEvent& event : effects.user_events)
         transcript_.line(now_, host.id, "is told of event " + event.name);
-    }
     for (RequestDone& done : effects.done) {
         const auto found = requests_.find(done.request);
         MUSTER_ASSERT(found != requests_.end() && !found->second);
         found->second = done;
     }
     observe_election(host, effects);
-    for (const Watch& watch : watches_) {
+    for (const Watch& watch : watches_)
         watch(host.id, effects);
-    }
     if (options_.keep_events) {
-        for (MemberEvent& event : effects.events) {
+        for (MemberEvent& event : effects.events)
             host.events.push_back({now_, std::move(event)});
-        }
         const auto append = [](auto& from, auto& to) {
             std::move(from.begin(), from.end(), std::back_inserter(to));
         };
@@ -1006,9 +959,8 @@ TrafficCounters World::total_traffic() const {
 
 Seen World::sees(HostId observer, HostId subject) const {
     const std::optional<MemberView> view = node(observer).member(name(subject));
-    if (!view) {
+    if (!view)
         return {};
-    }
     return {.status = view->status,
             .suspect = view->suspect,
             .incarnation = view->incarnation,

@@ -47,8 +47,8 @@ DataDir::~DataDir() {
 }
 
 bool DataDir::exists() const {
-    struct stat held {};
-    struct stat named {};
+    struct stat held{};
+    struct stat named{};
     const bool deleted = fstat(fd_, &held) == 0 && held.st_nlink == 0;
     const bool moved = stat(file("lock").c_str(), &named) != 0 && errno == ENOENT;
     return !deleted && !moved;
@@ -60,10 +60,11 @@ Result<DataDir> DataDir::lock(const std::string& path) {
     // On a read-only file system the existing file can still be locked.
     if (fd < 0 && errno == EROFS)
         fd = open(file.c_str(), O_RDONLY | O_CLOEXEC);
-    if (fd < 0 && errno == EACCES)
+    if (fd < 0 && errno == EACCES) {
         return Error{"cannot open " + file + ": " + errno_text(errno) +
                      " (if musterd ran here as another user, such as root, chown -R the directory "
                      "to this user)"};
+    }
     if (fd < 0)
         return Error{"cannot open " + file + ": " + errno_text(errno) + hint};
     DataDir directory(path, fd);

@@ -54,7 +54,7 @@ int write_at(int fd, std::size_t offset, BytesView bytes) {
 
 // Extends the file to its full size, then syncs it and its directory. Returns 0 or an errno value.
 int reserve(int fd, const std::string& path) {
-    struct stat file {};
+    struct stat file{};
     if (fstat(fd, &file) != 0)
         return errno;
     const auto present = static_cast<std::size_t>(file.st_size);
@@ -116,10 +116,9 @@ std::optional<Error> ElectionFile::write(std::size_t first, BytesView slot) {
     MUSTER_ASSERT(first < slots && slot.size() == election::slot_size);
     if (error_)
         return error_;
-    for (const std::size_t at : {first, 1 - first}) {
+    for (const std::size_t at : {first, 1 - first})
         if (const int error = write_at(fd_, at * election::slot_size, slot); error != 0)
             return fail("cannot write", error);
-    }
     return std::nullopt;
 }
 

@@ -59,8 +59,9 @@ bool read_seen_events(Database& db, Snapshot& snapshot) {
 
 bool write_seen_events(Database& db, const Snapshot& snapshot) {
     if (!db.run("CREATE TABLE IF NOT EXISTS seen_events (id INTEGER PRIMARY KEY CHECK (id = 1),"
-                " event_time INTEGER NOT NULL, data BLOB NOT NULL)"))
+                " event_time INTEGER NOT NULL, data BLOB NOT NULL)")) {
         return false;
+    }
     if (!snapshot.events)
         return db.run("DELETE FROM seen_events");
     const Bytes data = encode_seen_events(*snapshot.events);

@@ -23,7 +23,7 @@ constexpr mode_t group_and_other_bits = 0077;
 constexpr mode_t other_bits = 0007;
 
 bool is_on_read_only_mount(int fd) {
-    struct statvfs mount {};
+    struct statvfs mount{};
     return ::fstatvfs(fd, &mount) == 0 && (mount.f_flag & ST_RDONLY) != 0;
 }
 
@@ -47,10 +47,11 @@ std::string open_error_text(int error, const std::string& path) {
     if (error != EACCES)
         return errno_text(error) + " (see --keyring)";
     const std::string our_user = user_name(::geteuid());
-    struct stat info {};
-    if (::stat(path.c_str(), &info) != 0 || info.st_uid == ::geteuid())
+    struct stat info{};
+    if (::stat(path.c_str(), &info) != 0 || info.st_uid == ::geteuid()) {
         return errno_text(error) + " for " + our_user +
                ", the user that runs musterd (see --keyring)";
+    }
     return errno_text(error) + ": it belongs to " + user_name(info.st_uid) +
            ", and musterd runs as " + our_user + " (run: chown " + our_user + " " + path + ")";
 }
@@ -63,7 +64,7 @@ Result<swim::Keyring> load_keyring_file(const std::string& path, mode_t forbidde
     const os::Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
     if (!file)
         return fail(open_error_text(errno, path));
-    struct stat info {};
+    struct stat info{};
     if (::fstat(file.get(), &info) != 0)
         return fail(errno_text(errno));
     if (!S_ISREG(info.st_mode))

@@ -47,10 +47,9 @@ void LossLog::open(const std::string& directory) {
     file.read(text.data(), static_cast<std::streamsize>(text.size()));
     text.resize(static_cast<std::size_t>(file.gcount()));
     std::istringstream lines(text);
-    for (std::string line; std::getline(lines, line);) {
+    for (std::string line; std::getline(lines, line);)
         if (!line.empty())
             add(line);
-    }
     if (entries_.empty())
         add("an earlier run lost data but could not save the details (see its log)");
 }

@@ -19,8 +19,9 @@ bool write_majority(Database& db, const SnapshotDelta& delta) {
     if (!time || __builtin_add_overflow(time->time_since_epoch().count(), delta.wall_offset, &wall))
         return true;
     if (!db.run("CREATE TABLE IF NOT EXISTS majority (id INTEGER PRIMARY KEY CHECK (id = 1),"
-                " settled_before INTEGER NOT NULL)"))
+                " settled_before INTEGER NOT NULL)")) {
         return false;
+    }
     Statement row(db.get(), "INSERT OR REPLACE INTO majority (id, settled_before) VALUES (1, ?1)");
     return row.bind(1, wall).run();
 }

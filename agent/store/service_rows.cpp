@@ -41,10 +41,9 @@ std::optional<T> unsigned_of(std::int64_t column) {
 
 std::optional<CheckKind> check_kind_of(BytesView text) {
     using enum CheckKind;
-    for (const CheckKind kind : {Tcp, Http, Command, Ttl, Attached, None}) {
+    for (const CheckKind kind : {Tcp, Http, Command, Ttl, Attached, None})
         if (text == services::to_string(kind))
             return kind;
-    }
     return std::nullopt;
 }
 

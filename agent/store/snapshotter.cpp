@@ -164,13 +164,14 @@ void Snapshotter::finish(Node& node) {
     store_->flush(snapshot_flush_timeout);
     write(clock_.now(), node);
     // The event loop has stopped running posted completions, so check the result here.
-    if (!store_->flush(snapshot_flush_timeout))
+    if (!store_->flush(snapshot_flush_timeout)) {
         log_(Notice::Level::Error, "the final snapshot was not written to " + directory_ +
                                        ": the disk is not responding");
-    else if (worker_error_)
+    } else if (worker_error_) {
         log_(Notice::Level::Error,
              "the final snapshot was not saved, so the next start uses the previous one: " +
                  worker_error_->text);
+    }
     store_.reset();
 }
 

@@ -165,8 +165,9 @@ std::optional<DbFault> Database::open(const std::string& path, Mode mode) {
     // existing file keeps its mode.
     if (mode == Mode::Write && path != ":memory:") {
         if (const int fd = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-            fd >= 0)
+            fd >= 0) {
             ::close(fd);
+        }
     }
     const int code = sqlite3_open_v2(name.c_str(), &opened, flags, nullptr);
     db_.reset(opened);
@@ -193,8 +194,9 @@ DbFault Database::fault() const {
         return {DbFault::Kind::Damaged, "it contains invalid data"};
     DbFault fault{kind_of(code), sqlite3_errmsg(db_.get())};
     if (const int error = sqlite3_system_errno(db_.get());
-        error != 0 && fault.kind == DbFault::Kind::Disk)
+        error != 0 && fault.kind == DbFault::Kind::Disk) {
         fault.text += " (" + std::generic_category().message(error) + ")";
+    }
     return fault;
 }
 
@@ -224,7 +226,7 @@ std::optional<DbFault> check_pages(const Database& db) {
 }
 
 bool is_blank(const std::string& path) {
-    struct stat file {};
+    struct stat file{};
     if (::stat(path.c_str(), &file) != 0)
         return false;
     if (file.st_size == 0)

@@ -63,10 +63,9 @@ std::optional<std::uint32_t> incarnation_of(std::int64_t column) {
 }
 
 Status status_of(BytesView text) {
-    for (const Status status : {Status::Alive, Status::Leaving, Status::Left, Status::Failed}) {
+    for (const Status status : {Status::Alive, Status::Leaving, Status::Left, Status::Failed})
         if (text == cluster::to_string(status))
             return status;
-    }
     return Status::None;
 }
 
@@ -115,8 +114,9 @@ bool read_members(Database& db, std::int64_t wall_offset, Snapshot& snapshot) {
         const BytesView name = row.bytes(0);
         const BytesView meta = row.bytes(3);
         if (!endpoint || !incarnation || status == Status::None || name.empty() ||
-            name.size() > max_name || meta.size() > max_meta)
+            name.size() > max_name || meta.size() > max_meta) {
             continue;
+        }
         SavedMember member;
         member.name = name;
         member.endpoint = *endpoint;
@@ -149,10 +149,11 @@ bool write_self(Database& db, const SnapshotDelta& delta) {
     std::int64_t until = end_of_time;
     if (snapshot.drained_until && *snapshot.drained_until != never &&
         !__builtin_add_overflow(snapshot.drained_until->time_since_epoch().count(),
-                                delta.wall_offset, &until))
+                                delta.wall_offset, &until)) {
         row.bind(10, until);
-    else if (snapshot.drained_until)
+    } else if (snapshot.drained_until) {
         row.bind(10, end_of_time);
+    }
     return row.run();
 }
 
@@ -160,10 +161,9 @@ bool write_live_tags(Database& db, const cluster::Tags& tags) {
     if (!db.run("DELETE FROM live_tags"))
         return false;
     Statement row(db.get(), "INSERT INTO live_tags (key, value) VALUES (?1, ?2)");
-    for (const auto& [key, value] : tags) {
+    for (const auto& [key, value] : tags)
         if (!row.bind(1, key).bind(2, value).run())
             return false;
-    }
     return true;
 }
 
@@ -171,10 +171,9 @@ bool write_members(Database& db, const SnapshotDelta& delta) {
     if (delta.full && !db.run("DELETE FROM members"))
         return false;
     Statement remove(db.get(), "DELETE FROM members WHERE name = ?1");
-    for (const Bytes& name : delta.forgotten) {
+    for (const Bytes& name : delta.forgotten)
         if (!remove.bind(1, name).run())
             return false;
-    }
     Statement row(db.get(),
                   "INSERT OR REPLACE INTO members (name, ip, port, meta, versions, status,"
                   " status_time, incarnation, since)"
@@ -187,8 +186,9 @@ bool write_members(Database& db, const SnapshotDelta& delta) {
         row.bind(7, to_column(member.status_ltime)).bind(8, member.incarnation);
         std::int64_t since = 0;
         if (__builtin_add_overflow(member.since.time_since_epoch().count(), delta.wall_offset,
-                                   &since))
+                                   &since)) {
             since = 0;
+        }
         row.bind(9, since);
         if (!row.run())
             return false;
@@ -212,8 +212,9 @@ std::optional<DbFault> migrate(Database& db, int version) {
 std::optional<DbFault> read_snapshot(Database& db, std::int64_t wall_offset, Snapshot& snapshot) {
     if (read_self(db, wall_offset, snapshot) && read_live_tags(db, snapshot) &&
         read_members(db, wall_offset, snapshot) && read_seen_events(db, snapshot) &&
-        read_services(db, snapshot) && read_majority(db, wall_offset, snapshot))
+        read_services(db, snapshot) && read_majority(db, wall_offset, snapshot)) {
         return std::nullopt;
+    }
     return db.fault();
 }
 
@@ -221,8 +222,9 @@ std::optional<DbFault> write_delta(Database& db, const SnapshotDelta& delta) {
     Transaction transaction(db);
     if (transaction && write_self(db, delta) && write_live_tags(db, delta.state.live_tags) &&
         write_members(db, delta) && write_seen_events(db, delta.state) &&
-        write_services(db, delta.state) && write_majority(db, delta) && transaction.commit())
+        write_services(db, delta.state) && write_majority(db, delta) && transaction.commit()) {
         return std::nullopt;
+    }
     return db.fault();
 }
 

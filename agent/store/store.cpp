@@ -50,9 +50,10 @@ bool Store::save(std::uint64_t ticket, SnapshotDelta delta) {
         ticket,
         [directory = directory_, state = state_,
          change = std::move(delta)]() -> std::optional<Error> {
-            if (!directory->exists())
+            if (!directory->exists()) {
                 return Error{"the data directory " + directory->path() +
                              " was deleted or moved away while it was in use: restart musterd"};
+            }
             return state->save(change);
         });
 }

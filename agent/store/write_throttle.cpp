@@ -14,9 +14,8 @@ constexpr Duration backoff_max = std::chrono::minutes(1);
 
 void WriteThrottle::mark_dirty(TimePoint now) {
     dirty_ = true;
-    if (!in_progress_ && due_ == never) {
+    if (!in_progress_ && due_ == never)
         schedule(now, min_write_interval);
-    }
 }
 
 void WriteThrottle::defer(TimePoint now) {
@@ -26,9 +25,8 @@ void WriteThrottle::defer(TimePoint now) {
 void WriteThrottle::expedite(TimePoint now) {
     dirty_ = true;
     urgent_ = true;
-    if (!in_progress_) {
+    if (!in_progress_)
         due_ = now;
-    }
 }
 
 void WriteThrottle::schedule(TimePoint now, Duration after) {
@@ -48,9 +46,8 @@ void WriteThrottle::on_success(TimePoint now) {
     in_progress_ = false;
     needs_full_write_ = false;
     backoff_ = Duration::zero();
-    if (dirty_) {
+    if (dirty_)
         schedule(now, min_write_interval);
-    }
 }
 
 void WriteThrottle::on_failure(TimePoint now) {

@@ -90,12 +90,11 @@ std::string generic_phrase(const ChangeRecord& change) {
     const history::KindInfo* kind = history::find_kind(change.event);
     if (kind == nullptr)
         return text;
-    for (const history::Field& field : kind->fields) {
+    for (const history::Field& field : kind->fields)
         if (field.source == history::Field::Source::Number)
             text += " " + (field.json_key + ("=" + std::to_string(change.number)));
         else if (field.source == history::Field::Source::NumberBefore)
             text += " " + (field.json_key + ("=" + std::to_string(change.number_before)));
-    }
     return text;
 }
 
@@ -121,31 +120,37 @@ std::string raw_description(const ChangeRecord& change) {
         return subject + " started (version " + change.payload + ")";
     if (event == "user" && change.subject == "muster:new-leader")
         return "a new leader announced itself";
-    if (event == "user")
+    if (event == "user") {
         return "event " + subject + " (" +
                format::pluralize(change.payload.size(), "byte", "bytes") + ")";
-    if (event == "service-up" || event == "service-down")
+    }
+    if (event == "service-up" || event == "service-down") {
         return "service " + change.payload + " on " + subject + " at " +
                history::claimant_address(change) +
                (event == "service-up" ? " is healthy" : " is unhealthy (" + change.cause + ")");
+    }
     if (event.starts_with("lock-")) {
         if (const std::optional<history::Change> known = history::change_from(change))
             return history::describe_lock_change(*known, subject);
     }
     if (event == "conflict")
         return "the name " + subject + " is also claimed by " + history::claimant_address(change);
-    if (history::is_reachability_event(change))
+    if (history::is_reachability_event(change)) {
         return std::to_string(change.number) + " of " + std::to_string(change.number_before) +
                " known members are reachable";
-    if (event == "gap" && !subject.empty())
+    }
+    if (event == "gap" && !subject.empty()) {
         return "hook " + subject + " missed " +
                format::pluralize(change.number, "event", "events") + ": its queue was full";
-    if (event == "gap" && change.cause == history::cause_missed_events)
+    }
+    if (event == "gap" && change.cause == history::cause_missed_events) {
         return "this agent missed at least " +
                format::pluralize(change.number, "user event", "user events");
-    if (event == "gap")
+    }
+    if (event == "gap") {
         return format::pluralize(change.number, "change", "changes") +
                " could not be written to the journal";
+    }
     return generic_phrase(change);
 }
 
@@ -225,9 +230,10 @@ struct ShowHistory final : Command {
             request.since_ns.reset();
             more = page->more;
         }
-        if (is_empty && !request.member.empty())
+        if (is_empty && !request.member.empty()) {
             context.warn("no history for member '" + request.member + "'" +
                          (has_range ? " in this range" : " (see muster members)"));
+        }
         return ExitStatus::Done;
     }
 

@@ -67,9 +67,10 @@ struct HooksShow final : Command {
 
     void declare(FlagSet& flags) override {
         flags.argument("HOOK", hook, "show only this hook (default: all)");
-        if (view == List)
+        if (view == List) {
             flags.toggle("--dead", dead,
                          "list dead letters instead: the events for which a hook kept failing");
+        }
     }
 
     ExitStatus run(const Context& context) override {
@@ -194,23 +195,25 @@ struct HooksTest final : Command {
 
 std::string hooks_text(const std::vector<api::HookInfo>& hooks) {
     std::vector<Row> rows{{"NAME", "ON", "TIMEOUT", "RETRIES", "RUN"}};
-    for (const api::HookInfo& hook : hooks)
+    for (const api::HookInfo& hook : hooks) {
         rows.push_back({printable(hook.name), printable(hook.on),
                         hook_duration_text(hook.timeout_ms), std::to_string(hook.retries),
                         hook_command_text(hook)});
+    }
     return render_table(rows);
 }
 
 std::string hooks_status_text(const std::vector<api::HookInfo>& hooks) {
     std::vector<Row> rows{{"NAME", "STATE", "WAITING", "OLDEST", "RUNNING", "DONE", "FAILED",
                            "DEAD", "SKIPPED", "LOST", "LAST FAILURE"}};
-    for (const api::HookInfo& hook : hooks)
+    for (const api::HookInfo& hook : hooks) {
         rows.push_back({printable(hook.name), hook_state_text(hook), std::to_string(hook.waiting),
                         hook.waiting == 0 ? "-" : hook_duration_text(hook.oldest_ms),
                         std::to_string(hook.running), std::to_string(hook.done),
                         std::to_string(hook.failed), std::to_string(hook.dead),
                         std::to_string(hook.skipped), std::to_string(hook.lost),
                         hook.last_why.empty() ? "none" : printable(hook.last_why)});
+    }
     return render_table(rows);
 }
 
@@ -252,11 +255,12 @@ std::string dead_letters_text(const std::vector<api::DeadLetterInfo>& letters) {
         return "no dead letters\n";
     std::vector<Row> rows{
         {"HOOK", "SEQ", "EVENT", "SUBJECT", "FAILED AT", "ATTEMPTS", "REASON", "OUTPUT"}};
-    for (const api::DeadLetterInfo& letter : letters)
+    for (const api::DeadLetterInfo& letter : letters) {
         rows.push_back({printable(letter.hook), std::to_string(letter.seq), printable(letter.event),
                         letter.subject.empty() ? "-" : printable(letter.subject),
                         format::to_rfc3339(letter.at_ns), std::to_string(letter.attempts),
                         printable(letter.why), last_output_line(letter.output)});
+    }
     return render_table(rows);
 }
 

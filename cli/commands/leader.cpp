@@ -32,9 +32,10 @@ std::string current_leader_text(const api::LeaderReply& reply) {
         printable(*reply.leader) + " is the leader" + (reply.self ? " (this host)\n" : "\n");
     if (!reply.address.empty())
         text += "  address  " + printable(reply.address) + "\n";
-    if (!reply.fenced)
+    if (!reply.fenced) {
         return text + "  mode     " + printable(reply.mode) +
                ", not fenced: other agents may name a different leader\n";
+    }
     text += "  mode     quorum, term " + std::to_string(reply.term.value_or(0)) + "\n";
     text += reply.self ? "  lease    " + std::to_string(reply.lease_ms) + " ms left\n"
                        : "  contact  " + std::to_string(reply.age_ms) + " ms ago\n";
@@ -79,11 +80,12 @@ struct LeaderShow final : Command {
             const Result<api::LeaderReply> reply = client->call(commands::leader);
             if (!reply)
                 return context.fail(reply.error());
-            if (am_i && reply->self && !reply->fenced && !unfenced)
+            if (am_i && reply->self && !reply->fenced && !unfenced) {
                 return context.fail(
                     "this host is the leader only in its own view, so another host may be too: "
                     "configure voters (musterd --voter --expect N), or accept the risk with "
                     "--unfenced");
+            }
             const bool yes = am_i ? reply->self : reply->leader.has_value();
             if (yes || !wait)
                 return context.show(reply, to_text, [&](const auto&) { return yes; });
@@ -102,9 +104,10 @@ struct LeaderShow final : Command {
         std::string text = current_leader_text(reply);
         for (const api::LeaderReply::Conflict& other : reply.conflict) {
             text += "conflict with another voter set: cluster " + printable(other.cluster);
-            if (!other.leader.empty())
+            if (!other.leader.empty()) {
                 text +=
                     ", leader " + printable(other.leader) + ", term " + std::to_string(other.term);
+            }
             text += " (run `muster leader reset` on each voter of one set)\n";
         }
         return text;
@@ -208,13 +211,14 @@ struct LeaderReset final : Command {
     }
     ExitStatus run(const Context& context) override {
         const auto show = [&](Client&, const api::ElectionReply& reply) {
-            if (!context.json())
+            if (!context.json()) {
                 return context.print("this host now belongs to no voter set and has voter id " +
                                      printable(reply.id) +
                                      (reply.waits_ms == 0
                                           ? "\n"
                                           : "; it waits " + std::to_string(reply.waits_ms) +
                                                 " ms for any lease that it granted to expire\n"));
+            }
             return context.print(api::json_object([&](format::Encoder& json) {
                 json_field(json, "id", reply.id);
                 json_field(json, "waits_ms", reply.waits_ms);
@@ -225,14 +229,16 @@ struct LeaderReset final : Command {
 };
 
 std::string voters_text(const api::LeaderReply& reply) {
-    if (reply.voters.empty())
+    if (reply.voters.empty()) {
         return "no voters are known" +
                (reply.reason.empty() ? "" : ": " + printable(reply.reason)) + "\n";
+    }
     std::vector<Row> rows{{"NAME", "ID", "REACHABLE", "ROLE"}};
-    for (const api::LeaderReply::Voter& voter : reply.voters)
+    for (const api::LeaderReply::Voter& voter : reply.voters) {
         rows.push_back({printable(voter.name), voter.id.empty() ? "?" : printable(voter.id),
                         voter.reachable ? "yes" : "no",
                         voter.name == reply.leader ? "leader" : "voter"});
+    }
     if (reply.target == 0 || reply.target == reply.voters.size())
         return render_table(rows);
     return render_table(rows) + "target number of voters: " + std::to_string(reply.target) + "\n";
@@ -304,10 +310,11 @@ struct VotersRecover final : Command {
     ExitStatus run(const Context& context) override {
         const auto show = [&](Client& client, const api::ElectionReply&) {
             const Result<api::LeaderReply> reply = client.call(commands::leader);
-            if (reply && !context.json())
+            if (reply && !context.json()) {
                 context.warn(
                     "if the omitted voters are still running, their leader can act until each "
                     "resource has seen a fencing token of the new leader");
+            }
             return show_voters(context, reply);
         };
         return change_election(context, commands::voters_recover, {survivors}, show);

@@ -123,10 +123,9 @@ struct ListMembers final : Command {
             return show(context, client->members(filter));
         if (const auto stream = client->subscribe(commands::stream, {.type = "*"}); !stream)
             return context.fail(stream.error());
-        while (show(context, client->members(filter)) == ExitStatus::Done) {
+        while (show(context, client->members(filter)) == ExitStatus::Done)
             if (const Result<bool> changed = wait_for_change(*client, std::nullopt); !changed)
                 return context.fail(changed.error());
-        }
         return ExitStatus::Error;
     }
 };
@@ -249,9 +248,10 @@ struct EstimateRtt final : Command {
             const auto reply = client.call(commands::get_coordinate, {.node = name});
             if (!reply)
                 return reply.error();
-            if (!reply->coordinate())
+            if (!reply->coordinate()) {
                 return Error{"no network coordinate for " + name +
                              ": it is not a member, or it has not been probed yet"};
+            }
             ends.push_back(*reply->coordinate());
         }
         return RttEstimate{a, b, cluster::distance(ends[0], ends[1])};

@@ -149,12 +149,11 @@ struct CheckReachability final : Command {
         if (!list)
             return context.fail(list.error());
         Reachability result{.total = list->members.size()};
-        for (const api::MemberInfo& member : list->members) {
+        for (const api::MemberInfo& member : list->members)
             if (member.status == "alive")
                 result.live.push_back(member.name);
             else if (member.status == "left")
                 ++result.left;
-        }
         // Stop as soon as the check has passed. Members that are not listed as alive may respond
         // too, for example while they are held out.
         std::set<Bytes> pending(result.live.begin(), result.live.end());
@@ -165,8 +164,9 @@ struct CheckReachability final : Command {
             return !passed();
         };
         if (const auto error =
-                stream_query(*client, {.name = "_serf_ping", .wants_acks = true}, on_record))
+                stream_query(*client, {.name = "_serf_ping", .wants_acks = true}, on_record)) {
             return context.fail(*error);
+        }
         return context.print(context.json() ? reachability_json(result) : reachability_text(result),
                              passed() ? ExitStatus::Done : ExitStatus::No);
     }
@@ -183,14 +183,16 @@ std::string query_record_text(const api::QueryResponse& record, const QueryCount
                               bool wants_acks) {
     if (record.type == "ack")
         return "ack from " + printable(record.from) + "\n";
-    if (record.type == "response")
+    if (record.type == "response") {
         return "response from " + printable(record.from) + ":" +
                response_payload_text(record.payload);
+    }
     std::string text = (wants_acks ? pluralize(counts.acks, "ack, ", "acks, ") : "") +
                        pluralize(counts.responses, "response\n", "responses\n");
-    if (record.lost.value_or(0) > 0)
+    if (record.lost.value_or(0) > 0) {
         text += "(" + pluralize(*record.lost, "reply was", "replies were") +
                 " dropped because this command read too slowly)\n";
+    }
     return text;
 }
 
@@ -215,16 +217,19 @@ std::string reachability_text(const Reachability& result) {
     std::string text = std::to_string(result.live.size() - missing.size()) + " of " +
                        pluralize(result.live.size(), "live member", "live members") +
                        " responded (" + std::to_string(result.total) + " known)\n";
-    if (!missing.empty())
+    if (!missing.empty()) {
         text += "no response from " + name_list(missing) +
                 " (check that packets pass in both directions)\n";
-    if (const auto unexpected = names_except(result.acks, result.live); !unexpected.empty())
+    }
+    if (const auto unexpected = names_except(result.acks, result.live); !unexpected.empty()) {
         text += "responded but not listed as alive: " + name_list(unexpected) +
                 " (check that this host can reach them)\n";
-    if (result.is_cut_off())
+    }
+    if (result.is_cut_off()) {
         text += "this host reaches fewer than half of the " +
                 std::to_string(result.total - result.left) +
                 " members that have not left (check for a network partition)\n";
+    }
     return text;
 }
 

@@ -202,9 +202,10 @@ struct RingDiff final : Command {
         if (!diff.listed)
             return text + "(too many moves to list)\n";
         std::vector<Row> rows{{"SHARE", "FROM", "TO"}};
-        for (const api::RingDiffReply::Move& move : diff.moves)
+        for (const api::RingDiffReply::Move& move : diff.moves) {
             rows.push_back({share_text(move.share), printable(move.from.value_or("(no owner)")),
                             printable(move.to.value_or("(no owner)"))});
+        }
         return diff.moves.empty() ? text : text + render_table(rows);
     }
 };

@@ -190,9 +190,10 @@ void LeaseGuard::report_retry(const Result<Outcome>& outcome) {
     const bool stuck =
         outcome && (outcome->reply.stranded || (outcome->reply.held && !outcome->reply.gives_up));
     const std::string report = !outcome ? "unreachable" : stuck ? outcome->error->text : "";
-    if (std::exchange(last_report_, report) != report && !report.empty())
+    if (std::exchange(last_report_, report) != report && !report.empty()) {
         context_.warn((outcome ? rejection_text(*outcome->error) : outcome.error().text) +
                       "; retrying");
+    }
 }
 
 // Returns nullopt once this host holds the lease. The command has not started yet, so the wait
@@ -211,8 +212,9 @@ Result<std::optional<RunExit>> LeaseGuard::wait_to_lead() {
             return std::optional<RunExit>();
         }
         if (outcome && !outcome->reply.not_leader && !outcome->reply.gives_up &&
-            !outcome->reply.held)
+            !outcome->reply.held) {
             return *outcome->error;
+        }
         if (expired)
             return std::optional(not_run(*outcome));
         report_retry(outcome);
@@ -244,10 +246,11 @@ std::optional<RunExit> LeaseGuard::use_key() {
     if (!outcome->error)
         return std::nullopt;
     // An agent that predates KeyUsed reports it only through this text.
-    if (outcome->reply.key_used || outcome->error->text == "this key has run")
+    if (outcome->reply.key_used || outcome->error->text == "this key has run") {
         return RunExit{elsewhere,
                        "not run: the --once key was already claimed (whether that run started or "
                        "succeeded is not recorded)"};
+    }
     return RunExit{outcome->reply.not_leader ? elsewhere : failed,
                    "not run: " + outcome->error->text};
 }
@@ -284,9 +287,10 @@ std::string LeaseGuard::loss_reason() {
     const auto leader = client_->call(commands::leader, {}, within(reply_timeout));
     if (!leader)
         return leader.error().text;
-    if (leader->reachable < leader->needed)
+    if (leader->reachable < leader->needed) {
         return std::to_string(leader->reachable) + " of " + std::to_string(leader->voters.size()) +
                " voters reachable (see `muster leader`)";
+    }
     return "the lease was not renewed in time (was this host paused or overloaded?)";
 }
 
@@ -320,10 +324,11 @@ Result<RunExit> LeaseGuard::run() {
     const std::string skipped =
         options_.once.empty() ? "not run" : "not run (the --once key was used)";
     if (!options_.once.empty()) {
-        if (held_.term == 0)
+        if (held_.term == 0) {
             return Error{
                 "--once needs voters to store the key, but none are configured (start musterd "
                 "with --voter and --expect on some hosts)"};
+        }
         if (auto unusable =
                 check_program(options_.command, "not run (the --once key was not used): ")) {
             release(/*resign=*/!options_.no_wait);  // another host may have the program

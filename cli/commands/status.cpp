@@ -29,10 +29,9 @@ std::string section_list(const api::StatsReply& stats, std::string_view name, De
     if (section == stats.sections.end())
         return {};
     std::string list;
-    for (const auto& [key, value] : section->second) {
+    for (const auto& [key, value] : section->second)
         if (const std::string item = describe(key, value); !item.empty())
             append_item(list, item);
-    }
     return list.empty() ? "none" : list;
 }
 
@@ -94,9 +93,10 @@ struct ShowInfo final : Command {
 
 std::string doctor_text(const api::DoctorReply& reply) {
     std::string text;
-    for (const api::Finding& each : reply.findings)
+    for (const api::Finding& each : reply.findings) {
         text += printable(each.finding) + "\n  evidence: " + printable(each.evidence) +
                 "\n  remedy: " + printable(each.remedy) + "\n";
+    }
     return text.empty() ? "no problems found\n" : text;
 }
 
@@ -124,10 +124,9 @@ struct MonitorLog final : Command {
             level = format::keyword(text);
             if (level == "warning")
                 level = "warn";
-            for (const char* known : {"trace", "debug", "info", "warn", "err", "error"}) {
+            for (const char* known : {"trace", "debug", "info", "warn", "err", "error"})
                 if (level == known)
                     return {};
-            }
             return "expected trace, debug, info, warn or error, got '" + text + "'";
         };
     }
@@ -193,9 +192,10 @@ struct ShowConfig final : Command {
 struct ShowVersion final : Command {
     ExitStatus run(const Context& context) override {
         const std::string commit = build_commit();
-        if (context.json())
+        if (context.json()) {
             return context.print("{\"version\":\"" MUSTER_VERSION "\",\"commit\":" +
                                  (commit.empty() ? "null" : '"' + commit + '"') + "}\n");
+        }
         // Scripts take all of standard output as "muster VERSION".
         const ExitStatus status = context.print("muster " MUSTER_VERSION "\n");
         if (status == ExitStatus::Done && !commit.empty())

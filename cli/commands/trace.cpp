@@ -13,9 +13,10 @@ std::string trace_hop_text(const api::TraceReply::Member& member, const Bytes& p
     if (!member.after)
         return "no response";
     std::string text = fixed_ms(*member.after, 1);
-    if (member.from && (member.by_serf || *member.from != parent))
+    if (member.from && (member.by_serf || *member.from != parent)) {
         text +=
             (member.by_serf ? ", via Serf agent " : ", from ") + format::printable(*member.from);
+    }
     return member.sending > 1 ? text + ", on attempt " + std::to_string(member.sending) : text;
 }
 

@@ -94,15 +94,17 @@ struct WaitForCluster final : Command {
         for (const std::string& text : member_flags) {
             const std::size_t equals = text.rfind('=');  // a name may contain '='
             const std::string status = format::keyword(text.substr(equals + 1));
-            if (equals == 0 || equals == std::string::npos || !is_member_status(status))
+            if (equals == 0 || equals == std::string::npos || !is_member_status(status)) {
                 return "--member: expected NAME=STATUS with the status alive, suspect, leaving, "
                        "left, failed or none, got '" +
                        text + "'";
+            }
             conditions.statuses.emplace_back(text.substr(0, equals), status);
         }
         if (conditions.members || !member_flags.empty() || needs_service() || needs_election() ||
-            ring_agreed)
+            ring_agreed) {
             return {};
+        }
         return "a condition is required: --members, --member, --service, --leader, --voters or "
                "--ring-agreed";
     }
@@ -169,8 +171,9 @@ struct WaitForCluster final : Command {
                 client ? wait_until(*client, deadline) : client.error()) {
             // An agent that is absent or hangs until the deadline is a timeout, not an error.
             if (error->code != ErrorCode::NoAgent &&
-                (error->code != ErrorCode::AgentSilent || Clock::now() < deadline))
+                (error->code != ErrorCode::AgentSilent || Clock::now() < deadline)) {
                 return context.fail(*error);
+            }
             missing = missing.empty() ? error->text : missing;
         }
         return context.print(
@@ -194,19 +197,20 @@ std::string WaitConditions::unmet(const api::MembersReply& list,
         BytesView status = "none";
         for (const api::MemberInfo& member : list.members)
             status = member.name == name ? member.shown_status() : status;
-        if (status != expected)
+        if (status != expected) {
             add(format::printable(name) + " is " +
                 (status == "none" ? "unknown" : format::printable(status)) + ", not " + expected);
+        }
     }
     if (leader && !election.leader)
         add("no leader: " + election.reason);
-    if (election.voters.size() < voters.value_or(0))
+    if (election.voters.size() < voters.value_or(0)) {
         add("there are " + std::to_string(election.voters.size()) + " of " +
             std::to_string(*voters) + " voters");
-    for (const api::LeaderReply::Voter& voter : election.voters) {
+    }
+    for (const api::LeaderReply::Voter& voter : election.voters)
         if (voters && !voter.reachable)
             add("voter " + format::printable(voter.name) + " is not reachable");
-    }
     return text;
 }
 
@@ -215,13 +219,15 @@ std::string ServiceCondition::unmet(const api::ServicesReply& list) const {
     std::string example;
     for (const api::InstanceInfo& instance : list.instances) {
         if ((!name.id.empty() && instance.id != name.id) ||
-            (!member.empty() && instance.member != member))
+            (!member.empty() && instance.member != member)) {
             continue;
-        if (instance.healthy)
+        }
+        if (instance.healthy) {
             ++healthy;
-        else if (example.empty())
+        } else if (example.empty()) {
             example = " (" + format::printable(instance.member) + ": " +
                       format::printable(instance.reason) + ")";
+        }
     }
     if (healthy >= count)
         return {};

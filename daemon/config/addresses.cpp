@@ -109,9 +109,10 @@ private:
         const Endpoint best = *std::min_element(
             found->begin(), found->end(),
             [&](const Endpoint& a, const Endpoint& b) { return rank(a) < rank(b); });
-        if (best.is_wildcard())
+        if (best.is_wildcard()) {
             return Error{key + ": '" + name + "' resolves to the wildcard address " +
                          best.ip_text()};
+        }
         address = best.with_port(address.port());
         return std::nullopt;
     }
@@ -120,8 +121,9 @@ private:
     std::optional<Error> check_families() const {
         const Endpoint& bind = agent_.bind;
         if (agent_.advertise->is_ipv4() == bind.is_ipv4() ||
-            (bind.is_wildcard() && !bind.is_ipv4()))
+            (bind.is_wildcard() && !bind.is_ipv4())) {
             return std::nullopt;
+        }
         return Error{"the advertise address " + agent_.advertise->ip_text() +
                      " and the bind address " + bind.ip_text() +
                      " must both be IPv4 or both be IPv6"};

@@ -38,13 +38,15 @@ public:
             if (setting.option->key == "name")
                 continue;
             text += (text.empty() ? "" : ", ") + std::string(setting.option->key) + " = ";
-            if (setting.option->key == "environment")
+            if (setting.option->key == "environment") {
                 text += secret_text;
-            else if (setting.values.size() == 1 && setting.option->value.kind != ValueKind::List &&
-                     setting.option->value.kind != ValueKind::Command)
+            } else if (setting.values.size() == 1 &&
+                       setting.option->value.kind != ValueKind::List &&
+                       setting.option->value.kind != ValueKind::Command) {
                 text += quote_value(setting.values.front());
-            else
+            } else {
                 text += quote_list(setting.values);
+            }
         }
         entries_.push_back({kind + "." + name, text, "file",
                             table.origin.file + ":" + std::to_string(table.origin.line)});
@@ -102,10 +104,9 @@ std::vector<api::ConfigEntry> effective_config(const Settings& settings, const O
     for (std::size_t i = 0; i < rings.size() && i < settings.agent.node.rings.size(); ++i)
         builder.add("ring", settings.agent.node.rings[i].name, rings[i]);
     std::vector<std::string> names;
-    for (const hooks::Spec& spec : settings.agent.hooks) {
+    for (const hooks::Spec& spec : settings.agent.hooks)
         if (!spec.serf)
             names.push_back(spec.name);
-    }
     for (std::size_t i = 0; i < hooks.size() && i < names.size(); ++i)
         builder.add("hook", names[i], hooks[i]);
     for (std::size_t i = 0; i < provides.size() && i < settings.agent.services.size(); ++i)

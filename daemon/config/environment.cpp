@@ -45,8 +45,9 @@ std::optional<std::uint32_t> uid_of(const std::string& name) {
     passwd entry{};
     passwd* found = nullptr;
     if (getpwnam_r(name.c_str(), &entry, buffer.data(), buffer.size(), &found) != 0 ||
-        found == nullptr)
+        found == nullptr) {
         return std::nullopt;
+    }
     return entry.pw_uid;
 }
 

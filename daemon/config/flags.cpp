@@ -56,13 +56,15 @@ std::vector<std::string> unknown_argument_errors(const std::vector<std::string>&
     for (std::string argument : unknown) {
         // CLI11 reads -http-port as -h followed by -ttp-port.
         if (is_flag(argument) &&
-            std::count(arguments.begin(), arguments.end(), "-h" + argument.substr(1)) > 0)
+            std::count(arguments.begin(), arguments.end(), "-h" + argument.substr(1)) > 0) {
             argument.insert(1, "h");
-        if (is_import && is_flag(argument))
+        }
+        if (is_import && is_flag(argument)) {
             errors.push_back("unknown flag " + argument.substr(0, argument.find('=')) +
                              " (put Serf's flags after --)");
-        else if (!may_be_value || is_flag(argument))
+        } else if (!may_be_value || is_flag(argument)) {
             errors.push_back(unknown_argument_error(argument, options));
+        }
         may_be_value = is_flag(argument) && argument.find('=') == std::string::npos;
     }
     return errors;
@@ -167,27 +169,29 @@ FlagValues read_flags(const std::vector<std::string>& arguments,
         rehearse_flags.json = format::keyword(format) == "json";
         out.rehearsal = rehearse_flags;
         for (const std::string flag : {"--nodes", "--seed"}) {
-            for (const std::string& text : rehearse->get_option(flag)->results()) {
+            for (const std::string& text : rehearse->get_option(flag)->results())
                 if (std::string warning = format::octal_warning(text); !warning.empty())
                     out.warnings.push_back(warning.insert(0, flag + ": "));
-            }
         }
     }
     if (import_command->parsed()) {
-        if (serf_sources.paths.empty() && serf_sources.command_line.empty() && !help)
+        if (serf_sources.paths.empty() && serf_sources.command_line.empty() && !help) {
             out.errors.emplace_back(
                 "import-serf requires a file, a directory or Serf's flags after -- (see --help)");
+        }
         out.serf_sources = std::move(serf_sources);
     } else if (own_end != arguments.end()) {
         out.errors.emplace_back("unexpected argument '--' (see --help)");
     }
-    if (help)
+    if (help) {
         out.help = rehearse->parsed()         ? rehearse_help()
                    : import_command->parsed() ? import_serf_help()
                                               : main_help(options);
+    }
     for (std::string& error : unknown_argument_errors(app.remaining(/*recurse=*/true), arguments,
-                                                      options, import_command->parsed()))
+                                                      options, import_command->parsed())) {
         out.errors.push_back(std::move(error));
+    }
     for (std::size_t i = 0; i < options.size(); ++i) {
         if (flags[i] == nullptr || flags[i]->count() == 0)
             continue;

@@ -33,10 +33,9 @@ Options:
           std::pair(FlagGroup::Election, "Election"), std::pair(FlagGroup::Storage, "Storage"),
           std::pair(FlagGroup::Clients, "Client"), std::pair(FlagGroup::Logging, "Logging")}) {
         text.append("\n").append(title).append(" options:\n");
-        for (const Option& option : options) {
+        for (const Option& option : options)
             if (option.has_flag() && option.help.group == group)
                 text += help_line(option);
-        }
     }
     return text + R"(
 Subcommands:

@@ -124,10 +124,11 @@ private:
         const Values* const shell = find("shell");
         if (run != nullptr && shell != nullptr)
             return fail("shell", "cannot be combined with run");
-        if (run == nullptr && shell == nullptr)
+        if (run == nullptr && shell == nullptr) {
             return fail("run",
                         "a command is required (run = [\"PROGRAM\", \"ARGUMENT\"], or shell = "
                         "\"COMMAND\")");
+        }
         const char* const key = run != nullptr ? "run" : "shell";
         spec_.shell = shell != nullptr;
         spec_.arguments = spec_.shell ? Values{"/bin/sh", "-c", shell->front()} : *run;
@@ -147,12 +148,13 @@ private:
         const Values* const values = find(key);
         for (const std::string& pair : values != nullptr ? *values : Values()) {
             const std::size_t equals = pair.find('=');
-            if (equals == std::string::npos || equals == 0)
+            if (equals == std::string::npos || equals == 0) {
                 fail(key,
                      std::string("must be a table such as ") + example +
                          (key == "environment" ? "" : ", got '" + format::printable(pair) + "'"));
-            else
+            } else {
                 out[pair.substr(0, equals)] = pair.substr(equals + 1);
+            }
         }
         return out;
     }
@@ -194,23 +196,25 @@ private:
         spec_.environment = pairs("environment", "{ NAME = \"VALUE\" }");
         for (const auto& [name, value] : spec_.environment) {
             const std::string prefix = "'" + format::printable(name) + "' ";
-            if (!is_valid_variable_name(name))
+            if (!is_valid_variable_name(name)) {
                 fail("environment", prefix +
                                         "is not a valid variable name (use letters, digits and "
                                         "'_', and do not start with a digit)");
-            else if (hooks::is_reserved(name))
+            } else if (hooks::is_reserved(name)) {
                 fail("environment",
                      prefix + "is reserved: names must not start with SERF_ or MUSTER_");
-            else if (has_nul(value))
+            } else if (has_nul(value)) {
                 fail("environment", prefix + "has a NUL byte in its value");
+            }
         }
         const Values* const directory = find("directory");
         if (directory == nullptr)
             return;
         spec_.directory = directory->front();
-        if (!spec_.directory.starts_with('/') || has_nul(spec_.directory))
+        if (!spec_.directory.starts_with('/') || has_nul(spec_.directory)) {
             fail("directory",
                  "must be an absolute path, got '" + format::printable(spec_.directory) + "'");
+        }
     }
 
     // Rejects combinations of keys that conflict or would have no effect.
@@ -221,10 +225,11 @@ private:
                  {std::pair("batch", spec_.batch > Duration::zero()),
                   std::pair("debounce", spec_.debounce > Duration::zero()),
                   std::pair("json", spec_.json != Json::None)}) {
-                if (is_used)
+                if (is_used) {
                     fail(key,
                          "cannot be used with queries (remove it, or list only other events in "
                          "'on')");
+                }
             }
         }
         if (!matches_any(on, has_member)) {
@@ -252,10 +257,11 @@ private:
             return;
         for (const auto& [key, pause] :
              {std::pair("batch", spec_.batch), std::pair("debounce", spec_.debounce)}) {
-            if (pause >= hooks::max_wait_for_leader)
+            if (pause >= hooks::max_wait_for_leader) {
                 fail(key, "must be less than " +
                               format::duration_to_string(hooks::max_wait_for_leader) +
                               " with only = \"leader\", got " + format::duration_to_string(pause));
+            }
         }
     }
 

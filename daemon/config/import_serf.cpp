@@ -162,9 +162,10 @@ private:
         std::vector<std::string> all;
         std::set<std::string_view> seen;
         for (const char* const key : {"start_join", "retry_join"}) {
-            if (const auto* const seeds = serf_.find<std::vector<std::string>>(key))
+            if (const auto* const seeds = serf_.find<std::vector<std::string>>(key)) {
                 std::copy_if(seeds->begin(), seeds->end(), std::back_inserter(all),
                              [&](const std::string& seed) { return seen.insert(seed).second; });
+            }
         }
         if (!all.empty())
             return line("join", all);
@@ -218,8 +219,9 @@ private:
         const std::vector<Option> options = all_options();
         if (std::any_of(tags->begin(), tags->end(), [&](const auto& tag) {
                 return find_option(options, "", tag.first) != nullptr;
-            }))
+            })) {
             return put("tags");
+        }
         out_.toml += "\n[tag]\n";
         for (const auto& [name, value] : *tags)
             line(to_toml(name), value);
@@ -258,10 +260,9 @@ ImportResult import_serf(const SerfSources& sources, const SerfFileSystem& files
     }
     if (!result.errors.empty())
         result.toml.clear();
-    for (std::vector<std::string>* const messages : {&result.notes, &result.errors}) {
+    for (std::vector<std::string>* const messages : {&result.notes, &result.errors})
         for (std::string& message : *messages)
             message = format::printable(message);
-    }
     return result;
 }
 

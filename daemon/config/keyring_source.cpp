@@ -73,11 +73,12 @@ std::optional<Error> find_rotated_keys(Settings& settings, const Environment& en
     if (!keyring)
         return keyring.error();
     agent.keyring = *std::move(keyring);
-    if (agent.keyring.keys().front() != configured)
+    if (agent.keyring.keys().front() != configured) {
         settings.notes.push_back("encrypt_key has been rotated, so the keys in " +
                                  agent.keyring_file +
                                  " are used (set encrypt_key to the first key in that file once "
                                  "the rotation is complete)");
+    }
     return std::nullopt;
 }
 
@@ -89,10 +90,11 @@ std::optional<Error> find_keys(Settings& settings, const Environment& environmen
         if (!settings.agent.keyring_file.empty())
             return std::nullopt;  // validation reports the conflict
         settings.uses_encrypt_key = true;
-        if (!credential.empty())
+        if (!credential.empty()) {
             settings.notes.emplace_back(
                 "the systemd credential is ignored because encrypt_key is set (remove one of "
                 "them)");
+        }
         return find_rotated_keys(settings, environment);
     }
     const bool is_named = !settings.agent.keyring_file.empty();

@@ -62,8 +62,9 @@ public:
         out_.rehearsal = flags_.rehearsal.value_or(RehearseFlags{});
         if (!out_.errors.empty() || out_.action == LoadedConfig::Action::Help ||
             out_.action == LoadedConfig::Action::Version ||
-            out_.action == LoadedConfig::Action::ImportSerf)
+            out_.action == LoadedConfig::Action::ImportSerf) {
             return std::move(out_);
+        }
         set_defaults();
         gather_files();
         gather_environment();
@@ -80,19 +81,19 @@ public:
         }
         if (out_.errors.empty())
             out_.errors = validate_settings(out_.settings, origins_, options_);
-        if (out_.errors.empty())
+        if (out_.errors.empty()) {
             out_.entries = effective_config(out_.settings, origins_, ring_tables_, hook_tables_,
                                             provide_tables_);
+        }
         warn_about_rpc_token();
         return std::move(out_);
     }
 
 private:
     void set_defaults() {
-        for (const Option& option : options_) {
+        for (const Option& option : options_)
             if (option.value.set_default != nullptr)
                 option.value.set_default(out_.settings, environment_);
-        }
     }
 
     // Reads the configuration file, then the files in the conf.d directory next to it. Later files
@@ -100,8 +101,9 @@ private:
     void gather_files() {
         std::string path = flags_.config;
         if (const char* const variable = environment_.variable("MUSTER_CONFIG");
-            path.empty() && variable != nullptr)
+            path.empty() && variable != nullptr) {
             path = format::trim(variable);
+        }
         if (path.empty())
             return;
         gather_file(path);
@@ -117,10 +119,11 @@ private:
         }
         out_.settings.agent.node.rings = parse_ring_tables(ring_tables_, out_.errors);
         for (const ConfigTable& table : ring_tables_) {
-            for (const ConfigValue& setting : table.values)
+            for (const ConfigValue& setting : table.values) {
                 out_.value_hashes["[[ring]]"] = hash_of(
                     {{std::to_string(out_.value_hashes["[[ring]]"]), setting.option->full_key()},
                      setting.values});
+            }
         }
     }
 
@@ -162,8 +165,9 @@ private:
         for (const std::string& name :
              environment_.variables ? environment_.variables() : std::vector<std::string>{}) {
             if (!name.starts_with("MUSTER_") ||
-                std::find(known.begin(), known.end(), name) != known.end())
+                std::find(known.begin(), known.end(), name) != known.end()) {
                 continue;
+            }
             const std::string suggestion = format::closest_match(name, known);
             if (format::edit_distance(name, suggestion) > 2)
                 continue;
@@ -174,17 +178,19 @@ private:
     }
 
     void warn_about_flags_in_import() {
-        for (const ConfigValue& value : flags_.values)
+        for (const ConfigValue& value : flags_.values) {
             out_.warnings.push_back(value.option->flag() +
                                     " is not imported (put Serf's flags after --)");
+        }
     }
 
     void warn_about_rpc_token() {
         const AgentConfig& agent = out_.settings.agent;
-        if (agent.api.rpc && agent.api.auth_key.empty() && !agent.keyring.empty())
+        if (agent.api.rpc && agent.api.auth_key.empty() && !agent.keyring.empty()) {
             out_.warnings.push_back(
                 "rpc_addr " + net::HostPort{*agent.api.rpc, out_.settings.names.rpc}.to_string() +
                 " has no token: every local user can read the cluster key (set rpc_auth)");
+        }
     }
 
     // Parses the values option by option, so that the profile is applied before the [swim] options.
@@ -209,9 +215,10 @@ private:
                     origins_[key + "." + pair.substr(0, pair.find('='))] = setting.origin;
                 if (const auto error = option.value.parse(option, out_.settings, setting.values))
                     out_.errors.push_back(setting.origin.error_prefix(option) + ": " + *error);
-                if (option.key == "encrypt_key")
+                if (option.key == "encrypt_key") {
                     std::for_each(setting.values.begin(), setting.values.end(),
                                   [](std::string& value) { swim::wipe(value); });
+                }
             }
         }
     }
@@ -260,15 +267,17 @@ private:
                 s.agent.data_dir = std::string_view(state_directory)
                                        .substr(0, std::string_view(state_directory).find(':'));
                 origins_["data_dir"] = {Source::Environment, "STATE_DIRECTORY", 0};
-            } else if (environment_.is_root)
+            } else if (environment_.is_root) {
                 s.agent.data_dir = system_data_dir;
-            else  // a rehearsal must not depend on the user who runs it
+            } else {  // a rehearsal must not depend on the user who runs it
                 s.ephemeral = out_.action != LoadedConfig::Action::Rehearse;
+            }
         }
-        if (s.ephemeral && refuses_ephemeral)
+        if (s.ephemeral && refuses_ephemeral) {
             out_.warnings.emplace_back(
                 "ephemeral is false, but the agent keeps no state because it has no data directory "
                 "(set --data-dir)");
+        }
         s.agent.node.saves_snapshots = !s.ephemeral;
     }
 

@@ -29,10 +29,9 @@ void trim_in_place(std::string& text) {
 
 void split_each(ConfigValue& setting) {
     std::vector<std::string> all;
-    for (const std::string& text : setting.values) {
+    for (const std::string& text : setting.values)
         for (std::string& element : split_values(setting.option->value, text))
             all.push_back(std::move(element));
-    }
     setting.values = std::move(all);
 }
 
@@ -44,10 +43,9 @@ std::vector<std::string> split_values(const OptionValue& value, std::string_view
     if (value.kind == ValueKind::Command)
         return {std::string(format::trim(text))};
     std::vector<std::string> elements = format::split_list(text);
-    for (std::string& element : elements) {
+    for (std::string& element : elements)
         if (const auto pair = format::split_pair(element); pair && value.kind == ValueKind::Pairs)
             element = pair->first + "=" + pair->second;
-    }
     return elements;
 }
 
@@ -66,8 +64,9 @@ std::optional<std::string> normalize(ConfigValue& setting, std::vector<std::stri
             warnings.push_back(setting.origin.error_prefix(option) + ": " + text);
     };
     if ((kind == ValueKind::List && source != Source::File) ||
-        (kind == ValueKind::Pairs && source == Source::Environment))
+        (kind == ValueKind::Pairs && source == Source::Environment)) {
         split_each(setting);
+    }
     if (source == Source::Flag && setting.values.empty())
         return "the list is empty (check for empty shell variables)";
     for (std::string& text : setting.values) {

@@ -97,10 +97,9 @@ ParseError parse_interface(const std::string& text, std::string& out) {
 }
 
 ParseError parse_seeds(const Values& values, Values& out) {
-    for (const std::string& value : values) {
+    for (const std::string& value : values)
         if (const Result<net::Seed> seed = net::parse_seed(value, default_port); !seed)
             return seed.error().text;
-    }
     out = values;
     return std::nullopt;
 }
@@ -279,7 +278,7 @@ std::string show_value(const std::optional<T>& value) {
 
 // Returns the field of `s` that `member` names. S is Settings or const Settings.
 template <class S, class Owner, class T>
-auto& field_in(S& s, T Owner::*member) {
+auto& field_in(S& s, T Owner::* member) {
     if constexpr (std::is_same_v<Owner, AgentConfig>)
         return s.agent.*member;
     else if constexpr (std::is_same_v<Owner, NodeConfig>)
@@ -479,8 +478,9 @@ OptionValue advertise_value() {
 OptionValue http_addr_value() {
     const auto parse = [](const Option&, Settings& settings, const Values& values) -> ParseError {
         if (ParseError error = parse_address(values.front(), default_http_port,
-                                             settings.http.listen, settings.names.http))
+                                             settings.http.listen, settings.names.http)) {
             return error;
+        }
         settings.serves_http = true;
         return std::nullopt;
     };
@@ -534,10 +534,9 @@ OptionValue event_handlers_value() {
     };
     const auto show = [](const Settings& settings) {
         Values handlers;
-        for (const hooks::Spec& spec : settings.agent.hooks) {
+        for (const hooks::Spec& spec : settings.agent.hooks)
             if (spec.serf)
                 handlers.push_back(spec.on_text + "=" + spec.arguments.back());
-        }
         return quote_list(handlers);
     };
     return {.kind = ValueKind::List, .parse = parse, .show = show, .keeps_commas = true};
@@ -545,10 +544,9 @@ OptionValue event_handlers_value() {
 
 std::string to_upper(std::string_view text) {
     std::string out(text);
-    for (char& c : out) {
+    for (char& c : out)
         if (c >= 'a' && c <= 'z')
             c = static_cast<char>(c - 'a' + 'A');
-    }
     return out;
 }
 

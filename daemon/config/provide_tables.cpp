@@ -53,11 +53,12 @@ private:
         read_number("weight", spec_.weight, 0, cluster::max_service_weight);
         if (const Values* const address = find("address")) {
             const std::optional<Endpoint> parsed = cluster::parse_service_address(address->front());
-            if (!parsed)
+            if (!parsed) {
                 fail("address",
                      "must be an IP address that clients can connect to, without a "
                      "port, got '" +
                          address->front() + "'");
+            }
             spec_.address = parsed.value_or(Endpoint());
         }
     }
@@ -83,9 +84,10 @@ private:
     void reject_unused_keys() {
         const CheckKind kind = spec_.check;
         const auto allow = [&](const char* key, bool is_used, const char* kinds) {
-            if (!is_used && find(key) != nullptr)
+            if (!is_used && find(key) != nullptr) {
                 fail(key, std::string("applies only to check = ") + kinds +
                               ", but the check is \"" + to_string(kind) + "\"");
+            }
         };
         allow("path", kind == CheckKind::Http, R"("http")");
         allow("run", kind == CheckKind::Command, R"("command")");
@@ -99,10 +101,11 @@ private:
     void read_path() {
         if (const Values* const path = find("path"))
             spec_.path = path->front();
-        if (!services::is_http_path(spec_.path))
+        if (!services::is_http_path(spec_.path)) {
             fail("path", "must start with '/' and have at most " +
                              std::to_string(services::max_path_size) +
                              " printable ASCII characters without spaces (write a space as %20)");
+        }
     }
 
     void read_command() {

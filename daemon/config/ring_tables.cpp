@@ -43,10 +43,9 @@ std::optional<std::string> store_ring_value(const ConfigValue& setting,
                 {"weight_tag", &ring::RawRingSettings::weight_tag},
                 {"service", &ring::RawRingSettings::service},
             };
-        for (const auto& [field_key, member] : texts) {
+        for (const auto& [field_key, member] : texts)
             if (field_key == key)
                 text.*member = key == "algorithm" ? format::keyword(value) : value;
-        }
     }
     return std::nullopt;
 }
@@ -80,10 +79,9 @@ std::vector<ring::RingSettings> parse_ring_tables(const std::vector<ConfigTable>
     for (const ConfigTable& table : tables) {
         ring::RawRingSettings text;
         const std::size_t before = errors.size();
-        for (const ConfigValue& setting : table.values) {
+        for (const ConfigValue& setting : table.values)
             if (const auto error = store_ring_value(setting, text))
                 errors.push_back(origin_prefix(setting.origin) + "ring." + *error);
-        }
         if (errors.size() > before)
             continue;
         std::string_view invalid_key;
@@ -104,10 +102,11 @@ std::vector<ring::RingSettings> parse_ring_tables(const std::vector<ConfigTable>
         rings.push_back(*ring);
         accepted.push_back(&table);
     }
-    if (rings.size() > ring::max_rings)
+    if (rings.size() > ring::max_rings) {
         errors.push_back(origin_prefix(accepted[ring::max_rings]->origin) + "at most " +
                          std::to_string(ring::max_rings) + " rings are allowed, got " +
                          std::to_string(rings.size()));
+    }
     return rings;
 }
 

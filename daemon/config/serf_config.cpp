@@ -174,17 +174,17 @@ private:
     }
 
     void merge_flags(const SerfConfig& flags) {
-        for (const auto& [key, value] : flags.values) {
+        for (const auto& [key, value] : flags.values)
             if (key != "disable_compression")
                 merge(key, value);
-        }
         const bool* const enables = out_.find<bool>("enable_compression");
-        if (const bool* const disables = flags.find<bool>("disable_compression"))
+        if (const bool* const disables = flags.find<bool>("disable_compression")) {
             out_.values["enable_compression"] = !*disables;
-        else if (enables != nullptr && !*enables)
+        } else if (enables != nullptr && !*enables) {
             out_.notes.emplace_back(
                 "enable_compression: Serf ignores this key and compresses anyway, but musterd "
                 "will not: remove swim.compression to keep compressing");
+        }
     }
 
     void merge(const std::string& key, const SerfValue& value) {
@@ -215,9 +215,10 @@ private:
         if (out_.values.contains("tags"))
             return fail("tags_file", "cannot be combined with tags");
         const Result<std::string> text = files_.read_file(*path);
-        if (!text)
+        if (!text) {
             return out_.notes.push_back("tags_file: " + text.error().text +
                                         "; its tags were not imported");
+        }
         const Result<SerfJson> json = parse_serf_json(*path, *text);
         if (!json)
             return out_.errors.push_back(json.error().text);

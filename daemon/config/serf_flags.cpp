@@ -54,14 +54,12 @@ std::map<std::string, SerfFlag> serf_flag_table() {
 }
 
 Result<bool> parse_go_bool(const std::string& text) {
-    for (const char* const word : {"1", "t", "T", "true", "True", "TRUE"}) {
+    for (const char* const word : {"1", "t", "T", "true", "True", "TRUE"})
         if (text == word)
             return true;
-    }
-    for (const char* const word : {"0", "f", "F", "false", "False", "FALSE"}) {
+    for (const char* const word : {"0", "f", "F", "false", "False", "FALSE"})
         if (text == word)
             return false;
-    }
     return Error{"must be true or false, got '" + text + "'"};
 }
 

@@ -51,9 +51,10 @@ private:
 
     void fit_name() {
         const auto* const name = find<std::string>("node_name");
-        if (name != nullptr && name->size() > swim::max_name)
+        if (name != nullptr && name->size() > swim::max_name) {
             drop("node_name", "it is longer than " + std::to_string(swim::max_name) +
                                   " bytes, so musterd uses the host name");
+        }
     }
 
     // Rewrites the address `key` from Go's syntax to musterd's, and returns it. Go also allows an
@@ -102,8 +103,9 @@ private:
         if (!is_specific(*advertise))
             return drop("advertise", "other members cannot connect to a wildcard address");
         if (bind && is_specific(*bind) && bind->name.empty() && advertise->name.empty() &&
-            is_ipv6(bind) != is_ipv6(advertise))
+            is_ipv6(bind) != is_ipv6(advertise)) {
             return drop("advertise", "it and bind must both be IPv4 or both be IPv6");
+        }
         // Without a port, Serf advertises 7946 and musterd advertises the port of bind.
         if (bind && bind->endpoint.port() != default_port)
             config_.values["advertise"] = advertise->to_string();
@@ -121,8 +123,9 @@ private:
     void fit_rpc_address() {
         const std::optional<net::HostPort> rpc = fit_address("rpc_addr", default_rpc_port);
         if (!rpc || rpc->endpoint.is_loopback() || rpc->name == "localhost" ||
-            config_.values.contains("rpc_auth"))
+            config_.values.contains("rpc_auth")) {
             return;
+        }
         const std::string loopback = "127.0.0.1:" + std::to_string(rpc->endpoint.port());
         note("rpc_addr", "changed to " + loopback + ", because musterd requires a token on " +
                              rpc->to_string() + ": set rpc_auth to serve other hosts");
@@ -201,14 +204,14 @@ private:
 
     void fit_durations() {
         // Serf raises these two to its minimum.
-        for (const char* const key : {"retry_interval", "broadcast_timeout"}) {
+        for (const char* const key : {"retry_interval", "broadcast_timeout"})
             if (auto* const duration = find<Duration>(key))
                 *duration = std::max<Duration>(*duration, std::chrono::seconds(1));
-        }
         for (const char* const key : {"reconnect_timeout", "tombstone_timeout"}) {
             if (const auto* const duration = find<Duration>(key);
-                duration != nullptr && *duration < Duration::zero())
+                duration != nullptr && *duration < Duration::zero()) {
                 drop(key, "it is negative");
+            }
         }
     }
 
@@ -221,9 +224,10 @@ private:
             const std::int64_t fitted =
                 std::clamp(*number, static_cast<std::int64_t>(option.value.min),
                            static_cast<std::int64_t>(option.value.max));
-            if (fitted != *number)
+            if (fitted != *number) {
                 note(key, "changed from " + std::to_string(*number) + " to " +
                               std::to_string(fitted) + ", the nearest value that musterd allows");
+            }
             *number = fitted;
         }
     }

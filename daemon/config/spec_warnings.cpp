@@ -44,9 +44,10 @@ std::string program_problem(const std::string& program, const std::string& searc
 
 void warn_about_event_names(const hooks::Spec& spec, std::vector<std::string>& warnings) {
     for (const std::string& filter : hooks::EventSet::split(spec.on_text)) {
-        if (filter.find('*', filter.find(':')) != std::string::npos)
+        if (filter.find('*', filter.find(':')) != std::string::npos) {
             warnings.push_back("hook '" + spec.name + "': the * in '" + filter +
                                "' is not a wildcard (list each name, or omit the name for all)");
+        }
     }
 }
 

@@ -30,10 +30,9 @@ void TableReader::append_errors(std::vector<std::string>& out) {
 }
 
 const TableReader::Values* TableReader::find(std::string_view key) const {
-    for (const ConfigValue& setting : table_.values) {
+    for (const ConfigValue& setting : table_.values)
         if (setting.option->key == key)
             return &setting.values;
-    }
     return nullptr;
 }
 
@@ -60,9 +59,10 @@ void TableReader::read_duration(std::string_view key, Duration& target, Duration
     const Result<Duration> duration = format::parse_duration(values->front());
     if (!duration)
         return fail(key, duration.error().text);
-    if (*duration < min || *duration > max)
+    if (*duration < min || *duration > max) {
         return fail(key, "must be from " + format::duration_to_string(min) + " to " +
                              format::duration_to_string(max) + ", got '" + values->front() + "'");
+    }
     target = *duration;
 }
 

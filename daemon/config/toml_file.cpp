@@ -187,11 +187,12 @@ public:
             } else if (section.empty() && key.str() == "provide") {
                 read_tables(node, line, "provide", provide_options(), provides_);
             } else if (section.empty() && is_section(key.str())) {
-                if (node.as_table() != nullptr)
+                if (node.as_table() != nullptr) {
                     read(*node.as_table(), key.str());
-                else
+                } else {
                     fail(line,
                          std::string(key.str()) + " must be a table, not " + actual_type(node));
+                }
             } else {
                 fail(line, unknown_key_error(section, key.str()));
             }
@@ -221,34 +222,38 @@ private:
         // Pairs are passed on as NAME=VALUE, so a name must not contain '='.
         if (option.value.kind == ValueKind::Pairs && node.as_table() != nullptr) {
             if (option.section.empty() && !node.as_table()->is_inline() &&
-                report_misplaced_keys(*node.as_table(), option.key))
+                report_misplaced_keys(*node.as_table(), option.key)) {
                 return;
+            }
             for (const auto& [key, value] : *node.as_table()) {
-                if (key.str().find('=') != std::string_view::npos)
+                if (key.str().find('=') != std::string_view::npos) {
                     return fail(line, option.full_key() + ": the name '" + std::string(key.str()) +
                                           "' must not contain '='");
+                }
             }
         }
         if (option.value.kind == ValueKind::Command && node.as_string() != nullptr &&
-            format::trim(node.as_string()->get()).find_first_of(" \t\n") != std::string_view::npos)
+            format::trim(node.as_string()->get()).find_first_of(" \t\n") !=
+                std::string_view::npos) {
             return fail(line, option.full_key() +
                                   ": one string is not split into arguments (write a list such as "
                                   "[\"PROGRAM\", \"ARGUMENT\"], or use shell)");
+        }
         std::optional<std::vector<std::string>> values = as_text(node, option.value, source_);
         if (!values && fail_element(option, node))
             return;
         if (const auto text = as_scalar(node, source_);
-            !values && text && option.value.kind == ValueKind::Switch)
+            !values && text && option.value.kind == ValueKind::Switch) {
             return fail(line, option.full_key() + ": must be true or false, got '" + *text + "'");
+        }
         if (!values) {
             return fail(line, option.full_key() + " must be " + expected_type(option.value.kind) +
                                   ", not " + actual_type(node));
         }
         if (option.key == "tag" && node.is_array()) {
-            for (const std::string& pair : *values) {
+            for (const std::string& pair : *values)
                 if (const std::string warning = format::pair_list_warning(pair); !warning.empty())
                     warn(line, "tag: " + warning);
-            }
         }
         values_.push_back({&option, *std::move(values), {Source::File, name_, line}});
     }
@@ -262,16 +267,14 @@ private:
             return true;
         };
         if (takes_list(option.value.kind) && node.as_array() != nullptr) {
-            for (const toml::node& element : *node.as_array()) {
+            for (const toml::node& element : *node.as_array())
                 if (!as_scalar(element, source_))
                     return fail_one(element, "each element of " + option.full_key());
-            }
         }
         if (option.value.kind == ValueKind::Pairs && node.as_table() != nullptr) {
-            for (const auto& [key, element] : *node.as_table()) {
+            for (const auto& [key, element] : *node.as_table())
                 if (!as_scalar(element, source_))
                     return fail_one(element, option.full_key() + "." + std::string(key.str()));
-            }
         }
         return false;
     }
@@ -309,9 +312,8 @@ private:
             tables != nullptr && std::all_of(tables->begin(), tables->end(), [](const auto& each) {
                 return each.as_table() != nullptr;
             });
-        if (!are_tables) {
+        if (!are_tables)
             return fail(line, section + " must be an array of tables (write [[" + section + "]])");
-        }
         for (const toml::node& table : *tables) {
             if (errors_.size() >= max_file_errors)
                 return;

@@ -92,8 +92,9 @@ private:
         const Bytes muster_tag = election::longest_candidate_tag(settings_.election().candidate);
         if (const Result<Bytes> encoded = cluster::encode_local_meta(settings_.agent.node.tags,
                                                                      muster_tag, /*drained=*/false);
-            !encoded)
+            !encoded) {
             fail("tag", encoded.error().text);
+        }
     }
 
     void check_storage() {
@@ -164,9 +165,8 @@ private:
                      " bytes, but '" + settings_.agent.node.swim.name + "' has " +
                      std::to_string(settings_.agent.node.swim.name.size()) + " (see --node)");
         }
-        if (e.expect != 0 && !e.list.empty()) {
+        if (e.expect != 0 && !e.list.empty())
             fail("expect", "election.voters", "expect and election.voters cannot be combined");
-        }
         for (const std::string_view key :
              {std::string_view("expect"), std::string_view("election.voters")}) {
             if (is_set(key) && !e.candidate)

@@ -18,7 +18,7 @@ Signals::Signals() {
     sigemptyset(&set);
     sigaddset(&set, SIGTERM);
     // A shell script starts background jobs with SIGINT ignored. Keep ignoring it in that case.
-    struct sigaction interrupt {};
+    struct sigaction interrupt{};
     sigaction(SIGINT, nullptr, &interrupt);
     if (interrupt.sa_handler != SIG_IGN)
         sigaddset(&set, SIGINT);
@@ -38,11 +38,12 @@ Signals::Received Signals::take() const {
     Received received;
     signalfd_siginfo info{};
     while (read(fd_, &info, sizeof info) == static_cast<ssize_t>(sizeof info)) {
-        if (info.ssi_signo == SIGHUP)
+        if (info.ssi_signo == SIGHUP) {
             received.reload = true;
-        else
+        } else {
             received.shutdown_requests.push_back(
                 info.ssi_signo == SIGUSR1 ? ShutdownRequest::Restart : ShutdownRequest::Stop);
+        }
     }
     return received;
 }

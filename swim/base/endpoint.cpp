@@ -32,18 +32,16 @@ std::optional<std::uint16_t> parse_port(std::string_view text) {
     std::uint16_t port = 0;
     const char* const end = text.data() + text.size();
     const auto [stop, error] = std::from_chars(text.data(), end, port);
-    if (text.empty() || error != std::errc() || stop != end) {
+    if (text.empty() || error != std::errc() || stop != end)
         return std::nullopt;
-    }
     return port;
 }
 
 }  // namespace
 
 std::optional<Endpoint> Endpoint::from_bytes(BytesView ip, std::uint16_t port) {
-    if (ip.size() != ipv4_size && ip.size() != ipv6_size) {
+    if (ip.size() != ipv4_size && ip.size() != ipv6_size)
         return std::nullopt;
-    }
     Endpoint endpoint;
     std::copy(ip.begin(), ip.end(), endpoint.ip_.begin());
     endpoint.size_ = static_cast<std::uint8_t>(ip.size());
@@ -58,15 +56,13 @@ Result<Endpoint> Endpoint::parse(std::string_view text, std::uint16_t default_po
     bool bracketed = false;
     if (!text.empty() && text.front() == '[') {
         const std::size_t close = text.find(']');
-        if (close == std::string_view::npos) {
+        if (close == std::string_view::npos)
             return bad_address(text);
-        }
         bracketed = true;
         host = text.substr(1, close - 1);
         const std::string_view rest = text.substr(close + 1);
-        if (!rest.empty() && rest.front() != ':') {
+        if (!rest.empty() && rest.front() != ':')
             return bad_address(text);
-        }
         has_port = !rest.empty();
         port_text = has_port ? rest.substr(1) : rest;
     } else if (const std::size_t colon = text.find(':');
@@ -80,9 +76,8 @@ Result<Endpoint> Endpoint::parse(std::string_view text, std::uint16_t default_po
 
     // Reject an embedded NUL, because inet_pton would ignore everything after it.
     std::array<char, INET6_ADDRSTRLEN> terminated{};
-    if (host.size() >= terminated.size() || host.find('\0') != std::string_view::npos) {
+    if (host.size() >= terminated.size() || host.find('\0') != std::string_view::npos)
         return bad_address(text);
-    }
     std::copy(host.begin(), host.end(), terminated.begin());
 
     Endpoint endpoint;
@@ -97,9 +92,8 @@ Result<Endpoint> Endpoint::parse(std::string_view text, std::uint16_t default_po
     endpoint.port_ = default_port;
     if (has_port) {
         const auto port = parse_port(port_text);
-        if (!port) {
+        if (!port)
             return bad_port(port_text, text);
-        }
         endpoint.port_ = *port;
     }
     return endpoint;
@@ -111,9 +105,8 @@ bool Endpoint::is_ipv4() const {
 
 bool Endpoint::is_loopback() const {
     const Endpoint shortest = plain();
-    if (shortest.size_ == ipv4_size) {
+    if (shortest.size_ == ipv4_size)
         return shortest.ip_[0] == 127;
-    }
     return shortest.ip() == BytesView("\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\1", ipv6_size);
 }
 
@@ -133,16 +126,14 @@ Endpoint Endpoint::with_port(std::uint16_t port) const {
 }
 
 Endpoint Endpoint::plain() const {
-    if (size_ == ipv6_size && is_ipv4()) {
+    if (size_ == ipv6_size && is_ipv4())
         return *from_bytes(ip().substr(mapped_prefix.size()), port_);
-    }
     return *this;
 }
 
 Endpoint Endpoint::mapped() const {
-    if (size_ != ipv4_size) {
+    if (size_ != ipv4_size)
         return *this;
-    }
     Endpoint wide;
     std::copy(mapped_prefix.begin(), mapped_prefix.end(), wide.ip_.begin());
     std::copy_n(ip_.begin(), ipv4_size, wide.ip_.begin() + mapped_prefix.size());
@@ -152,9 +143,8 @@ Endpoint Endpoint::mapped() const {
 }
 
 std::string Endpoint::ip_text() const {
-    if (is_unspecified()) {
+    if (is_unspecified())
         return {};
-    }
     const Endpoint shortest = plain();
     const int family = shortest.size_ == ipv4_size ? AF_INET : AF_INET6;
     std::array<char, INET6_ADDRSTRLEN> text{};
@@ -163,9 +153,8 @@ std::string Endpoint::ip_text() const {
 }
 
 std::string Endpoint::to_string() const {
-    if (is_unspecified()) {
+    if (is_unspecified())
         return {};
-    }
     const std::string host = is_ipv4() ? ip_text() : "[" + ip_text() + "]";
     return host + ":" + std::to_string(port_);
 }

@@ -45,9 +45,8 @@ public:
     // Shuffles `range` in place (Fisher-Yates).
     template <class Range>
     void shuffle(Range& range) {
-        for (std::size_t i = range.size(); i > 1; --i) {
+        for (std::size_t i = range.size(); i > 1; --i)
             std::swap(range[i - 1], range[static_cast<std::size_t>(below(i))]);
-        }
     }
 
 private:

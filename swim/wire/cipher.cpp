@@ -61,11 +61,10 @@ struct Cipher::State {
 };
 
 Cipher::Cipher(const Key& key) : key_(key), state_(std::make_unique<State>()) {
-    if (key.bytes().size() == 24) {
+    if (key.bytes().size() == 24)
         state_->aes.emplace<Aes192>();
-    } else if (key.bytes().size() == 32) {
+    else if (key.bytes().size() == 32)
         state_->aes.emplace<Aes256>();
-    }
     std::visit([&](auto& aes) { aes.set_key(&aes.context, octets(key.bytes())); }, state_->aes);
 }
 

@@ -36,9 +36,8 @@ void write_octets(BytesView key, BytesView value, Bytes& out) {
 }
 
 void write_unless_empty(BytesView key, BytesView value, Bytes& out) {
-    if (!value.empty()) {
+    if (!value.empty())
         write_text(key, value, out);
-    }
 }
 
 std::size_t field_count(const Source& source) {
@@ -47,15 +46,12 @@ std::size_t field_count(const Source& source) {
 }
 
 void write(const Source& source, Bytes& out) {
-    if (!source.ip.empty()) {
+    if (!source.ip.empty())
         write_octets("SourceAddr", source.ip, out);
-    }
-    if (!source.node.empty()) {
+    if (!source.node.empty())
         write_text("SourceNode", source.node, out);
-    }
-    if (source.port != 0) {
+    if (source.port != 0)
         write("SourcePort", source.port, out);
-    }
 }
 
 // Suspect and Dead have the same fields.
@@ -224,9 +220,8 @@ struct Layout<CompressBody> {
 // Returns the reader's error, prefixed with the names of the body and the field.
 Error decode_error(const char* body, BytesView field, const MsgpackReader& in) {
     std::string text = body;
-    if (!field.empty()) {
+    if (!field.empty())
         text.append(" ").append(field);
-    }
     return {text.append(": ").append(in.reason())};
 }
 
@@ -234,9 +229,8 @@ template <class T>
 Result<Message> decode_as(BytesView body, Scratch& scratch) {
     MsgpackReader in(body, scratch);
     auto result = read_body<T>(in);
-    if (!result) {
+    if (!result)
         return Error{result.error().text};
-    }
     return Message(*result);
 }
 
@@ -342,17 +336,15 @@ template <class T>
 Result<T> read_body(MsgpackReader& in) {
     T body;
     MsgpackReader::Container container;
-    if (!in.read_container(container)) {
+    if (!in.read_container(container))
         return decode_error(Layout<T>::name, {}, in);
-    }
     const auto& fields = Layout<T>::fields;
     for (std::size_t i = 0; i < container.entries; ++i) {
         const Field<T>* field = i < std::size(fields) && fields[i].in_array ? &fields[i] : nullptr;
         if (container.is_map) {
             BytesView key;
-            if (!in.read_string(key)) {
+            if (!in.read_string(key))
                 return decode_error(Layout<T>::name, "key", in);
-            }
             field = std::find_if(std::begin(fields), std::end(fields),
                                  [key](const Field<T>& known) { return known.name == key; });
             field = field == std::end(fields) ? nullptr : field;
@@ -379,9 +371,8 @@ template Result<PushPullHeader> read_body(MsgpackReader& in);
 template Result<StreamUserHeader> read_body(MsgpackReader& in);
 
 Result<Message> decode_message(BytesView bytes, Scratch& scratch) {
-    if (bytes.empty()) {
+    if (bytes.empty())
         return Error{"expected a message, found no bytes"};
-    }
     const BytesView body = bytes.substr(1);
     switch (static_cast<MessageType>(octet(bytes[0]))) {
         case MessageType::Ping:

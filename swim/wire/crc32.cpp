@@ -17,9 +17,8 @@ constexpr Tables make_tables() {
     Tables tables{};
     for (std::uint32_t byte = 0; byte < 256; ++byte) {
         std::uint32_t crc = byte;
-        for (int bit = 0; bit < 8; ++bit) {
+        for (int bit = 0; bit < 8; ++bit)
             crc = (crc >> 1U) ^ ((crc & 1U) != 0 ? 0xEDB88320U : 0U);
-        }
         tables[0][byte] = crc;
     }
     for (std::size_t slice = 1; slice < slices; ++slice) {
@@ -48,9 +47,8 @@ std::uint32_t crc32(BytesView bytes) {
         crc = tables[3][crc & 0xFFU] ^ tables[2][(crc >> 8U) & 0xFFU] ^
               tables[1][(crc >> 16U) & 0xFFU] ^ tables[0][crc >> 24U];
     }
-    for (; i < bytes.size(); ++i) {
+    for (; i < bytes.size(); ++i)
         crc = (crc >> 8U) ^ tables[0][(crc ^ octet(bytes[i])) & 0xFFU];
-    }
     return ~crc;
 }
 

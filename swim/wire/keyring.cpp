@@ -25,9 +25,8 @@ public:
 
     bool consume(char c) {
         skip_space();
-        if (remaining_.empty() || remaining_.front() != c) {
+        if (remaining_.empty() || remaining_.front() != c)
             return false;
-        }
         remaining_.remove_prefix(1);
         return true;
     }
@@ -36,20 +35,17 @@ public:
     // is longer than a base64 key.
     bool consume_string(Bytes& out) {
         out.clear();
-        if (!consume('"')) {
+        if (!consume('"'))
             return false;
-        }
         while (!remaining_.empty() && out.size() <= max_base64_size) {
             char c = remaining_.front();
             remaining_.remove_prefix(1);
-            if (c == '"') {
+            if (c == '"')
                 return true;
-            }
             if (c == '\\') {
                 // "\/" is the only escape that a JSON writer uses for a base64 character.
-                if (remaining_.empty() || remaining_.front() != '/') {
+                if (remaining_.empty() || remaining_.front() != '/')
                     return false;
-                }
                 c = '/';
                 remaining_.remove_prefix(1);
             }
@@ -81,12 +77,10 @@ Result<Keyring> read_bare_keys(std::string_view text) {
         const std::size_t end = text.find_first_of(space, begin);
         const Result<Key> key = Key::from_base64(text.substr(begin, end - begin));
         const std::optional<Error> error = key ? ring.install(*key) : key.error();
-        if (error && number == 1) {
+        if (error && number == 1)
             break;
-        }
-        if (error) {
+        if (error)
             return Error{"the keyring: key " + std::to_string(number) + ": " + error->text};
-        }
         begin = text.find_first_not_of(space, end);
     }
     if (ring.empty()) {
@@ -114,16 +108,14 @@ Key::Key(BytesView raw) : size_(raw.size()) {
 }
 
 Result<Key> Key::from_bytes(BytesView raw) {
-    if (raw.size() != 16 && raw.size() != 24 && raw.size() != 32) {
+    if (raw.size() != 16 && raw.size() != 24 && raw.size() != 32)
         return Error{"key size must be 16, 24 or 32 bytes"};
-    }
     return Key(raw);
 }
 
 Result<Key> Key::from_base64(std::string_view text) {
-    if (text.size() % chars_per_group != 0 || text.size() > max_base64_size || text.empty()) {
+    if (text.size() % chars_per_group != 0 || text.size() > max_base64_size || text.empty())
         return not_base64();
-    }
     const std::size_t padding = text.ends_with("==") ? 2 : text.ends_with('=') ? 1 : 0;
     std::array<char, max_base64_size / chars_per_group * bytes_per_group> bytes{};
     std::size_t size = 0;
@@ -137,9 +129,8 @@ Result<Key> Key::from_base64(std::string_view text) {
         }
         bits = bits << 6U | (is_padding ? 0U : static_cast<std::uint32_t>(value));
         if (i % chars_per_group == chars_per_group - 1) {
-            for (unsigned shift = 24; shift != 0; shift -= 8) {
+            for (unsigned shift = 24; shift != 0; shift -= 8)
                 bytes[size++] = static_cast<char>(bits >> (shift - 8));
-            }
             bits = 0;
         }
     }
@@ -154,12 +145,10 @@ std::string Key::base64() const {
     for (std::size_t i = 0; i < size_; i += bytes_per_group) {
         const std::size_t count = std::min(bytes_per_group, size_ - i);
         std::uint32_t bits = 0;
-        for (std::size_t j = 0; j < bytes_per_group; ++j) {
+        for (std::size_t j = 0; j < bytes_per_group; ++j)
             bits = bits << 8U | (j < count ? octet(bytes_[i + j]) : 0U);
-        }
-        for (std::size_t j = 0; j < chars_per_group; ++j) {
+        for (std::size_t j = 0; j < chars_per_group; ++j)
             text.push_back(j <= count ? alphabet[bits >> (18U - 6U * j) & 63U] : '=');
-        }
     }
     return text;
 }
@@ -167,16 +156,14 @@ std::string Key::base64() const {
 std::vector<std::string> Keyring::base64() const {
     std::vector<std::string> texts;
     texts.reserve(keys_.size());
-    for (const Key& key : keys_) {
+    for (const Key& key : keys_)
         texts.push_back(key.base64());
-    }
     return texts;
 }
 
 std::optional<Error> Keyring::install(const Key& key) {
-    if (std::find(keys_.begin(), keys_.end(), key) != keys_.end()) {
+    if (std::find(keys_.begin(), keys_.end(), key) != keys_.end())
         return std::nullopt;
-    }
     if (keys_.size() == max_keys) {
         return Error{"the keyring is full: it holds " + std::to_string(max_keys) +
                      " keys (remove unused keys)"};
@@ -187,21 +174,18 @@ std::optional<Error> Keyring::install(const Key& key) {
 
 std::optional<Error> Keyring::use(const Key& key) {
     const auto found = std::find(keys_.begin(), keys_.end(), key);
-    if (found == keys_.end()) {
+    if (found == keys_.end())
         return Error{"Requested key is not in the keyring"};
-    }
     std::rotate(keys_.begin(), found, found + 1);
     return std::nullopt;
 }
 
 std::optional<Error> Keyring::remove(const Key& key) {
     const auto found = std::find(keys_.begin(), keys_.end(), key);
-    if (found == keys_.end()) {
+    if (found == keys_.end())
         return std::nullopt;
-    }
-    if (found == keys_.begin()) {
+    if (found == keys_.begin())
         return Error{"Removing the primary key is not allowed"};
-    }
     keys_.erase(found);
     return std::nullopt;
 }
@@ -212,9 +196,8 @@ Result<Keyring> read_keyring(std::string_view text) {
                      " bytes, found more"};
     }
     constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
-    if (text.starts_with(byte_order_mark)) {
+    if (text.starts_with(byte_order_mark))
         text.remove_prefix(byte_order_mark.size());
-    }
     Keyring ring;
     ArrayReader in(text);
     Bytes item;
@@ -223,32 +206,25 @@ Result<Keyring> read_keyring(std::string_view text) {
         wipe(item);
         return Error{"the keyring: " + std::move(reason)};
     };
-    if (!in.consume('[')) {
+    if (!in.consume('['))
         return read_bare_keys(text);
-    }
     for (std::size_t number = 1; !in.consume(']'); ++number) {
         const std::string prefix = "key " + std::to_string(number) + ": ";
-        if (number > 1 && !in.consume(',')) {
+        if (number > 1 && !in.consume(','))
             return fail(prefix + "expected a comma or the end of the array");
-        }
-        if (!in.consume_string(item)) {
+        if (!in.consume_string(item))
             return fail(prefix + "expected a base64 string between quotes");
-        }
         const Result<Key> key = Key::from_base64(item);
-        if (!key) {
+        if (!key)
             return fail(prefix + key.error().text);
-        }
-        if (const std::optional<Error> error = ring.install(*key)) {
+        if (const std::optional<Error> error = ring.install(*key))
             return fail(prefix + error->text);
-        }
     }
     wipe(item);
-    if (!in.at_end()) {
+    if (!in.at_end())
         return fail("expected nothing after the array");
-    }
-    if (ring.empty()) {
+    if (ring.empty())
         return fail("expected at least one key, found none");
-    }
     return ring;
 }
 

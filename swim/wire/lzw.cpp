@@ -39,17 +39,14 @@ public:
         bits_ |= code << count_;
         count_ += width;
 #pragma GCC unroll 4
-        for (unsigned i = 0; i < slack; ++i) {
+        for (unsigned i = 0; i < slack; ++i)
             at_[i] = static_cast<char>(bits_ >> 8 * i);
-        }
         at_ += count_ / 8;
         bits_ >>= count_ / 8 * 8;
         count_ %= 8;
     }
 
-    const char* end() const {
-        return at_ + (count_ > 0 ? 1 : 0);
-    }
+    const char* end() const { return at_ + (count_ > 0 ? 1 : 0); }
 
 private:
     char* at_;  // the partially filled byte
@@ -103,11 +100,10 @@ Codes::Codes(BytesView& plain) {
         defined += new_mask & 1U;
         prefix = std::max(code, next);  // any code is greater than any byte
     }
-    if (defined < table_size) {
+    if (defined < table_size)
         pairs_[defined++] = static_cast<std::uint32_t>(prefix << 8U);
-    } else {
+    else
         --byte;  // this byte completed the last pair and also starts the next table
-    }
     size_ = defined - first_code;
     plain = {byte, plain.end()};
 }
@@ -122,9 +118,8 @@ void lzw_compress(BytesView plain, Bytes& out) {
     std::size_t written = 0;  // codes since the last clear
     while (!plain.empty()) {
         const Codes codes(plain);
-        for (written = 0; written < codes.size(); ++written) {
+        for (written = 0; written < codes.size(); ++written)
             bits.put(codes[written], width_after(written));
-        }
         if (written == max_codes) {
             bits.put(clear_code, max_width);
             written = 0;
@@ -141,11 +136,10 @@ namespace {
 std::uint32_t bits_at(BytesView bytes, std::size_t at) {
     std::array<unsigned char, 4> word{};
     const char* const first = bytes.data() + at / 8;
-    if (const std::size_t remaining = bytes.size() - at / 8; remaining >= word.size()) {
+    if (const std::size_t remaining = bytes.size() - at / 8; remaining >= word.size())
         std::memcpy(word.data(), first, word.size());
-    } else {
+    else
         std::memcpy(word.data(), first, remaining);
-    }
     using Word = std::uint32_t;
     return (word[0] | Word{word[1]} << 8U | Word{word[2]} << 16U | Word{word[3]} << 24U) >> at % 8;
 }
@@ -177,9 +171,8 @@ std::string decode(BytesView compressed, std::size_t limit, Bytes& out) {
     OutputRange last{};        // the previous code's string
     for (std::size_t at = 0;;) {
         const unsigned width = std::min(static_cast<unsigned>(std::bit_width(next)), max_width);
-        if (at + width > 8 * compressed.size()) {
+        if (at + width > 8 * compressed.size())
             return "LZW: the stream ends without its end code";
-        }
         const std::uint32_t code = bits_at(compressed, at) & ((1U << width) - 1);
         at += width;
         if (code == end_code) {
@@ -196,14 +189,12 @@ std::string decode(BytesView compressed, std::size_t limit, Bytes& out) {
         }
         // An encoder may continue with a full table instead of clearing it. No entries are added
         // then.
-        if (next < table_size) {
+        if (next < table_size)
             table[next++] = {last.offset, last.size + 1};
-        }
         const OutputRange source = table[code];
         if (capacity - size < source.size) {
-            if (limit - size < source.size) {
+            if (limit - size < source.size)
                 return "LZW: the plaintext exceeds " + std::to_string(limit) + " bytes";
-            }
             capacity = std::min(limit, 2 * (size + source.size));
             out.resize(base + capacity + copy_chunk_size);
             plain = out.data() + base;

@@ -41,26 +41,21 @@ constexpr unsigned bit(Kind kind) {
 
 std::uint64_t read_number(BytesView bytes) {
     std::uint64_t value = 0;
-    for (const char c : bytes) {
+    for (const char c : bytes)
         value = value << 8U | octet(c);
-    }
     return value;
 }
 
 // Decodes a lead byte that holds its own value or length.
 MsgpackHead fixed_head(unsigned lead) {
-    if (lead <= 0x7F) {
+    if (lead <= 0x7F)
         return {Kind::Unsigned, true, 1, lead};
-    }
-    if (lead <= 0x8F) {
+    if (lead <= 0x8F)
         return {Kind::Map, true, 1, lead & 0x0FU};
-    }
-    if (lead <= 0x9F) {
+    if (lead <= 0x9F)
         return {Kind::Array, true, 1, lead & 0x0FU};
-    }
-    if (lead <= 0xBF) {
+    if (lead <= 0xBF)
         return {Kind::String, true, 1, lead & 0x1FU};
-    }
     return {Kind::Negative, true, 1,
             static_cast<std::uint64_t>(static_cast<std::int64_t>(lead) - 256)};
 }
@@ -134,18 +129,16 @@ std::string describe(const MsgpackHead& head) {
 }  // namespace
 
 bool read_head(BytesView bytes, MsgpackHead& head) {
-    if (bytes.empty()) {
+    if (bytes.empty())
         return false;
-    }
     const unsigned lead = octet(bytes[0]);
     if (lead < 0xC0 || lead > 0xDF) {
         head = fixed_head(lead);
         return true;
     }
     const Form form = forms[lead - 0xC0];
-    if (bytes.size() - 1 < form.width) {
+    if (bytes.size() - 1 < form.width)
         return false;
-    }
     head = {form.kind, false, 1U + form.width, read_number(bytes.substr(1, form.width)) + form.add};
     if (form.kind == Kind::Negative) {
         const unsigned unused_bits = 64U - 8U * form.width;
@@ -159,20 +152,16 @@ bool read_head(BytesView bytes, MsgpackHead& head) {
 [[gnu::flatten]] MsgpackScanner::Progress MsgpackScanner::scan(BytesView bytes) {
     while (pending_ > 0) {
         MsgpackHead head;
-        if (!read_head(bytes.substr(position_), head)) {
+        if (!read_head(bytes.substr(position_), head))
             return Progress::More;
-        }
-        if (head.kind == Kind::Reserved) {
+        if (head.kind == Kind::Reserved)
             return Progress::Bad;
-        }
         const std::size_t size = head.size + payload_size(head);
         const std::uint64_t still_pending = pending_ - 1 + children(head);
-        if (position_ + size + still_pending > limit_) {
+        if (position_ + size + still_pending > limit_)
             return Progress::TooLong;  // each pending value takes at least one byte
-        }
-        if (bytes.size() - position_ < size) {
+        if (bytes.size() - position_ < size)
             return Progress::More;
-        }
         position_ += size;
         pending_ = still_pending;
     }
@@ -199,19 +188,16 @@ bool MsgpackReader::fail_truncated(const char* expected) {
 }
 
 bool MsgpackReader::peek(Kinds kinds, const char* expected, MsgpackHead& head) {
-    if (failed_) {
+    if (failed_)
         return false;
-    }
-    if (!read_head(bytes_.substr(position_), head)) {
+    if (!read_head(bytes_.substr(position_), head))
         return fail_truncated(expected);
-    }
     return ((kinds | bit(Kind::Nil)) & bit(head.kind)) != 0 || fail(expected);
 }
 
 bool MsgpackReader::read_payload(const MsgpackHead& head, const char* expected, BytesView& value) {
-    if (bytes_.size() - position_ - head.size < head.number) {
+    if (bytes_.size() - position_ - head.size < head.number)
         return fail_truncated(expected);
-    }
     value = bytes_.substr(position_ + head.size, static_cast<std::size_t>(head.number));
     position_ += head.size + value.size();
     return true;
@@ -219,9 +205,8 @@ bool MsgpackReader::read_payload(const MsgpackHead& head, const char* expected, 
 
 bool MsgpackReader::read_container(Container& container) {
     MsgpackHead head;
-    if (!peek(bit(Kind::Map) | bit(Kind::Array), "a map or an array of fields", head)) {
+    if (!peek(bit(Kind::Map) | bit(Kind::Array), "a map or an array of fields", head))
         return false;
-    }
     position_ += head.size;
     container = {head.kind == Kind::Map, static_cast<std::size_t>(head.number)};
     return true;
@@ -229,9 +214,8 @@ bool MsgpackReader::read_container(Container& container) {
 
 bool MsgpackReader::read_map(std::size_t& entries) {
     MsgpackHead head;
-    if (!peek(bit(Kind::Map), "a map", head)) {
+    if (!peek(bit(Kind::Map), "a map", head))
         return false;
-    }
     position_ += head.size;
     entries = static_cast<std::size_t>(head.number);
     return true;
@@ -239,9 +223,8 @@ bool MsgpackReader::read_map(std::size_t& entries) {
 
 bool MsgpackReader::read_array(std::size_t& elements) {
     MsgpackHead head;
-    if (!peek(bit(Kind::Array), "an array", head)) {
+    if (!peek(bit(Kind::Array), "an array", head))
         return false;
-    }
     position_ += head.size;
     elements = static_cast<std::size_t>(head.number);
     return true;
@@ -256,23 +239,19 @@ bool MsgpackReader::read_array(std::size_t& elements) {
 
 [[gnu::flatten]] bool MsgpackReader::read_bytes(BytesView& value) {
     MsgpackHead head;
-    if (!peek(bit(Kind::String) | bit(Kind::Binary) | bit(Kind::Array), "bytes", head)) {
+    if (!peek(bit(Kind::String) | bit(Kind::Binary) | bit(Kind::Array), "bytes", head))
         return false;
-    }
-    if (head.kind != Kind::Array) {
+    if (head.kind != Kind::Array)
         return read_payload(head, "bytes", value);
-    }
-    if (scratch_->size() >= max_scratch) {
+    if (scratch_->size() >= max_scratch)
         return fail("bytes (too many fields are encoded as arrays)");
-    }
     // The element count is untrusted, so no memory is reserved for it.
     position_ += head.size;
     Bytes& copy = scratch_->emplace_back();
     for (std::uint64_t i = 0; i < head.number; ++i) {
         std::uint64_t element = 0;
-        if (!read_uint(element, 0xFF)) {
+        if (!read_uint(element, 0xFF))
             return false;
-        }
         copy.push_back(static_cast<char>(element));
     }
     value = copy;
@@ -281,12 +260,10 @@ bool MsgpackReader::read_array(std::size_t& elements) {
 
 [[gnu::flatten]] bool MsgpackReader::read_uint(std::uint64_t& value, std::uint64_t max) {
     MsgpackHead head;
-    if (!peek(bit(Kind::Unsigned), uint_expected(max), head)) {
+    if (!peek(bit(Kind::Unsigned), uint_expected(max), head))
         return false;
-    }
-    if (head.number > max) {
+    if (head.number > max)
         return fail(uint_expected(max));
-    }
     position_ += head.size;
     value = head.number;
     return true;
@@ -295,9 +272,8 @@ bool MsgpackReader::read_array(std::size_t& elements) {
 bool MsgpackReader::read_int(std::int64_t& value) {
     constexpr const char* expected = "a signed integer of 64 bits";
     MsgpackHead head;
-    if (!peek(bit(Kind::Unsigned) | bit(Kind::Negative), expected, head)) {
+    if (!peek(bit(Kind::Unsigned) | bit(Kind::Negative), expected, head))
         return false;
-    }
     if (head.kind == Kind::Unsigned &&
         head.number > std::uint64_t{std::numeric_limits<std::int64_t>::max()}) {
         return fail(expected);
@@ -310,12 +286,10 @@ bool MsgpackReader::read_int(std::int64_t& value) {
 bool MsgpackReader::read_bool(bool& value) {
     constexpr const char* expected = "true or false";
     MsgpackHead head;
-    if (!peek(bit(Kind::True) | bit(Kind::False) | bit(Kind::Unsigned), expected, head)) {
+    if (!peek(bit(Kind::True) | bit(Kind::False) | bit(Kind::Unsigned), expected, head))
         return false;
-    }
-    if (head.kind == Kind::Unsigned && (!head.one_byte || head.number > 1)) {
+    if (head.kind == Kind::Unsigned && (!head.one_byte || head.number > 1))
         return fail(expected);
-    }
     position_ += head.size;
     value = head.kind == Kind::True || (head.kind == Kind::Unsigned && head.number == 1);
     return true;
@@ -325,19 +299,17 @@ bool MsgpackReader::read_double(double& value) {
     constexpr Kinds numbers =
         bit(Kind::Float32) | bit(Kind::Float64) | bit(Kind::Unsigned) | bit(Kind::Negative);
     MsgpackHead head;
-    if (!peek(numbers, "a number", head)) {
+    if (!peek(numbers, "a number", head))
         return false;
-    }
     position_ += head.size;
-    if (head.kind == Kind::Float64) {
+    if (head.kind == Kind::Float64)
         value = std::bit_cast<double>(head.number);
-    } else if (head.kind == Kind::Float32) {
+    else if (head.kind == Kind::Float32)
         value = static_cast<double>(std::bit_cast<float>(static_cast<std::uint32_t>(head.number)));
-    } else if (head.kind == Kind::Negative) {
+    else if (head.kind == Kind::Negative)
         value = static_cast<double>(static_cast<std::int64_t>(head.number));
-    } else {
+    else
         value = static_cast<double>(head.number);
-    }
     return true;
 }
 
@@ -347,15 +319,13 @@ bool MsgpackReader::next_is_nil() const {
 }
 
 bool MsgpackReader::skip() {
-    if (failed_) {
+    if (failed_)
         return false;
-    }
     MsgpackScanner scanner;
     const auto progress = scanner.scan(bytes_.substr(position_));
     position_ += scanner.position();
-    if (progress == MsgpackScanner::Progress::More) {
+    if (progress == MsgpackScanner::Progress::More)
         return fail_truncated("a value");
-    }
     return progress == MsgpackScanner::Progress::Done || fail("a value");
 }
 
@@ -367,9 +337,8 @@ namespace {
 void append_big_endian(std::uint64_t value, std::size_t width, Bytes& out) {
     std::array<char, sizeof value> bytes;
 #pragma GCC unroll 8
-    for (std::size_t i = 0; i < bytes.size(); ++i) {
+    for (std::size_t i = 0; i < bytes.size(); ++i)
         bytes[i] = static_cast<char>(value >> (8U * (bytes.size() - 1 - i)));
-    }
     out.append(bytes.data() + bytes.size() - width, width);
 }
 
@@ -419,11 +388,10 @@ void write_string_head(std::size_t size, Bytes& out) {
 }
 
 void write_bytes_or_nil(BytesView value, Bytes& out) {
-    if (value.empty()) {
+    if (value.empty())
         write_nil(out);
-    } else {
+    else
         write_string(value, out);
-    }
 }
 
 [[gnu::flatten]] void write_uint(std::uint64_t value, Bytes& out) {

@@ -28,25 +28,22 @@ constexpr std::size_t min_compressible_size = 160;
 constexpr std::size_t max_compress_header_size = 32;
 
 void store_big_endian32(std::uint32_t value, char* at) {
-    for (unsigned i = 0; i < 4; ++i) {
+    for (unsigned i = 0; i < 4; ++i)
         at[i] = static_cast<char>(value >> (24U - 8U * i));
-    }
 }
 
 std::uint32_t read_big_endian(BytesView bytes) {
     std::uint32_t value = 0;
-    for (const char c : bytes) {
+    for (const char c : bytes)
         value = value << 8U | octet(c);
-    }
     return value;
 }
 
 // Replaces out[from, end) with its compressed form if that is strictly smaller.
 void compress_tail(std::size_t from, Bytes& out) {
     const std::size_t plain_size = out.size() - from;
-    if (plain_size < min_compressible_size) {
+    if (plain_size < min_compressible_size)
         return;
-    }
     // Append the LZW data and its header after the plaintext, which avoids a second buffer.
     // Reserving first keeps the view of the plaintext valid.
     const std::size_t stream_at = out.size();
@@ -106,9 +103,8 @@ struct PacketReader::Buffers {
         scratch.clear();
         plaintexts.resize(1);
         plaintexts.front().clear();
-        if (plaintexts.front().capacity() > max_retained_plaintext) {
+        if (plaintexts.front().capacity() > max_retained_plaintext)
             plaintexts.front().shrink_to_fit();
-        }
         plaintexts_used = 0;
         decompressed_left = max_packet_decompressed;
         parts_left = max_packet_parts;
@@ -124,9 +120,8 @@ PacketReader::~PacketReader() = default;
 
 void PacketReader::decode(BytesView packet) {
     messages_.clear();
-    if (messages_.capacity() > max_retained_messages) {
+    if (messages_.capacity() > max_retained_messages)
         messages_.shrink_to_fit();
-    }
     errors_.clear();
     buffers_->clear();
 
@@ -146,9 +141,8 @@ void PacketReader::decode(BytesView packet) {
 }
 
 void PacketReader::dispatch(BytesView message, std::size_t depth) {
-    if (buffers_->parts_left == 0) {
+    if (buffers_->parts_left == 0)
         return;
-    }
     if (--buffers_->parts_left == 0) {
         add_error(RejectReason::Nesting, "packet: expected at most " +
                                              std::to_string(max_packet_parts) +
@@ -270,12 +264,10 @@ void frame_packet(std::span<const BytesView> parts, Framing framing, Bytes& out)
         MUSTER_ASSERT(!part.empty());
         out.append(part);
     }
-    if (framing.compress) {
+    if (framing.compress)
         compress_tail(content, out);
-    }
-    if (framing.crc) {
+    if (framing.crc)
         store_big_endian32(crc32(BytesView(out).substr(content)), out.data() + start + 1);
-    }
 }
 
 }  // namespace muster::swim

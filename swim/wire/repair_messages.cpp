@@ -30,18 +30,16 @@ MessageId message_id(BytesView message) {
 }
 
 void append_id(MessageId id, Bytes& out) {
-    for (const unsigned shift : {24U, 16U, 8U, 0U}) {
+    for (const unsigned shift : {24U, 16U, 8U, 0U})
         out.push_back(static_cast<char>(id >> shift));
-    }
 }
 
 void read_ids(BytesView list, MessageIds& ids) {
     ids.clear();
     while (list.size() >= message_id_size && ids.size() < max_message_ids) {
         MessageId id = 0;
-        for (const char byte : list.substr(0, message_id_size)) {
+        for (const char byte : list.substr(0, message_id_size))
             id = id << 8U | octet(byte);
-        }
         ids.push_back(id);
         list.remove_prefix(message_id_size);
     }
@@ -70,9 +68,8 @@ std::optional<RepairMessage> decode_repair_message(BytesView payload) {
         return std::nullopt;
     }
     const BytesView body = payload.substr(repair_header_size);
-    if (payload[2] == give_kind && is_id_list(body)) {
+    if (payload[2] == give_kind && is_id_list(body))
         return Give{body};
-    }
     const std::size_t name_size = octet(body[0]);
     if (payload[2] == want_kind && name_size < body.size() &&
         is_id_list(body.substr(1 + name_size))) {

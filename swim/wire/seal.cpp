@@ -27,29 +27,25 @@ bool starts_with_label(BytesView bytes) {
 Opened open_label(BytesView datagram, BytesView label) {
     BytesView found;
     if (starts_with_label(datagram)) {
-        if (datagram.size() < label_header_size) {
+        if (datagram.size() < label_header_size)
             return {{}, RejectReason::Label};
-        }
         const std::size_t size = octet(datagram[1]);
-        if (size == 0 || datagram.size() - label_header_size < size) {
+        if (size == 0 || datagram.size() - label_header_size < size)
             return {{}, RejectReason::Label};
-        }
         found = datagram.substr(label_header_size, size);
         datagram.remove_prefix(label_header_size + size);
     }
     // Reject any mismatch, including a label on only one side. Labels keep two clusters on the same
     // network from merging.
-    if (found != label) {
+    if (found != label)
         return {{}, RejectReason::Label};
-    }
     return {datagram, std::nullopt};
 }
 
 void write_label(BytesView label, Bytes& out) {
     MUSTER_ASSERT(label.size() <= max_label);
-    if (label.empty()) {
+    if (label.empty())
         return;
-    }
     out.push_back(static_cast<char>(MessageType::Label));
     out.push_back(static_cast<char>(label.size()));
     out.append(label);
@@ -58,26 +54,20 @@ void write_label(BytesView label, Bytes& out) {
 StreamLabel read_stream_label(BytesView prefix, BytesView label) {
     constexpr StreamLabel need_more{true, 0, std::nullopt};
     constexpr StreamLabel rejected{false, 0, RejectReason::Label};
-    if (prefix.empty()) {
+    if (prefix.empty())
         return need_more;
-    }
-    if (!starts_with_label(prefix)) {
+    if (!starts_with_label(prefix))
         return label.empty() ? StreamLabel{} : rejected;
-    }
-    if (label.empty()) {
+    if (label.empty())
         return rejected;
-    }
-    if (prefix.size() < label_header_size) {
+    if (prefix.size() < label_header_size)
         return need_more;
-    }
     // Reject at the first byte that differs, without waiting for the rest of the label.
     const BytesView found = prefix.substr(label_header_size, label.size());
-    if (octet(prefix[1]) != label.size() || found != label.substr(0, found.size())) {
+    if (octet(prefix[1]) != label.size() || found != label.substr(0, found.size()))
         return rejected;
-    }
-    if (found.size() < label.size()) {
+    if (found.size() < label.size())
         return need_more;
-    }
     return {false, label_header_size + label.size(), std::nullopt};
 }
 
@@ -90,9 +80,8 @@ Seal::Seal(Bytes label, Verify verify) : label_(std::move(label)), verify_(verif
 void Seal::set_keys(const Keyring& ring) {
     std::vector<Cipher> ciphers;
     ciphers.reserve(ring.keys().size());
-    for (const Key& key : ring.keys()) {
+    for (const Key& key : ring.keys())
         ciphers.emplace_back(key);
-    }
     ciphers_ = std::move(ciphers);
 }
 
@@ -104,30 +93,25 @@ std::size_t Seal::packet_overhead() const {
 void Seal::seal_packet(BytesView packet, const Nonce& nonce, Bytes& out) {
     out.clear();
     write_label(label_, out);
-    if (encrypts()) {
+    if (encrypts())
         seal(packet, nonce, label_, out);
-    } else {
+    else
         out.append(packet);
-    }
 }
 
 Opened Seal::open_packet(BytesView datagram) {
     Opened opened = open_label(datagram, label_);
-    if (opened.reject_reason || !has_keys()) {
+    if (opened.reject_reason || !has_keys())
         return opened;
-    }
-    if (plain_.capacity() > max_retained_decrypted) {
+    if (plain_.capacity() > max_retained_decrypted)
         Bytes().swap(plain_);
-    }
-    if (open(opened.content, label_, plain_)) {
+    if (open(opened.content, label_, plain_))
         return {plain_, std::nullopt};
-    }
     // While a cluster is switching to encryption, a packet that no key decrypts is treated as
     // plaintext. Decryption must be tried first, because a plaintext ping starts with the same byte
     // as an encrypted packet (section 12, item 23).
-    if (requires_encryption()) {
+    if (requires_encryption())
         return {{}, RejectReason::Decrypt};
-    }
     return opened;
 }
 
@@ -140,9 +124,8 @@ void Seal::seal_stream(BytesView message, const Nonce& nonce, Bytes& out) {
     Bytes aad;
     aad.reserve(sealed_stream_header + label_.size());
     aad.push_back(static_cast<char>(MessageType::Encrypt));
-    for (unsigned shift = 32; shift != 0; shift -= 8) {
+    for (unsigned shift = 32; shift != 0; shift -= 8)
         aad.push_back(static_cast<char>(length >> (shift - 8)));
-    }
     out.reserve(out.size() + sealed_stream_header + length);
     out.append(aad);
     aad.append(label_);
@@ -167,16 +150,14 @@ void Seal::seal(BytesView plain, const Nonce& nonce, BytesView aad, Bytes& out) 
 }
 
 bool Seal::open(BytesView payload, BytesView aad, Bytes& out) {
-    if (payload.size() < seal_overhead || octet(payload[0]) > unpadded) {
+    if (payload.size() < seal_overhead || octet(payload[0]) > unpadded)
         return false;
-    }
     const BytesView nonce = payload.substr(1, nonce_size);
     const BytesView tag = payload.substr(payload.size() - tag_size);
     const BytesView ciphertext = payload.substr(1 + nonce_size, payload.size() - seal_overhead);
     const bool is_padded = octet(payload[0]) == padded;
-    if (is_padded && ciphertext.size() < block_size) {
+    if (is_padded && ciphertext.size() < block_size)
         return false;
-    }
     out.resize(ciphertext.size());
     const auto decrypts = [&](Cipher& cipher) {
         return cipher.decrypt(nonce, aad, ciphertext, tag, std::span(out));

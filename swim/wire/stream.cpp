@@ -15,9 +15,8 @@ namespace {
 
 // Returns an error message if `value` is outside [0, limit], or an empty string otherwise.
 std::string check_limit(const char* field, std::int64_t value, std::size_t limit) {
-    if (value >= 0 && static_cast<std::uint64_t>(value) <= limit) {
+    if (value >= 0 && static_cast<std::uint64_t>(value) <= limit)
         return {};
-    }
     return std::string(field) + ": expected 0 to " + std::to_string(limit) + ", found " +
            std::to_string(value);
 }
@@ -95,9 +94,8 @@ void StreamDecoder::State::advance() {
 }
 
 void StreamDecoder::State::parse_type() {
-    if (buffer.empty()) {
+    if (buffer.empty())
         return;
-    }
     type = static_cast<MessageType>(octet(buffer[0]));
     position = 1;
     switch (type) {
@@ -163,9 +161,8 @@ std::optional<T> StreamDecoder::State::read(BytesView bytes, bool outer) {
 }
 
 void StreamDecoder::State::parse_body() {
-    if (!scan_body("stream")) {
+    if (!scan_body("stream"))
         return;
-    }
     const BytesView body = BytesView(buffer).substr(position, scanner.position());
     position += body.size();
     switch (type) {
@@ -200,14 +197,12 @@ void StreamDecoder::State::parse_message(BytesView body) {
 
 void StreamDecoder::State::parse_push_pull_header(BytesView body) {
     const auto read_header = read<PushPullHeader>(body);
-    if (!read_header) {
+    if (!read_header)
         return;
-    }
     header = *read_header;
     std::string limit_error = check_limit("pushPull Nodes", header.nodes, max_push_pull_nodes);
-    if (limit_error.empty()) {
+    if (limit_error.empty())
         limit_error = check_limit("pushPull UserStateLen", header.user_state_size, max_user_state);
-    }
     if (!limit_error.empty()) {
         fail(RejectReason::Body, std::move(limit_error));
         return;
@@ -220,9 +215,8 @@ void StreamDecoder::State::parse_push_pull_header(BytesView body) {
 
 void StreamDecoder::State::parse_user_header(BytesView body) {
     const auto read_header = read<StreamUserHeader>(body);
-    if (!read_header) {
+    if (!read_header)
         return;
-    }
     std::string limit_error = check_limit("user UserMsgLen", read_header->size, max_stream_user);
     if (!limit_error.empty()) {
         fail(RejectReason::Body, std::move(limit_error));
@@ -234,9 +228,8 @@ void StreamDecoder::State::parse_user_header(BytesView body) {
 
 void StreamDecoder::State::parse_nodes() {
     while (nodes_complete < static_cast<std::size_t>(header.nodes)) {
-        if (!scan_body("node state")) {
+        if (!scan_body("node state"))
             return;
-        }
         position += scanner.position();
         scanner = MsgpackScanner(max_stream_size);
         ++nodes_complete;
@@ -245,9 +238,8 @@ void StreamDecoder::State::parse_nodes() {
 }
 
 void StreamDecoder::State::parse_raw() {
-    if (buffer.size() - position < raw_size) {
+    if (buffer.size() - position < raw_size)
         return;
-    }
     const BytesView raw = BytesView(buffer).substr(position, raw_size);
     if (type == MessageType::User) {
         message = User{raw};
@@ -273,9 +265,8 @@ void StreamDecoder::State::parse_raw() {
 
 void StreamDecoder::State::parse_compressed(BytesView body) {
     const auto compressed = read<CompressBody>(body, /*outer=*/true);
-    if (!compressed) {
+    if (!compressed)
         return;
-    }
     if (compressed->algorithm != lzw_algorithm) {
         fail(RejectReason::Compression,
              "compress Algo: expected 0, found " + std::to_string(compressed->algorithm),
@@ -301,9 +292,8 @@ void StreamDecoder::State::parse_compressed(BytesView body) {
     inside_compression = true;
     phase = Phase::Type;
     advance();
-    if (phase != Phase::Done && phase != Phase::Failed) {
+    if (phase != Phase::Done && phase != Phase::Failed)
         fail(RejectReason::Body, "stream: the compressed message is truncated");
-    }
 }
 
 StreamDecoder::StreamDecoder() : state_(std::make_unique<State>()) {}
@@ -323,9 +313,8 @@ StreamDecoder::Progress StreamDecoder::feed(BytesView bytes) {
                                                " bytes, found more");
         }
     }
-    if (state.phase == State::Phase::Done) {
+    if (state.phase == State::Phase::Done)
         return Progress::Done;
-    }
     return state.phase == State::Phase::Failed ? Progress::Failed : Progress::More;
 }
 

@@ -14,21 +14,18 @@ bool is_sealed(char type) {
 
 std::size_t frame_length(BytesView header) {
     std::size_t length = 0;
-    for (const char c : header.substr(1)) {
+    for (const char c : header.substr(1))
         length = length << 8U | octet(c);
-    }
     return length;
 }
 
 }  // namespace
 
 StreamReader::Progress StreamReader::feed(Seal& seal, BytesView bytes) {
-    if (layer_ == Layer::Failed) {
+    if (layer_ == Layer::Failed)
         return Progress::Failed;
-    }
-    if (layer_ == Layer::Content) {
+    if (layer_ == Layer::Content)
         return decoder_.feed(bytes);
-    }
     buffer_ += bytes;
     switch (layer_) {
         case Layer::Label:
@@ -42,21 +39,18 @@ StreamReader::Progress StreamReader::feed(Seal& seal, BytesView bytes) {
 
 StreamReader::Progress StreamReader::parse_label(Seal& seal) {
     const StreamLabel label = read_stream_label(buffer_, seal.label());
-    if (label.need_more) {
+    if (label.need_more)
         return Progress::More;
-    }
-    if (label.reject_reason) {
+    if (label.reject_reason)
         return fail(*label.reject_reason, "the stream's label does not match", /*outer=*/false);
-    }
     buffer_.erase(0, label.size);
     layer_ = Layer::Type;
     return parse_type(seal);
 }
 
 StreamReader::Progress StreamReader::parse_type(Seal& seal) {
-    if (buffer_.empty()) {
+    if (buffer_.empty())
         return Progress::More;
-    }
     if (is_sealed(buffer_.front()) && seal.has_keys()) {
         layer_ = Layer::Frame;
         return parse_frame(seal);
@@ -73,9 +67,8 @@ StreamReader::Progress StreamReader::parse_type(Seal& seal) {
 }
 
 StreamReader::Progress StreamReader::parse_frame(Seal& seal) {
-    if (buffer_.size() < sealed_stream_header) {
+    if (buffer_.size() < sealed_stream_header)
         return Progress::More;
-    }
     const BytesView header = BytesView(buffer_).substr(0, sealed_stream_header);
     const std::size_t length = frame_length(header);
     if (length < min_frame_size || length > max_sealed_stream) {
@@ -85,9 +78,8 @@ StreamReader::Progress StreamReader::parse_frame(Seal& seal) {
                         std::to_string(length),
                     /*outer=*/true);
     }
-    if (buffer_.size() - sealed_stream_header < length) {
+    if (buffer_.size() - sealed_stream_header < length)
         return Progress::More;
-    }
     Bytes message;
     if (!seal.open_stream(header, BytesView(buffer_).substr(sealed_stream_header, length),
                           message)) {
@@ -108,9 +100,8 @@ StreamReader::Progress StreamReader::parse_frame(Seal& seal) {
     Bytes().swap(buffer_);
     layer_ = Layer::Content;
     const Progress progress = decoder_.feed(message);
-    if (progress != Progress::More) {
+    if (progress != Progress::More)
         return progress;
-    }
     return fail(RejectReason::Body, "the encrypted stream: its message is truncated",
                 /*outer=*/false);
 }

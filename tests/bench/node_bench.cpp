@@ -118,10 +118,9 @@ private:
         std::vector<std::pair<Endpoint, std::uint32_t>> pings;
         for (const swim::Datagram& datagram : effects.wire.datagrams) {
             reader_.decode(BytesView(effects.wire.bytes).substr(datagram.offset, datagram.size));
-            for (const swim::Message& message : reader_.messages()) {
+            for (const swim::Message& message : reader_.messages())
                 if (const auto* ping = std::get_if<swim::Ping>(&message))
                     pings.emplace_back(datagram.to, ping->sequence);
-            }
         }
         node_.recycle(std::move(effects));
         for (const auto& [from, sequence] : pings)
@@ -191,34 +190,22 @@ const std::map<std::string, std::function<Work()>>& all() {
              return encoding(
                  swim::Ping{1, "host-1.example", {"\x0a\x00\x00\x01", 7946, "host-2.example"}});
          }},
-        {"encode ack",
-         [] {
-             return encoding(swim::Ack{1, "payload"});
-         }},
+        {"encode ack", [] { return encoding(swim::Ack{1, "payload"}); }},
         {"encode suspect",
-         [] {
-             return encoding(swim::Suspect{1, "host-1.example", "host-2.example"});
-         }},
+         [] { return encoding(swim::Suspect{1, "host-1.example", "host-2.example"}); }},
         {"encode alive",
          [] {
              return encoding(
                  swim::Alive{1, "host-1.example", "\x0a\x00\x00\x01", 7946, "meta", vsn});
          }},
-        {"encode dead",
-         [] {
-             return encoding(swim::Dead{1, "host-1.example", "host-2.example"});
-         }},
+        {"encode dead", [] { return encoding(swim::Dead{1, "host-1.example", "host-2.example"}); }},
         {"decode ping", [] { return opening(ping_from(1)); }},
         {"decode ack with a coordinate", [] { return opening(ack_of(1)); }},
         {"decode suspect",
-         [] {
-             return opening(encoded(swim::Suspect{1, "host-1.example", "host-2.example"}));
-         }},
+         [] { return opening(encoded(swim::Suspect{1, "host-1.example", "host-2.example"})); }},
         {"decode alive", [] { return opening(alive(1, 1)); }},
         {"decode dead",
-         [] {
-             return opening(encoded(swim::Dead{1, "host-1.example", "host-2.example"}));
-         }},
+         [] { return opening(encoded(swim::Dead{1, "host-1.example", "host-2.example"})); }},
         {"decode a compound of 20 alive", [] { return opening(compound(twenty_alives())); }},
         {"encode a compound of 20 alive",
          [] {

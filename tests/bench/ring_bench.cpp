@@ -25,9 +25,8 @@ using namespace muster::ring;
 
 std::vector<Member> members(std::size_t count) {
     std::vector<Member> all(count);
-    for (std::size_t i = 0; i < count; ++i) {
+    for (std::size_t i = 0; i < count; ++i)
         all[i].name = "host-" + std::to_string(i) + ".example";
-    }
     return all;
 }
 
@@ -41,9 +40,8 @@ SharedRing ring_of(std::size_t count, Placement function = {}) {
 
 std::vector<Bytes> keys() {
     std::vector<Bytes> all(1U << 16U);
-    for (std::size_t i = 0; i < all.size(); ++i) {
+    for (std::size_t i = 0; i < all.size(); ++i)
         all[i] = "user:" + std::to_string(i * 2654435761U % 4294967291U);
-    }
     return all;
 }
 
@@ -52,16 +50,14 @@ public:
     void add(const Bytes& name) {
         HashSeries hash;
         hash.begin(name);
-        for (std::uint32_t j = 0; j < default_vnodes; ++j) {
+        for (std::uint32_t j = 0; j < default_vnodes; ++j)
             points_.emplace(position_of(hash(j)), name);
-        }
     }
     void remove(const Bytes& name) {
         HashSeries hash;
         hash.begin(name);
-        for (std::uint32_t j = 0; j < default_vnodes; ++j) {
+        for (std::uint32_t j = 0; j < default_vnodes; ++j)
             points_.erase(position_of(hash(j)));
-        }
     }
     const Bytes& owner(BytesView key) const {
         const auto at = points_.lower_bound(position_of(xxh3_64(key)));
@@ -74,9 +70,8 @@ private:
 
 MapRing map_ring(std::size_t count) {
     MapRing ring;
-    for (const Member& member : members(count)) {
+    for (const Member& member : members(count))
         ring.add(member.name);
-    }
     return ring;
 }
 
@@ -84,18 +79,16 @@ void lookup(benchmark::State& state) {
     const SharedRing ring = ring_of(static_cast<std::size_t>(state.range(0)));
     const std::vector<Bytes> all = keys();
     std::size_t i = 0;
-    while (state.KeepRunning()) {
+    while (state.KeepRunning())
         benchmark::DoNotOptimize(ring->owner(all[i++ & 0xFFFFU]));
-    }
 }
 
 void lookup_map(benchmark::State& state) {
     const MapRing ring = map_ring(static_cast<std::size_t>(state.range(0)));
     const std::vector<Bytes> all = keys();
     std::size_t i = 0;
-    while (state.KeepRunning()) {
+    while (state.KeepRunning())
         benchmark::DoNotOptimize(ring.owner(all[i++ & 0xFFFFU]).data());
-    }
 }
 
 void three_owners(benchmark::State& state) {
@@ -114,22 +107,19 @@ void lookup_rendezvous(benchmark::State& state) {
         ring_of(static_cast<std::size_t>(state.range(0)), {Algorithm::Rendezvous, 0});
     const std::vector<Bytes> all = keys();
     std::size_t i = 0;
-    while (state.KeepRunning()) {
+    while (state.KeepRunning())
         benchmark::DoNotOptimize(ring->owner(all[i++ & 0xFFFFU]));
-    }
 }
 
 void build(benchmark::State& state) {
     const SharedMembers set = set_of(members(static_cast<std::size_t>(state.range(0))));
-    while (state.KeepRunning()) {
+    while (state.KeepRunning())
         benchmark::DoNotOptimize(Ring::build(set));
-    }
 }
 
 void build_map(benchmark::State& state) {
-    while (state.KeepRunning()) {
+    while (state.KeepRunning())
         benchmark::DoNotOptimize(map_ring(static_cast<std::size_t>(state.range(0))));
-    }
 }
 
 // Measures how long the agent takes to produce a usable ring after a member leaves.
@@ -137,9 +127,8 @@ void change(benchmark::State& state) {
     const SharedRing ring = ring_of(static_cast<std::size_t>(state.range(0)));
     std::vector<Member> fewer = ring->set().members();
     fewer.erase(fewer.begin() + state.range(0) / 2);
-    while (state.KeepRunning()) {
+    while (state.KeepRunning())
         benchmark::DoNotOptimize(Ring::build(set_of(fewer), *ring));
-    }
 }
 
 // Applies the same change to a copy of the map, because readers keep the old one.
@@ -170,9 +159,8 @@ void moved(benchmark::State& state) {
     std::vector<Member> fewer = ring->set().members();
     fewer.pop_back();
     const SharedRing after = *Ring::build(set_of(fewer), *ring);
-    while (state.KeepRunning()) {
+    while (state.KeepRunning())
         benchmark::DoNotOptimize(moved_share(*ring, *after));
-    }
 }
 
 BENCHMARK(lookup)->Arg(10)->Arg(100)->Arg(1000)->Arg(10000);
@@ -218,9 +206,8 @@ void compare(const std::map<std::string, double>& took, std::ostream& json) {
          }) {
         const auto ours = took.find(each.ours);
         const auto theirs = took.find(each.theirs);
-        if (ours == took.end() || theirs == took.end()) {
+        if (ours == took.end() || theirs == took.end())
             continue;
-        }
         const double ratio = ours->second / theirs->second;
         std::printf("%-52s ours %10.0f ns, std::map %10.0f ns, ratio %.2f\n", each.what,
                     ours->second, theirs->second, ratio);
@@ -257,14 +244,12 @@ int main(int argc, char** argv) {
         }
     }
     benchmark::Initialize(&argc, argv);
-    if (benchmark::ReportUnrecognizedArguments(argc, argv)) {
+    if (benchmark::ReportUnrecognizedArguments(argc, argv))
         return 2;
-    }
     Remembering reporter;
     benchmark::RunSpecifiedBenchmarks(&reporter);
     compare(reporter.took, json);
-    for (const std::size_t count : {100U, 1000U, 10000U}) {
+    for (const std::size_t count : {100U, 1000U, 10000U})
         describe(count);
-    }
     return 0;
 }

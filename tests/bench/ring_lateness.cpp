@@ -22,11 +22,9 @@ using Clock = std::chrono::steady_clock;
 
 ring::SharedMembers set_of(std::size_t count, std::size_t without) {
     std::vector<ring::Member> members;
-    for (std::size_t i = 0; i < count; ++i) {
-        if (i != without) {
+    for (std::size_t i = 0; i < count; ++i)
+        if (i != without)
             members.push_back({"host-" + std::to_string(i) + ".example", 1, {}, false});
-        }
-    }
     return std::make_shared<const ring::MemberSet>(ring::Placement{}, std::move(members));
 }
 
@@ -67,9 +65,8 @@ int main(int argc, char** argv) {
     asio::io_context loop;
     RingCache desk([&loop](std::function<void()> call) { asio::post(loop, std::move(call)); });
     std::vector<ring::SharedMembers> sets;
-    for (std::size_t i = 0; i <= rebuilds; ++i) {
+    for (std::size_t i = 0; i <= rebuilds; ++i)
         sets.push_back(set_of(members, i));
-    }
     std::size_t built = 0;
     const auto build = [&](const ring::SharedMembers& set) {
         api::RingJob job;
@@ -83,9 +80,8 @@ int main(int argc, char** argv) {
     lateness(loop, [&] { return built == 1; });
 
     const Clock::time_point start = Clock::now();
-    for (std::size_t i = 1; i <= rebuilds; ++i) {
+    for (std::size_t i = 1; i <= rebuilds; ++i)
         build(sets[i]);
-    }
     const std::vector<double> busy = lateness(loop, [&] { return built == rebuilds + 1; });
     const Clock::duration took = Clock::now() - start;
     const Clock::time_point end = Clock::now() + took;

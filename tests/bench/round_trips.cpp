@@ -105,8 +105,9 @@ void answer(std::vector<pollfd> all, ssize_t size) {
             sockaddr_in from{};
             socklen_t size = sizeof from;
             if (recvfrom(own.fd, space.data(), space.size(), 0, reinterpret_cast<sockaddr*>(&from),
-                         &size) == std::ssize(ping))
+                         &size) == std::ssize(ping)) {
                 tell(from, ack);
+            }
         }
     }
 }

@@ -30,9 +30,8 @@ Measures classic(const NodeConfig& config, std::uint64_t seed, std::size_t membe
                               (40 * static_cast<double>(members)));
     bool suspected = false;
     world.watch([&](HostId, const Effects& effects) {
-        for (const MemberEvent& event : effects.events) {
+        for (const MemberEvent& event : effects.events)
             suspected = suspected || event.kind == MemberEvent::Kind::Suspect;
-        }
     });
     Random random(seed);
     for (std::size_t i = 0; i < deaths; ++i) {
@@ -58,16 +57,14 @@ Measures join(const NodeConfig& config, std::uint64_t seed) {
     world.network().link().loss = 0.1;
     for (HostId host = 0; host < members; ++host) {
         world.boot(world.add());
-        if (host > 0) {
+        if (host > 0)
             world.join(host, {0});
-        }
         world.run_for(5s);
     }
     world.run_for(175s - world.elapsed());
     std::size_t least = members;
-    for (HostId host = 0; host < members; ++host) {
+    for (HostId host = 0; host < members; ++host)
         least = std::min(least, world.node(host).stats().alive);
-    }
     return {{"group", {static_cast<double>(least)}}};
 }
 
@@ -76,9 +73,8 @@ Measures join(const NodeConfig& config, std::uint64_t seed) {
 std::vector<Run> classic_runs(const Extent& extent) {
     std::vector<Run> runs;
     for (const std::string_view name : {"SWIM", "muster"}) {
-        if (!extent.wants(name)) {
+        if (!extent.wants(name))
             continue;
-        }
         const auto config = variant(name).config;
         const std::string row(name);
         for (std::uint64_t i = 0; i < extent.repeats; ++i) {

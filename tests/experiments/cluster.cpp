@@ -11,21 +11,18 @@ sim::Options options_of(const NodeConfig& config, std::uint64_t seed) {
 }
 
 void assemble(sim::World& world, std::size_t members, Duration quiet) {
-    for (std::size_t i = 0; i < members; ++i) {
+    for (std::size_t i = 0; i < members; ++i)
         world.boot(world.add());
-    }
-    for (sim::HostId host = 1; host < members; ++host) {
+    for (sim::HostId host = 1; host < members; ++host)
         world.join(host, {0});
-    }
     world.run_until([&] { return world.converged(); }, std::chrono::minutes(10));
     world.run_for(quiet);
 }
 
 sim::Hosts draw(const sim::World& world, std::size_t count, std::uint64_t seed) {
     sim::Hosts hosts;
-    for (sim::HostId host = 1; host < world.size(); ++host) {
+    for (sim::HostId host = 1; host < world.size(); ++host)
         hosts.push_back(host);
-    }
     Random random(seed ^ 0x5EEDU);
     random.shuffle(hosts);
     hosts.resize(count);

@@ -154,14 +154,11 @@ bool read(const char* text, Number& number) {
 
 std::optional<Wanted> read_arguments(int argc, char** argv) {
     Wanted wanted;
-    for (const Experiment& experiment : all()) {
-        if (argc > 1 && experiment.name == argv[1]) {
+    for (const Experiment& experiment : all())
+        if (argc > 1 && experiment.name == argv[1])
             wanted.experiment = &experiment;
-        }
-    }
-    if (wanted.experiment == nullptr || argc % 2 != 0) {
+    if (wanted.experiment == nullptr || argc % 2 != 0)
         return std::nullopt;
-    }
     for (int i = 2; i < argc; i += 2) {
         const std::string_view word = argv[i];
         const char* const value = argv[i + 1];
@@ -171,14 +168,12 @@ std::optional<Wanted> read_arguments(int argc, char** argv) {
                            : word == "--seed"    ? read(value, wanted.extent.first_seed)
                            : word == "--jobs"    ? read(value, wanted.jobs)
                                                  : word == "--row" || word == "--json";
-        if (!known) {
+        if (!known)
             return std::nullopt;
-        }
-        if (word == "--row") {
+        if (word == "--row")
             wanted.extent.rows.emplace_back(value);
-        } else if (word == "--json") {
+        else if (word == "--json")
             wanted.json = value;
-        }
     }
     return wanted;
 }
@@ -228,14 +223,12 @@ Table measure(const Wanted& wanted, const std::vector<Run>& runs) {
         }
     };
     std::vector<std::jthread> threads;
-    for (unsigned job = 0; job < wanted.jobs; ++job) {
+    for (unsigned job = 0; job < wanted.jobs; ++job)
         threads.emplace_back(work);
-    }
     threads.clear();
     Table table(*wanted.experiment);
-    for (std::size_t i = 0; i < runs.size(); ++i) {
+    for (std::size_t i = 0; i < runs.size(); ++i)
         table.add(runs[i].row, results[i]);
-    }
     rusage used{};
     getrusage(RUSAGE_SELF, &used);
     std::printf("%zu runs in %.0f s, at most %.1f GiB, first seed %" PRIu64 "\n\n", runs.size(),

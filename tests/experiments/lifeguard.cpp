@@ -28,12 +28,10 @@ public:
         : world_(options_of(config, seed)), sick_(members, false) {
         assemble(world_, members, quiet);
         struck_ = draw(world_, struck, seed);
-        for (const HostId host : struck_) {
+        for (const HostId host : struck_)
             sick_[host] = true;
-        }
-        for (HostId host = 0; host < members; ++host) {
+        for (HostId host = 0; host < members; ++host)
             ids_.emplace(world_.name(host), host);
-        }
         failed_.resize(members);
         begin_ = world_.now();
         before_ = world_.total_traffic();
@@ -44,14 +42,12 @@ public:
     Duration elapsed() const { return world_.now() - begin_; }
 
     void strike() {
-        for (const HostId host : struck_) {
+        for (const HostId host : struck_)
             world_.clog(host);
-        }
     }
     void release() {
-        for (const HostId host : struck_) {
+        for (const HostId host : struck_)
             world_.unclog(host);
-        }
     }
 
     Measures measures() const {
@@ -59,9 +55,8 @@ public:
         const std::size_t healthy = members - struck_.size();
         for (const HostId host : struck_) {
             const std::map<HostId, Duration>& reports = failed_[host];
-            if (reports.empty()) {
+            if (reports.empty())
                 continue;
-            }
             const auto later = [](const auto& a, const auto& b) { return a.second < b.second; };
             all["first"].push_back(
                 seconds(std::min_element(reports.begin(), reports.end(), later)->second));
@@ -87,9 +82,8 @@ private:
     // gossip does not count as one.
     void see(HostId observer, const Effects& effects) {
         for (const MemberEvent& event : effects.events) {
-            if (event.kind != MemberEvent::Kind::Failed) {
+            if (event.kind != MemberEvent::Kind::Failed)
                 continue;
-            }
             const HostId subject = ids_.find(event.name)->second;
             if (!sick_[subject]) {
                 const bool own = event.cause.kind == swim::CauseKind::TimedOut;
@@ -130,9 +124,8 @@ Measures interval(const NodeConfig& config, std::uint64_t seed, std::size_t stru
         cluster.strike();
         cluster.world().run_for(duration);
         cluster.release();
-        if (cluster.elapsed() < longest) {
+        if (cluster.elapsed() < longest)
             cluster.world().run_for(interval);
-        }
     }
     return cluster.measures();
 }
@@ -165,11 +158,9 @@ std::vector<Cell> cells(const Extent& extent, std::span<const Duration> lengths)
 // Calls `add` for each selected row. All rows use the same seeds.
 template <class Add>
 void each_row(const Extent& extent, Add add) {
-    for (const Variant& variant : variants()) {
-        if (extent.wants(variant.name)) {
+    for (const Variant& variant : variants())
+        if (extent.wants(variant.name))
             add(std::string(variant.name), variant.config);
-        }
-    }
 }
 
 }  // namespace

@@ -43,35 +43,30 @@ Measures rapid(const NodeConfig& config, std::uint64_t seed, std::size_t members
     const sim::Hosts drawn = draw(world, std::min(bad_members, members / 2), seed);
     const std::set<HostId> bad(drawn.begin(), drawn.end());
     std::map<Bytes, HostId, std::less<>> ids;
-    for (HostId host = 0; host < members; ++host) {
+    for (HostId host = 0; host < members; ++host)
         ids.emplace(world.name(host), host);
-    }
     std::map<std::pair<HostId, HostId>, unsigned> removed;  // by observer and bad member
     double healthy_removed = 0;
     world.watch([&](HostId observer, const Effects& effects) {
         for (const MemberEvent& event : effects.events) {
-            if (event.kind != MemberEvent::Kind::Failed || bad.contains(observer)) {
+            if (event.kind != MemberEvent::Kind::Failed || bad.contains(observer))
                 continue;
-            }
             const HostId subject = ids.find(event.name)->second;
-            if (bad.contains(subject)) {
+            if (bad.contains(subject))
                 ++removed[{observer, subject}];
-            } else {
+            else
                 ++healthy_removed;
-            }
         }
     });
-    for (const HostId host : bad) {
+    for (const HostId host : bad)
         begin(world, host);
-    }
     world.run_for(length);
 
     Measures all;
     std::set<std::uint64_t> views;
     for (HostId observer = 0; observer < members; ++observer) {
-        if (bad.contains(observer)) {
+        if (bad.contains(observer))
             continue;
-        }
         views.insert(world.node(observer).view_fingerprint());
         for (const HostId subject : bad) {
             all["removals"].push_back(removed[{observer, subject}]);

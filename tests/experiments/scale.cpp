@@ -214,8 +214,9 @@ private:
             updates_ += event.kind == MemberEvent::Kind::Update ? 1 : 0;
             views_.hear(host, subject, event.to == cluster::Status::Alive);
             if (event.kind == MemberEvent::Kind::Failed && views_.runs(subject) &&
-                world_.now() - booted_[subject] > recently)
+                world_.now() - booted_[subject] > recently) {
                 ++wrong_;
+            }
         }
     }
 

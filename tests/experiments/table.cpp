@@ -18,34 +18,29 @@ std::string cell(const std::string& text, std::size_t width) {
 }
 
 std::string number(std::optional<double> value) {
-    if (!value) {
+    if (!value)
         return "-";
-    }
     char text[32];
     const double size = std::abs(*value);
     std::snprintf(text, sizeof text, size >= 1000 ? "%.0f" : size >= 100 ? "%.1f" : "%.3g", *value);
-    if (size >= 1 && size < 100) {
+    if (size >= 1 && size < 100)
         std::snprintf(text, sizeof text, "%.2f", *value);
-    }
     return text;
 }
 
 std::string line(const std::string& name, const std::vector<std::optional<double>>& figures) {
     std::string text = name + std::string(name_width - std::min(name_width, name.size()), ' ');
-    for (const std::optional<double>& figure : figures) {
+    for (const std::optional<double>& figure : figures)
         text += cell(number(figure), column_width);
-    }
     return text + "\n";
 }
 
 nlohmann::ordered_json by_title(const Experiment& experiment,
                                 const std::vector<std::optional<double>>& figures) {
     nlohmann::ordered_json object = nlohmann::ordered_json::object();
-    for (std::size_t i = 0; i < std::min(figures.size(), experiment.columns.size()); ++i) {
-        if (figures[i]) {
+    for (std::size_t i = 0; i < std::min(figures.size(), experiment.columns.size()); ++i)
+        if (figures[i])
             object[std::string(experiment.columns[i].title)] = *figures[i];
-        }
-    }
     return object;
 }
 
@@ -55,18 +50,14 @@ nlohmann::ordered_json by_title(const Experiment& experiment,
 std::optional<double> figure_of(Figure figure, std::vector<double> values) {
     const double sum = std::accumulate(values.begin(), values.end(), 0.0);
     const auto count = static_cast<double>(values.size());
-    if (figure == Figure::Sum) {
+    if (figure == Figure::Sum)
         return sum;
-    }
-    if (figure == Figure::Count) {
+    if (figure == Figure::Count)
         return count;
-    }
-    if (values.empty()) {
+    if (values.empty())
         return std::nullopt;
-    }
-    if (figure == Figure::Mean) {
+    if (figure == Figure::Mean)
         return sum / count;
-    }
     std::sort(values.begin(), values.end());
     const double share = figure == Figure::Median ? 0.5
                          : figure == Figure::P99  ? 0.99
@@ -78,9 +69,8 @@ std::optional<double> figure_of(Figure figure, std::vector<double> values) {
 void Table::add(const std::string& row, const Measures& measures) {
     auto found = std::find_if(rows_.begin(), rows_.end(),
                               [&](const Row& known) { return known.name == row; });
-    if (found == rows_.end()) {
+    if (found == rows_.end())
         found = rows_.insert(rows_.end(), {row, 0, {}});
-    }
     ++found->runs;
     for (const auto& [name, values] : measures) {
         std::vector<double>& all = found->measures[name];
@@ -100,17 +90,14 @@ std::vector<std::optional<double>> Table::figures(const Row& row) const {
 
 std::string Table::text() const {
     std::string text(name_width, ' ');
-    for (const Column& column : experiment_.columns) {
+    for (const Column& column : experiment_.columns)
         text += cell(std::string(column.title), column_width);
-    }
     text += "\n";
     for (const Row& row : rows_) {
         text += line(row.name + " (" + std::to_string(row.runs) + ")", figures(row));
-        for (const Published& published : experiment_.published) {
-            if (published.row == row.name) {
+        for (const Published& published : experiment_.published)
+            if (published.row == row.name)
                 text += line("  published", published.figures);
-            }
-        }
     }
     return text;
 }
@@ -121,11 +108,9 @@ std::string Table::json(const Extent& extent) const {
         nlohmann::ordered_json object{{"row", row.name},
                                       {"runs", row.runs},
                                       {"measured", by_title(experiment_, figures(row))}};
-        for (const Published& published : experiment_.published) {
-            if (published.row == row.name) {
+        for (const Published& published : experiment_.published)
+            if (published.row == row.name)
                 object["published"] = by_title(experiment_, published.figures);
-            }
-        }
         rows.push_back(std::move(object));
     }
     return nlohmann::ordered_json{{"experiment", std::string(experiment_.name)},

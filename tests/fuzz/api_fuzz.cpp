@@ -33,9 +33,8 @@ public:
 };
 
 void parse(BytesView bytes) {
-    for (const auto& value : {parse_msgpack(bytes, {}), parse_json(bytes, {})}) {
+    for (const auto& value : {parse_msgpack(bytes, {}), parse_json(bytes, {})})
         MUSTER_ASSERT(value || !value.error().text.empty());
-    }
     if (const auto plain = read_plain_header(bytes)) {
         const Result<Value> tree = parse_msgpack(bytes, {});
         MUSTER_ASSERT(tree.has_value());
@@ -47,9 +46,8 @@ void parse(BytesView bytes) {
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
-    if (size < 2) {
+    if (size < 2)
         return 0;
-    }
     const std::size_t piece = bytes[0] / 4 + std::size_t{1};
     const BytesView said(reinterpret_cast<const char*>(bytes) + 1, size - 1);
     parse(said);

@@ -75,9 +75,8 @@ private:
         give([&](Output& out) { election_->start(now_, out); });
     }
     void restart(bool torn) {
-        if (write_ && torn) {
+        if (write_ && torn)
             slots_[lives_ % 2] = write_->slot;
-        }
         write_.reset();
         start();
     }
@@ -120,9 +119,8 @@ private:
     }
 
     void end_write(bool works) {
-        if (!write_) {
+        if (!write_)
             return;
-        }
         const Write write = *std::exchange(write_, std::nullopt);
         if (works) {
             slots_[0] = slots_[1] = write.slot;
@@ -193,9 +191,8 @@ private:
 
     ClusterId cluster(Script& script) const {
         const std::uint8_t which = script.byte() % 4;
-        if (which < 2 && election_->state().record) {
+        if (which < 2 && election_->state().record)
             return election_->state().record->cluster;
-        }
         return which == 2 ? ClusterId{77} : no_cluster;
     }
 

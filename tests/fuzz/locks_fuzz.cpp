@@ -24,9 +24,8 @@ void serve_message(const Message& message) {
     Server server(now, record, out, counters);
     const VoterClocks clocks{{1000}, 1};
     for (int round = 0; round < 3; ++round) {
-        if (const auto* page = std::get_if<TablePage>(&message.body)) {
+        if (const auto* page = std::get_if<TablePage>(&message.body))
             server.adopt(now, {page->grace, page->entries});
-        }
         server.serve({now, record, clocks, {message.from}, message.seq}, message.body);
         server.serve({now, record, clocks, {message.from}, message.seq}, ListPage{});
         if (const auto next = server.has_proposal() ? server.propose(record) : std::nullopt) {
@@ -36,9 +35,8 @@ void serve_message(const Message& message) {
         }
         now += std::chrono::seconds(40);
     }
-    for (const Outgoing& each : out) {
+    for (const Outgoing& each : out)
         MUSTER_ASSERT(decode_message(encode(Message{each.seq, "leader", each.body})).has_value());
-    }
 }
 
 }  // namespace

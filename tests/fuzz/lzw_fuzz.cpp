@@ -19,9 +19,8 @@ void check_round_trip(BytesView plain) {
     Bytes back;
     const auto size = lzw_decompress(stream, plain.size(), back);
     MUSTER_ASSERT(size.has_value() && *size == plain.size() && back == plain);
-    if (!plain.empty()) {
+    if (!plain.empty())
         MUSTER_ASSERT(!lzw_decompress(stream, plain.size() - 1, back).has_value());
-    }
 }
 
 }  // namespace

@@ -44,9 +44,8 @@ public:
 
     void step(Script& script) {
         const std::uint8_t action = script.byte();
-        if (action >= 252) {  // the values that are left over after 18 rounds of 14
+        if (action >= 252)  // the values that are left over after 18 rounds of 14
             return repair(action - 252, script);
-        }
         switch (action % 14) {
             case 0:
                 return perform(node_.receive(now_, script.endpoint(), script.text()));
@@ -123,9 +122,8 @@ private:
             ids_ = ack->have;
         } else if (const auto* user = std::get_if<swim::User>(&message)) {
             const auto sent = swim::decode_repair_message(user->payload);
-            if (const auto* want = sent ? std::get_if<swim::Want>(&*sent) : nullptr) {
+            if (const auto* want = sent ? std::get_if<swim::Want>(&*sent) : nullptr)
                 ids_ = want->ids;
-            }
         }
     }
 
@@ -182,14 +180,12 @@ private:
 
     // Completes the pending write, to both slots or only to the first.
     void end_write(bool well) {
-        if (!write_) {
+        if (!write_)
             return;
-        }
         const election::Write write = *std::exchange(write_, std::nullopt);
         slots_[write.first] = write.slot;
-        if (well) {
+        if (well)
             slots_[1 - write.first] = write.slot;
-        }
         perform(well ? node_.stored(now_, write.ticket) : node_.store_failed(now_, write.ticket));
     }
 
@@ -252,9 +248,8 @@ private:
             query.ltime = script.byte();
             query.relay_factor = script.byte();
             query.source = keep(script.name());
-            if (script.byte() % 2 == 0) {
+            if (script.byte() % 2 == 0)
                 query.filters = {script.text()};
-            }
             query.timeout = std::chrono::milliseconds(script.byte());
             encode(query, payload);
         } else {
@@ -271,9 +266,8 @@ private:
         if (!message.empty() && message[0] == static_cast<char>(cluster::MessageType::Query)) {
             swim::Scratch scratch;
             const auto query = cluster::decode_query(message, scratch);
-            if (query && query->source == node_.name()) {
+            if (query && query->source == node_.name())
                 asked_ = query->id;
-            }
         }
     }
 
@@ -287,12 +281,10 @@ private:
         // events.
         next.snapshot.delivered_events = journal_;
         next.swim.advertise = script.endpoint();
-        if (script.byte() % 8 == 0) {
+        if (script.byte() % 8 == 0)
             next.swim.name = "n9";
-        }
-        if (next.swim.name != memory_.name) {
+        if (next.swim.name != memory_.name)
             incarnation_ = 0;
-        }
         open_.clear();
         write_.reset();
         unanswered_.clear();
@@ -319,9 +311,8 @@ private:
         remote.user_state = script.text();
         const bool answer = !open_.empty() && script.byte() % 2 == 0;
         const swim::StreamId id = answer ? open_.back() : swim::StreamId{++inbound_, true};
-        if (answer) {
+        if (answer)
             open_.pop_back();
-        }
         perform(node_.receive_stream(now_, id, from_, remote));
     }
 
@@ -337,9 +328,8 @@ private:
     }
 
     void perform(Result<Effects> effects) {
-        if (effects) {
+        if (effects)
             perform(*std::move(effects));
-        }
     }
 
     void perform(Effects effects) {
@@ -348,28 +338,24 @@ private:
             MUSTER_ASSERT(reader_.errors().empty());
             for (const swim::Message& message : reader_.messages()) {
                 note_ids(message);
-                if (const auto* user = std::get_if<swim::User>(&message)) {
+                if (const auto* user = std::get_if<swim::User>(&message))
                     note_asked(user->payload);
-                }
             }
         }
         for (const swim::StreamOpen& open : effects.wire.opens) {
             check_stream(open.bytes);
             open_.push_back(open.id);
         }
-        for (const swim::StreamReply& reply : effects.wire.replies) {
-            if (!reply.bytes.empty()) {
+        for (const swim::StreamReply& reply : effects.wire.replies)
+            if (!reply.bytes.empty())
                 check_stream(reply.bytes);
-            }
-        }
         // A user event is delivered only once, even across restarts.
         for (const cluster::IncomingEvent& event : effects.user_events) {
             MUSTER_ASSERT(told_.emplace(event.ltime, event.name, event.payload).second);
             journal_.push_back(event);
         }
-        for (const election::Reply& answer : effects.leader_replies) {
+        for (const election::Reply& answer : effects.leader_replies)
             MUSTER_ASSERT(unanswered_.erase(answer.request) == 1);
-        }
         if (effects.election_write) {
             MUSTER_ASSERT(!write_);
             write_ = std::move(effects.election_write);

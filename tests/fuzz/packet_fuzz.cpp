@@ -45,14 +45,11 @@ void check(BytesView packet) {
     MUSTER_ASSERT(messages_of(reader) == messages && reader.errors().size() == faults);
 
     std::vector<BytesView> parts(messages.begin(), messages.end());
-    if (parts.empty() || parts.size() > max_compound_parts) {
+    if (parts.empty() || parts.size() > max_compound_parts)
         return;
-    }
-    for (const BytesView part : parts) {
-        if (part.size() > 0xFFFF) {
+    for (const BytesView part : parts)
+        if (part.size() > 0xFFFF)
             return;
-        }
-    }
     for (const Framing framing : {Framing{}, Framing{.compress = true, .crc = true}}) {
         Bytes framed;
         frame_packet(parts, framing, framed);
@@ -67,8 +64,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t siz
     const BytesView datagram(reinterpret_cast<const char*>(bytes), size);
     check(datagram);
     const Opened opened = open_label(datagram, "prod");
-    if (!opened.reject_reason) {
+    if (!opened.reject_reason)
         check(opened.content);
-    }
     return 0;
 }

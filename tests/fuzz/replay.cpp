@@ -23,9 +23,8 @@ int main(int count, char** arguments) {
     std::size_t replayed = 0;
     for (int i = 1; i < count; ++i) {
         for (const auto& entry : std::filesystem::recursive_directory_iterator(arguments[i])) {
-            if (!entry.is_regular_file()) {
+            if (!entry.is_regular_file())
                 continue;
-            }
             const std::string bytes = read(entry.path());
             // Print the name first, in case the input crashes the process.
             std::printf("%s (%zu bytes)\n", entry.path().filename().c_str(), bytes.size());

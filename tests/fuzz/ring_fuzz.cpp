@@ -30,11 +30,9 @@ void holds(BytesView bytes) {
     swim::MsgpackReader reader(bytes, scratch);
     cluster::RecordError fault;
     std::vector<cluster::HeldTime> held;
-    if (cluster::read_held(reader, fault, held)) {
-        for (const cluster::HeldTime& each : held) {
+    if (cluster::read_held(reader, fault, held))
+        for (const cluster::HeldTime& each : held)
             MUSTER_ASSERT(each.remaining <= cluster::max_hold_time);
-        }
-    }
 }
 
 // Each member's first byte is the length of its name, and the second is its weight.

@@ -42,9 +42,8 @@ int play(const std::uint8_t* bytes, std::size_t size) {
     constexpr std::size_t longest = 4096;
     Script script(bytes, std::min(size, longest));
     Drive drive;
-    while (!script.ended()) {
+    while (!script.ended())
         drive.step(script);
-    }
     return 0;
 }
 

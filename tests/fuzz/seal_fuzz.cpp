@@ -69,9 +69,8 @@ void check_there_and_back(Seal& seal, BytesView content, std::size_t changed) {
     const Nonce nonce{'n'};
     Bytes out;
     seal.seal_packet(content, nonce, out);
-    if (!seal.has_keys()) {
+    if (!seal.has_keys())
         return;
-    }
     const Opened opened = seal.open_packet(out);
     MUSTER_ASSERT(!opened.reject_reason && opened.content == content);
     // Skip the label, which has its own error, and the version, which is not authenticated.
@@ -101,9 +100,8 @@ void check_keyring(BytesView text) {
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
-    if (size < 2) {
+    if (size < 2)
         return 0;
-    }
     const BytesView content(reinterpret_cast<const char*>(bytes) + 2, size - 2);
     Seal seal = seal_for(bytes[0]);
     check_packet(seal, content);

@@ -64,9 +64,8 @@ void queries(BytesView bytes) {
     // A negative timeout is accepted, as in Serf, but never encoded.
     goes_round(bytes, [](BytesView message, swim::Scratch& scratch) {
         Result<Query> query = decode_query(message, scratch);
-        if (query) {
+        if (query)
             query->timeout = std::max(query->timeout, Duration::zero());
-        }
         return query;
     });
     goes_round(bytes, decode_query_response);
@@ -81,9 +80,8 @@ void hold_notice(BytesView bytes) {
     query.name = hold_query;
     query.flags = query_is_not_rebroadcast;
     query.payload = bytes;
-    if (const auto notice = decode_hold_notice(query)) {
+    if (const auto notice = decode_hold_notice(query))
         MUSTER_ASSERT(notice->reason <= HoldReason::CrashLoop && notice->member == bytes.substr(1));
-    }
 }
 
 void internal(BytesView bytes) {
@@ -107,9 +105,8 @@ void internal(BytesView bytes) {
 
 void tags(BytesView bytes) {
     const Tags decoded = decode_tags(bytes);
-    if (const auto once = encode_tags(decoded)) {
+    if (const auto once = encode_tags(decoded))
         MUSTER_ASSERT(decode_tags(*once) == decoded);
-    }
 }
 
 void coordinates(BytesView bytes) {

@@ -24,32 +24,27 @@ struct Outcome {
 Outcome decode(BytesView stream, std::size_t piece) {
     StreamDecoder decoder;
     Outcome outcome;
-    for (std::size_t at = 0; at < stream.size(); at += piece) {
+    for (std::size_t at = 0; at < stream.size(); at += piece)
         outcome.progress = decoder.feed(stream.substr(at, piece));
-    }
-    if (outcome.progress == StreamDecoder::Progress::Done) {
+    if (outcome.progress == StreamDecoder::Progress::Done)
         outcome.said = rewritten(decoder.message());
-    } else if (outcome.progress == StreamDecoder::Progress::Failed) {
+    else if (outcome.progress == StreamDecoder::Progress::Failed)
         outcome.said = to_string(decoder.error().reason) + decoder.error().detail;
-    }
     return outcome;
 }
 
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
-    if (size < 2) {
+    if (size < 2)
         return 0;
-    }
     const std::size_t piece = bytes[0] + std::size_t{1};
     BytesView stream(reinterpret_cast<const char*>(bytes) + 1, size - 1);
     const StreamLabel label = read_stream_label(stream, "prod");
-    if (!label.reject_reason && !label.need_more) {
+    if (!label.reject_reason && !label.need_more)
         stream.remove_prefix(label.size);
-    }
-    if (stream.empty()) {
+    if (stream.empty())
         return 0;
-    }
 
     const Outcome whole = decode(stream, stream.size());
     MUSTER_ASSERT(decode(stream, piece) == whole);

@@ -58,9 +58,8 @@ TEST_CASE("Coordinates: estimated round-trip times converge to the real ones") {
     CAPTURE(off[off.size() / 2], off.back());
     CHECK(off[off.size() / 2] < 0.15);
     CHECK(off[off.size() * 9 / 10] < 0.5);
-    for (HostId host = 0; host < hosts; ++host) {
+    for (HostId host = 0; host < hosts; ++host)
         CHECK(sim.node(host).stats().coordinate_resets == 0);
-    }
 }
 
 TEST_CASE("Coordinates: an erased member has no coordinate") {

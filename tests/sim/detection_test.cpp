@@ -57,9 +57,8 @@ TEST_CASE("Suspicion: the timeout starts at its maximum, and confirmations short
     sim.kill(5);
     sim.run_for(4min);  // until five entries remain, because n is the table size
     lose_gossip(sim);
-    for (HostId by = 1; by <= accusers; ++by) {
+    for (HostId by = 1; by <= accusers; ++by)
         accuse(sim, 0, 4, by == 4 ? 0 : by);
-    }
     accuse(sim, 0, 4, 1);  // a repeat by the first reporter is not a confirmation
     CHECK(sim.sees(0, 4).suspect);
     sim.run_for(lifetime - 1ms);
@@ -142,9 +141,8 @@ TEST_CASE("Suspicion: a member that only heard of a suspicion notifies the suspe
                        return suspect.from == sim.name(0);
                    }));
     });
-    for (HostId other = 1; other < 4; ++other) {
+    for (HostId other = 1; other < 4; ++other)
         sim.block(0, other, Traffic::Streams);
-    }
     accuse(sim, 0, 4, 1);
     sim.run_for(6s);
     REQUIRE(sim.sees(0, 4).suspect);
@@ -243,9 +241,8 @@ TEST_CASE("Holds: a member with a bad link is removed at most twice, and until i
     }
     sim.run_for(4min);
     for (HostId observer = 0; observer < 20; ++observer) {
-        if (observer == bad) {
+        if (observer == bad)
             continue;
-        }
         CAPTURE(observer);
         CHECK(sim.sees(observer, bad, Status::Failed));
         std::size_t removals = 0;
@@ -267,19 +264,17 @@ TEST_CASE("Holds: few members are held out when many are degraded") {
     constexpr HostId well = 20;
     Sim sim{seed};
     sim.start(all);
-    for (HostId bad = well; bad < all; ++bad) {
+    for (HostId bad = well; bad < all; ++bad)
         sim.network().set_host_loss(bad, 0.8, 0);
-    }
     sim.run_for(4min);
     std::size_t most = 0;
     for (HostId observer = 0; observer < well; ++observer) {
         std::set<Bytes> held;
         for (const ObservedEvent& seen : sim.events(observer)) {
-            if (seen.event.cause.kind == swim::CauseKind::Relapsing) {
+            if (seen.event.cause.kind == swim::CauseKind::Relapsing)
                 held.insert(seen.event.name);
-            } else if (seen.event.kind == MemberEvent::Kind::Join) {
+            else if (seen.event.kind == MemberEvent::Kind::Join)
                 held.erase(seen.event.name);
-            }
             most = std::max(most, held.size());
         }
     }
@@ -292,17 +287,14 @@ TEST_CASE("Holds: no member is held out when all have to refute repeatedly") {
     sim.start(10);
     const Duration pause = 3s;
     for (Duration passed{}; passed < 3min; passed += pause) {
-        for (HostId each = 0; each < sim.size(); ++each) {
+        for (HostId each = 0; each < sim.size(); ++each)
             accuse(sim, (each + 1) % 10, each, (each + 2) % 10);
-        }
         sim.run_for(pause);
     }
     std::size_t held = 0;
-    for (HostId observer = 0; observer < sim.size(); ++observer) {
-        for (const ObservedEvent& seen : sim.events(observer)) {
+    for (HostId observer = 0; observer < sim.size(); ++observer)
+        for (const ObservedEvent& seen : sim.events(observer))
             held += one_if(seen.event.cause.kind == swim::CauseKind::Relapsing);
-        }
-    }
     CHECK(held == 0);
 }
 
@@ -349,9 +341,8 @@ TEST_CASE("Detection: packet loss does not make a healthy member fail") {
         sim.start(n);
         sim.set_loss(loss);
         sim.run_for(5min);
-        for (HostId host = 0; host < n; ++host) {
+        for (HostId host = 0; host < n; ++host)
             suspected += sim.count(host, MemberEvent::Kind::Suspect);
-        }
         failed += sim.count(Status::Failed);
         sim.set_loss(0);
         sim.settle(repair);
@@ -399,19 +390,17 @@ TEST_CASE("Awareness: nacks keep the score low when the probed member is dead") 
     options.node.swim = swim::profile_config(profile);
     Sim sim{seed, options};
     sim.start(5);
-    if (!nacks) {
+    if (!nacks)
         sim.filter([](const SentDatagram& passage) { return carries<swim::Nack>(passage.packet); });
-    }
     sim.kill(4);
     unsigned worst = 0;
     sim.watch([&](HostId host, const Effects&) { worst = std::max(worst, sim.health(host)); });
     sim.run_for(30 * sim.config(0).swim.probe_interval);
     CHECK(sim.all_see(4, Status::Failed));
-    if (nacks) {
+    if (nacks)
         CHECK(worst == 0);
-    } else {
+    else
         CHECK(worst >= 3);
-    }
 }
 
 TEST_CASE("Awareness: a host with inbound loss raises its score and does not harm the cluster") {
@@ -428,11 +417,9 @@ TEST_CASE("Awareness: a host with inbound loss raises its score and does not har
     sim.run_for(3min);
     CHECK(worst >= 3);
     CHECK(others < worst);
-    for (HostId observer = 0; observer < 7; ++observer) {
-        for (HostId subject = 0; subject < 7; ++subject) {
+    for (HostId observer = 0; observer < 7; ++observer)
+        for (HostId subject = 0; subject < 7; ++subject)
             CHECK(sim.first(observer, subject, Status::Failed) == never);
-        }
-    }
     sim.network().set_host_loss(7, 0, 0);
     sim.run_for(1min);
     CHECK(sim.health(7) == 0);
@@ -443,9 +430,8 @@ TEST_CASE("Awareness: a host with inbound loss raises its score and does not har
 bool is_buddy(const Sim& sim, const SentDatagram& passage, HostId accused) {
     swim::PacketReader reader;
     reader.decode(passage.packet);
-    if (reader.messages().size() != 2) {
+    if (reader.messages().size() != 2)
         return false;
-    }
     const auto* ping = std::get_if<swim::Ping>(&reader.messages()[0]);
     const auto* suspect = std::get_if<swim::Suspect>(&reader.messages()[1]);
     return ping != nullptr && ping->node == sim.name(accused) && suspect != nullptr &&
@@ -483,9 +469,8 @@ TEST_CASE("Suspicion: the suspect is notified first") {
         const bool own = carries<swim::Suspect>(passage.packet, [&](const swim::Suspect& suspect) {
             return suspect.node == sim.name(5) && suspect.from == sim.name(passage.from);
         });
-        if (own && passage.to) {
+        if (own && passage.to)
             told[passage.from].push_back(*passage.to);
-        }
     });
     sim.run_until([&] { return sim.count(5, MemberEvent::Kind::Suspect) >= 5; }, 20s);
     std::size_t accusers = 0;

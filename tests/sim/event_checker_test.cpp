@@ -44,11 +44,9 @@ struct FakeNode {
     }
 
     MemberView& member(BytesView name) {
-        for (MemberView& view : list) {
-            if (view.name == name) {
+        for (MemberView& view : list)
+            if (view.name == name)
                 return view;
-            }
-        }
         list.emplace_back();
         list.back().name = name;
         return list.back();
@@ -70,9 +68,8 @@ struct FakeNode {
 
     std::vector<std::string> complaints() {
         std::vector<std::string> all;
-        for (const EventChecker::Violation& complaint : ledger.take_violations()) {
+        for (const EventChecker::Violation& complaint : ledger.take_violations())
             all.push_back(complaint.member + ": " + complaint.message);
-        }
         return all;
     }
 

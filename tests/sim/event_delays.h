@@ -37,9 +37,8 @@ inline std::vector<Duration> event_delays(World& world, std::size_t count, Durat
     }
     world.run_until([&] { return *complete == count; }, timeout);
     std::vector<Duration> delays;
-    for (const SentEvent& sent_event : *events) {
+    for (const SentEvent& sent_event : *events)
         delays.push_back(sent_event.delay);
-    }
     return delays;
 }
 

@@ -61,9 +61,8 @@ TEST_CASE("Event loss: a restarted member does not reuse the time of a coalesced
     sim.kill(1);
     sim.run_for(2s);
     REQUIRE(deliveries(sim, 0, "deploy") == 1);
-    if (is_cut_off) {
+    if (is_cut_off)
         sim.cut_off(1);
-    }
     sim.boot(1);
     REQUIRE(sim.user_event(1, "deploy", "v7", /*coalesce=*/true));
     sim.run_for(10s);
@@ -80,11 +79,10 @@ TEST_CASE("Event loss: a member that returns counts what it missed, and can send
     Sim sim{seed, with_snapshots()};
     sim.start(3);
     sim.run_for(10s);
-    if (restarts) {
+    if (restarts)
         sim.kill(2);
-    } else {
+    else
         sim.cut_off(2);
-    }
     send_many(sim, 0, sent);
     sim.heal();
     if (restarts) {
@@ -109,9 +107,8 @@ TEST_CASE("Event loss: a starting member defers a bounded number of events for a
     sim.cut_off(1);
     sim.restart(1);
     CHECK_FALSE(sim.user_event(1, "too large", Bytes(600, 'x')));
-    for (std::size_t i = 0; i < DeferredEvents::max_events; ++i) {
+    for (std::size_t i = 0; i < DeferredEvents::max_events; ++i)
         REQUIRE(sim.user_event(1, "early", ""));
-    }
     CHECK_FALSE(sim.user_event(1, "early", ""));
     CHECK(deliveries(sim, 1, "early") == 0);
     sim.run_for(DeferredEvents::max_wait + 100ms);

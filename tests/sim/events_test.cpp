@@ -11,18 +11,15 @@ namespace {
 // Returns how often `host` delivered an event with this name, over all its runs.
 std::size_t times_delivered(const Sim& sim, HostId host, BytesView name) {
     std::size_t times = 0;
-    for (const cluster::IncomingEvent& event : sim.host(host).user_events) {
+    for (const cluster::IncomingEvent& event : sim.host(host).user_events)
         times += one_if(event.name == name);
-    }
     return times;
 }
 
 bool all_told(const Sim& sim, BytesView name) {
-    for (HostId host = 0; host < sim.size(); ++host) {
-        if (times_delivered(sim, host, name) == 0) {
+    for (HostId host = 0; host < sim.size(); ++host)
+        if (times_delivered(sim, host, name) == 0)
             return false;
-        }
-    }
     return true;
 }
 
@@ -55,9 +52,8 @@ TEST_CASE("User events: one reaches its sender at once, most in a second, and al
         REQUIRE(sim.user_event(3, "deploy", "v1"));
         CHECK(times_delivered(sim, 3, "deploy") == 1);
         sim.run_for(1s);
-        for (HostId host = 0; host < 12; ++host) {
+        for (HostId host = 0; host < 12; ++host)
             soon += times_delivered(sim, host, "deploy");
-        }
         sim.run_for(repair);
         check_told_once(sim, "deploy");
     }
@@ -69,14 +65,12 @@ TEST_CASE("User events: a burst from one member is delivered in order") {
     Sim sim{1};
     sim.start(2);
     const std::vector<Bytes> fired{"v1", "v2", "v3", "v4", "v5"};
-    for (const Bytes& name : fired) {
+    for (const Bytes& name : fired)
         REQUIRE(sim.user_event(0, name, ""));
-    }
     sim.run_for(5s);
     std::vector<Bytes> heard;
-    for (const cluster::IncomingEvent& event : sim.host(1).user_events) {
+    for (const cluster::IncomingEvent& event : sim.host(1).user_events)
         heard.push_back(event.name);
-    }
     CHECK(heard == fired);
 }
 
@@ -88,16 +82,14 @@ TEST_CASE("User events: a burst of mixed sizes is delivered in order") {
     for (const std::uint64_t seed : seeds(3)) {
         Sim sim{seed};
         sim.start(5);
-        for (const Bytes& payload : payloads) {
+        for (const Bytes& payload : payloads)
             REQUIRE(sim.user_event(0, "deploy", payload));
-        }
         sim.run_for(5s);
         for (HostId host = 0; host < 5; ++host) {
             CAPTURE(seed, host);
             std::vector<Bytes> heard;
-            for (const cluster::IncomingEvent& event : sim.host(host).user_events) {
+            for (const cluster::IncomingEvent& event : sim.host(host).user_events)
                 heard.push_back(event.payload);
-            }
             CHECK(heard == payloads);
         }
     }
@@ -110,15 +102,13 @@ TEST_CASE("User events: a backlog of tag updates does not delay an event") {
     for (const std::uint64_t seed : run) {
         Sim sim{seed};
         sim.start(40);
-        for (HostId host = 0; host < sim.size(); ++host) {
+        for (HostId host = 0; host < sim.size(); ++host)
             REQUIRE(sim.set_tags(host, {{"long", std::string(450, 'x')}}));
-        }
         sim.run_for(100ms);
         REQUIRE(sim.user_event(3, "deploy", std::string(400, 'x')));
         sim.run_for(2s);
-        for (HostId host = 0; host < sim.size(); ++host) {
+        for (HostId host = 0; host < sim.size(); ++host)
             soon += times_delivered(sim, host, "deploy");
-        }
     }
     CAPTURE(soon, run.size());
     CHECK(soon * 100 >= 40 * run.size() * 95);
@@ -188,18 +178,15 @@ TEST_CASE("User events: a flood is throttled before the oldest queued event beco
     std::size_t newer = 0;
     std::size_t newer_at_last_copy = 0;
     sim.tap([&](const SentDatagram& sent) {
-        if (sent.from == 0 && gossips_event(sent.packet, "first")) {
+        if (sent.from == 0 && gossips_event(sent.packet, "first"))
             newer_at_last_copy = newer;
-        }
     });
     REQUIRE(sim.user_event(0, "first", payload));
-    for (const TimePoint end = sim.now() + 1min; newer <= buffer && sim.now() < end;) {
-        if (sim.user_event(0, "later", payload)) {
+    for (const TimePoint end = sim.now() + 1min; newer <= buffer && sim.now() < end;)
+        if (sim.user_event(0, "later", payload))
             ++newer;
-        } else {
+        else
             sim.run_for(10ms);
-        }
-    }
     REQUIRE(newer > buffer);
     REQUIRE(sim.run_until([&] { return sim.node(0).stats().event_queue == 0; }, 1min));
     CHECK(newer_at_last_copy >= buffer / 2);
@@ -209,9 +196,8 @@ TEST_CASE("User events: a flood is throttled before the oldest queued event beco
 TEST_CASE("User events: a lone member can send any number of events") {
     Sim sim{1};
     sim.start(1);
-    for (int i = 0; i < 2000; ++i) {
+    for (int i = 0; i < 2000; ++i)
         CHECK(sim.user_event(0, std::to_string(i), ""));
-    }
 }
 
 TEST_CASE("User events: delivery is exactly once under loss and duplication") {
@@ -232,9 +218,8 @@ TEST_CASE("User events: delivery is exactly once under loss and duplication") {
     }
     sim.set_loss(0);
     sim.run_for(repair);
-    for (const Bytes& name : names) {
+    for (const Bytes& name : names)
         check_told_once(sim, name);
-    }
     CHECK_THAT(invariants.broken(), Catch::Equals(std::vector<std::string>{}));
 }
 
@@ -268,9 +253,8 @@ TEST_CASE("User events: a member that rejoins its seeds misses none from the oth
         {{0}, {1, 2}, {0, 1}},
     }));
     Sim sim{seed};
-    while (sim.size() < here.size() + there.size()) {
+    while (sim.size() < here.size() + there.size())
         sim.add();
-    }
     for (HostId host = 0; host < sim.size(); ++host) {
         sim.set_seeds(host, listed);
         sim.boot(host);
@@ -311,9 +295,8 @@ TEST_CASE("User events: push/pull delivers an event that gossip missed") {
     Sim sim{seed};
     sim.start(5);
     sim.filter([](const SentDatagram& passage) { return carries<swim::User>(passage.packet); });
-    for (HostId host = 0; host < 4; ++host) {
+    for (HostId host = 0; host < 4; ++host)
         sim.block(host, 4, Traffic::Streams);  // a push/pull may be due immediately
-    }
     REQUIRE(sim.user_event(0, "deploy", "v1"));
     sim.run_for(1s);
     CHECK(times_delivered(sim, 4, "deploy") == 0);
@@ -407,9 +390,8 @@ TEST_CASE("User events: one received just before a kill is not delivered again")
         sim.run_for(repair);
         for (const char* name : {"first", "second", "third"}) {
             REQUIRE(sim.user_event(1, name, ""));
-            while (times_delivered(sim, 3, name) == 0) {
+            while (times_delivered(sim, 3, name) == 0)
                 sim.run_for(10ms);
-            }
             sim.restart(3);
             sim.run_for(
                 100ms);  // long enough to receive from the others, but too short for another write
@@ -430,17 +412,15 @@ TEST_CASE("User events: one that is pending during a restart is delivered once a
         Sim sim{seed, options};
         sim.start(6);
         REQUIRE(sim.user_event(2, "deploy", "v1", /*coalesce=*/true));
-        if (later) {
+        if (later)
             REQUIRE(sim.user_event(2, "other", ""));
-        }
         sim.run_for(900ms);
         REQUIRE(times_delivered(sim, 3, "deploy") == 0);
         sim.restart(3);
         sim.run_for(repair);
         check_told_once(sim, "deploy");
-        if (later) {
+        if (later)
             check_told_once(sim, "other");
-        }
     }
 }
 

@@ -17,9 +17,8 @@ Duration spread(Sim& sim, std::size_t count, const Bytes& value) {
     sim.run_until(
         [&] {
             std::size_t know = 0;
-            for (HostId host = 1; host < sim.size(); ++host) {
+            for (HostId host = 1; host < sim.size(); ++host)
                 know += one_if(sim.sees(host, 0).incarnation == incarnation);
-            }
             return know >= count;
         },
         10s);
@@ -182,9 +181,8 @@ TEST_CASE("Gossip: duplicated and reordered packets have no effect") {
     sim.network().link().duplication = 0.5;
     sim.network().link().delay_mean = 30ms;
     for (const char* turn : {"1", "2", "3", "4", "5"}) {
-        for (HostId host = 0; host < 8; ++host) {
+        for (HostId host = 0; host < 8; ++host)
             sim.set_tags(host, {{"turn", turn}});
-        }
         sim.run_for(Random(seed).below(Duration(100ms)));
     }
     sim.settle(repair);

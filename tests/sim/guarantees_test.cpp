@@ -39,14 +39,12 @@ TEST_CASE("Guarantees: a normal cluster meets them through a crash and a partiti
 TEST_CASE("Guarantees: disabled probes violate completeness, once for each pair of members") {
     Sim sim{1};
     Guarantees promises(sim, lan().node.swim);
-    for (int i = 0; i < 3; ++i) {
+    for (int i = 0; i < 3; ++i)
         sim.config(sim.add()).swim.probe_interval = 0s;
-    }
     for (HostId host = 0; host < 3; ++host) {
         sim.boot(host);
-        if (host != 0) {
+        if (host != 0)
             sim.join(host, {0});
-        }
     }
     sim.run_for(5s);
     sim.kill(2);
@@ -64,11 +62,9 @@ TEST_CASE("Guarantees: an undeclared isolation violates accuracy unless the host
     Guarantees promises(sim, lan().node.swim);
     sim.start(4);
     promises.expect_accuracy();
-    if (excused) {
-        for (HostId host = 0; host < sim.size(); ++host) {
+    if (excused)
+        for (HostId host = 0; host < sim.size(); ++host)
             promises.exempt(host);  // its probes are lost, so it suspects every member
-        }
-    }
     sim.filter([](const SentDatagram& passage) { return passage.from == 1; });
     sim.block(1, 0, Traffic::Streams);
     sim.block(1, 2, Traffic::Streams);
@@ -76,9 +72,8 @@ TEST_CASE("Guarantees: an undeclared isolation violates accuracy unless the host
     sim.run_for(60s);
     CHECK(sim.count(1, Status::Failed) > 0);
     CHECK(promises.broken().empty() == excused);
-    if (!excused) {
+    if (!excused)
         CHECK(mentions(promises.broken(), "reports n1 failed, which runs"));
-    }
 }
 
 TEST_CASE("Guarantees: a permanent partition violates convergence only after the bound") {
@@ -101,12 +96,10 @@ TEST_CASE("Guarantees: a violation that needs a full scan is found in a large cl
     options.keep_events = false;
     Sim sim{1, options};
     Invariants invariants(sim);
-    for (int i = 0; i < 70; ++i) {
+    for (int i = 0; i < 70; ++i)
         sim.boot(sim.add());
-    }
-    for (HostId host = 1; host < sim.size(); ++host) {
+    for (HostId host = 1; host < sim.size(); ++host)
         sim.join(host, {0});
-    }
     sim.run_for(20s);
     CHECK(invariants.broken().empty());
     // An injected datagram announces a member that does not exist.

@@ -125,9 +125,8 @@ TEST_CASE("Healing: a resumed host reads its sockets before its timers and suspe
     sim.settle(repair);
     for (HostId subject = 1; subject < 5; ++subject) {
         CHECK(sim.first(0, subject, Status::Failed, stop) == never);
-        for (HostId observer = 1; observer < 5; ++observer) {
+        for (HostId observer = 1; observer < 5; ++observer)
             CHECK(sim.first(observer, subject, Status::Failed, resumed) == never);
-        }
     }
 }
 

@@ -16,11 +16,9 @@ Options saving_snapshots() {
 
 std::size_t count_cause(const Sim& sim, swim::CauseKind cause) {
     std::size_t count = 0;
-    for (HostId observer = 0; observer < sim.size(); ++observer) {
-        for (const ObservedEvent& seen : sim.events(observer)) {
+    for (HostId observer = 0; observer < sim.size(); ++observer)
+        for (const ObservedEvent& seen : sim.events(observer))
             count += one_if(seen.event.cause.kind == cause);
-        }
-    }
     return count;
 }
 
@@ -58,9 +56,8 @@ TEST_CASE("Holds: a crash loop is named, and released within a minute of its las
         sim.boot(3);
         sim.run_for(1500ms);
     }
-    for (HostId observer = 0; observer < 3; ++observer) {
+    for (HostId observer = 0; observer < 3; ++observer)
         CHECK(hold_reason(sim, observer, 3) == HoldReason::CrashLoop);
-    }
     CHECK(count_cause(sim, swim::CauseKind::CrashLoop) == (detected ? 0 : 3));
     CHECK(count_cause(sim, swim::CauseKind::Relapsing) == 0);
     CHECK(sim.run_until([&] { return sim.all_see(3, Status::Alive); }, 60s - 1500ms));

@@ -11,18 +11,15 @@ TEST_CASE("Joins: members converge after joining in either direction, in a chain
     const std::string way = GENERATE("all to the first", "the first to all", "a chain");
     CAPTURE(count, way);
     Sim sim{seed};
-    for (HostId host = 0; host < count; ++host) {
+    for (HostId host = 0; host < count; ++host)
         sim.boot(sim.add());
-    }
-    for (HostId host = 1; host < count; ++host) {
-        if (way == "all to the first") {
+    for (HostId host = 1; host < count; ++host)
+        if (way == "all to the first")
             sim.join(host, {0});
-        } else if (way == "the first to all") {
+        else if (way == "the first to all")
             sim.join(0, {host});
-        } else {
+        else
             sim.join(host, {host - 1});
-        }
-    }
     sim.settle(repair);
     for (HostId host = 0; host < count; ++host) {
         CHECK(sim.node(host).member_count() == count);
@@ -42,9 +39,8 @@ TEST_CASE("Joins: 100 members that join one seed together know each other ahead 
         sim.run_for(2ms);
     }
     sim.run_for(200ms);
-    for (HostId host = 0; host < count; ++host) {
+    for (HostId host = 0; host < count; ++host)
         CHECK(sim.count(host, MemberEvent::Kind::Join) == count);
-    }
 }
 
 TEST_CASE("Joins: the result has the number of members reached and the errors for the rest") {
@@ -156,9 +152,9 @@ TEST_CASE("Joins: a failed member's reused address never merges a foreign cluste
     std::size_t tries = 0;
     sim.tap([&](const SentDatagram& passage) {
         tries += one_if(passage.from < lost && passage.to == foreign &&
-                        carries<swim::Ping>(passage.packet, [&](const swim::Ping& ping) {
-                            return ping.node == sim.name(lost);
-                        }));
+                        carries<swim::Ping>(
+                            passage.packet,
+                            [&](const swim::Ping& ping) { return ping.node == sim.name(lost); }));
     });
     sim.run_for(40min);
     CHECK(tries >= 2);
@@ -191,9 +187,8 @@ TEST_CASE("Joins: silent seeds are resolved and retried until a member is reache
 TEST_CASE("Joins: halves that start partitioned, each with its own seed, merge") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
-    for (int i = 0; i < 6; ++i) {
+    for (int i = 0; i < 6; ++i)
         sim.add();
-    }
     sim.partition({0, 1, 2}, {3, 4, 5});
     for (HostId host = 0; host < 6; ++host) {
         sim.set_seeds(host, {0, 3});
@@ -209,9 +204,8 @@ TEST_CASE("Joins: seeds are resolved again only while known members are missing"
     Options options = lan();
     options.node.cluster.retry_max = 10min;
     Sim sim{seed, options};
-    for (int i = 0; i < 3; ++i) {
+    for (int i = 0; i < 3; ++i)
         sim.add();
-    }
     for (HostId host = 0; host < 3; ++host) {
         sim.set_seeds(host, {0, 1, 2});
         sim.boot(host);
@@ -228,9 +222,8 @@ TEST_CASE("Joins: seeds are resolved again only while known members are missing"
         sim.move(host);
     }
     sim.run_for(3min);
-    for (HostId host = 0; host < 3; ++host) {
+    for (HostId host = 0; host < 3; ++host)
         sim.set_seeds(host, {0, 1, 2});
-    }
     CHECK(sim.host(0).resolve_count > resolved);
     for (const HostId host : {1U, 2U}) {
         sim.set_seeds(host, {});
@@ -248,9 +241,8 @@ TEST_CASE("Joins: silent seeds do not delay a live one") {
     sim.start(1);
     const HostId joiner = sim.add();
     Hosts list;
-    while (list.size() < 40) {
+    while (list.size() < 40)
         list.push_back(sim.add());
-    }
     sim.partition({0, joiner}, list);
     list.push_back(0);
     sim.set_seeds(joiner, list);
@@ -262,9 +254,8 @@ TEST_CASE("Joins: opens at most 256 streams to silent addresses, and tries them 
     Sim sim{1};
     sim.start(1);
     Hosts silent;
-    while (silent.size() < 300) {
+    while (silent.size() < 300)
         silent.push_back(sim.add());
-    }
     sim.cut_off(0);
     std::size_t opened = 0;
     sim.watch(
@@ -283,9 +274,8 @@ TEST_CASE("Rejoin: silent members do not delay a live one") {
     Sim sim{GENERATE(from_range(seeds(3))), options};
     sim.start(20);
     sim.run_for(2s);
-    for (HostId host = 2; host < 20; ++host) {
+    for (HostId host = 2; host < 20; ++host)
         sim.crash(host);
-    }
     sim.restart(0);
     CHECK_FALSE(sim.node(0).has_joined());
     CHECK(sim.run_until([&] { return sim.node(0).has_joined(); }, 900ms));
@@ -333,9 +323,8 @@ TEST_CASE("Joins: clusters with different labels stay separate") {
     const std::string label = GENERATE("", "green", "blu", "blue");
     CAPTURE(label);
     Bytes packet;
-    if (!label.empty()) {
+    if (!label.empty())
         packet = "\xf4" + Bytes(1, static_cast<char>(label.size())) + label;
-    }
     swim::encode(swim::Suspect{1, sim.name(3), sim.name(1)}, packet);
     sim.arrive(0, sim.endpoint(1), packet);
     CHECK(sim.sees(0, 3).suspect == (label == "blue"));

@@ -115,12 +115,10 @@ TEST_CASE("Leader: the cluster and its terms survive a restart of all voters") {
         Sim sim{seed, musterds()};
         Election election(sim, 3, 3);
         const LeaderStatus before = election.view(election.elect());
-        for (const HostId host : election.voters()) {
+        for (const HostId host : election.voters())
             sim.crash(host);
-        }
-        for (const HostId host : election.voters()) {
+        for (const HostId host : election.voters())
             sim.boot(host);
-        }
         const LeaderStatus after = election.view(election.elect());
         CHECK(after.cluster == before.cluster);
         CHECK(*after.term > *before.term);
@@ -224,9 +222,8 @@ TEST_CASE("Leader: a drained leader stays while no other voter can lead") {
     const Hosts others = but(election.voters(), leader);
     const bool all_drained = GENERATE(true, false);
     if (all_drained) {
-        for (const HostId host : others) {
+        for (const HostId host : others)
             sim.drain(host, Duration::max());
-        }
     } else {
         sim.kill(others.front());
         sim.drain(others.back(), Duration::max());
@@ -256,9 +253,8 @@ TEST_CASE("Leader: any voter can check a token, but only while there is a leader
     sim.kill(leader);
     const HostId next = election.elect();
     sim.run_for(5s);
-    for (const HostId host : but({0, 1, 2, 3}, leader)) {
+    for (const HostId host : but({0, 1, 2, 3}, leader))
         CHECK(election.ask(host, election::CheckToken{term}).verdict == TokenVerdict::Old);
-    }
     const Term now = *election.view(next).term;
     const HostId left = but(but(election.voters(), leader), next).front();
     sim.kill(next);
@@ -287,9 +283,8 @@ TEST_CASE("Leader: voters are added, and a spare replaces one that is permanentl
     CHECK(replaced.error.empty());
     sim.run_for(5s);
     std::set<Bytes> names;
-    for (const auto& voter : election.view(leader).voters) {
+    for (const auto& voter : election.view(leader).voters)
         names.insert(voter.name);
-    }
     CHECK(names.count(sim.name(spare)) == 1);
     CHECK(names.count(sim.name(other)) == 0);
     CHECK(names.size() == 3);
@@ -421,15 +416,12 @@ TEST_CASE("Leader: a recovery from a lost majority replies once it is stored") {
     const Hosts rest = but(election.voters(), leader);
     const Hosts left(rest.begin(), rest.begin() + 2);
     election::Recover wanted;
-    for (const HostId host : left) {
+    for (const HostId host : left)
         wanted.names.push_back(sim.name(host));
-    }
     CHECK_FALSE(election.ask(left[0], wanted).error.empty());  // there is a leader
-    for (const HostId host : election.voters()) {
-        if (host != left[0] && host != left[1]) {
+    for (const HostId host : election.voters())
+        if (host != left[0] && host != left[1])
             sim.kill(host);
-        }
-    }
     sim.run_for(5s);
     CHECK(election.ask(left[0], wanted).error.empty());
     REQUIRE(sim.run_until([&] { return election.leader().has_value(); }, 20s));
@@ -495,9 +487,8 @@ TEST_CASE("Leader: an unconfigured member that ever saw a voter picks no leader 
     Election election(sim, 4, 3);
     const HostId leader = election.elect();
     sim.run_for(10s);
-    for (const HostId host : election.voters()) {
+    for (const HostId host : election.voters())
         sim.kill(host);
-    }
     sim.run_for(60s);
     REQUIRE(sim.sees(3, leader, Status::Failed));
     election.ask(3, election::QueryLeader{});
@@ -517,9 +508,8 @@ TEST_CASE("Leader: the node owns the reserved tag, and users get the remaining s
     CHECK(sim.converged());
     // The largest tags that fit next to the longest muster tag. One more byte is rejected.
     std::size_t size = 500;
-    while (!sim.set_tags(0, {{"a", Bytes(size, 'x')}})) {
+    while (!sim.set_tags(0, {{"a", Bytes(size, 'x')}}))
         --size;
-    }
     CHECK(size > 400);
     CHECK(size < 480);
     sim.run_for(10s);

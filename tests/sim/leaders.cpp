@@ -14,16 +14,14 @@ constexpr Duration leader_bound = 1min;
 }  // namespace
 
 Leaders::Leaders(World& world, std::size_t voters) : world_(world), voters_(voters) {
-    if (voters_ > 0) {
+    if (voters_ > 0)
         world_.watch([this](HostId host, const Effects& effects) { see(host, effects); });
-    }
 }
 
 void Leaders::see(HostId host, const Effects& effects) {
     for (const election::Event& event : effects.leadership) {
-        if (event.kind != election::Event::Kind::LeaderAcquired) {
+        if (event.kind != election::Event::Kind::LeaderAcquired)
             continue;
-        }
         const Bytes& first = terms_.emplace(event.term, event.leader).first->second;
         if (first != event.leader) {
             broken_.push_back("term " + std::to_string(event.term) + " had two leaders: " + first +
@@ -41,11 +39,9 @@ void Leaders::see(HostId host, const Effects& effects) {
 
 bool Leaders::all_name_one() const {
     const std::optional<Bytes> leader = world_.leader(0).leader;
-    for (HostId host = 0; host < voters_; ++host) {
-        if (!leader || !world_.running(host) || world_.leader(host).leader != leader) {
+    for (HostId host = 0; host < voters_; ++host)
+        if (!leader || !world_.running(host) || world_.leader(host).leader != leader)
             return false;
-        }
-    }
     return true;
 }
 

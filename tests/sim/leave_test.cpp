@@ -22,9 +22,8 @@ TEST_CASE("Leave: all members see a leave and no failure, and the process exits"
     const HostId leaver = count - 1;
     std::map<HostId, TimePoint> heard;
     sim.tap([&](const SentDatagram& passage) {
-        if (passage.to && carries<swim::User>(passage.packet)) {
+        if (passage.to && carries<swim::User>(passage.packet))
             heard.emplace(*passage.to, passage.at);
-        }
     });
     const RequestId request = sim.leave(leaver);
     CHECK(sim.run_until([&] { return sim.process(leaver) == ProcessState::Left; }, leave_bound));
@@ -72,13 +71,11 @@ TEST_CASE("Leave: changing tags or drain state during a leave does not undo it")
 TEST_CASE("Leave: all members can leave at once") {
     Sim sim{1};
     sim.start(5);
-    for (HostId host = 0; host < 5; ++host) {
+    for (HostId host = 0; host < 5; ++host)
         sim.leave(host);
-    }
     sim.run_for(leave_bound);
-    for (HostId host = 0; host < 5; ++host) {
+    for (HostId host = 0; host < 5; ++host)
         CHECK(sim.process(host) == ProcessState::Left);
-    }
 }
 
 TEST_CASE("Leave: if all packets are lost, it completes in time and peers see a failure") {
@@ -97,9 +94,8 @@ TEST_CASE("Leave: it completes in time even if it is never broadcast") {
     options.node.swim.gossip_interval = 0s;
     options.node.swim.probe_interval = 0s;
     Sim sim{1, options};
-    for (HostId host = 0; host < 2; ++host) {
+    for (HostId host = 0; host < 2; ++host)
         sim.boot(sim.add());
-    }
     sim.join(1, {0});
     sim.settle(repair);
     const RequestId request = sim.leave(1);

@@ -80,9 +80,8 @@ TEST_CASE("Host faults: a suspended host is reported failed, and rejoins when it
         sim.wake_up(3);
         sim.settle(repair);
         // The time spent suspended caused no suspicions.
-        for (HostId other = 0; other < sim.size(); ++other) {
+        for (HostId other = 0; other < sim.size(); ++other)
             CHECK(sim.count(other, Status::Failed) == (other == 3 ? 4U : 0U));
-        }
     }
 }
 
@@ -177,11 +176,9 @@ TEST_CASE("Host faults: a host with flapping ingress rejoins whenever it is up l
     sim.run_for(140s);
     sim.settle(repair);
     CHECK(sim.count(2, Status::Failed) > 0);
-    for (HostId other = 0; other < sim.size(); ++other) {
-        if (other != 2) {
+    for (HostId other = 0; other < sim.size(); ++other)
+        if (other != 2)
             CHECK_THAT(sim.divergence(), Catch::Equals(""));
-        }
-    }
 }
 
 TEST_CASE("Host faults: a node is notified of completed writes, but not while it is paused") {

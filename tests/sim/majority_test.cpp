@@ -24,9 +24,8 @@ TEST_CASE("MissingMembers: workers that are killed one at a time leave a majorit
     options.disks = true;
     Sim sim{GENERATE(from_range(seeds(3))), options};
     sim.start(9);
-    for (HostId worker = 3; worker < 9; ++worker) {
+    for (HostId worker = 3; worker < 9; ++worker)
         kill_worker(sim, worker);
-    }
     CHECK(sim.node(0).stats().failed == 6);
     CHECK(sim.node(0).stats().absent == 1);
 
@@ -47,16 +46,14 @@ TEST_CASE("MissingMembers: the small side of a partition stays a minority, also 
     const HostId small = GENERATE(1U, 2U, 4U);
     sim.start(9);
     Hosts sides[2];
-    for (HostId host = 0; host < 9; ++host) {
+    for (HostId host = 0; host < 9; ++host)
         sides[host < small ? 0 : 1].push_back(host);
-    }
     sim.partition(sides[0], sides[1]);
     sim.run_for(5min);
     sim.restart(0);
     sim.run_for(1min);
-    for (const HostId host : sides[0]) {
+    for (const HostId host : sides[0])
         CHECK(sim.node(host).stats().absent == 9 - small);
-    }
     CHECK(has_majority(sim, 8));
 }
 

@@ -14,13 +14,11 @@ TEST_CASE("Event queue: events run in time order, and ties in scheduling order")
     EventQueue queue;
     const std::vector<std::pair<int, std::uint64_t>> pushed{{3, 0}, {1, 1}, {2, 2}, {1, 3},
                                                             {3, 4}, {1, 5}, {2, 6}};
-    for (const auto& [at, item] : pushed) {
+    for (const auto& [at, item] : pushed)
         queue.push({.at = TimePoint(Duration(at)), .item = item});
-    }
     std::vector<std::uint64_t> popped;
-    while (!queue.empty()) {
+    while (!queue.empty())
         popped.push_back(queue.pop().item);
-    }
     CHECK(popped == std::vector<std::uint64_t>{1, 3, 5, 2, 6, 0, 4});
 }
 

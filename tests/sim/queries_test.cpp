@@ -21,11 +21,9 @@ cluster::QueryRequest load(unsigned relays = 0) {
 // Returns the members that responded to the queries of `host`, once per response.
 std::multiset<Bytes> responders_of(const Sim& sim, HostId host, Kind kind) {
     std::multiset<Bytes> names;
-    for (const cluster::QueryReply& answer : sim.host(host).query_answers) {
-        if (answer.kind == kind) {
+    for (const cluster::QueryReply& answer : sim.host(host).query_answers)
+        if (answer.kind == kind)
             names.insert(answer.from);
-        }
-    }
     return names;
 }
 
@@ -50,9 +48,8 @@ TEST_CASE("Queries: a burst from one member is received in order") {
     sim.start(2);
     std::vector<Bytes> heard;
     sim.respond_with([&](HostId host, const cluster::IncomingQuery& query) {
-        if (host == 1) {
+        if (host == 1)
             heard.push_back(query.name);
-        }
         return std::nullopt;
     });
     const std::vector<Bytes> asked{"q1", "q2", "q3", "q4", "q5"};
@@ -82,9 +79,8 @@ TEST_CASE("Queries: each recipient acks and responds once, and the query complet
         const auto& answers = sim.host(2).query_answers;
         for (const cluster::QueryReply& answer : answers) {
             CHECK(answer.request == *request);
-            if (answer.kind == Kind::Response) {
+            if (answer.kind == Kind::Response)
                 CHECK(answer.payload == answer_of(static_cast<HostId>(answer.from[1] - '0')));
-            }
         }
         CHECK(responders_of(sim, 2, Kind::Done).size() == 1);
         CHECK(answers.back().kind == Kind::Done);

@@ -50,9 +50,8 @@ void RecoveryChecker::check_liveness() {
                           &RecoveryChecker::death_and_return,
                           &RecoveryChecker::leave};
     for (const Step step : steps) {
-        if (!broken_.empty()) {
+        if (!broken_.empty())
             return;
-        }
         reports_ = {};
         expected_.reset();
         (this->*step)();
@@ -92,9 +91,8 @@ void RecoveryChecker::quiet() {
 // Checks accuracy with 10% packet loss.
 void RecoveryChecker::loss() {
     const auto lose = [this](double part) {
-        for (HostId host = 0; host < world_.size(); ++host) {
+        for (HostId host = 0; host < world_.size(); ++host)
             world_.network().set_host_loss(host, 0, part);
-        }
     };
     lose(0.1);
     world_.run_for(2min);
@@ -104,14 +102,12 @@ void RecoveryChecker::loss() {
 }
 
 void RecoveryChecker::false_suspicion() {
-    if (running().size() < 2) {
+    if (running().size() < 2)
         return;
-    }
     const HostId accused = pick();
     HostId observer = pick();
-    while (observer == accused) {
+    while (observer == accused)
         observer = pick();
-    }
     const std::uint32_t before = world_.sees(observer, accused).incarnation;
     Bytes packet;
     swim::encode(swim::Suspect{before, world_.name(accused), world_.name(observer)}, packet);
@@ -132,9 +128,8 @@ void RecoveryChecker::tag_change() {
 
 void RecoveryChecker::death_and_return() {
     const std::size_t n = running().size();
-    if (n < 2) {
+    if (n < 2)
         return;
-    }
     const HostId victim = pick();
     expected_ = victim;
     const swim::Config& config = world_.config(victim).swim;
@@ -155,9 +150,8 @@ void RecoveryChecker::death_and_return() {
 }
 
 void RecoveryChecker::leave() {
-    if (running().size() < 2) {
+    if (running().size() < 2)
         return;
-    }
     const HostId leaver = pick();
     expected_ = leaver;
     world_.leave(leaver);
@@ -179,11 +173,9 @@ bool RecoveryChecker::settle(const char* after, Duration bound) {
 
 Hosts RecoveryChecker::running() const {
     Hosts found;
-    for (HostId host = 0; host < world_.size(); ++host) {
-        if (world_.running(host)) {
+    for (HostId host = 0; host < world_.size(); ++host)
+        if (world_.running(host))
             found.push_back(host);
-        }
-    }
     return found;
 }
 
@@ -197,9 +189,8 @@ void RecoveryChecker::observe(HostId observer, const Effects& effects) {
         reports_.suspicions += event.kind == MemberEvent::Kind::Suspect ? 1U : 0U;
         const bool gone = event.to == Status::Failed || event.to == Status::Left;
         const bool here = event.from == Status::Alive || event.from == Status::Leaving;
-        if (!gone || !here) {
+        if (!gone || !here)
             continue;
-        }
         if (expected_ && event.name == world_.name(*expected_)) {
             ++reports_.expected;
         } else {

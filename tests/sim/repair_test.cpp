@@ -136,9 +136,8 @@ TEST_CASE("Repair: events from before a join are not delivered and cause no push
     sim.start(1);
     sim.run_for(1min);
     CHECK(sim.host(4).user_events.empty());
-    for (HostId host = 0; host < 5; ++host) {
+    for (HostId host = 0; host < 5; ++host)
         CHECK(repair_counts(sim, host).fallbacks == 0);
-    }
 }
 
 TEST_CASE("Repair: an event is repaired although the member's event clock is up to date (R2)") {
@@ -205,16 +204,14 @@ TEST_CASE("Repair: a paused member does not offer the alive message of a reaped 
     sim.suspend(3);
     sim.leave(4);
     sim.run_for(10s);
-    if (sim.running(4)) {
+    if (sim.running(4))
         sim.kill(4);
-    }
     sim.run_for(1min);
     const TimePoint woke = sim.now();
     sim.wake_up(3);
     sim.run_for(30s);
-    for (HostId host = 0; host < 3; ++host) {
+    for (HostId host = 0; host < 3; ++host)
         CHECK(sim.first(host, 4, Status::Alive, woke) == never);
-    }
 }
 
 TEST_CASE("Repair: an event that came by push/pull is requested only once (R6)") {
@@ -246,17 +243,15 @@ TEST_CASE("Repair: a member without UDP receives and spreads events and tags wit
     REQUIRE(sim.set_tags(0, {{"role", "web"}}));
     REQUIRE(sim.set_tags(blocked, {{"role", "db"}}));
     sim.run_for(4s);
-    for (HostId host = 0; host < blocked; ++host) {
+    for (HostId host = 0; host < blocked; ++host)
         CHECK(deliveries(sim, host, "out") == 1);
-    }
     CHECK(deliveries(sim, blocked, "in") == 1);
     CHECK(sim.converged());
     // One member fetches the event and gossips it with its original ID, so the others need not.
     sim.run_for(20s);
     std::uint64_t fallbacks = 0;
-    for (HostId host = 0; host < sim.size(); ++host) {
+    for (HostId host = 0; host < sim.size(); ++host)
         fallbacks += repair_counts(sim, host).fallbacks;
-    }
     CHECK(fallbacks <= 5);
     CHECK(sim.count(Status::Failed) == 0);
 }
@@ -273,12 +268,10 @@ TEST_CASE("Repair: it gets past a small MTU, and reports it") {
         sim.network().link(3, host).mtu = 1252;
     }
     for (std::size_t burst = 1; burst <= 12; ++burst) {
-        if (!small_mtu) {
+        if (!small_mtu)
             miss_gossip(sim, 3);
-        }
-        for (int i = 0; i < 3; ++i) {
+        for (int i = 0; i < 3; ++i)
             REQUIRE(sim.user_event(0, "large", Bytes(400, 'x')));
-        }
         sim.run_for(5s);
         CHECK(deliveries(sim, 3, "large") == 3 * burst);
     }

@@ -34,11 +34,9 @@ std::uint32_t weight(const Sim& sim, HostId observer, HostId subject) {
 // Returns the fingerprints of all running hosts.
 std::set<std::uint64_t> fingerprints(const Sim& sim) {
     std::set<std::uint64_t> all;
-    for (HostId host = 0; host < sim.size(); ++host) {
-        if (sim.running(host)) {
+    for (HostId host = 0; host < sim.size(); ++host)
+        if (sim.running(host))
             all.insert(used(sim, host).fingerprint());
-        }
-    }
     return all;
 }
 
@@ -50,9 +48,8 @@ std::vector<Bytes> answers(const ring::SharedMembers& set) {
     std::vector<std::uint32_t> owners;
     for (int i = 0; i < 20; ++i) {
         (*ring)->owners("key " + std::to_string(i), {3, /*distinct_zones=*/true}, owners);
-        for (const std::uint32_t rank : owners) {
+        for (const std::uint32_t rank : owners)
             all.push_back(set->members()[rank].name);
-        }
         all.emplace_back("/");
     }
     return all;
@@ -209,13 +206,11 @@ TEST_CASE("Ring: equal fingerprints give equal owners under churn") {
     sim.run_for(quiet);
     const HostId other = 7;  // its fingerprint always differs
     std::set<std::uint64_t> agreed;
-    for (HostId host = 0; host < other; ++host) {
+    for (HostId host = 0; host < other; ++host)
         agreed.insert(used(sim, host).fingerprint());
-    }
     CHECK(agreed.size() == 1);
-    if (used(sim, other).placement().vnodes == 15) {
+    if (used(sim, other).placement().vnodes == 15)
         CHECK(used(sim, other).fingerprint() != *agreed.begin());
-    }
 }
 
 TEST_CASE("Ring: the first member to restart does not immediately own every key") {
@@ -224,9 +219,8 @@ TEST_CASE("Ring: the first member to restart does not immediately own every key"
     Sim sim{1, options};
     sim.start(3);
     sim.run_for(quiet);
-    for (HostId host = 0; host < 3; ++host) {
+    for (HostId host = 0; host < 3; ++host)
         sim.kill(host);
-    }
     sim.boot(0);
     sim.run_for(8s);
     CHECK(sim.node(0).rings().waits_for_join());
@@ -262,9 +256,8 @@ TEST_CASE("Ring: a flapping member is held out of every ring until it is stable"
         CHECK(sim.node(0).member("n5")->held_until.has_value());
         CHECK_FALSE(in_ring(sim, 0, 5));
     }
-    for (HostId host = 0; host < 5; ++host) {
+    for (HostId host = 0; host < 5; ++host)
         CHECK(answers.adoptions[host] == before.at(host) + 1);
-    }
     CHECK(sim.count(5, MemberEvent::Kind::Failed) == failures + 5);  // once for each of the others
     // Once it is stable, all members release it and agree.
     sim.settle(cluster::max_hold_time + repair);
@@ -301,9 +294,8 @@ TEST_CASE("Ring: a member that announces a restart is released immediately") {
     sim.kill(4);
     REQUIRE(sim.run_until([&] { return sim.all_see(4, Status::Failed); }, 1min));
     sim.boot(4);
-    if (!remembers) {
+    if (!remembers)
         sim.join(4, {0});
-    }
     REQUIRE(sim.run_until([&] { return sim.all_see(4, Status::Alive); }, 8s));
     CHECK_FALSE(sim.node(0).member("n4")->held_until.has_value());
 }
@@ -315,9 +307,8 @@ TEST_CASE("Ring: after a partition heals, all rings are equal and none is empty"
     sim.start(8);
     sim.run_for(quiet);
     sim.watch([&](HostId, const Effects& effects) {
-        for (const ring::Change& adoption : effects.ring_changes) {
+        for (const ring::Change& adoption : effects.ring_changes)
             smallest = std::min(smallest, adoption.after->members().size());
-        }
     });
     sim.partition({0, 1, 2, 3}, {4, 5, 6, 7});
     sim.run_for(1min);
@@ -365,11 +356,9 @@ TEST_CASE("Ring: every agent responds to the ring query without involving client
     REQUIRE(sim.query(0, query));
     sim.run_for(10s);
     ring::AgreementCount tally("default", {"n0", "n1", "n2", "n3", "n4", "n5"});
-    for (const cluster::QueryReply& answer : sim.host(0).query_answers) {
-        if (answer.kind == cluster::QueryReply::Kind::Response) {
+    for (const cluster::QueryReply& answer : sim.host(0).query_answers)
+        if (answer.kind == cluster::QueryReply::Kind::Response)
             tally.add_response(answer.from, answer.payload);
-        }
-    }
     const ring::Agreement agreement = tally.finish(used(sim, 0).fingerprint());
     CHECK(agreement.agree.size() == 6);
     CHECK(agreement.differ.empty());

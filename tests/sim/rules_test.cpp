@@ -16,9 +16,8 @@ namespace {
 cluster::Tags large_tags(std::uint64_t seed) {
     Random random(seed);
     Bytes value;
-    for (int i = 0; i < 400; ++i) {
+    for (int i = 0; i < 400; ++i)
         value += static_cast<char>('a' + random.below(26));
-    }
     return {{"t", value}};
 }
 
@@ -38,9 +37,8 @@ TEST_CASE("Gossip: no packet exceeds the size limit, however many updates are qu
     std::size_t largest = 0;
     sim.tap(
         [&](const SentDatagram& passage) { largest = std::max(largest, passage.datagram.size()); });
-    for (HostId host = 0; host < 40; ++host) {
+    for (HostId host = 0; host < 40; ++host)
         sim.set_tags(host, {{"turn", Bytes(host % 7, 'x')}});
-    }
     sim.run_for(10s);
     // The checksum wrapper does not count (memberlist.md section 9.2).
     constexpr std::size_t checksum = 5;
@@ -56,9 +54,8 @@ TEST_CASE("Gossip: a new update is sent before retransmissions, even with a full
     options.node.swim.push_pull_interval = 0s;
     Sim sim{seed, options};
     sim.start(12);
-    for (HostId host = 0; host < 12; ++host) {
+    for (HostId host = 0; host < 12; ++host)
         sim.set_tags(host, large_tags(seed + host));
-    }
     // By then each was sent at least once.
     sim.run_for(800ms);
     REQUIRE(sim.node(0).stats().member_queue > 6);
@@ -115,9 +112,8 @@ TEST_CASE("Gossip: a dead member receives none after gossip_to_the_dead") {
     std::size_t too_late = 0;
     sim.tap([&](const SentDatagram& passage) {
         const bool probe = carries<swim::Ping>(passage.packet);
-        if (passage.to != HostId{19} || probe || !gossips(passage.packet)) {
+        if (passage.to != HostId{19} || probe || !gossips(passage.packet))
             return;
-        }
         const TimePoint failed = sim.first(passage.from, 19, Status::Failed);
         told += one_if(passage.at > failed);
         too_late += one_if(failed != never && passage.at - failed > hears);
@@ -145,11 +141,9 @@ TEST_CASE("Probes: every member probes every other within two rounds, with or wi
     const Duration bound = (2 * n - 1) * sim.config(0).swim.probe_interval;
     std::map<std::pair<HostId, HostId>, TimePoint> last;
     Duration longest{};
-    for (HostId from = 0; from < n; ++from) {
-        for (HostId to = 0; to < n; ++to) {
+    for (HostId from = 0; from < n; ++from)
+        for (HostId to = 0; to < n; ++to)
             last[{from, to}] = sim.now();
-        }
-    }
     sim.tap([&](const SentDatagram& passage) {
         if (passage.to && carries<swim::Ping>(passage.packet)) {
             TimePoint& before = last[{passage.from, *passage.to}];
@@ -158,11 +152,9 @@ TEST_CASE("Probes: every member probes every other within two rounds, with or wi
         }
     });
     sim.run_for(5min);
-    for (const auto& [pair, at] : last) {
-        if (pair.first != pair.second) {
+    for (const auto& [pair, at] : last)
+        if (pair.first != pair.second)
             longest = std::max(longest, sim.now() - at);
-        }
-    }
     CHECK(longest <= bound);
 }
 
@@ -246,9 +238,8 @@ TEST_CASE("Indirect probes: a member forwards acks while it waits for one of its
         link->delay_mean = 200ms;
     }
     sim.run_for(5min);
-    for (HostId host = 0; host < 4; ++host) {
+    for (HostId host = 0; host < 4; ++host)
         CHECK(sim.count(host, MemberEvent::Kind::Suspect) == 0);
-    }
 }
 
 TEST_CASE("Indirect probes: a duplicated ack is forwarded once") {
@@ -266,13 +257,11 @@ TEST_CASE("Indirect probes: a duplicated ack is forwarded once") {
         for (const swim::Message& message : reader.messages()) {
             const auto* request = std::get_if<swim::IndirectPing>(&message);
             const auto* ack = std::get_if<swim::Ack>(&message);
-            if (passage.from == 0 && request != nullptr) {
+            if (passage.from == 0 && request != nullptr)
                 answers.emplace(request->sequence, 0);
-            }
             if (passage.from == 2 && passage.to == HostId{0} && ack != nullptr) {
-                if (const auto asked = answers.find(ack->sequence); asked != answers.end()) {
+                if (const auto asked = answers.find(ack->sequence); asked != answers.end())
                     ++asked->second;
-                }
             }
         }
     });
@@ -314,11 +303,10 @@ TEST_CASE("Push/pull: it spreads a suspicion when gossip fails") {
         sim.block(host, 4, Traffic::Streams);
     }
     Bytes packet;
-    if (dead) {
+    if (dead)
         swim::encode(swim::Dead{1, sim.name(4), sim.name(1)}, packet);
-    } else {
+    else
         swim::encode(swim::Suspect{1, sim.name(4), sim.name(1)}, packet);
-    }
     sim.inject(0, sim.endpoint(1), packet);
     REQUIRE(sim.run_until([&] { return sim.sees(0, 4).suspect != dead; }, 1s));
     const auto reported = [&](HostId host, MemberEvent::Kind kind) {
@@ -338,9 +326,8 @@ TEST_CASE("Push/pull: it spreads a suspicion when gossip fails") {
                    reported(3, MemberEvent::Kind::Suspect);
         },
         23s + 30s));
-    for (HostId host = 1; host < 4; ++host) {
+    for (HostId host = 1; host < 4; ++host)
         CHECK(sim.first(host, 4, Status::Failed) == never);
-    }
 }
 
 TEST_CASE("Push/pull: it delivers a missed SWIM leave without any probe") {
@@ -451,9 +438,8 @@ TEST_CASE("Intents: a member stays rejoined although a peer received only its jo
     sim.tap([&](const SentDatagram& passage) {
         carries<swim::User>(passage.packet, [&](const swim::User& user) {
             const auto join = cluster::decode_join(user.payload);
-            if (passage.from == 4 && join) {
+            if (passage.from == 4 && join)
                 joined = std::max(joined, join->ltime);
-            }
             return false;
         });
     });

@@ -17,9 +17,8 @@ Report run(std::string_view name, std::size_t nodes, std::uint64_t seed,
     wanted.nodes = nodes;
     wanted.seed = seed;
     return rehearse(*scenario, wanted, [&](Duration, const std::string& what) {
-        if (said != nullptr) {
+        if (said != nullptr)
             said->push_back(what);
-        }
     });
 }
 
@@ -179,9 +178,8 @@ TEST_CASE("RunStats: per-member traffic counts only running members") {
         sim.kill(host);
     }
     sim.run_for(20s);
-    for (const HostId host : {2U, 3U}) {
+    for (const HostId host : {2U, 3U})
         sim.force_leave(0, sim.name(host), /*prune=*/false);  // ends the reconnect attempts
-    }
     sim.run_for(1000s);
     // Total traffic halves with the members, so traffic per member stays the same.
     CHECK(tally.traffic().packets.mean > 0.6 * all);
@@ -202,9 +200,8 @@ TEST_CASE("Rehearsal: encryption makes packets longer") {
 
 TEST_CASE("RunStats: durations are summarised as first, median, 99th percentile and last") {
     std::vector<Duration> durations;
-    for (int i = 100; i >= 1; --i) {
+    for (int i = 100; i >= 1; --i)
         durations.emplace_back(std::chrono::milliseconds(i));
-    }
     const Distribution spread = distribution_of(durations);
     CHECK(spread.count == 100);
     CHECK(spread.first == 1ms);

@@ -23,9 +23,8 @@ std::uint64_t faults(const Sim& sim, HostId host, RejectReason fault) {
 
 std::uint64_t undeciphered(const Sim& sim) {
     std::uint64_t all = 0;
-    for (HostId host = 0; host < sim.size(); ++host) {
+    for (HostId host = 0; host < sim.size(); ++host)
         all += sim.host(host).decrypt_failures;
-    }
     return all;
 }
 
@@ -106,9 +105,8 @@ TEST_CASE("Encryption: rotating keys host by host loses no messages") {
     }
     sim.run_for(1min);
     CHECK(sim.count(Status::Failed) == 0);
-    for (HostId host = 0; host < sim.size(); ++host) {
+    for (HostId host = 0; host < sim.size(); ++host)
         CHECK(sim.count(host, MemberEvent::Kind::Suspect) == 0);
-    }
     CHECK(undeciphered(sim) == 0);
 }
 
@@ -116,9 +114,8 @@ TEST_CASE("Encryption: rotating keys host by host loses no messages") {
 struct EventLog {
     explicit EventLog(Sim& sim) {
         sim.watch([this](HostId host, const Effects& effects) {
-            for (const cluster::IncomingEvent& event : effects.user_events) {
+            for (const cluster::IncomingEvent& event : effects.user_events)
                 ++heard[{host, event.payload}];
-            }
             reports.insert(reports.end(), effects.key_reports.begin(), effects.key_reports.end());
         });
     }
@@ -155,9 +152,8 @@ TEST_CASE("Encryption: rotating keys from one member loses no user events") {
         REQUIRE(sim.run_until([&] { return event_log.reports.size() > reports; }, 1min));
         CHECK_THAT(event_log.reports.back().error, Catch::Equals(""));
         CHECK(event_log.reports.back().responses == sim.size());
-        for (HostId host = 0; host < sim.size(); ++host) {
+        for (HostId host = 0; host < sim.size(); ++host)
             CHECK(muster::test::order(sim.host(host).keys) == step.after);
-        }
     }
     sim.run_for(2min);
     for (HostId host = 0; host < sim.size(); ++host) {
@@ -174,9 +170,8 @@ TEST_CASE("Encryption: a member that missed a rotation fails, and its packets ar
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed, keyed("ab")};
     sim.start(4);
-    for (HostId host = 0; host < 3; ++host) {
+    for (HostId host = 0; host < 3; ++host)
         sim.set_keys(host, ring_of("b"));
-    }
     CHECK(sim.run_until([&] { return sim.all_see(3, Status::Failed); }, 2min));
     for (HostId host = 0; host < 3; ++host) {
         CHECK(sim.host(host).decrypt_failures > 0);
@@ -212,9 +207,8 @@ TEST_CASE("Encryption: enabling it in stages causes no outage") {
     CHECK(encrypted);
     CHECK(undeciphered(sim) == 0);
     CHECK(sim.count(Status::Failed) == 0);
-    for (HostId host = 0; host < sim.size(); ++host) {
+    for (HostId host = 0; host < sim.size(); ++host)
         CHECK(sim.count(host, MemberEvent::Kind::Suspect) == 0);
-    }
 }
 
 TEST_CASE("Encryption: enabling it in one step causes an outage") {
@@ -230,9 +224,8 @@ class Recording {
 public:
     explicit Recording(Sim& sim) : sim_(sim) {
         sim.tap([this](const SentDatagram& passage) {
-            if (recording_ && passage.to) {
+            if (recording_ && passage.to)
                 all_.push_back({*passage.to, sim_.endpoint(passage.from), Bytes(passage.datagram)});
-            }
         });
     }
 
@@ -242,9 +235,8 @@ public:
         REQUIRE(all_.size() > 200);
         for (std::size_t i = 0; i < all_.size(); ++i) {
             play(all_[i]);
-            if (i % 20 == 0) {
+            if (i % 20 == 0)
                 sim_.run_for(50ms);
-            }
         }
     }
     void play_one() { play(all_.front()); }
@@ -257,9 +249,8 @@ private:
     };
 
     void play(const Recorded& one) {
-        if (sim_.running(one.to)) {
+        if (sim_.running(one.to))
             sim_.arrive(one.to, one.source, one.datagram);
-        }
     }
 
     Sim& sim_;
@@ -308,11 +299,9 @@ TEST_CASE("Encryption: replayed packets have no effect") {
     CHECK(undeciphered(sim) == 0);
 
     // Once their key is removed, they fail to decrypt.
-    for (const char* ring : {"ab", "ba", "b"}) {
-        for (HostId host = 0; host < sim.size(); ++host) {
+    for (const char* ring : {"ab", "ba", "b"})
+        for (HostId host = 0; host < sim.size(); ++host)
             sim.set_keys(host, ring_of(ring));
-        }
-    }
     recording.play_one();
     CHECK(undeciphered(sim) == 1);
 }
@@ -331,9 +320,8 @@ TEST_CASE("Encryption: a replay can revive a reaped member, but only briefly") {
     recording.play();
     sim.run_for(2min);
     CHECK(sim.converged());
-    for (HostId host = 0; host < 4; ++host) {
+    for (HostId host = 0; host < 4; ++host)
         CHECK_FALSE(sim.sees(host, 4, Status::Alive));
-    }
 }
 
 }  // namespace

@@ -32,9 +32,8 @@ TEST_CASE("Services: down fits although the tags were filled while the instance 
     sim.start(2);
     announce_web(sim, 1, true);
     std::size_t size = cluster::max_tags_size;
-    while (!sim.set_tags(1, {{"fill", Bytes(size, 'x')}})) {
+    while (!sim.set_tags(1, {{"fill", Bytes(size, 'x')}}))
         --size;
-    }
     sim.drain(1, Duration::max());
     announce_web(sim, 1, false);
     CHECK(sim.run_until([&] { return web_seen_by(sim, 0, 1) == "80/down"; }, repair));
@@ -50,9 +49,8 @@ TEST_CASE("Services: down fits although the tags were filled while the instance 
 TEST_CASE("Services: the node starts with the state that its owner passes (V2)") {
     Options options = offering_web();
     const bool was_set_by_hand = GENERATE(false, true);
-    if (was_set_by_hand) {
+    if (was_set_by_hand)
         options.node.services.clear();
-    }
     Sim sim{1, options};
     sim.start(2);
     if (was_set_by_hand) {
@@ -81,9 +79,8 @@ TEST_CASE("Services: restarts of voters and other members cause no update or rin
     HostId restarted = 0;
     std::size_t changes = 0;
     sim.watch([&](HostId host, const Effects& effects) {
-        for (const MemberEvent& event : effects.events) {
+        for (const MemberEvent& event : effects.events)
             changes += one_if(event.kind == MemberEvent::Kind::Update);
-        }
         changes += host == restarted ? 0 : effects.ring_changes.size();
     });
     for (; restarted < 4; ++restarted) {
@@ -163,16 +160,13 @@ TEST_CASE("Services: when all checks fail at once, all agree and no member is re
     options.node.services = web_instance(true);
     Sim sim{seed, options};
     sim.start(members);
-    for (HostId host = 0; host < members; ++host) {
+    for (HostId host = 0; host < members; ++host)
         sim.set_services(host, web_instance(false));
-    }
     sim.run_for(30s);
     std::size_t stale = 0;
-    for (HostId observer = 0; observer < members; ++observer) {
-        for (HostId subject = 0; subject < members; ++subject) {
+    for (HostId observer = 0; observer < members; ++observer)
+        for (HostId subject = 0; subject < members; ++subject)
             stale += one_if(web_seen_by(sim, observer, subject) != "80/down");
-        }
-    }
     CHECK(stale == 0);
     sim.settle(repair);
     CHECK(sim.count(Status::Failed) == 0);

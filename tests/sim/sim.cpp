@@ -12,9 +12,8 @@ namespace {
 std::string replay_text(std::uint64_t seed) {
     std::string filter;
     for (const char c : Catch::getResultCapture().getCurrentTestName()) {
-        if (c == ',') {
+        if (c == ',')
             filter += '\\';  // Catch2 splits a filter at commas
-        }
         filter += c;
     }
     return "seed " + std::to_string(seed) + "; to replay: MUSTER_SIM_SEED=" + std::to_string(seed) +
@@ -28,9 +27,8 @@ const char* variable(const char* name) {
 
 std::optional<std::uint64_t> environment(const char* name) {
     const char* text = variable(name);
-    if (text == nullptr) {
+    if (text == nullptr)
         return std::nullopt;
-    }
     return std::strtoull(text, nullptr, 10);
 }
 
@@ -43,14 +41,12 @@ Options with_text(Options options, std::uint64_t seed) {
 }  // namespace
 
 std::vector<std::uint64_t> seeds(unsigned ordinarily) {
-    if (const auto seed = environment("MUSTER_SIM_SEED")) {
+    if (const auto seed = environment("MUSTER_SIM_SEED"))
         return {*seed};
-    }
     std::vector<std::uint64_t> all;
     const std::uint64_t count = environment("MUSTER_SIM_SEEDS").value_or(ordinarily);
-    for (std::uint64_t seed = 1; seed <= count; ++seed) {
+    for (std::uint64_t seed = 1; seed <= count; ++seed)
         all.push_back(seed);
-    }
     return all;
 }
 
@@ -64,28 +60,22 @@ Sim::Sim(std::uint64_t seed, Options options)
               << replay_text(seed)) {}
 
 Sim::~Sim() {
-    if (const char* file = variable("MUSTER_SIM_TEXT")) {
+    if (const char* file = variable("MUSTER_SIM_TEXT"))
         std::ofstream(file) << transcript().text();
-    }
 }
 
 void Sim::start(std::size_t count) {
     const auto first = static_cast<HostId>(size());
-    for (std::size_t i = 0; i < count; ++i) {
+    for (std::size_t i = 0; i < count; ++i)
         boot(add());
-    }
-    for (HostId host = first; host < size(); ++host) {
-        if (host != 0) {
+    for (HostId host = first; host < size(); ++host)
+        if (host != 0)
             join(host, {0});
-        }
-    }
     // Gossip sometimes misses a member, and the test may have disabled push/pull.
     if (!run_until([&] { return converged(); }, 5s)) {
-        for (HostId host = first; host < size(); ++host) {
-            if (host != 0) {
+        for (HostId host = first; host < size(); ++host)
+            if (host != 0)
                 join(host, {0});
-            }
-        }
     }
     settle(repair);
     // The joins are still being retransmitted, so let the queues drain.
@@ -109,11 +99,9 @@ void Sim::block(HostId from, HostId to, Traffic traffic) {
 
 void Sim::cut_off(HostId host) {
     Hosts others;
-    for (HostId other = 0; other < size(); ++other) {
-        if (other != host) {
+    for (HostId other = 0; other < size(); ++other)
+        if (other != host)
             others.push_back(other);
-        }
-    }
     partition({host}, others);
 }
 
@@ -124,11 +112,9 @@ void Sim::hold_out(HostId host) {
         heal();
         run_for(5s);
     }
-    for (HostId observer = 0; observer < size(); ++observer) {
-        if (observer != host && running(observer)) {
+    for (HostId observer = 0; observer < size(); ++observer)
+        if (observer != host && running(observer))
             REQUIRE(node(observer).member(name(host))->held_until);
-        }
-    }
 }
 
 TimePoint Sim::first(HostId observer, HostId subject, Status status, TimePoint from) const {
@@ -143,9 +129,8 @@ TimePoint Sim::first(HostId observer, HostId subject, Status status, TimePoint f
 
 std::size_t Sim::count(Status status) const {
     std::size_t total = 0;
-    for (HostId subject = 0; subject < size(); ++subject) {
+    for (HostId subject = 0; subject < size(); ++subject)
         total += count(subject, status);
-    }
     return total;
 }
 
@@ -162,11 +147,9 @@ std::size_t Sim::count(HostId subject, Status status) const {
 
 std::size_t Sim::count(HostId subject, MemberEvent::Kind kind) const {
     std::size_t total = 0;
-    for (HostId observer = 0; observer < size(); ++observer) {
-        for (const ObservedEvent& seen : events(observer)) {
+    for (HostId observer = 0; observer < size(); ++observer)
+        for (const ObservedEvent& seen : events(observer))
             total += one_if(seen.event.name == name(subject) && seen.event.kind == kind);
-        }
-    }
     return total;
 }
 

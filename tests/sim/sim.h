@@ -74,9 +74,8 @@ bool carries(BytesView packet, Match match) {
     reader.decode(packet);
     for (const swim::Message& message : reader.messages()) {
         const M* m = std::get_if<M>(&message);
-        if (m != nullptr && match(*m)) {
+        if (m != nullptr && match(*m))
             return true;
-        }
     }
     return false;
 }

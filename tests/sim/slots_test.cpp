@@ -19,9 +19,8 @@ struct Probe {
 std::vector<Probe> probes(Sim& sim, Duration time) {
     auto seen = std::make_shared<std::vector<Probe>>();
     sim.tap([seen](const SentDatagram& passage) {
-        if (passage.to && carries<swim::Ping>(passage.packet)) {
+        if (passage.to && carries<swim::Ping>(passage.packet))
             seen->push_back({passage.at, passage.from, *passage.to});
-        }
     });
     sim.run_for(time);
     return *seen;
@@ -66,9 +65,8 @@ TEST_CASE("Probe slots: other members take over the probes of a suspect") {
     std::map<HostId, TimePoint> last;
     Duration longest{};
     for (const Probe& probe : probes(sim, 3s)) {
-        if (last.contains(probe.whom)) {
+        if (last.contains(probe.whom))
             longest = std::max(longest, probe.at - last[probe.whom]);
-        }
         last[probe.whom] = probe.at;
     }
     CHECK(sim.count(Status::Failed) == 0);
@@ -83,9 +81,8 @@ TEST_CASE("Probe slots: left members are reaped soon, however many there are") {
     Sim sim{seed};
     sim.start(n);
     sim.run_for(before);
-    for (HostId host = stay; host < n; ++host) {
+    for (HostId host = stay; host < n; ++host)
         sim.leave(host);
-    }
     REQUIRE(sim.run_until([&] { return sim.count(Status::Left) >= stay * (n - stay); }, 20s));
     // The remaining members complete a round every two or three intervals.
     sim.run_for(sim.config(0).swim.gossip_to_the_dead_time + 5s);
@@ -109,9 +106,8 @@ TEST_CASE("Probe slots: no member goes unprobed for long with mixed clocks and p
     }
     sim.settle(repair);
     std::map<std::pair<HostId, HostId>, TimePoint> last;
-    for (const Probe& probe : probes(sim, 3min)) {
+    for (const Probe& probe : probes(sim, 3min))
         last[{probe.by, probe.whom}] = probe.at;
-    }
     for (HostId by = 0; by < n; ++by) {
         for (HostId whom = 0; whom < n; ++whom) {
             CAPTURE(by, whom);
@@ -137,11 +133,9 @@ TEST_CASE("Probe slots: no member goes unprobed for long while another flaps") {
     };
     come_and_go(come_and_go);
     std::map<std::pair<HostId, HostId>, TimePoint> last;
-    for (HostId by = 0; by < n; ++by) {
-        for (HostId whom = 0; whom < n; ++whom) {
+    for (HostId by = 0; by < n; ++by)
+        for (HostId whom = 0; whom < n; ++whom)
             last[{by, whom}] = sim.now();
-        }
-    }
     Duration longest{};
     for (const Probe& probe : probes(sim, 4min)) {
         if (probe.whom < n && probe.by < n) {

@@ -30,9 +30,8 @@ TEST_CASE("Snapshot: a cluster re-forms after all members are killed at once") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed, with_disks()};
     sim.start(7);
-    for (HostId host = 0; host < 7; ++host) {
+    for (HostId host = 0; host < 7; ++host)
         sim.kill(host);
-    }
     for (HostId host = 0; host < 7; ++host) {
         sim.run_for(1s);
         sim.boot(host);
@@ -131,9 +130,8 @@ TEST_CASE("Snapshot: a killed member is accepted everywhere at a new address") {
     const auto believed = [&] {
         for (HostId host = 0; host < 8; ++host) {
             const Seen seen = sim.sees(host, 8);
-            if (seen.status != Status::Alive || seen.endpoint != sim.endpoint(8)) {
+            if (seen.status != Status::Alive || seen.endpoint != sim.endpoint(8))
                 return false;
-            }
         }
         return true;
     };
@@ -143,9 +141,8 @@ TEST_CASE("Snapshot: a killed member is accepted everywhere at a new address") {
     sim.run_for(1min);
     CHECK(sim.converged());
     CHECK(sim.sees(0, 8).endpoint != old);
-    for (HostId host = 0; host < 9; ++host) {
+    for (HostId host = 0; host < 9; ++host)
         CHECK(sim.host(host).conflicts.empty());
-    }
 }
 
 TEST_CASE("Snapshot: a cluster that restarts at new addresses re-forms through its seeds") {
@@ -173,9 +170,8 @@ TEST_CASE("Snapshot: members find the new host that replaces their only seed aft
         sim.kill(host);
         sim.set_seeds(host, {0});
     }
-    for (HostId host = 0; host < members; ++host) {
+    for (HostId host = 0; host < members; ++host)
         sim.boot(host);
-    }
     sim.settle(repair);
     sim.leave(0);
     sim.run_for(12s);
@@ -192,18 +188,16 @@ TEST_CASE("Snapshot: a renamed member announces a leave for its old name") {
     sim.start(5);
     const Bytes old = sim.name(4);
     sim.kill(4);
-    if (held == "failed") {
+    if (held == "failed")
         REQUIRE(sim.run_until([&] { return sim.all_see(4, Status::Failed); }, 40s));
-    }
     sim.config(4).swim.name = "renamed";
     sim.boot(4);
     CHECK(sim.run_until(
         [&] {
             for (HostId host = 0; host < 4; ++host) {
                 const auto before = sim.node(host).member(old);
-                if (before->status != Status::Left || !sim.sees(host, 4, Status::Alive)) {
+                if (before->status != Status::Left || !sim.sees(host, 4, Status::Alive))
                     return false;
-                }
             }
             return true;
         },

@@ -36,9 +36,8 @@ Storm::Storm(World& world, StormOptions storm_options)
 }
 
 void Storm::choose(unsigned weight, Action action, bool always) {
-    if (always || random_.chance(0.75)) {
+    if (always || random_.chance(0.75))
         choices_.push_back({1 + random_.below(std::uint64_t{2} * weight), action});
-    }
 }
 
 void Storm::run() {
@@ -51,13 +50,11 @@ void Storm::run() {
         }
     }
     for (HostId host = 0; host < options_.hosts; ++host) {
-        if (options_.seeds) {
+        if (options_.seeds)
             world_.set_seeds(host, {0, 1});
-        }
         world_.boot(host);
-        if (!options_.seeds && host != 0) {
+        if (!options_.seeds && host != 0)
             world_.join(host, {0});
-        }
     }
     world_.run_for(10s);
     const TimePoint end = world_.now() + options_.length;
@@ -69,9 +66,8 @@ void Storm::run() {
 
 void Storm::act() {
     std::uint64_t total = 0;
-    for (const Choice& choice : choices_) {
+    for (const Choice& choice : choices_)
         total += choice.weight;
-    }
     std::uint64_t dice = random_.below(total);
     for (const Choice& choice : choices_) {
         if (dice < choice.weight) {
@@ -83,56 +79,47 @@ void Storm::act() {
 }
 
 void Storm::stop_faults() {
-    if (world_.now() < flips_until_) {
+    if (world_.now() < flips_until_)
         world_.run_for(flips_until_ - world_.now());
-    }
     heal();
     world_.network().link() = Link{};
-    for (const auto& [from, to] : clogged_) {
+    for (const auto& [from, to] : clogged_)
         world_.network().link(from, to) = Link{};
-    }
     for (HostId host = 0; host < world_.size(); ++host) {
         world_.set_work(host, 0s);
         world_.set_drift(host, 0);
         world_.set_disk(host, DiskHealth{});
         world_.unclog(host);
-        if (world_.host(host).asleep) {
+        if (world_.host(host).asleep)
             world_.wake_up(host);
-        } else if (world_.process(host) == ProcessState::Paused) {
+        else if (world_.process(host) == ProcessState::Paused)
             world_.resume(host);
-        }
     }
-    if (options_.leaves) {
+    if (options_.leaves)
         world_.run_for(15s);  // lets pending leaves complete
-    }
     // A voter whose disk has failed votes again only after a restart.
     for (HostId host = 0; host < std::max<std::size_t>(options_.voters, options_.seeds ? 2 : 0);
          ++host) {
-        if (world_.host(host).slot_failed && world_.running(host)) {
+        if (world_.host(host).slot_failed && world_.running(host))
             world_.kill(host);
-        }
-        if (!world_.running(host)) {
+        if (!world_.running(host))
             start(host);
-        }
     }
 }
 
 std::size_t Storm::reunite() {
-    if (options_.seeds) {
+    if (options_.seeds)
         return 0;
-    }
     const auto runs = [&](HostId host) { return world_.running(host); };
-    if (hosts(runs).empty()) {  // all have left, so restart one
+    if (hosts(runs).empty())  // all have left, so restart one
         world_.boot(0);
-    }
     const std::vector<HostId> running = hosts(runs);
     std::vector<HostId> known{running.front()};
     for (std::size_t i = 0; i < known.size(); ++i) {
         for (const HostId host : running) {
             const bool new_here = std::find(known.begin(), known.end(), host) == known.end();
-            if (new_here && (knows(known[i], host) || knows(host, known[i]))) {
+            if (new_here && (knows(known[i], host) || knows(host, known[i])))
                 known.push_back(host);
-            }
         }
     }
     std::size_t strangers = 0;
@@ -153,19 +140,16 @@ bool Storm::knows(HostId observer, HostId subject) const {
 
 std::vector<HostId> Storm::hosts(const std::function<bool(HostId)>& wanted) const {
     std::vector<HostId> found;
-    for (HostId host = 0; host < world_.size(); ++host) {
-        if (wanted(host)) {
+    for (HostId host = 0; host < world_.size(); ++host)
+        if (wanted(host))
             found.push_back(host);
-        }
-    }
     return found;
 }
 
 std::optional<HostId> Storm::pick(const std::function<bool(HostId)>& wanted) {
     const std::vector<HostId> found = hosts(wanted);
-    if (found.empty()) {
+    if (found.empty())
         return std::nullopt;
-    }
     return found[random_.below(found.size())];
 }
 
@@ -184,35 +168,30 @@ void Storm::boot() {
         const ProcessState process = world_.process(candidate);
         return process == ProcessState::Killed || process == ProcessState::Left;
     });
-    if (!host) {
+    if (!host)
         return;
-    }
-    if (options_.leaves && random_.chance(0.2)) {
+    if (options_.leaves && random_.chance(0.2))
         world_.move(*host);
-    }
     start(*host);
 }
 
 void Storm::start(HostId host) {
     world_.boot(host);
-    if (!options_.seeds) {
+    if (!options_.seeds)
         world_.join(host, {*pick([&](HostId candidate) { return candidate != host; })});
-    }
 }
 
 void Storm::leave() {
     const auto runs = [&](HostId host) { return world_.running(host); };
-    if (hosts(runs).size() > 2) {
+    if (hosts(runs).size() > 2)
         world_.leave(*pick(runs));
-    }
 }
 
 void Storm::force_leave() {
     const auto host = pick([&](HostId candidate) { return world_.running(candidate); });
     const auto whom = static_cast<HostId>(random_.below(world_.size()));
-    if (host && *host != whom) {
+    if (host && *host != whom)
         world_.force_leave(*host, world_.name(whom), /*prune=*/random_.chance(0.3));
-    }
 }
 
 void Storm::stop_or_go() {
@@ -224,9 +203,8 @@ void Storm::stop_or_go() {
         return;
     }
     const auto runs = [&](HostId host) { return world_.running(host); };
-    if (hosts(runs).size() > 2) {
+    if (hosts(runs).size() > 2)
         world_.pause(*pick(runs));
-    }
 }
 
 // Partitions by a random side per host, by a random size, or one against all. The partition is
@@ -237,9 +215,8 @@ void Storm::part() {
     std::size_t size = 1;
     switch (random_.below(3)) {
         case 0:
-            for (std::size_t i = 2; i < order.size(); ++i) {
+            for (std::size_t i = 2; i < order.size(); ++i)
                 size += random_.below(2) == 0 ? 1U : 0U;
-            }
             break;
         case 1:
             size = 1 + static_cast<std::size_t>(random_.below(order.size() - 1));
@@ -254,11 +231,9 @@ void Storm::part() {
         world_.network().partition({near, far});
         return;
     }
-    for (const HostId from : near) {
-        for (const HostId to : far) {
+    for (const HostId from : near)
+        for (const HostId to : far)
             world_.network().block(from, to, Traffic::Both);
-        }
-    }
 }
 
 void Storm::block() {
@@ -302,16 +277,14 @@ void Storm::change_link() {
 
 void Storm::change_tags() {
     const auto host = pick([&](HostId candidate) { return world_.running(candidate); });
-    if (host) {
+    if (host)
         world_.set_tags(*host, {{"turn", std::to_string(++turn_)}});
-    }
 }
 
 void Storm::talk() {
     const auto host = pick([&](HostId candidate) { return world_.running(candidate); });
-    if (!host) {
+    if (!host)
         return;
-    }
     const Bytes name = "talk-" + std::to_string(++turn_);
     switch (random_.below(3)) {
         case 0:
@@ -339,16 +312,14 @@ void Storm::sleep_or_wake() {
         return;
     }
     const auto runs = [&](HostId host) { return world_.running(host); };
-    if (hosts(runs).size() > 2) {
+    if (hosts(runs).size() > 2)
         world_.suspend(*pick(runs));
-    }
 }
 
 void Storm::jam_or_free() {
     const auto host = pick([&](HostId candidate) { return world_.running(candidate); });
-    if (host) {
+    if (host)
         world_.host(*host).clogged ? world_.unclog(*host) : world_.clog(*host);
-    }
 }
 
 void Storm::set_clock() {

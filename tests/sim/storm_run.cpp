@@ -24,9 +24,8 @@ StormReport run_storm(std::uint64_t seed, std::string* text) {
     const std::size_t hosts = 2 + static_cast<std::size_t>(random.below(11));
     const std::size_t voters = seed / 2 % 4 != 1 ? 0 : hosts >= 3 ? 3 : 1;
     const bool leaves = random.chance(0.5);
-    if (voters > 0) {
+    if (voters > 0)
         options.node.election.emplace();
-    }
     World world(options);
     Invariants invariants(world);
     Guarantees promises(world, options.node.swim);
@@ -57,9 +56,8 @@ StormReport run_storm(std::uint64_t seed, std::string* text) {
     report.agreement = recovery_checker.agreement();
     report.steps = invariants.steps();
     report.hash = world.transcript().hash();
-    if (text != nullptr) {
+    if (text != nullptr)
         *text = world.transcript().text();
-    }
     return report;
 }
 

@@ -50,9 +50,8 @@ struct StormArgs {
     const char* text = nullptr;
 
     StormReport run(std::uint64_t seed, std::string* transcript = nullptr) const {
-        if (availability) {
+        if (availability)
             return muster::sim::run_availability_storm(seed, transcript);
-        }
         return locks ? muster::sim::run_lock_storm(seed, transcript)
                      : muster::sim::run_storm(seed, transcript);
     }
@@ -61,9 +60,8 @@ struct StormArgs {
 bool read_number(std::string_view text, std::uint64_t& number) {
     number = 0;
     for (const char c : text) {
-        if (c < '0' || c > '9' || number > UINT64_MAX / 10 - 1) {
+        if (c < '0' || c > '9' || number > UINT64_MAX / 10 - 1)
             return false;
-        }
         number = number * 10 + static_cast<std::uint64_t>(c - '0');
     }
     return !text.empty();
@@ -84,9 +82,8 @@ std::optional<StormArgs> read_arguments(int argc, char** argv) {
             wanted.availability = !wanted.locks;
             continue;
         }
-        if (value == nullptr) {
+        if (value == nullptr)
             return std::nullopt;
-        }
         ++i;
         if (word == "--seeds") {
             const std::string_view range = value;
@@ -98,9 +95,8 @@ std::optional<StormArgs> read_arguments(int argc, char** argv) {
                     wanted.last < UINT64_MAX / 2;
         } else if (word == "--jobs") {
             std::uint64_t jobs = 0;
-            if (!read_number(value, jobs) || jobs == 0 || jobs > 64) {
+            if (!read_number(value, jobs) || jobs == 0 || jobs > 64)
                 return std::nullopt;
-            }
             wanted.jobs = static_cast<unsigned>(jobs);
         } else if (word == "--text") {
             wanted.text = value;
@@ -134,9 +130,8 @@ public:
             _exit(2);
         }
         jobs_ = static_cast<Job*>(memory);
-        for (unsigned i = 0; i < wanted.jobs; ++i) {
+        for (unsigned i = 0; i < wanted.jobs; ++i)
             new (&jobs_[i]) Job;
-        }
     }
 
     // Returns whether every seed passed. On the first failure, prints the reason and stops the
@@ -144,9 +139,8 @@ public:
     bool run() {
         for (unsigned i = 0; i < wanted_.jobs; ++i) {
             const pid_t process = fork();
-            if (process == 0) {
+            if (process == 0)
                 work(i);
-            }
             if (process < 0) {
                 std::perror("storms: cannot start a job");
                 _exit(2);
@@ -162,11 +156,9 @@ public:
             if (status != 0 && passed) {
                 passed = false;
                 explain(number, status);
-                for (const pid_t other : processes_) {
-                    if (other != 0) {
+                for (const pid_t other : processes_)
+                    if (other != 0)
                         kill(other, SIGKILL);
-                    }
-                }
             }
         }
         tell();
@@ -189,9 +181,8 @@ private:
             }
             ++job.done;
             job.steps += report.steps;
-            for (std::size_t i = 0; i < lock_count_names.size(); ++i) {
+            for (std::size_t i = 0; i < lock_count_names.size(); ++i)
                 job.lock_counts[i] += report.lock_counts[i];
-            }
             job.agreement = std::max(job.agreement.load(),
                                      std::chrono::duration<double>(report.agreement).count());
             if (number == 0 && std::chrono::steady_clock::now() > next_line) {
@@ -204,9 +195,8 @@ private:
 
     static void complain(const StormReport& report) {
         std::string text = "seed " + std::to_string(report.seed) + ":\n";
-        for (const std::string& sentence : report.broken) {
+        for (const std::string& sentence : report.broken)
             text += "  " + sentence + "\n";
-        }
         std::fputs(text.c_str(), stdout);
         std::fflush(stdout);
     }
@@ -233,9 +223,8 @@ private:
         bool complete = true;
         for (std::size_t i = 0; i < lock_count_names.size(); ++i) {
             std::uint64_t total = 0;
-            for (unsigned job = 0; job < wanted_.jobs; ++job) {
+            for (unsigned job = 0; job < wanted_.jobs; ++job)
                 total += jobs_[job].lock_counts[i];
-            }
             const bool missing = total == 0 && wanted_.last - wanted_.first >= 199;
             std::printf("  %s: %" PRIu64 "%s\n", lock_count_names[i], total,
                         missing ? " (expected some)" : "");
@@ -296,8 +285,7 @@ int main(int argc, char** argv) {
         std::fputs(usage, stderr);
         return 2;
     }
-    if (wanted->hashes || wanted->text != nullptr) {
+    if (wanted->hashes || wanted->text != nullptr)
         return run_here(*wanted);
-    }
     return Jobs(*wanted, argv[0]).run() ? 0 : 1;
 }

@@ -45,9 +45,8 @@ struct StreamFixture {
                               .deadline = deadline,
                               .expects_reply = expects_reply};
         std::optional<StreamEnd> target;
-        if (!to_nobody) {
+        if (!to_nobody)
             target = StreamEnd{.host = 1, .run_id = 0, .endpoint = endpoint(1)};
-        }
         streams.open(now, {.host = 0, .run_id = 1, .endpoint = endpoint(0)}, std::move(open),
                      target, deadline);
     }

@@ -20,9 +20,8 @@ cluster::QueryRequest tracing() {
 void watch_arrivals(Sim& sim, std::map<Bytes, TimePoint>& arrivals) {
     const cluster::LamportTime before = sim.node(0).stats().query_time;
     sim.watch([&sim, &arrivals, before](HostId host, const Effects&) {
-        if (sim.node(host).stats().query_time > before) {
+        if (sim.node(host).stats().query_time > before)
             arrivals.try_emplace(sim.name(host), sim.now());
-        }
     });
 }
 
@@ -34,18 +33,15 @@ TEST_CASE("Trace: each hop names an earlier receiver and no time before the real
     std::map<Bytes, TimePoint> arrivals;
     watch_arrivals(sim, arrivals);
     cluster::Trace::Names names;
-    for (HostId host = 0; host < 20; ++host) {
+    for (HostId host = 0; host < 20; ++host)
         names.insert(sim.name(host));
-    }
     cluster::Trace trace(sim.name(0), names, {});
     std::size_t programs = 0;
     sim.watch([&](HostId host, const Effects& effects) {
         programs += effects.queries.size();
-        for (const cluster::QueryReply& answer : effects.query_replies) {
-            if (host == 0 && answer.kind == cluster::QueryReply::Kind::Response) {
+        for (const cluster::QueryReply& answer : effects.query_replies)
+            if (host == 0 && answer.kind == cluster::QueryReply::Kind::Response)
                 trace.add_response(sim.now(), answer.from, answer.payload);
-            }
-        }
     });
     const TimePoint sent = sim.now();
     trace.send(sent);
@@ -58,9 +54,8 @@ TEST_CASE("Trace: each hop names an earlier receiver and no time before the real
     std::size_t answered = 0;
     for (const cluster::TraceNode& each : tree) {
         names.erase(each.member);
-        if (!each.after || !each.from) {
+        if (!each.after || !each.from)
             continue;
-        }
         ++answered;
         CAPTURE(each.member, *each.from);
         REQUIRE(arrivals.contains(each.member));
@@ -108,17 +103,14 @@ TEST_CASE("Beacons: one agent sends them, another takes over, and no member fall
     CHECK(begun.size() <= 21);
     const HostId sender = begun.rbegin()->second;
     CHECK(std::prev(begun.end(), 5)->second == sender);
-    for (HostId host = 0; host < 8; ++host) {
+    for (HostId host = 0; host < 8; ++host)
         CHECK(behind(sim, host) <= 30s);
-    }
     sim.kill(sender);
     sim.run_for(5min);
     CHECK(begun.rbegin()->second != sender);
-    for (HostId host = 0; host < 8; ++host) {
-        if (host != sender) {
+    for (HostId host = 0; host < 8; ++host)
+        if (host != sender)
             CHECK(behind(sim, host) <= 30s);
-        }
-    }
 }
 
 TEST_CASE("Beacons: an isolated member falls behind, whether or not it was the sender") {

@@ -12,11 +12,10 @@ namespace {
 // Returns a suspect or dead message about `subject`, as reported by n1.
 Bytes failure_report(const Sim& sim, HostId subject, std::uint32_t incarnation, bool dead) {
     Bytes packet;
-    if (dead) {
+    if (dead)
         swim::encode(swim::Dead{incarnation, sim.name(subject), sim.name(1)}, packet);
-    } else {
+    else
         swim::encode(swim::Suspect{incarnation, sim.name(subject), sim.name(1)}, packet);
-    }
     return packet;
 }
 
@@ -56,9 +55,8 @@ TEST_CASE("Membership: a delayed alive message does not revive a member that has
     sim.start(3);
     Bytes delayed;
     sim.tap([&](const SentDatagram& sent) {
-        if (announces_self(sim, sent, 2)) {
+        if (announces_self(sim, sent, 2))
             delayed = sent.packet;
-        }
     });
     REQUIRE(sim.set_tags(2, {{"role", "web"}}));
     sim.run_for(5s);
@@ -96,9 +94,8 @@ TEST_CASE("PushPull: a new member knows all members as soon as its join complete
     sim.boot(joiner);
     const auto request = sim.join(joiner, {0});
     REQUIRE(sim.run_until([&] { return sim.outcome(request) != nullptr; }, 5s));
-    for (HostId host = 0; host < joiner; ++host) {
+    for (HostId host = 0; host < joiner; ++host)
         CHECK(sim.sees(joiner, host, Status::Alive));
-    }
 }
 
 TEST_CASE("PushPull: a member starts one when packets arrive again after a silence") {
@@ -132,9 +129,8 @@ TEST_CASE("Node: after a restart at a new address, it rejoins its seeds when it 
     sim.boot(2);
     TimePoint last_lookup{};
     sim.watch([&](HostId host, const Effects& effects) {
-        if (host == 2 && effects.resolve_seeds) {
+        if (host == 2 && effects.resolve_seeds)
             last_lookup = sim.now();
-        }
     });
     const auto has_moved = [&] { return sim.sees(0, 2).endpoint == sim.endpoint(2); };
     REQUIRE(sim.run_until(has_moved, 10s));
@@ -147,9 +143,8 @@ TEST_CASE("Gossip: the extra round sends half of an update's copies") {
     sim.start(9);
     std::multiset<TimePoint> copies;
     sim.tap([&](const SentDatagram& sent) {
-        if (announces_self(sim, sent, 0)) {
+        if (announces_self(sim, sent, 0))
             copies.insert(sent.at);
-        }
     });
     // The last copy of this update is sent in a regular round, so the next one is not imminent.
     REQUIRE(sim.set_tags(0, {{"turn", "1"}}));
@@ -170,9 +165,8 @@ TEST_CASE("Gossip: successive rounds rotate through all members") {
     sim.start(9);
     std::set<HostId> recipients;
     sim.tap([&](const SentDatagram& sent) {
-        if (sent.to && announces_self(sim, sent, 0)) {
+        if (sent.to && announces_self(sim, sent, 0))
             recipients.insert(*sent.to);
-        }
     });
     // Each update has four copies.
     for (const char* turn : {"1", "2"}) {

@@ -30,26 +30,21 @@ public:
                 sim.config(host).election->config.priority = host == witness ? 0 : 100;
                 voters_.push_back(host);
             }
-            if (i > 0) {
+            if (i > 0)
                 sim.set_seeds(host, {0});
-            }
             sim.boot(host);
         }
         sim.watch([this](HostId, const Effects& effects) {
-            for (const election::Event& event : effects.leadership) {
-                if (event.kind == election::Event::Kind::LeaderAcquired) {
+            for (const election::Event& event : effects.leadership)
+                if (event.kind == election::Event::Kind::LeaderAcquired)
                     leaders_[event.term].insert(event.leader);
-                }
-            }
         });
     }
 
     std::optional<HostId> leader() const {
-        for (const HostId host : voters_) {
-            if (sim_->running(host) && view(host).self) {
+        for (const HostId host : voters_)
+            if (sim_->running(host) && view(host).self)
                 return host;
-            }
-        }
         return std::nullopt;
     }
     election::LeaderStatus view(HostId host) const { return sim_->leader(host); }

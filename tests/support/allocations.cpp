@@ -11,9 +11,8 @@ std::size_t count = 0;
 
 void* counted(std::size_t size) {
     ++count;
-    if (void* const memory = std::malloc(size == 0 ? 1 : size)) {
+    if (void* const memory = std::malloc(size == 0 ? 1 : size))
         return memory;
-    }
     throw std::bad_alloc();
 }
 

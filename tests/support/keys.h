@@ -15,18 +15,16 @@ inline swim::Key key_of(char fill, std::size_t size = 16) {
 // Returns a keyring with one key per letter. The first is the primary key.
 inline swim::Keyring ring_of(std::string_view fills) {
     swim::Keyring ring;
-    for (const char fill : fills) {
+    for (const char fill : fills)
         MUSTER_ASSERT(!ring.install(key_of(fill)));
-    }
     return ring;
 }
 
 // Returns the first byte of each key, in order.
 inline std::string order(const swim::Keyring& ring) {
     std::string fills;
-    for (const swim::Key& each : ring.keys()) {
+    for (const swim::Key& each : ring.keys())
         fills += each.bytes()[0];
-    }
     return fills;
 }
 

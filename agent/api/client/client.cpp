@@ -18,12 +18,13 @@ constexpr auto read_timeout = std::chrono::seconds(10);
 constexpr auto change_timeout = std::chrono::minutes(5);
 
 Result<Connection> open(const Target& target) {
-    if (!target.rpc_addr.empty())
+    if (!target.rpc_addr.empty()) {
         return Connection::open_tcp(
             target.rpc_addr,
             std::min(Clock::now() + connect_timeout,
                      target.overall_deadline.value_or(Clock::time_point::max())),
             target.cancel_fd);
+    }
     const auto exists = [](const std::string& path) { return ::access(path.c_str(), F_OK) == 0; };
     const auto found = std::find_if(target.sockets.begin(), target.sockets.end(), exists);
     return Connection::open_unix(found != target.sockets.end() ? *found : target.sockets.at(0),
@@ -62,8 +63,9 @@ Result<Client> Client::start_handshake(const Target& target) {
     Client client(*std::move(connection), target.overall_deadline);
     const HandshakeRequest request{.version = 1, .extended = true, .error_codes = true};
     if (auto error = client.send(commands::handshake, encode(request),
-                                 {.deadline = client.deadline_after(read_timeout)}))
+                                 {.deadline = client.deadline_after(read_timeout)})) {
         return *error;
+    }
     return client;
 }
 
@@ -134,9 +136,10 @@ Result<Value> Client::receive(Deadline deadline) {
     Result<std::optional<Value>> value = connection_.receive(deadline);
     if (!value)
         return value.error();
-    if (!*value)
+    if (!*value) {
         return Error{"the agent does not answer (is it stopped, or very busy?)",
                      ErrorCode::AgentSilent};
+    }
     return **std::move(value);
 }
 
@@ -150,9 +153,10 @@ Result<MembersReply> Client::members(FilterRequest filter) {
             expression = grouped(expression);
     }
     const Result<Message> reply = round_trip(commands::members_filtered, encode(filter), {});
-    if (!reply && !extended_)
+    if (!reply && !extended_) {
         return Error{reply.error().text + " (a Serf agent does that if a regex is invalid)",
                      reply.error().code};
+    }
     return decoded(commands::members_filtered, reply);
 }
 

@@ -134,10 +134,11 @@ Result<Connection> Connection::open_unix(const std::string& path, int cancel_fd)
     ::setsockopt(descriptor, SOL_SOCKET, SO_SNDTIMEO, &send_timeout, sizeof send_timeout);
     if (::connect(descriptor, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0)
         return connection;
-    if (errno == EACCES || errno == EPERM)
+    if (errno == EACCES || errno == EPERM) {
         return Error{
             "no permission to connect to " + path + " (use sudo, or join the group that owns it)",
             ErrorCode::SocketForbidden};
+    }
     if (errno == ENOENT || errno == ECONNREFUSED || errno == ENOTDIR)
         return no_agent_error(path);
     if (errno == EAGAIN)
@@ -154,8 +155,9 @@ Result<Connection> Connection::open_tcp(const std::string& address, Deadline dea
     hints.ai_socktype = SOCK_STREAM;
     addrinfo* found = nullptr;
     if (const int error = ::getaddrinfo(target->host.c_str(), target->port.c_str(), &hints, &found);
-        error != 0)
+        error != 0) {
         return Error{"cannot look up " + address + ": " + ::gai_strerror(error)};
+    }
     const std::unique_ptr<addrinfo, void (*)(addrinfo*)> addresses(found, ::freeaddrinfo);
     for (const addrinfo* each = addresses.get(); each != nullptr; each = each->ai_next) {
         const int descriptor = connect_one(*each, deadline, cancel_fd);

@@ -30,10 +30,9 @@ locks::Reply to_holder_reply(const LockReply& read) {
         if (read.state == to_string(state))
             reply.state = state;
     }
-    for (const Reason reason : {Reason::Full, Reason::Grace, Reason::Commit}) {
+    for (const Reason reason : {Reason::Full, Reason::Grace, Reason::Commit})
         if (read.reason == to_string(reason))
             reply.reason = reason;
-    }
     if (reply.state == State::Unavailable)
         reply.error = read.reason;
     reply.place = read.place;

@@ -14,9 +14,10 @@ services::Catalog catalog_of(const MemberBackend& members) {
     members.list(views);
     std::vector<services::Host> hosts;
     hosts.reserve(views.size());
-    for (const MemberView& view : views)
+    for (const MemberView& view : views) {
         hosts.push_back({view.name, view.endpoint, view.tags, view.status, view.suspect,
                          view.held_until.has_value()});
+    }
     return services::Catalog(hosts);
 }
 
@@ -78,10 +79,9 @@ SharedBytes CatalogCache::list(const ServicesRequest& request, format::Encoding 
     if (body)
         return body;
     ServicesReply reply{.index = index_};
-    for (const Instance& instance : instances) {
+    for (const Instance& instance : instances)
         if ((instance.healthy() || !request.healthy) && instance.has_tags(request.tags))
             reply.instances.emplace_back(InstanceInfo::of(instance)).tags = *instance.tags;
-    }
     body = shared_body(reply, encoding);
     return body;
 }

@@ -87,13 +87,15 @@ void explain_member(Backend& backend, const ExplainRequest& request,
                               .now_ns = backend.status.wall_time(backend.status.now())});
         if (!page && !explanation)
             return call.fail(history_unreadable(page.error()));
-        if (!explanation)
+        if (!explanation) {
             return call.fail("no member '" + format::printable(member) +
                              "' in the member list or the history (see `muster members`)");
-        if (!page)
+        }
+        if (!page) {
             explanation->sentences.push_back(
                 "The cause is unknown because the history cannot be read: " + page.error().text +
                 ".");
+        }
         call.reply({explanation->member, explanation->status, explanation->since_ns,
                     explanation->sentences, records_of(explanation->evidence)});
     };

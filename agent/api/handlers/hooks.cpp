@@ -53,10 +53,9 @@ void list_hooks(HookBackend& backend, NoBody, const Call<HooksReply>& call) {
 
 // Fails the call and returns false if there is no such hook.
 bool require_hook(const HookBackend& backend, const Bytes& name, const UntypedCall& call) {
-    for (const hooks::Spec& spec : backend.hook_specs()) {
+    for (const hooks::Spec& spec : backend.hook_specs())
         if (spec.name == name)
             return true;
-    }
     call.fail("there is no hook '" + format::printable(name) + "' (see `muster hooks list`)");
     return false;
 }
@@ -103,8 +102,9 @@ void change_letters(HookBackend& backend, const ChangeLettersRequest& request,
     backend.dead_letters(request.hook, call.then([&backend, call,
                                                   request](const DeadLetters& letters) {
         if (const auto error = letters ? backend.outbox_error() : letters.error().text;
-            !error.empty())
+            !error.empty()) {
             return call.fail(error);
+        }
         std::set<std::uint64_t> dead;
         for (const history::DeadLetter& letter : *letters)
             dead.insert(letter.delivery.seq);

@@ -46,9 +46,10 @@ Result<Bytes> decode_key_text(std::string_view text) {
     std::string joined(text);
     std::erase_if(joined, is_line_break);
     std::optional<Bytes> decoded = format::decode_base64(joined);
-    if (!decoded)
+    if (!decoded) {
         return Error{"illegal base64 data at input byte " +
                      std::to_string(base64_error_offset(text))};
+    }
     return *std::move(decoded);
 }
 

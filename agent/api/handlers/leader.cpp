@@ -124,15 +124,17 @@ public:
     void change_voters(const ChangeVotersRequest& request, const ElectionCall& call) {
         using enum election::ChangeVoters::Action;
         if (request.action == "target" &&
-            (request.target < 1 || request.target > election::max_voters))
+            (request.target < 1 || request.target > election::max_voters)) {
             return call.fail("field Target must be from 1 to 9");
+        }
         for (const auto& [word, action] :
              {std::pair("add", Add), std::pair("remove", Remove), std::pair("replace", Replace),
               std::pair("target", Target)}) {
-            if (request.action == word)
+            if (request.action == word) {
                 return submit(election::ChangeVoters{action, request.node, request.old,
                                                      static_cast<std::uint8_t>(request.target)},
                               call);
+            }
         }
         call.fail("field Action must be add, remove, replace or target");
     }

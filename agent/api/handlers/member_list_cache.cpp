@@ -9,9 +9,10 @@ std::vector<MemberRecord> member_records(const Backend& backend) {
     records.reserve(views.size());
     for (const MemberView& view : views) {
         std::optional<std::int64_t> held_until_ns;
-        if (view.held_until)
+        if (view.held_until) {
             held_until_ns =
                 *view.held_until == never ? 0 : backend.status.wall_time(*view.held_until);
+        }
         records.push_back({.name = view.name,
                            .endpoint = view.endpoint,
                            .tags = view.tags,

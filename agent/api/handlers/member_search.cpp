@@ -15,8 +15,9 @@ SharedBytes MemberSearch::advance() {
         cost += filter_.cost(member.name, tags);
         // A suspected member matches both "alive" and "suspect".
         if (filter_.matches(member.name, cluster::to_string(member.status), tags) ||
-            (is_suspect && filter_.matches(member.name, "suspect", tags)))
+            (is_suspect && filter_.matches(member.name, "suspect", tags))) {
             candidates_[matched_++] = member;
+        }
     }
     if (next_ == candidates_.size())
         return encode_members(std::span(candidates_).first(matched_), index_, encoding_);

@@ -29,10 +29,11 @@ void filter_members(MemberListCache& cache, const FilterRequest& request,
     caller.yield();  // the client's regexes may be expensive
     Result<MemberFilter> filter = MemberFilter::compile(
         request, caller.extended() ? MemberFilter::Matching::Full : MemberFilter::Matching::Serf);
-    if (filter)
+    if (filter) {
         return continue_search(
             std::make_shared<MemberSearch>(cache.backend(), *std::move(filter), caller.encoding()),
             call);
+    }
     ++caller.stats().refused["invalid-expression"];
     if (caller.extended())
         call.fail(filter.error());
@@ -46,9 +47,10 @@ Error join_error(const JoinOutcome& outcome, bool extended) {
         return {};
     if (extended) {
         std::string text = "no member was reached: ";
-        for (const JoinFailure& failure : outcome.failed)
+        for (const JoinFailure& failure : outcome.failed) {
             text += (&failure == &outcome.failed.front() ? "" : "; ") + failure.seed + ": " +
                     failure.error;
+        }
         return {text};
     }
     std::string text = std::to_string(outcome.failed.size()) +
@@ -110,9 +112,10 @@ void set_tags(MemberBackend& members, const TagsRequest& request, const Call<Tag
         tags.erase(key);
     for (const auto& [key, value] : request.set)
         tags[key] = value;
-    if (const Result<Bytes> encoded = cluster::encode_tags(tags); !encoded)
+    if (const Result<Bytes> encoded = cluster::encode_tags(tags); !encoded) {
         return call.caller().extended() ? call.fail(encoded.error())
                                         : call.fail(errors::tags_too_large);
+    }
     members.set_tags(tags, call.then([&members, call](const std::string& error) {
         call.reply(current_tags(members), {error});
     }));

@@ -77,11 +77,13 @@ void send_event(MessagingBackend& messaging, const EventRequest& request,
 
 std::optional<Error> check_query(const QueryRequest& request, bool extended) {
     if (request.name.starts_with("_serf_") &&
-        (request.name != "_serf_ping" || !request.payload.empty()))
+        (request.name != "_serf_ping" || !request.payload.empty())) {
         return Error{std::string(errors::internal_query)};
-    if (request.timeout < Duration::zero() || request.timeout > max_query_timeout)
+    }
+    if (request.timeout < Duration::zero() || request.timeout > max_query_timeout) {
         return Error{"a query's timeout must be from 0 to " +
                      format::duration_to_string(max_query_timeout)};
+    }
     // Serf sends a query with an invalid regex, to which no member responds.
     if (!extended)
         return std::nullopt;

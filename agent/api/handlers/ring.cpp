@@ -61,12 +61,14 @@ ring::SharedMembers past_members(const ring::RingSettings& settings,
     std::vector<ring::Member> members;
     for (const auto& [name, entry] : past) {
         if (entry.state != history::MemberState::Alive &&
-            entry.state != history::MemberState::Suspect)
+            entry.state != history::MemberState::Suspect) {
             continue;
+        }
         const cluster::Tags tags = cluster::decode_tags(entry.tags);
-        if (settings.matches_filter(tags))
+        if (settings.matches_filter(tags)) {
             members.push_back(
                 ring::member_of(name, tags, settings.tags, cluster::is_drained(tags)));
+        }
     }
     return std::make_shared<const ring::MemberSet>(settings.placement, std::move(members));
 }
@@ -81,13 +83,14 @@ void submit_past_job(Backend& backend, const Request& request, const Bytes& name
         if (!past->unavailable_reason.empty())
             return call.fail(past->unavailable_reason);
         // The configuration may have been reloaded in the meantime.
-        if (const ring::Tracker* tracker = find_ring(backend, name, call))
+        if (const ring::Tracker* tracker = find_ring(backend, name, call)) {
             submit_job(
                 backend,
                 {.ring = name,
                  .sets = {past_members(tracker->settings(), past->members), tracker->in_use()},
                  .cached_index = 1},
                 call, work);
+        }
     };
     backend.history.members_at({.seq = request.seq, .wall_ns = request.time_ns.value_or(0)},
                                call.then(done));
@@ -123,11 +126,12 @@ RingReply with_shares(RingReply reply, const ring::Ring& ring, const ring::Ring*
     reply.algorithm = to_string(ring.set().placement().algorithm);
     reply.vnodes = ring.set().placement().vnodes;
     const std::vector<std::uint64_t> shares = ring.shares();
-    for (const ring::Member& member : ring.set().members())
+    for (const ring::Member& member : ring.set().members()) {
         reply.members.push_back(
             {member.name, member.weight, member.bad_weight, member.zone,
              fraction_of(shares[reply.members.size()]),
              std::binary_search(reply.held.begin(), reply.held.end(), member.name)});
+    }
     if (pending != nullptr) {
         reply.moving = fraction_of(ring::moved_share(ring, *pending));
         reply.joining = new_owners(ring.set(), pending->set());
@@ -141,19 +145,19 @@ void show_ring(Backend& backend, const RingRequest& request, const Call<RingRepl
     if (tracker == nullptr)
         return;
     RingReply reply{.ring = tracker->settings().name, .replicas = tracker->settings().replicas};
-    if (request.is_historical())
+    if (request.is_historical()) {
         return submit_past_job(backend, request, reply.ring, call,
                                [reply](const BuiltRings& rings, format::Encoding encoding) {
                                    return encode(with_shares(reply, *rings[0], nullptr), encoding);
                                });
+    }
     if (const std::int64_t since_ns = backend.status.wall_time(tracker->since()); since_ns != 0)
         reply.since_ns = since_ns;
     std::vector<MemberView> members;
     backend.members.list(members);
-    for (const MemberView& member : members) {
+    for (const MemberView& member : members)
         if (member.held_until)
             reply.held.emplace_back(member.name);
-    }
     std::sort(reply.held.begin(), reply.held.end());
     RingJob job{.ring = reply.ring, .sets = {tracker->in_use()}};
     if (ring::SharedMembers pending = add_pending(backend, *tracker, reply))
@@ -202,18 +206,20 @@ void find_owners(Backend& backend, RingOwnersRequest request, const Call<RingOwn
     const ring::Tracker* tracker = find_ring(backend, request.ring, call);
     if (tracker == nullptr)
         return;
-    if (backend.ring.rings().waits_for_join())
+    if (backend.ring.rings().waits_for_join()) {
         return call.fail(
             "not joined yet: this agent has just started and is still joining the cluster; retry "
             "shortly");
+    }
     request.ring = tracker->settings().name;
     request.owners = request.owners == 0 ? tracker->settings().replicas : request.owners;
     const auto per_key =
         std::min<std::uint64_t>(request.owners, tracker->in_use()->members().size());
-    if (request.keys.size() * per_key > max_owners_per_reply)
+    if (request.keys.size() * per_key > max_owners_per_reply) {
         return call.fail("ring-owners: " + std::to_string(per_key) + " owners of " +
                          std::to_string(request.keys.size()) +
                          " keys do not fit into one reply; request fewer keys at a time");
+    }
     RingJob job{.ring = request.ring, .sets = {tracker->in_use()}};
     job.is_quick = is_quick_lookup(request, *tracker->in_use());
     submit_job(backend, std::move(job), call,
@@ -234,9 +240,10 @@ RingDiffReply diff_reply(const Bytes& name, const ring::Ring& before, const ring
                         .moved = fraction_of(difference.moved),
                         .exact = difference.exact,
                         .listed = difference.listed};
-    for (const ring::Move& move : difference.moves)
+    for (const ring::Move& move : difference.moves) {
         reply.moves.push_back(
             {owner(before, move.from), owner(after, move.to), fraction_of(move.share)});
+    }
     return reply;
 }
 
@@ -278,10 +285,9 @@ RingExportReply with_points(RingExportReply reply, const RingExportRequest& requ
     reply.vnodes = set.placement().vnodes;
     reply.count = ring::count_points(set);
     reply.from = std::min<std::uint64_t>(request.from, points.size());
-    if (reply.from == 0) {
+    if (reply.from == 0)
         for (const ring::Member& member : set.members())
             reply.members.push_back({member.name, member.weight, member.zone});
-    }
     for (std::uint64_t i = reply.from; i < points.size() && i < reply.from + count; ++i) {
         reply.positions.push_back(points.position(i));
         reply.owners.push_back(points.rank(i));

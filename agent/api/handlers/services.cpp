@@ -62,8 +62,9 @@ public:
         // Closing the connection makes the client attach again, under the new declaration.
         const auto disconnect = [client = call.client()] {
             if (const std::shared_ptr<Caller> caller = client.lock();
-                caller && !caller->has_ended())
+                caller && !caller->has_ended()) {
                 caller->end();
+            }
         };
         Result<ServiceBackend::Detach> detach = backend_.services.attach(request, disconnect);
         if (!detach)
@@ -97,8 +98,9 @@ private:
     bool authorize(const services::InstanceName& name, const UntypedCall& call) const {
         const Access& access = call.caller().access();
         if (access.may_change ||
-            (access.uid && access.uid == backend_.services.instance_user(name)))
+            (access.uid && access.uid == backend_.services.instance_user(name))) {
             return true;
+        }
         ++call.caller().stats().refused["permission"];
         call.fail(
             "permission denied: " + access.denial +

@@ -61,9 +61,10 @@ void TraceHandlers::trace(const TraceRequest& request, const Call<TraceReply>& c
 void TraceHandlers::remember(std::int64_t wall_ns, const std::vector<cluster::TraceNode>& tree) {
     std::vector<TraceReply>& traces = recent_.traces;
     TraceReply& newest = *traces.insert(traces.begin(), {.wall_ns = wall_ns});
-    for (const cluster::TraceNode& node : tree)
+    for (const cluster::TraceNode& node : tree) {
         newest.members.push_back(
             {node.member, node.from, node.by_serf, node.after, node.depth, node.sending});
+    }
     std::size_t members = 0;
     for (std::size_t i = 1; i < traces.size(); ++i) {
         members += traces[i].members.size();

@@ -38,8 +38,9 @@ std::optional<RequestHeader> read_plain_header(BytesView object) {
     swim::MsgpackHead head;
     const auto field = [&](BytesView key, swim::MsgpackKind kind) {
         if (!object.starts_with(key) || !swim::read_head(object.substr(key.size()), head) ||
-            head.kind != kind)
+            head.kind != kind) {
             return false;
+        }
         object.remove_prefix(key.size() + head.size);
         return true;
     };
@@ -63,18 +64,16 @@ std::optional<Error> ResponseHeader::to_error() const {
         return Error{error, ErrorCode::AuthRequired};
     if (error == errors::unsupported_command)
         return Error{error, ErrorCode::UnknownCommand};
-    for (const auto& [known, name] : code_names) {
+    for (const auto& [known, name] : code_names)
         if (code == name)
             return Error{error, known};
-    }
     return Error{error};
 }
 
 std::string_view error_code_name(ErrorCode code) {
-    for (const auto& [known, name] : code_names) {
+    for (const auto& [known, name] : code_names)
         if (code == known)
             return name;
-    }
     return {};
 }
 

@@ -120,9 +120,10 @@ struct ChangeLettersRequest {
     std::string validate() const {
         if (hook.empty())
             return missing_hook;
-        if (seqs.size() > max_seqs_per_request)
+        if (seqs.size() > max_seqs_per_request) {
             return "field Seqs: at most " + std::to_string(max_seqs_per_request) +
                    " numbers are allowed in one request, got " + std::to_string(seqs.size());
+        }
         if (all == !seqs.empty())
             return "exactly one of the fields Seqs and All is required";
         return {};

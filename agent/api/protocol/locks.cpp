@@ -31,9 +31,10 @@ std::string LockRequest::validate() const {
         return "field Limit: expected 1 to 256, got " + std::to_string(limit);
     if (ttl != Duration::zero() &&
         !is_whole_seconds(ttl, std::chrono::milliseconds(locks::min_ttl_ms),
-                          std::chrono::milliseconds(locks::max_ttl_ms)))
+                          std::chrono::milliseconds(locks::max_ttl_ms))) {
         return "field Ttl: expected 2 to 60 whole seconds, in nanoseconds, got " +
                std::to_string(ttl.count());
+    }
     if (slot >= locks::max_limit)
         return "field Slot: expected 0 to 255, got " + std::to_string(slot);
     if (!parse_cluster_id(cluster))
@@ -65,9 +66,10 @@ std::string LockUnkeepRequest::validate() const {
 
 std::string JobClaimRequest::validate() const {
     if (!is_whole_seconds(every, std::chrono::seconds(locks::min_period_s),
-                          std::chrono::seconds(locks::max_period_s)))
+                          std::chrono::seconds(locks::max_period_s))) {
         return "field Every: expected 1 minute to 366 days in whole seconds, in nanoseconds, got " +
                std::to_string(every.count());
+    }
     if (start == 0)
         return "field Start is missing (the start of the period, in seconds since 1970)";
     return locks::validate(to_claim());

@@ -20,9 +20,10 @@ MemberFilter& MemberFilter::operator=(MemberFilter&&) noexcept = default;
 MemberFilter::~MemberFilter() = default;
 
 Result<MemberFilter> MemberFilter::compile(const FilterRequest& request, Matching matching) {
-    if (request.tags.size() > format::max_tag_regexes)
+    if (request.tags.size() > format::max_tag_regexes) {
         return Error{"the filter has " + std::to_string(request.tags.size()) +
                      " tags, and the limit is " + std::to_string(format::max_tag_regexes)};
+    }
     const auto mode = matching == Matching::Full ? format::Utf8Regex::Matching::FullMatch
                                                  : format::Utf8Regex::Matching::Anchored;
     auto expressions = std::make_unique<Expressions>();
@@ -46,10 +47,9 @@ Result<MemberFilter> MemberFilter::compile(const FilterRequest& request, Matchin
         expressions->name = compiled("the name", request.name);
     if (!request.status.empty())
         expressions->status = compiled("the status", request.status);
-    for (const auto& [tag, text] : request.tags) {
+    for (const auto& [tag, text] : request.tags)
         if (auto expression = compiled("tag '" + format::printable(tag) + "'", text))
             expressions->tags.emplace_back(tag, *std::move(expression));
-    }
     if (error)
         return *error;
     return MemberFilter(std::move(expressions));

@@ -151,9 +151,10 @@ std::string to_json(const CoordinatesReply& reply) {
             if (const std::optional<cluster::PlanePoint>& point = places[i])
                 place = {rounded_ms(point->x), rounded_ms(point->y)};
             std::optional<Duration> rtt;
-            if (self != reply.all.end())
+            if (self != reply.all.end()) {
                 rtt = name == reply.self ? Duration::zero()
                                          : cluster::distance(self->coordinate, coordinate);
+            }
             json.begin_map(0);
             json.text_field("name", name);
             json_field(json, "vec", coordinate.vec);

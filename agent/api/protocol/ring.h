@@ -120,8 +120,9 @@ struct RingDiffRequest {
     std::string validate() const {
         if (int{without.has_value()} + int{with.has_value()} + int{seq.has_value()} +
                 int{time_ns.has_value()} !=
-            1)
+            1) {
             return "exactly one of the fields Without, With, At and Time is required";
+        }
         if (with && weight > 100)
             return "field Weight: expected 0 to 100, got " + std::to_string(weight);
         return {};

@@ -68,9 +68,10 @@ std::string PickRequest::validate() const {
         return "field By: expected round-robin, random or nearest";
     if (!by.empty() && key)
         return "the fields By and Key cannot be combined";
-    if (count > max_picks)
+    if (count > max_picks) {
         return "field N: at most " + std::to_string(max_picks) +
                " instances can be requested, got " + std::to_string(count);
+    }
     return tag_filter_error(tags);
 }
 
@@ -85,9 +86,10 @@ std::string ServiceReportRequest::validate() const {
         return error;
     if (!up)
         return "field Up is missing (true or false)";
-    if (note.size() > max_note_size)
+    if (note.size() > max_note_size) {
         return "field Note: at most " + std::to_string(max_note_size) + " bytes are allowed, got " +
                std::to_string(note.size());
+    }
     return {};
 }
 

@@ -28,12 +28,11 @@ void write_section(format::JsonEncoder& json, std::string_view name,
                          name == "view" || name == "ring_fingerprints";
     json.key(name);
     json.begin_map(0);
-    for (const auto& [key, value] : section) {
+    for (const auto& [key, value] : section)
         if (const auto number = is_text ? std::nullopt : as_number(value))
             json.uint_field(key, *number);
         else
             json.text_field(key, value);
-    }
     json.end_map();
 }
 
@@ -43,10 +42,9 @@ void StatsReply::read(RecordReader& reader) {
     read_value(reader, "Index", index);
     read_value(reader, "Warnings", warnings);
     if (const Value::Map* entries = reader.record().map()) {
-        for (const Value::Field& entry : *entries) {
+        for (const Value::Field& entry : *entries)
             if (entry.value.map() != nullptr)
                 reader.read(entry.key, sections[entry.key]);
-        }
     }
 }
 
@@ -88,10 +86,9 @@ std::string to_json(const StatsReply& reply) {
         }
         json_field(json, "health", stat_number(reply, "serf", "health_score"));
         json_field(json, "warnings", reply.warnings.value_or(std::vector<Bytes>()));
-        for (const auto& [name, values] : reply.sections) {
+        for (const auto& [name, values] : reply.sections)
             if (name != "members" && name != "rejected")
                 write_section(json, name, values);
-        }
     });
 }
 

@@ -74,8 +74,9 @@ std::optional<std::int64_t> read_date(Scanner& scanner) {
     int month = 0;
     int day = 0;
     if (!scanner.number(4, year) || !scanner.one_of("-") || !scanner.number(2, month) ||
-        !scanner.one_of("-") || !scanner.number(2, day))
+        !scanner.one_of("-") || !scanner.number(2, day)) {
         return std::nullopt;
+    }
     const std::chrono::year_month_day date{std::chrono::year(year),
                                            std::chrono::month(static_cast<unsigned>(month)),
                                            std::chrono::day(static_cast<unsigned>(day))};
@@ -91,11 +92,13 @@ std::optional<std::int64_t> read_time_of_day(Scanner& scanner) {
     int seconds = 0;
     std::int64_t fraction = 0;
     if (!(scanner.number(2, hour) || scanner.number(1, hour)) || !scanner.one_of(":") ||
-        !scanner.number(2, minute))
+        !scanner.number(2, minute)) {
         return std::nullopt;
+    }
     if (scanner.one_of(":") &&
-        (!scanner.number(2, seconds) || (scanner.one_of(".,") && !scanner.fraction(fraction))))
+        (!scanner.number(2, seconds) || (scanner.one_of(".,") && !scanner.fraction(fraction)))) {
         return std::nullopt;
+    }
     if (hour > 23 || minute > 59 || seconds > 60)
         return std::nullopt;
     return ((hour * 60 + minute) * 60 + seconds) * second + fraction;

@@ -72,10 +72,9 @@ public:
     // destroyed when the connection ends.
     template <class T, class... Arguments>
     std::shared_ptr<T> state(Arguments&... arguments) {
-        for (const std::shared_ptr<SessionState>& each : states()) {
+        for (const std::shared_ptr<SessionState>& each : states())
             if (std::shared_ptr<T> found = std::dynamic_pointer_cast<T>(each))
                 return found;
-        }
         auto created = std::make_shared<T>(arguments...);
         states().push_back(created);
         return created;

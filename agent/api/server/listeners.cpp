@@ -49,18 +49,20 @@ const sockaddr* generic(const Address& address) {
 
 // Removes a stale socket file at `path`. Returns an error if the path is in use or cannot be freed.
 std::optional<Error> remove_stale_socket(const std::string& path) {
-    struct stat found {};
+    struct stat found{};
     if (::lstat(path.c_str(), &found) != 0)
         return std::nullopt;  // the path is free, or bind() will report the error
-    if (!S_ISSOCK(found.st_mode))
+    if (!S_ISSOCK(found.st_mode)) {
         return Error{"cannot listen on " + path +
                      ": the file exists and is not a socket (move it, or change --api)"};
+    }
     const Descriptor probe(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     const sockaddr_un address = unix_address(path);
     const int outcome = ::connect(probe.get(), generic(address), sizeof address);
-    if (outcome == 0 || errno == EAGAIN || errno == EINPROGRESS)
+    if (outcome == 0 || errno == EAGAIN || errno == EINPROGRESS) {
         return Error{"cannot listen on " + path +
                      ": another musterd is listening there (stop it, or change --api)"};
+    }
     if (errno == ECONNREFUSED && ::unlink(path.c_str()) == 0)
         return std::nullopt;
     return Error{"cannot replace the old socket " + path + ": " + errno_text(errno) +
@@ -88,38 +90,43 @@ socklen_t tcp_address(const Endpoint& endpoint, sockaddr_storage& storage) {
 }  // namespace
 
 Result<UnixListener> listen_unix(const std::string& path, unsigned mode) {
-    if (path.size() >= sizeof(sockaddr_un::sun_path))
+    if (path.size() >= sizeof(sockaddr_un::sun_path)) {
         return Error{"cannot listen on " + path + ": the path has " + std::to_string(path.size()) +
                      " bytes, and the limit for a socket is 107 (see --api)"};
+    }
     if (auto error = remove_stale_socket(path))
         return *error;
     Descriptor socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     const sockaddr_un address = unix_address(path);
-    struct stat created {};
-    if (socket.get() < 0 || ::bind(socket.get(), generic(address), sizeof address) != 0)
+    struct stat created{};
+    if (socket.get() < 0 || ::bind(socket.get(), generic(address), sizeof address) != 0) {
         return Error{"cannot listen on " + path + ": " + errno_text(errno) +
                      " (does its directory exist, and may this user write to it? see --api)"};
+    }
     // Set the mode first, because no client can connect before listen().
     if (::chmod(path.c_str(), static_cast<mode_t>(mode)) != 0 ||
-        ::stat(path.c_str(), &created) != 0 || ::listen(socket.get(), backlog) != 0)
+        ::stat(path.c_str(), &created) != 0 || ::listen(socket.get(), backlog) != 0) {
         return Error{"cannot listen on " + path + ": " + errno_text(errno) + " (see --api)"};
+    }
     return UnixListener{
         .descriptor = socket.release(), .device = created.st_dev, .inode = created.st_ino};
 }
 
 void remove_socket_file(const std::string& path, const UnixListener& listener) {
-    struct stat found {};
+    struct stat found{};
     if (::lstat(path.c_str(), &found) == 0 && found.st_dev == listener.device &&
-        found.st_ino == listener.inode)
+        found.st_ino == listener.inode) {
         ::unlink(path.c_str());
+    }
 }
 
 Result<int> listen_tcp(const Endpoint& endpoint, bool clients_authenticate) {
     const Endpoint plain = endpoint.plain();
-    if (!plain.is_loopback() && !clients_authenticate)
+    if (!plain.is_loopback() && !clients_authenticate) {
         return Error{"refusing to serve the RPC on " + plain.to_string() +
                      " without a token: anyone who can connect could change the cluster (listen on "
                      "127.0.0.1, or set rpc_auth)"};
+    }
     sockaddr_storage address{};
     const socklen_t size = tcp_address(plain, address);
     Descriptor socket(
@@ -130,10 +137,11 @@ Result<int> listen_tcp(const Endpoint& endpoint, bool clients_authenticate) {
     if (const int off = 0; address.ss_family == AF_INET6)
         ::setsockopt(socket.get(), IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off);
     if (socket.get() < 0 || ::bind(socket.get(), generic(address), size) != 0 ||
-        ::listen(socket.get(), backlog) != 0)
+        ::listen(socket.get(), backlog) != 0) {
         return Error{"cannot serve the RPC on " + plain.to_string() + ": " + errno_text(errno) +
                      (errno == EADDRINUSE ? " (is another musterd or serf running? see --rpc-addr)"
                                           : " (see --rpc-addr)")};
+    }
     return socket.release();
 }
 

@@ -296,8 +296,9 @@ void RpcSession::take_request(const Value& body) {
         return answer({"permission denied: " + access_.denial}, nullptr);
     }
     if (!command.is(CommandInfo::WaitsForIndex) ||
-        header_.min_index <= context_.application.index())
+        header_.min_index <= context_.application.index()) {
         return dispatch(body);
+    }
     parked_body_ = body;
     const Duration limit = context_.config.limits.index_wait;
     sink_->wake_after(header_.max_wait > Duration::zero() ? std::min(header_.max_wait, limit)

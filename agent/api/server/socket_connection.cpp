@@ -159,10 +159,9 @@ std::size_t SocketConnection::held(std::set<const Bytes*>& counted) const {
     if (client_ == Client::InProcess)
         return 0;
     std::size_t bytes = 0;
-    for (const Chunk& chunk : queue_) {
+    for (const Chunk& chunk : queue_)
         if (!chunk.shared || counted.insert(chunk.shared.get()).second)
             bytes += chunk.view().size();
-    }
     return bytes;
 }
 

@@ -79,9 +79,10 @@ struct EventWriter {
     void operator()(const cluster::IncomingQuery& query) const {
         const bool extended = encoder.extended();
         encoder.begin_body(extended ? 8 : 5);
-        if (extended)
+        if (extended) {
             encoder.integer_field("Deadline",
                                   context.wall_ns + (query.deadline - context.now).count());
+        }
         encoder.text_field("Event", name);
         encoder.uint_field("ID", query_id);
         encoder.uint_field("LTime", query.ltime);
@@ -183,9 +184,10 @@ const SharedBytes& EventRecord::body(format::Encoding encoding, std::uint64_t qu
 
 const SharedBytes& MonitorRecord::body(format::Encoding encoding) {
     SharedBytes& bytes = bodies_[static_cast<std::size_t>(encoding)];
-    if (!bytes)
+    if (!bytes) {
         bytes =
             encode_record(encoding, [&](format::Encoder& encoder) { write_log(encoder, record_); });
+    }
     return bytes;
 }
 

@@ -158,8 +158,9 @@ Framer::Outcome Framer::scan_msgpack(BytesView bytes) {
         // Each nested value takes at least one byte.
         const std::uint64_t room = max_bytes_ - std::min(max_bytes_, position_ + head->size);
         if (head->payload > room || head->values > room ||
-            declared_ + head->values > 2 * limits_.values || position_ + head->size > max_bytes_)
+            declared_ + head->values > 2 * limits_.values || position_ + head->size > max_bytes_) {
             return Outcome::TooLarge;
+        }
         if (bytes.size() - position_ < head->size + head->payload)
             return Outcome::Incomplete;
         position_ += head->size + static_cast<std::size_t>(head->payload);

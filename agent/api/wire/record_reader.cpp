@@ -140,9 +140,10 @@ void RecordReader::read_binary(std::string_view key, std::vector<Bytes>& target)
     read(sibling, target);
     for (Bytes& element : target) {
         std::optional<Bytes> decoded = format::decode_base64(element);
-        if (!decoded)
+        if (!decoded) {
             return fail("field " + sibling + ": '" + format::printable(element) +
                         "' is not base64");
+        }
         element = *std::move(decoded);
     }
 }
@@ -158,9 +159,10 @@ void RecordReader::read(std::string_view key, std::vector<std::uint64_t>& target
 
 void RecordReader::read(std::string_view key, std::span<double> target) {
     const Value::List& elements = list(key);
-    if (elements.size() != target.size())
+    if (elements.size() != target.size()) {
         return fail("field " + std::string(key) + ": expected " + std::to_string(target.size()) +
                     " numbers, found " + std::to_string(elements.size()));
+    }
     for (std::size_t i = 0; i < target.size(); ++i) {
         const std::optional<double> number = elements[i].number();
         if (!number)

@@ -25,17 +25,17 @@ bool is_left_out(const FieldWriter& writer, const Field& field) {
 }  // namespace
 
 void read_fields(RecordReader& reader, const Fields& fields) {
-    for (const Field& field : fields) {
+    for (const Field& field : fields)
         if (!field.rpc_key.empty())
             field.read(reader, field);
-    }
 }
 
 void write_fields(const FieldWriter& writer, Fields fields, bool is_body) {
     std::erase_if(fields, [&](const Field& field) { return is_left_out(writer, field); });
-    if (!writer.json)
+    if (!writer.json) {
         std::sort(fields.begin(), fields.end(),
                   [](const Field& a, const Field& b) { return a.rpc_key < b.rpc_key; });
+    }
     format::Encoder& encoder = writer.encoder;
     const unsigned null_option = writer.json ? Field::JsonNullIfEmpty : Field::NullIfEmpty;
     is_body ? encoder.begin_body(fields.size()) : encoder.begin_map(fields.size());

@@ -55,8 +55,8 @@ struct Field {
     template <class T>
     Field(std::string_view rpc, std::string_view json, T& member, unsigned flags = 0);
     template <class T>
-    requires(!std::is_array_v<T>) Field(std::string_view rpc, T& member, unsigned flags = 0)
-        : Field(rpc, {}, member, flags) {}
+        requires(!std::is_array_v<T>)
+    Field(std::string_view rpc, T& member, unsigned flags = 0) : Field(rpc, {}, member, flags) {}
 
     std::string_view rpc_key;
     std::string_view json_key;
@@ -92,9 +92,7 @@ void write_value(const FieldWriter& writer, const CountMap& value);
 template <class T>
 concept Optional = std::same_as<T, std::optional<typename T::value_type>>;
 template <class T>
-concept Readable = requires(RecordReader& reader, T& value) {
-    reader.read("", value);
-};
+concept Readable = requires(RecordReader& reader, T& value) { reader.read("", value); };
 
 // Writing never changes a record, so it may use the table of a const one.
 template <class T>

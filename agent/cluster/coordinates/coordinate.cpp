@@ -15,17 +15,15 @@ constexpr char payload_version = 1;
 
 double norm(const Direction& vec) {
     double sum = 0;
-    for (const double component : vec) {
+    for (const double component : vec)
         sum += component * component;
-    }
     return std::sqrt(sum);
 }
 
 Direction difference(const Direction& a, const Direction& b) {
     Direction result{};
-    for (std::size_t i = 0; i < result.size(); ++i) {
+    for (std::size_t i = 0; i < result.size(); ++i)
         result[i] = a[i] - b[i];
-    }
     return result;
 }
 
@@ -39,9 +37,8 @@ Direction scaled(const Direction& vec, double factor) {
 // Normalizes `direction`. Returns the first axis if its length is almost zero.
 Direction unit(const Direction& direction) {
     const double length = norm(direction);
-    if (length > zero_threshold) {
+    if (length > zero_threshold)
         return scaled(direction, 1 / length);
-    }
     Direction axis{};
     axis[0] = 1;
     return axis;
@@ -70,9 +67,8 @@ void push(Coordinate& coordinate, double force, const Coordinate& other,
     const double length = norm(apart);
     const bool together = length <= zero_threshold;
     const Direction away = together ? unit(random_direction) : scaled(apart, 1 / length);
-    for (std::size_t i = 0; i < away.size(); ++i) {
+    for (std::size_t i = 0; i < away.size(); ++i)
         coordinate.vec[i] += away[i] * force;
-    }
     if (!together) {
         coordinate.height = std::max(
             min_height, (coordinate.height + other.height) * force / length + coordinate.height);
@@ -90,18 +86,16 @@ void encode_ack_payload(const Coordinate& coordinate, Bytes& out) {
     swim::write_double(coordinate.height, out);
     swim::write_string("Vec", out);
     swim::write_array(coordinate.vec.size(), out);
-    for (const double component : coordinate.vec) {
+    for (const double component : coordinate.vec)
         swim::write_double(component, out);
-    }
 }
 
 namespace {
 
 bool read_vec(swim::MsgpackReader& in, Coordinate& coordinate) {
     std::size_t dimensions = 0;
-    if (!in.read_array(dimensions) || dimensions != coordinate_dimensions) {
+    if (!in.read_array(dimensions) || dimensions != coordinate_dimensions)
         return false;
-    }
     return std::all_of(coordinate.vec.begin(), coordinate.vec.end(),
                        [&](double& component) { return in.read_double(component); });
 }
@@ -109,9 +103,8 @@ bool read_vec(swim::MsgpackReader& in, Coordinate& coordinate) {
 }  // namespace
 
 std::optional<Coordinate> decode_ack_payload(BytesView payload) {
-    if (payload.empty() || payload[0] != payload_version) {
+    if (payload.empty() || payload[0] != payload_version)
         return std::nullopt;
-    }
     swim::Scratch scratch;
     swim::MsgpackReader in(payload.substr(1), scratch);
     Coordinate coordinate;
@@ -119,29 +112,25 @@ std::optional<Coordinate> decode_ack_payload(BytesView payload) {
     coordinate.height = 0;
     bool has_vec = false;
     std::size_t entries = 0;
-    if (!in.read_map(entries)) {
+    if (!in.read_map(entries))
         return std::nullopt;
-    }
     for (std::size_t i = 0; i < entries; ++i) {
         BytesView key;
-        if (!in.read_string(key)) {
+        if (!in.read_string(key))
             return std::nullopt;
-        }
         bool good = true;
-        if (key == "Adjustment") {
+        if (key == "Adjustment")
             good = in.read_double(coordinate.adjustment);
-        } else if (key == "Error") {
+        else if (key == "Error")
             good = in.read_double(coordinate.error);
-        } else if (key == "Height") {
+        else if (key == "Height")
             good = in.read_double(coordinate.height);
-        } else if (key == "Vec") {
+        else if (key == "Vec")
             good = has_vec = read_vec(in, coordinate);
-        } else {
+        else
             good = in.skip();
-        }
-        if (!good) {
+        if (!good)
             return std::nullopt;
-        }
     }
     return has_vec ? std::optional(coordinate) : std::nullopt;
 }

@@ -55,10 +55,9 @@ Covariance deflate(Covariance covariance, const Axis& axis) {
     double along = 0;
     for (std::size_t row = 0; row < axis.size(); ++row)
         along += axis[row] * dot(covariance[row], axis);
-    for (std::size_t row = 0; row < axis.size(); ++row) {
+    for (std::size_t row = 0; row < axis.size(); ++row)
         for (std::size_t column = 0; column < axis.size(); ++column)
             covariance[row][column] -= along * axis[row] * axis[column];
-    }
     return covariance;
 }
 
@@ -79,10 +78,9 @@ std::vector<std::optional<PlanePoint>> project_to_plane(const std::vector<NamedC
         if (!is_plausible(coordinate))
             continue;
         const Axis centered = minus(coordinate.vec, centroid);
-        for (std::size_t row = 0; row < covariance.size(); ++row) {
+        for (std::size_t row = 0; row < covariance.size(); ++row)
             for (std::size_t column = 0; column < covariance.size(); ++column)
                 covariance[row][column] += centered[row] * centered[column];
-        }
     }
     const Axis across = principal_axis(covariance);
     const Axis down = principal_axis(deflate(covariance, across));

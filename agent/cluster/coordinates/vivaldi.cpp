@@ -23,13 +23,11 @@ double seconds_of(Duration duration) {
 }  // namespace
 
 bool Vivaldi::observe(BytesView peer, const Coordinate& other, Duration round_trip) {
-    if (!other.is_valid() || round_trip < Duration::zero() || round_trip > max_round_trip) {
+    if (!other.is_valid() || round_trip < Duration::zero() || round_trip > max_round_trip)
         return false;
-    }
     auto found = peers_.find(peer);
-    if (found == peers_.end()) {
+    if (found == peers_.end())
         found = peers_.emplace(peer, Peer{}).first;
-    }
     found->second.coordinate = other;
     const double seconds = filter(found->second.samples, seconds_of(round_trip));
     spring(other, seconds);
@@ -83,16 +81,14 @@ void Vivaldi::pull_to_origin() {
 
 Direction Vivaldi::random_direction() {
     Direction direction{};
-    for (double& component : direction) {
+    for (double& component : direction)
         component = static_cast<double>(random_.next() >> 11U) * 0x1p-53 - 0.5;
-    }
     return direction;
 }
 
 void Vivaldi::forget(BytesView peer) {
-    if (const auto found = peers_.find(peer); found != peers_.end()) {
+    if (const auto found = peers_.find(peer); found != peers_.end())
         peers_.erase(found);
-    }
 }
 
 }  // namespace muster::cluster

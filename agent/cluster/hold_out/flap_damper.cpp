@@ -25,9 +25,8 @@ void FlapDamper::failed(TimePoint now, BytesView name, LamportTime latest_intent
     Entry& entry = *records_.try_emplace(Bytes(name)).first;
     Record& record = entry.second;
     outage_detector_.note_failure(now, circumstances);
-    if (record.offences > 0) {
+    if (record.offences > 0)
         record.longest_uptime = std::max(record.longest_uptime, now - record.timer_start);
-    }
     set_timer_end(entry, never);
     record.hold.reset();
     record.unsettled = true;
@@ -37,34 +36,29 @@ void FlapDamper::failed(TimePoint now, BytesView name, LamportTime latest_intent
 
 bool FlapDamper::returned(TimePoint now, BytesView name, const Return& info) {
     const auto position = records_.find(name);
-    if (position == records_.end()) {
+    if (position == records_.end())
         return false;
-    }
     Record& record = position->second;
-    if (info.incarnation_rose) {
+    if (info.incarnation_rose)
         record.starts.note_rise(now);
-    }
     const Duration imported = std::exchange(record.imported, Duration::zero());
     const bool is_imported =
         imported > Duration::zero() && now - record.imported_at <= max_hold_time;
     const std::optional<TimePoint> failed_at = std::exchange(record.failed_at, std::nullopt);
-    if (!failed_at && !is_imported) {
+    if (!failed_at && !is_imported)
         return false;
-    }
     const bool is_offence = failed_at && !outage_detector_.note_return(*failed_at);
-    if (is_offence) {
+    if (is_offence)
         ++record.offences;
-    } else if (failed_at && now - *failed_at >= min_probation) {
+    else if (failed_at && now - *failed_at >= min_probation)
         settle(*position);  // an outage of the network does not prolong a probation or a hold
-    }
     // A new address counts as a restart even without a newer join intent. That intent may have
     // arrived before the member was declared failed at the old address.
     if (info.status_ltime > record.run_ltime || info.moved) {
-        if (accept_restart(now, record, info.status_ltime)) {
+        if (accept_restart(now, record, info.status_ltime))
             settle(*position);
-        } else {
+        else
             start_hold(now, *position, HoldReason::CrashLoop);
-        }
     } else if (!failed_at) {
         start_hold(now, *position, HoldReason::Returned);
         set_timer_end(*position, now + imported);
@@ -83,27 +77,22 @@ void FlapDamper::incarnation_rose(TimePoint now, BytesView name, bool tags_chang
                                   std::size_t members) {
     const auto position =
         tags_changed ? records_.find(name) : records_.try_emplace(Bytes(name)).first;
-    if (position == records_.end()) {
+    if (position == records_.end())
         return;
-    }
     Record& record = position->second;
-    if (!tags_changed && !record.starts.note_rise(now)) {
+    if (!tags_changed && !record.starts.note_rise(now))
         loss_detector_.record_refutation(now, record.loss_entry);
-    }
-    if (!record.unsettled || record.failed_at) {
+    if (!record.unsettled || record.failed_at)
         return;
-    }
     start_timer(now, *position);
-    if (record.hold == HoldReason::Degraded && loss_detector_.is_lossy(now, members)) {
+    if (record.hold == HoldReason::Degraded && loss_detector_.is_lossy(now, members))
         set_timer_end(*position, std::clamp(record.held_since + base_hold_, now, record.timer_end));
-    }
 }
 
 void FlapDamper::suspected(BytesView name) {
     const auto position = records_.find(name);
-    if (position != records_.end()) {
+    if (position != records_.end())
         set_timer_end(*position, never);
-    }
 }
 
 bool FlapDamper::hold_degraded(TimePoint now, BytesView name, LamportTime latest_intent,
@@ -141,34 +130,29 @@ bool FlapDamper::hold_crash_loop(TimePoint now, BytesView name, LamportTime late
 
 bool FlapDamper::joined(TimePoint now, BytesView name, LamportTime status_ltime) {
     const auto position = records_.find(name);
-    if (position == records_.end()) {
+    if (position == records_.end())
         return false;
-    }
     Record& record = position->second;
-    if (!record.unsettled || record.failed_at || status_ltime <= record.run_ltime) {
+    if (!record.unsettled || record.failed_at || status_ltime <= record.run_ltime)
         return false;
-    }
     const bool was_held = record.hold.has_value();
     if (accept_restart(now, record, status_ltime) || !was_held) {
         settle(*position);
         return was_held;
     }
     record.hold = HoldReason::CrashLoop;
-    if (record.timer_end != never) {
+    if (record.timer_end != never)
         start_timer(now, *position);
-    }
     return false;
 }
 
 // Records the restart of an unsettled member. Returns false if it belongs to a crash loop.
 bool FlapDamper::accept_restart(TimePoint now, Record& record, LamportTime status_ltime) {
     record.run_ltime = std::max(record.run_ltime, status_ltime);
-    if (record.offences == 0) {
+    if (record.offences == 0)
         return true;
-    }
-    if (record.restarts.size() > max_trusted_restarts) {
+    if (record.restarts.size() > max_trusted_restarts)
         record.restarts.erase(record.restarts.begin());
-    }
     record.restarts.push_back(now);
     return record.hold != HoldReason::CrashLoop && !record.starts.is_crash_loop(now) &&
            recent(record.restarts, now) <= max_trusted_restarts;
@@ -176,9 +160,8 @@ bool FlapDamper::accept_restart(TimePoint now, Record& record, LamportTime statu
 
 bool FlapDamper::release(BytesView name) {
     const auto position = records_.find(name);
-    if (position == records_.end()) {
+    if (position == records_.end())
         return false;
-    }
     Record& record = position->second;
     const bool was_held = record.hold.has_value();
     recoveries_ += was_held ? 1 : 0;
@@ -208,12 +191,10 @@ void FlapDamper::import_hold(TimePoint now, BytesView name, Duration remaining,
 // ---- time ----
 
 Duration FlapDamper::timer_duration(const Record& record) const {
-    if (!record.hold) {
+    if (!record.hold)
         return std::max(base_hold_, min_probation);
-    }
-    if (record.hold == HoldReason::CrashLoop) {
+    if (record.hold == HoldReason::CrashLoop)
         return std::min(base_hold_, max_crash_loop_hold);
-    }
     return std::max(base_hold_, std::min(record.longest_uptime, max_extended_hold));
 }
 
@@ -233,13 +214,11 @@ void FlapDamper::start_timer(TimePoint now, Entry& entry) {
 
 void FlapDamper::set_timer_end(Entry& entry, TimePoint end) {
     auto& [name, record] = entry;
-    if (record.timer_end != never) {
+    if (record.timer_end != never)
         timers_.erase({record.timer_end, name});
-    }
     record.timer_end = end;
-    if (end != never) {
+    if (end != never)
         timers_.emplace(end, name);
-    }
 }
 
 // Ends the member's hold or probation. Its next failure is a first one again.
@@ -255,9 +234,8 @@ void FlapDamper::settle(Entry& entry) {
 void FlapDamper::tick(TimePoint now, std::vector<Bytes>& released) {
     while (next_deadline() <= now) {
         Entry& entry = *records_.find(timers_.begin()->second);
-        if (entry.second.hold) {
+        if (entry.second.hold)
             released.push_back(entry.first);
-        }
         ++recoveries_;
         settle(entry);
     }
@@ -287,9 +265,8 @@ std::optional<HoldReason> FlapDamper::reason(BytesView name) const {
 
 std::optional<Duration> FlapDamper::remaining(TimePoint now, BytesView name) const {
     const auto position = records_.find(name);
-    if (position == records_.end() || !position->second.hold) {
+    if (position == records_.end() || !position->second.hold)
         return std::nullopt;
-    }
     const Record& record = position->second;
     return record.timer_end == never ? timer_duration(record)
                                      : std::max(Duration::zero(), record.timer_end - now);
@@ -297,27 +274,23 @@ std::optional<Duration> FlapDamper::remaining(TimePoint now, BytesView name) con
 
 std::vector<FlapDamper::Hold> FlapDamper::list(TimePoint now) const {
     std::vector<Hold> holds;
-    for (const auto& [name, record] : records_) {
-        if (record.hold) {
+    for (const auto& [name, record] : records_)
+        if (record.hold)
             holds.push_back({name, *remaining(now, name)});
-        }
-    }
     return holds;
 }
 
 std::vector<HeldTime> FlapDamper::export_holds(TimePoint now) const {
     std::vector<HeldTime> times;
-    for (const Hold& hold : list(now)) {
+    for (const Hold& hold : list(now))
         times.push_back({hold.name, hold.remaining});
-    }
     return times;
 }
 
 std::optional<TimePoint> FlapDamper::release_time(BytesView name) const {
     const auto position = records_.find(name);
-    if (position == records_.end() || !position->second.hold) {
+    if (position == records_.end() || !position->second.hold)
         return std::nullopt;
-    }
     return position->second.timer_end;
 }
 

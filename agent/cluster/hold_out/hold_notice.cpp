@@ -67,11 +67,9 @@ bool is_watcher(const Members& members, BytesView member, BytesView candidate) {
 
 std::size_t count_watchers(const Members& members, BytesView member) {
     std::size_t count = 0;
-    for (const auto& [name, other] : members.table()) {
-        if (name != member && is_live_musterd(other) && ++count == max_watchers) {
+    for (const auto& [name, other] : members.table())
+        if (name != member && is_live_musterd(other) && ++count == max_watchers)
             break;
-        }
-    }
     return count;
 }
 

@@ -17,22 +17,19 @@ constexpr unsigned withdrawal_copies = 3;
 }  // namespace
 
 void HoldNotifier::set_held_count(TimePoint now, std::size_t held) {
-    if (std::exchange(held_, held) != held) {
+    if (std::exchange(held_, held) != held)
         next_round_ = std::min(next_round_, now + first_notice_delay);
-    }
 }
 
 void HoldNotifier::tick(TimePoint now, BytesView self, const Members& members,
                         const FlapDamper& damper, Output& out) {
-    if (now < next_round_) {
+    if (now < next_round_)
         return;
-    }
     const Member* own = members.find(self);  // null once this agent has left and been reaped
     const auto send = [&](BytesView name, HoldReason reason, Duration remaining) {
         const Member* member = members.find(name);
-        if (own == nullptr || member == nullptr || !is_live_musterd(*member)) {
+        if (own == nullptr || member == nullptr || !is_live_musterd(*member))
             return false;
-        }
         out.directs.push_back(
             {member->endpoint, encode_hold_notice({self, name, reason, remaining}, own->endpoint)});
         return true;

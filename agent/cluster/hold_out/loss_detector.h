@@ -26,17 +26,15 @@ public:
     // Records a refutation by the member that `entry` belongs to.
     void record_refutation(TimePoint now, Entry& entry) {
         advance(now);
-        if (entry.minute != minute_) {
+        if (entry.minute != minute_)
             entry = {minute_, false};
-        } else if (!std::exchange(entry.counted, true)) {
+        else if (!std::exchange(entry.counted, true))
             ++current_count_;
-        }
     }
     // Discards the member's first refutation of this minute, which turned out to be a restart.
     static void forget(Entry& entry) {
-        if (!entry.counted) {
+        if (!entry.counted)
             entry = {};
-        }
     }
     // Returns true if `entry` can no longer affect the count.
     static bool is_idle(TimePoint now, const Entry& entry) {

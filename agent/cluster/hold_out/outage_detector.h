@@ -38,9 +38,8 @@ public:
     // Records the return of the member that failed at `failed_at`. Returns true if there was an
     // outage while it was failed.
     bool note_return(TimePoint failed_at) {
-        if (const auto failure = failures_.find(failed_at); failure != failures_.end()) {
+        if (const auto failure = failures_.find(failed_at); failure != failures_.end())
             failures_.erase(failure);
-        }
         return last_outage_ >= failed_at;
     }
 

@@ -47,9 +47,8 @@ bool OwnHoldTracker::update(TimePoint now, BytesView self, const Members& member
 
 TimePoint OwnHoldTracker::next_deadline() const {
     TimePoint next = never;
-    for (const auto& [watcher, notice] : notices_) {
+    for (const auto& [watcher, notice] : notices_)
         next = std::min(next, notice.expires);
-    }
     return next;
 }
 

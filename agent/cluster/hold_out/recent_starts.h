@@ -49,9 +49,8 @@ private:
             return false;
         }
         other.reset();
-        if (starts_.size() == crash_loop_starts) {
+        if (starts_.size() == crash_loop_starts)
             starts_.erase(starts_.begin());
-        }
         starts_.push_back(now);
         return true;
     }

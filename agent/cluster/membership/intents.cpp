@@ -29,26 +29,22 @@ Verdict evaluate_leave(Status status, bool prune) {
 }  // namespace
 
 Verdict evaluate_intent(Status status, LamportTime status_ltime, const Intent& intent) {
-    if (intent.precedence() <= status_ltime) {
+    if (intent.precedence() <= status_ltime)
         return {false, status, false, false};
-    }
-    if (intent.kind == Intent::Kind::Leave) {
+    if (intent.kind == Intent::Kind::Leave)
         return evaluate_leave(status, intent.prune);
-    }
     return {true, status == Status::Leaving ? Status::Alive : status, true, false};
 }
 
 bool RecentIntents::add(TimePoint now, BytesView name, const Intent& intent) {
     if (const auto known = entries_.find(name); known != entries_.end()) {
-        if (intent.precedence() <= known->second.intent.precedence()) {
+        if (intent.precedence() <= known->second.intent.precedence())
             return false;
-        }
         known->second = {intent, now};
         return true;
     }
-    if (size_ + cost(name) > max_size_) {
+    if (size_ + cost(name) > max_size_)
         return false;
-    }
     entries_.emplace(Bytes(name), Entry{intent, now});
     size_ += cost(name);
     return true;

@@ -19,29 +19,25 @@ void GracefulLeave::start(TimePoint now, std::optional<BroadcastId> broadcast) {
 }
 
 void GracefulLeave::transmitted(TimePoint now, BroadcastId id) {
-    if (phase_ == Phase::Broadcasting && id == broadcast_) {
+    if (phase_ == Phase::Broadcasting && id == broadcast_)
         enter(Phase::LeavingWire, now + config_.broadcast_timeout);
-    }
 }
 
 void GracefulLeave::wire_left(TimePoint now) {
-    if (phase_ == Phase::LeavingWire) {
+    if (phase_ == Phase::LeavingWire)
         linger(now);
-    }
 }
 
 void GracefulLeave::linger(TimePoint now) {
-    if (broadcast_) {
+    if (broadcast_)
         enter(Phase::Lingering, now + config_.leave_propagate_delay);
-    } else {
+    else
         enter(Phase::Left, never);
-    }
 }
 
 void GracefulLeave::tick(TimePoint now) {
-    if (now < deadline_) {
+    if (now < deadline_)
         return;
-    }
     switch (phase_) {
         case Phase::Broadcasting:
             return enter(Phase::LeavingWire, now + config_.broadcast_timeout);

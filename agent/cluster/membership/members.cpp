@@ -11,13 +11,11 @@ namespace {
 // there is no entry.
 void reschedule(std::set<std::pair<TimePoint, BytesView>>& schedule, BytesView name, TimePoint& at,
                 TimePoint when) {
-    if (at != never) {
+    if (at != never)
         schedule.erase({at, name});
-    }
     at = when;
-    if (at != never) {
+    if (at != never)
         schedule.emplace(at, name);
-    }
 }
 
 void copy(const WireRecord& record, Member& member) {
@@ -45,9 +43,8 @@ void Members::joined(TimePoint now, const swim::WireEvent& event, const WireReco
         position = insert(event.name, events);
         if (buffered != nullptr) {
             position->second.status_ltime = buffered->ltime;
-            if (buffered->kind == Intent::Kind::Leave) {
+            if (buffered->kind == Intent::Kind::Leave)
                 status = Status::Leaving;
-            }
         }
     }
     Member& member = position->second;
@@ -72,10 +69,8 @@ void Members::joined(TimePoint now, const swim::WireEvent& event, const WireReco
 
 void Members::hold(TimePoint now, BytesView name, const swim::Cause& cause, Events& events) {
     const auto position = locate(name);
-    if (position == table_.end() || position->second.held ||
-        has_departed(position->second.status)) {
+    if (position == table_.end() || position->second.held || has_departed(position->second.status))
         return;
-    }
     Member& member = position->second;
     report(MemberEvent::Kind::Failed, *position, member.status, cause, events);
     events.back().to = Status::Failed;
@@ -86,9 +81,8 @@ void Members::hold(TimePoint now, BytesView name, const swim::Cause& cause, Even
 
 void Members::release(TimePoint now, BytesView name, Events& events) {
     const auto position = locate(name);
-    if (position == table_.end() || !position->second.held) {
+    if (position == table_.end() || !position->second.held)
         return;
-    }
     unhold(position->second);
     position->second.since = now;
     report(MemberEvent::Kind::Join, *position, Status::Failed, {swim::CauseKind::Alive, {}, {}},
@@ -106,9 +100,8 @@ void Members::unhold(Member& member) {
 
 void Members::left(TimePoint now, const swim::WireEvent& event, Events& events) {
     const auto position = locate(event.name);
-    if (position == table_.end()) {
+    if (position == table_.end())
         return;
-    }
     Member& member = position->second;
     member.incarnation = event.incarnation;
     member.suspect = false;
@@ -116,9 +109,8 @@ void Members::left(TimePoint now, const swim::WireEvent& event, Events& events) 
     const Status was = member.status;
     const bool present = was == Status::Alive || was == Status::Leaving;
     const bool held = member.held;
-    if (held) {
+    if (held)
         unhold(member);
-    }
     if (present && (was == Status::Leaving || event.to == swim::State::Left)) {
         depart(now, *position, Status::Left);
         report(MemberEvent::Kind::Leave, *position, from, event.cause, events);
@@ -137,16 +129,14 @@ void Members::left(TimePoint now, const swim::WireEvent& event, Events& events) 
 
 void Members::updated(const swim::WireEvent& event, const WireRecord& record, Events& events) {
     const auto position = locate(event.name);
-    if (position == table_.end()) {
+    if (position == table_.end())
         return;
-    }
     Bytes tags_before = position->second.meta;
     copy(record, position->second);
     position->second.incarnation = event.incarnation;
     report(MemberEvent::Kind::Update, *position, position->second.status, event.cause, events);
-    if (!position->second.held) {
+    if (!position->second.held)
         events.back().tags_before = std::move(tags_before);
-    }
 }
 
 void Members::suspected(const swim::WireEvent& event, Events& events) {
@@ -172,9 +162,8 @@ void Members::touch(const Entry& entry) {
 void Members::set_suspect(const swim::WireEvent& event, bool suspect, MemberEvent::Kind kind,
                           Events& events) {
     const auto position = locate(event.name);
-    if (position == table_.end() || has_departed(position->second.status)) {
+    if (position == table_.end() || has_departed(position->second.status))
         return;
-    }
     position->second.suspect = suspect;
     position->second.incarnation = event.incarnation;
     report(kind, *position, position->second.status, event.cause, events);
@@ -188,9 +177,8 @@ Verdict Members::apply(TimePoint now, BytesView name, const Intent& intent, Dura
     MUSTER_ASSERT(position != table_.end());
     Member& member = position->second;
     const Verdict verdict = evaluate_intent(member.status, member.status_ltime, intent);
-    if (!verdict.applied) {
+    if (!verdict.applied)
         return verdict;
-    }
     member.status_ltime = intent.ltime;
     member.restored = false;
     const Status from = member.status;
@@ -204,19 +192,17 @@ Verdict Members::apply(TimePoint now, BytesView name, const Intent& intent, Dura
         ++index_;
     }
     if (verdict.erase) {
-        if (verdict.status == Status::Leaving) {
+        if (verdict.status == Status::Leaving)
             reschedule(prunes_, position->first, member.prune_at, now + prune_delay);
-        } else {
+        else
             erase(position, events);
-        }
     }
     return verdict;
 }
 
 void Members::restore(const SavedMember& saved) {
-    if (table_.size() >= max_members_ || locate(saved.name) != table_.end()) {
+    if (table_.size() >= max_members_ || locate(saved.name) != table_.end())
         return;
-    }
     Events none;
     const auto position = insert(saved.name, none);
     Member& member = position->second;
@@ -235,28 +221,24 @@ void Members::restore(const SavedMember& saved) {
 // ---- time ----
 
 void Members::prune(TimePoint now, Events& events) {
-    while (next_prune() <= now) {
+    while (next_prune() <= now)
         erase(locate(prunes_.begin()->second), events);
-    }
 }
 
 void Members::reap(TimePoint now, Duration failed_for, Duration left_for, Events& events) {
     std::vector<BytesView> expired;
     for (const auto& [departed, name] : departures_) {
         const Status status = locate(name)->second.status;
-        if (now - departed > (status == Status::Failed ? failed_for : left_for)) {
+        if (now - departed > (status == Status::Failed ? failed_for : left_for))
             expired.push_back(name);
-        }
     }
-    for (BytesView name : expired) {
+    for (BytesView name : expired)
         erase(locate(name), events);
-    }
 }
 
 void Members::expire_leaving(TimePoint now, Duration timeout) {
-    if (count(Status::Leaving) == 0) {
+    if (count(Status::Leaving) == 0)
         return;
-    }
     for (Entry& entry : table_) {
         if (entry.second.status == Status::Leaving && now - entry.second.since > timeout) {
             set_status(now, entry, Status::Alive);
@@ -267,15 +249,12 @@ void Members::expire_leaving(TimePoint now, Duration timeout) {
 }
 
 std::size_t Members::count_reported(Status status) const {
-    if (held_ == 0 || status == Status::Left) {
+    if (held_ == 0 || status == Status::Left)
         return count(status);
-    }
-    if (status == Status::Failed) {
+    if (status == Status::Failed)
         return count(status) + held_;
-    }
-    if (count(Status::Leaving) == 0) {  // every held member is Alive
+    if (count(Status::Leaving) == 0)  // every held member is Alive
         return status == Status::Alive ? count(status) - held_ : 0;
-    }
     return static_cast<std::size_t>(std::count_if(
         table_.begin(), table_.end(),
         [status](const Entry& entry) { return reported_status(entry.second) == status; }));
@@ -294,9 +273,8 @@ Members::Table::iterator Members::locate(BytesView name) {
 }
 
 Members::Table::iterator Members::insert(BytesView name, Events& events) {
-    if (table_.size() >= max_members_ && !departures_.empty()) {
+    if (table_.size() >= max_members_ && !departures_.empty())
         erase(locate(departures_.begin()->second), events);
-    }
     ++counts_[static_cast<std::size_t>(Status::None)];
     const auto position = table_.emplace(Bytes(name), Member{}).first;
     by_name_.insert(position);
@@ -306,12 +284,10 @@ Members::Table::iterator Members::insert(BytesView name, Events& events) {
 // A status other than Failed or Left clears the departure time. Alive also cancels a pending prune.
 void Members::set_status(TimePoint now, Entry& entry, Status status) {
     auto& [name, member] = entry;
-    if (!has_departed(status)) {
+    if (!has_departed(status))
         reschedule(departures_, name, member.departed, never);
-    }
-    if (status == Status::Alive) {
+    if (status == Status::Alive)
         reschedule(prunes_, name, member.prune_at, never);
-    }
     if (status != member.status) {
         --counts_[static_cast<std::size_t>(member.status)];
         ++counts_[static_cast<std::size_t>(status)];
@@ -323,9 +299,8 @@ void Members::set_status(TimePoint now, Entry& entry, Status status) {
 // A member that goes from Failed to Left keeps its departure time (section 10.7).
 void Members::depart(TimePoint now, Entry& entry, Status status) {
     auto& [name, member] = entry;
-    if (member.departed == never) {
+    if (member.departed == never)
         reschedule(departures_, name, member.departed, now);
-    }
     set_status(now, entry, status);
 }
 
@@ -336,9 +311,8 @@ void Members::erase(Table::iterator position, Events& events) {
     reschedule(prunes_, name, member.prune_at, never);
     --counts_[static_cast<std::size_t>(member.status)];
     member.status = Status::None;
-    if (member.held) {
+    if (member.held)
         unhold(member);
-    }
     report(MemberEvent::Kind::Reap, *position, from, {swim::CauseKind::Reaped, {}, {}}, events);
     by_name_.erase(name);
     table_.erase(position);

@@ -15,15 +15,13 @@ Duration Beacon::takeover_timeout(Duration interval) const {
 }
 
 void Beacon::start(TimePoint now) {
-    if (interval_ > Duration::zero()) {
+    if (interval_ > Duration::zero())
         next_send_ = now + takeover_timeout(interval_);
-    }
 }
 
 void Beacon::receive(TimePoint now, LamportTime ltime, BytesView source, Duration interval) {
-    if (ltime <= newest_) {
+    if (ltime <= newest_)
         return;
-    }
     newest_ = ltime;
     interval = std::clamp(interval, min_beacon_interval, max_beacon_interval);
     due_ = now + interval;
@@ -36,9 +34,8 @@ void Beacon::receive(TimePoint now, LamportTime ltime, BytesView source, Duratio
 }
 
 bool Beacon::tick(TimePoint now) {
-    if (now < next_send_) {
+    if (now < next_send_)
         return false;
-    }
     is_sender_ = true;
     next_send_ = now + interval_;
     return true;

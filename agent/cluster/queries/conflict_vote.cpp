@@ -6,22 +6,19 @@ namespace muster::cluster {
 
 void ConflictVote::add_response(BytesView payload) {
     const auto record = decode_conflict_response(payload);
-    if (!record) {
+    if (!record)
         return;
-    }
     if (!*record) {
         ++responses;
         return;
     }
     const MemberRecord& held = **record;
-    if (held.status == Status::Failed || held.status == Status::Left) {
+    if (held.status == Status::Failed || held.status == Status::Left)
         return;
-    }
     ++responses;
     const auto endpoint = Endpoint::from_bytes(held.ip, held.port);
-    if (endpoint && endpoint->plain() == ours.plain()) {
+    if (endpoint && endpoint->plain() == ours.plain())
         ++matching;
-    }
 }
 
 bool ConflictVote::lost() const {

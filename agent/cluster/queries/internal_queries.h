@@ -34,9 +34,8 @@ inline std::pair<Bytes, Bytes> known_query_filter() {
 
 // Returns the tags against which a musterd with tags `own` evaluates the filters of `query`.
 inline Tags tags_for_filtering(BytesView query, Tags own) {
-    if (query == trace_query || query == beacon_query) {
+    if (query == trace_query || query == beacon_query)
         own[Bytes(muster_tag_name)] = "-";
-    }
     return own;
 }
 

@@ -4,18 +4,15 @@ namespace muster::cluster {
 
 KeyResult change_keys(swim::Keyring& ring, const KeyRequest& request) {
     if (request.action == KeyAction::List) {
-        if (ring.empty()) {
+        if (ring.empty())
             return {false, "Keyring is empty (encryption not enabled)", {}};
-        }
         return {true, {}, ring.base64()};
     }
-    if (ring.empty()) {
+    if (ring.empty())
         return {false, "No keyring to modify (encryption not enabled)", {}};
-    }
     const Result<swim::Key> key = swim::Key::from_bytes(request.key);
-    if (!key) {
+    if (!key)
         return {false, key.error().text, {}};
-    }
     std::optional<Error> error;
     switch (request.action) {
         case KeyAction::Install:

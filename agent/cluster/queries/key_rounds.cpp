@@ -29,21 +29,16 @@ Bytes encoded(const KeyResult& result, bool list) {
 }
 
 void tally(const Bytes& from, const KeyResponse& response, KeyReport& report) {
-    if (!response.result) {
+    if (!response.result)
         ++report.errors;
-    }
-    if (!response.result || !response.message.empty()) {
+    if (!response.result || !response.message.empty())
         report.messages[from] = response.message;
-    }
-    for (const std::string& key : response.keys) {
+    for (const std::string& key : response.keys)
         ++report.keys[key];
-    }
-    if (!response.primary.empty()) {
+    if (!response.primary.empty())
         ++report.primary_keys[response.primary];
-    }
-    if (!response.keys.empty()) {
+    if (!response.keys.empty())
         report.key_lists[from] = response.keys;
-    }
 }
 
 }  // namespace
@@ -62,9 +57,8 @@ std::optional<Error> validate_key(KeyAction action, BytesView key) {
     const bool good = action == KeyAction::List
                           ? key.empty()
                           : key.size() == 16 || key.size() == 24 || key.size() == 32;
-    if (good) {
+    if (good)
         return std::nullopt;
-    }
     return Error{action == KeyAction::List ? "listing keys does not take a key"
                                            : "key size must be 16, 24 or 32 bytes"};
 }
@@ -79,9 +73,8 @@ void KeyRounds::add(LamportTime ltime, RequestId request, const std::vector<Byte
 
 bool KeyRounds::add_response(LamportTime ltime, BytesView from, BytesView payload) {
     const auto found = rounds_.find(ltime);
-    if (found == rounds_.end()) {
+    if (found == rounds_.end())
         return false;
-    }
     auto& [report, silent] = found->second;
     const Bytes name(from);
     ++report.responses;
@@ -104,20 +97,18 @@ KeyReport KeyRounds::finish(LamportTime ltime) {
     const auto of_all = [&](std::size_t count) {
         return std::to_string(count) + "/" + std::to_string(report.members) + " nodes reported ";
     };
-    if (report.errors > 0) {
+    if (report.errors > 0)
         report.error = of_all(report.errors) + "failure";
-    } else if (!report.silent.empty()) {
+    else if (!report.silent.empty())
         report.error = of_all(report.members - report.silent.size()) + "success";
-    }
     return report;
 }
 
 Bytes fit_key_response(KeyResult result, bool list, std::size_t limit,
                        const std::function<bool(BytesView)>& fits) {
     Bytes payload = encoded(result, list);
-    if (fits(payload)) {
+    if (fits(payload))
         return payload;
-    }
     const std::size_t all = result.keys.size();
     result.keys.resize(std::min(limit / bytes_per_key, all));
     while (list && !result.keys.empty()) {
@@ -125,9 +116,8 @@ Bytes fit_key_response(KeyResult result, bool list, std::size_t limit,
                          std::to_string(result.keys.size()) + " of " + std::to_string(all) +
                          " keys";
         payload = encoded(result, list);
-        if (fits(payload)) {
+        if (fits(payload))
             return payload;
-        }
         result.keys.pop_back();
     }
     while (!fits(payload) && !result.message.empty()) {

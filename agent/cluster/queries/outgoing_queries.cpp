@@ -31,24 +31,19 @@ void OutgoingQueries::close(LamportTime ltime) {
 
 OutgoingQueries::Match OutgoingQueries::match(TimePoint now, const QueryResponse& response) {
     const auto found = queries_.find(response.ltime);
-    if (found == queries_.end() || now >= found->second.query.deadline) {
+    if (found == queries_.end() || now >= found->second.query.deadline)
         return {Verdict::Unknown, nullptr};
-    }
     Open& open = found->second;
-    if (open.query.id != response.id) {
+    if (open.query.id != response.id)
         return {Verdict::Mismatch, nullptr};
-    }
     const bool ack = (response.flags & response_is_ack) != 0;
-    if (ack && !open.query.wants_acks) {
+    if (ack && !open.query.wants_acks)
         return {Verdict::UnrequestedAck, nullptr};
-    }
     Names& names = ack ? open.acked : open.responded;
-    if (names.find(response.from) != names.end()) {
+    if (names.find(response.from) != names.end())
         return {Verdict::Duplicate, nullptr};
-    }
-    if (names.size() >= max_responses(open.query)) {
+    if (names.size() >= max_responses(open.query))
         return {Verdict::TooMany, nullptr};
-    }
     names.emplace(response.from);
     return {Verdict::Accepted, &open.query};
 }

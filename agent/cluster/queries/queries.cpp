@@ -21,11 +21,9 @@ Payload none_if_empty(BytesView bytes) {
 
 std::vector<Bytes> names_alive(const Members& members) {
     std::vector<Bytes> names;
-    for (const auto& [name, member] : members.table()) {
-        if (member.status == Status::Alive) {
+    for (const auto& [name, member] : members.table())
+        if (member.status == Status::Alive)
             names.push_back(name);
-        }
-    }
     return names;
 }
 
@@ -46,9 +44,8 @@ std::optional<Error> Queries::start(TimePoint now, RequestId request, const Quer
 std::optional<Error> Queries::change_keys(TimePoint now, RequestId request, KeyAction action,
                                           BytesView key, const Members& members,
                                           EventBuffers& buffers, Output& out) {
-    if (auto error = validate_key(action, key)) {
+    if (auto error = validate_key(action, key))
         return error;
-    }
     QueryRequest spec;
     spec.name = query_name(action);
     encode_key_request(key, spec.payload);
@@ -58,9 +55,8 @@ std::optional<Error> Queries::change_keys(TimePoint now, RequestId request, KeyA
 void Queries::start_conflict_vote(TimePoint now, const Endpoint& other, const Members& members,
                                   EventBuffers& buffers, Output& out) {
     const Member* self = members.find(name_);
-    if (vote_ || self == nullptr) {
+    if (vote_ || self == nullptr)
         return;
-    }
     vote_.emplace();
     vote_->ours = self->endpoint;
     vote_->other = other;
@@ -77,9 +73,8 @@ void Queries::start_conflict_vote(TimePoint now, const Endpoint& other, const Me
 }
 
 void Queries::conflict_ping_acked() {
-    if (vote_) {
+    if (vote_)
         vote_->other_acked = true;
-    }
 }
 
 // A beacon that cannot be sent is skipped, because another follows after the interval.
@@ -107,21 +102,18 @@ std::optional<Error> Queries::validate(const QueryRequest& spec,
         return Error{"cannot send the query: this agent has reached its limit of " +
                      std::to_string(config_.max_queries) + " open queries (see max_queries)"};
     }
-    if (buffers.query_time() == max_lamport_time) {
+    if (buffers.query_time() == max_lamport_time)
         return Error{"cannot send the query: the cluster's query clock has reached its maximum"};
-    }
-    if (spec.timeout < Duration::zero() || spec.timeout > max_query_timeout) {
+    if (spec.timeout < Duration::zero() || spec.timeout > max_query_timeout)
         return Error{"query timeout must be between 0 and 24 hours"};
-    }
     return std::nullopt;
 }
 
 std::optional<Error> Queries::publish(TimePoint now, Purpose purpose, RequestId request,
                                       const QueryRequest& spec, const Members& members,
                                       EventBuffers& buffers, Output& out) {
-    if (auto error = validate(spec, buffers)) {
+    if (auto error = validate(spec, buffers))
         return error;
-    }
     const Member* self = members.find(name_);
     const Result<std::vector<Bytes>> filters = encode_filters(spec);
     if (self == nullptr || !filters) {
@@ -152,9 +144,8 @@ std::optional<Error> Queries::publish(TimePoint now, Purpose purpose, RequestId 
     }
     outgoing_.add({query.ltime, query.id, purpose, request, spec.wants_acks, now + query.timeout,
                    members.table().size()});
-    if (purpose == Purpose::Keys) {
+    if (purpose == Purpose::Keys)
         rounds_.add(query.ltime, request, names_alive(members));
-    }
     if (purpose == Purpose::Client) {
         RequestDone done;
         done.request = request;
@@ -172,9 +163,8 @@ std::optional<Error> Queries::publish(TimePoint now, Purpose purpose, RequestId 
 void Queries::receive_response(TimePoint now, const QueryResponse& response, Output& out) {
     using Why = OutgoingQueries::Verdict;
     const auto [verdict, query] = outgoing_.match(now, response);
-    if (verdict == Why::Duplicate || verdict == Why::UnrequestedAck) {
+    if (verdict == Why::Duplicate || verdict == Why::UnrequestedAck)
         return;
-    }
     if (verdict != Why::Accepted) {
         const char* why = verdict == Why::Unknown    ? "the query is unknown or closed"
                           : verdict == Why::Mismatch ? "the query id does not match"
@@ -208,9 +198,8 @@ void Queries::receive_response(TimePoint now, const QueryResponse& response, Out
 
 void Queries::tick(TimePoint now, Output& out) {
     incoming_.expire(now);
-    for (const OutgoingQuery& query : outgoing_.expire(now)) {
+    for (const OutgoingQuery& query : outgoing_.expire(now))
         finish_query(query, out);
-    }
 }
 
 TimePoint Queries::next_deadline() const {
@@ -296,12 +285,10 @@ void Queries::receive(TimePoint now, const Endpoint& from, const Query& query,
     const bool is_local = query.source == name_ && outgoing_.contains(query.ltime, query.id);
     const Querier querier{is_local,    *endpoint, Bytes(query.source),
                           query.ltime, query.id,  std::min(query.relay_factor, max_relays)};
-    if ((query.flags & query_wants_ack) != 0) {
+    if ((query.flags & query_wants_ack) != 0)
         send(now, querier, response_to(querier, response_is_ack, std::nullopt), members, out);
-    }
-    if (query.name.substr(0, internal_prefix.size()) == internal_prefix) {
+    if (query.name.substr(0, internal_prefix.size()) == internal_prefix)
         return receive_internal(now, query, querier, members, out);
-    }
     const TimePoint deadline = deadline_of(now, query);
     const QueryHandle handle =
         incoming_.add({querier, deadline, std::nullopt, /*responded=*/false});
@@ -311,9 +298,8 @@ void Queries::receive(TimePoint now, const Endpoint& from, const Query& query,
 }
 
 bool Queries::matches_filters(TimePoint now, const Query& query, BytesView meta, Output& out) {
-    if (query.filters.empty()) {
+    if (query.filters.empty())
         return true;
-    }
     Result<bool> match = Error{"too many recent queries had long tag filters"};
     if (filter_budget_.has_remaining(now)) {
         std::uint64_t cost = 0;
@@ -321,9 +307,8 @@ bool Queries::matches_filters(TimePoint now, const Query& query, BytesView meta,
                               tags_for_filtering(query.name, decode_tags(meta)), cost);
         filter_budget_.spend(now, cost);
     }
-    if (match) {
+    if (match)
         return *match;
-    }
     out.rejected.push_back({swim::RejectReason::Filter, match.error().text});
     out.notices.push_back({Notice::Level::Warning, "query " + Bytes(query.name) + " from " +
                                                        Bytes(query.source) +
@@ -333,15 +318,12 @@ bool Queries::matches_filters(TimePoint now, const Query& query, BytesView meta,
 
 void Queries::receive_internal(TimePoint now, const Query& query, const Querier& querier,
                                const Members& members, Output& out) {
-    if (query.name == ping_query) {
+    if (query.name == ping_query)
         return;
-    }
-    if (query.name == conflict_query) {
+    if (query.name == conflict_query)
         return respond_to_conflict_query(now, query, querier, members, out);
-    }
-    if (const auto action = key_action(query.name)) {
+    if (const auto action = key_action(query.name))
         return receive_key_query(now, query, querier, *action, members, out);
-    }
     out.notices.push_back({Notice::Level::Debug, "query " + Bytes(query.name) + " from " +
                                                      querier.name +
                                                      " was ignored: unknown internal query"});
@@ -351,9 +333,8 @@ void Queries::receive_internal(TimePoint now, const Query& query, const Querier&
 void Queries::respond_to_conflict_query(TimePoint now, const Query& query, const Querier& querier,
                                         const Members& members, Output& out) {
     const BytesView name = query.payload.value_or(BytesView());
-    if (name == name_) {
+    if (name == name_)
         return;
-    }
     std::optional<MemberRecord> record;
     if (const Member* member = members.find(name)) {
         record = MemberRecord{member->endpoint.ip(), member->endpoint.port(),   name,
@@ -386,9 +367,8 @@ void Queries::receive_key_query(TimePoint now, const Query& query, const Querier
 void Queries::respond_to_key_query(TimePoint now, QueryHandle handle, const KeyResult& result,
                                    const Members& members, Output& out) {
     IncomingQueryState* query = incoming_.find(handle);
-    if (query == nullptr || !query->key_action || query->responded || now >= query->deadline) {
+    if (query == nullptr || !query->key_action || query->responded || now >= query->deadline)
         return;
-    }
     query->responded = true;
     send_key_response(now, query->querier, *query->key_action, result, members, out);
 }
@@ -411,12 +391,10 @@ void Queries::send_key_response(TimePoint now, const Querier& querier, KeyAction
 std::optional<Error> Queries::respond(TimePoint now, QueryHandle handle, BytesView payload,
                                       const Members& members, Output& out) {
     IncomingQueryState* query = incoming_.find(handle);
-    if (query == nullptr || query->key_action || now >= query->deadline) {
+    if (query == nullptr || query->key_action || now >= query->deadline)
         return Error{"response is past the deadline", ErrorCode::PastDeadline};
-    }
-    if (query->responded) {
+    if (query->responded)
         return Error{"response already sent"};
-    }
     const auto error =
         send(now, query->querier, response_to(query->querier, 0, payload), members, out);
     query->responded = !error;
@@ -436,9 +414,8 @@ std::optional<std::string> Queries::send(TimePoint now, const Querier& querier,
     const std::size_t limit = config_.query_response_size_limit;
     Bytes message;
     encode(response, message);
-    if (message.size() > limit) {
+    if (message.size() > limit)
         return limit_text("response", limit);
-    }
     if (querier.is_local) {
         receive_response(now, response, out);
         return std::nullopt;
@@ -456,9 +433,8 @@ std::optional<std::string> Queries::send(TimePoint now, const Querier& querier,
                                                            limit_text("relayed response", limit)});
         return std::nullopt;
     }
-    for (const Endpoint& relay : relays) {
+    for (const Endpoint& relay : relays)
         out.directs.push_back({relay, relayed});
-    }
     return std::nullopt;
 }
 

@@ -14,9 +14,8 @@ constexpr std::size_t max_relayed_size = 65000;
 std::vector<Endpoint> choose_relays(const Members& members, BytesView self, std::size_t count,
                                     Random& random) {
     std::vector<Endpoint> chosen;
-    if (count == 0 || members.table().size() < count + 1) {
+    if (count == 0 || members.table().size() < count + 1)
         return chosen;
-    }
     std::size_t eligible = 0;
     for (const auto& [name, member] : members.table()) {
         if (member.status != Status::Alive || name == self ||
@@ -24,12 +23,10 @@ std::vector<Endpoint> choose_relays(const Members& members, BytesView self, std:
             continue;
         }
         ++eligible;
-        if (chosen.size() < count) {
+        if (chosen.size() < count)
             chosen.push_back(member.endpoint);
-        } else if (const auto slot = static_cast<std::size_t>(random.below(eligible));
-                   slot < count) {
+        else if (const auto slot = static_cast<std::size_t>(random.below(eligible)); slot < count)
             chosen[slot] = member.endpoint;
-        }
     }
     return chosen;
 }

@@ -47,9 +47,8 @@ Result<TraceResponse> decode_trace(BytesView payload) {
         }
         return reader.skip();
     });
-    if (!read) {
+    if (!read)
         return message_error("trace", error, reader);
-    }
     return response;
 }
 
@@ -65,12 +64,10 @@ void Trace::send(TimePoint now) {
 
 void Trace::add_response(TimePoint now, BytesView from, BytesView payload) {
     const Result<TraceResponse> response = decode_trace(payload);
-    if (!response || from == origin_ || hops_.find(from) != hops_.end()) {
+    if (!response || from == origin_ || hops_.find(from) != hops_.end())
         return;
-    }
-    if (const auto awaited = silent_.find(from); awaited != silent_.end()) {
+    if (const auto awaited = silent_.find(from); awaited != silent_.end())
         silent_.erase(awaited);
-    }
     hops_[Bytes(from)] = {response->from, std::max(now - sent_ - response->held, Duration::zero()),
                           attempts_};
 }
@@ -79,9 +76,8 @@ void Trace::add_response(TimePoint now, BytesView from, BytesView payload) {
 // processed in order of time, so each walk towards the root stops where an earlier walk passed.
 void Trace::tighten(Hops& hops) {
     std::vector<Hop*> all;
-    for (auto& [name, hop] : hops) {
+    for (auto& [name, hop] : hops)
         all.push_back(&hop);
-    }
     std::sort(all.begin(), all.end(),
               [](const Hop* a, const Hop* b) { return a->after < b->after; });
     for (const Hop* hop : all) {
@@ -114,44 +110,37 @@ std::vector<TraceNode> Trace::tree() const {
     tighten(hops);
     Names unplaced = silent_;  // agents not yet in the tree
     unplaced.insert(origin_);
-    for (const auto& [name, hop] : hops) {
+    for (const auto& [name, hop] : hops)
         unplaced.insert(name);
-    }
     // Group agents by their source. The empty name collects those whose source is not in the tree.
     std::map<Bytes, std::vector<Bytes>> children;
-    for (const auto& [name, hop] : hops) {
+    for (const auto& [name, hop] : hops)
         children[unplaced.contains(hop.from) ? hop.from : Bytes()].push_back(name);
-    }
     std::vector<TraceNode> tree;
     const auto add = [&](const Bytes& first, std::size_t at) {
         std::vector<std::pair<Bytes, std::size_t>> next{{first, at}};
         while (!next.empty()) {
             const auto [name, depth] = std::move(next.back());
             next.pop_back();
-            if (unplaced.erase(name) == 0) {
+            if (unplaced.erase(name) == 0)
                 continue;
-            }
             tree.push_back(describe(hops, name, depth));
             std::vector<Bytes>& below = children[name];
             std::stable_sort(below.begin(), below.end(), [&](const Bytes& a, const Bytes& b) {
                 return hops.at(a).after > hops.at(b).after;
             });
-            for (const Bytes& each : below) {
+            for (const Bytes& each : below)
                 next.emplace_back(each, depth + 1);
-            }
         }
     };
     add(origin_, 0);
-    for (const Bytes& each : std::vector<Bytes>(children[{}])) {
+    for (const Bytes& each : std::vector<Bytes>(children[{}]))
         add(each, 1);
-    }
-    for (const Bytes& each : silent_) {
+    for (const Bytes& each : silent_)
         add(each, 1);
-    }
     // The remaining agents name each other as their source, in a cycle.
-    while (!unplaced.empty()) {
+    while (!unplaced.empty())
         add(Bytes(*unplaced.begin()), 1);
-    }
     return tree;
 }
 

@@ -4,12 +4,10 @@ namespace muster::cluster {
 
 Duration retry_interval(RetryRange range, unsigned tries, std::size_t alive) {
     Duration interval = range.first;
-    for (unsigned i = 0; i < tries && interval < range.max; ++i) {
+    for (unsigned i = 0; i < tries && interval < range.max; ++i)
         interval *= 2;
-    }
-    if (interval >= range.max) {
+    if (interval >= range.max)
         return range.max;
-    }
     const auto agents = static_cast<Duration::rep>(alive > 0 ? alive : 1);
     return interval > range.max / agents ? range.max : interval * agents;
 }

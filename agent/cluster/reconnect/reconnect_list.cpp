@@ -42,9 +42,8 @@ void ReconnectList::expedite(TimePoint now) {
 }
 
 void ReconnectList::forget(BytesView name) {
-    if (const auto position = entries_.find(name); position != entries_.end()) {
+    if (const auto position = entries_.find(name); position != entries_.end())
         drop(position);
-    }
 }
 
 void ReconnectList::drop(Entries::iterator position) {
@@ -78,16 +77,13 @@ void ReconnectList::schedule(Entries::value_type& item) {
 void ReconnectList::set_alive_count(TimePoint now, std::size_t alive) {
     alive = std::max<std::size_t>(alive, 1);
     const std::size_t change = alive > alive_ ? alive - alive_ : alive_ - alive;
-    if (change * 4 <= alive_) {
+    if (change * 4 <= alive_)
         return;
-    }
     // When many members return at once, gossip may miss some of their alive messages.
-    if (std::exchange(alive_, alive) < alive) {
+    if (std::exchange(alive_, alive) < alive)
         return expedite(now);
-    }
-    for (auto& item : entries_) {
+    for (auto& item : entries_)
         schedule(item);
-    }
 }
 
 std::optional<ReconnectAttempt> ReconnectList::next(TimePoint now) {
@@ -117,16 +113,14 @@ std::size_t ReconnectList::max_failures_per_day() const {
     constexpr Duration day = std::chrono::hours(24);
     std::vector<TimePoint> failures;
     failures.reserve(entries_.size());
-    for (const auto& [name, entry] : entries_) {
+    for (const auto& [name, entry] : entries_)
         failures.push_back(entry.failed);
-    }
     std::sort(failures.begin(), failures.end());
     std::size_t peak = 0;
     auto first = failures.begin();
     for (auto last = first; last != failures.end(); ++last) {
-        while (*last - *first > day) {
+        while (*last - *first > day)
             ++first;
-        }
         peak = std::max(peak, static_cast<std::size_t>(last - first) + 1);
     }
     return peak;

@@ -75,9 +75,8 @@ public:
     // Calls visit(name, endpoint, failed) for each listed member.
     template <class Visit>
     void for_each(Visit visit) const {
-        for (const auto& [name, entry] : entries_) {
+        for (const auto& [name, entry] : entries_)
             visit(name, entry.endpoint, entry.failed);
-        }
     }
 
 private:

@@ -46,12 +46,10 @@ void SeedSchedule::set_counts(TimePoint now, std::size_t alive, std::size_t miss
 }
 
 TimePoint SeedSchedule::next_deadline() const {
-    if (!started_ || !needs_lookup()) {
+    if (!started_ || !needs_lookup())
         return never;
-    }
-    if (!joined_ && tries_ == 0) {
+    if (!joined_ && tries_ == 0)
         return last_;
-    }
     const Duration alone =
         retry_interval({.first = config_.retry_first, .max = config_.seed_retry_max}, tries_, 1);
     const Duration interval =
@@ -60,9 +58,8 @@ TimePoint SeedSchedule::next_deadline() const {
 }
 
 bool SeedSchedule::tick(TimePoint now) {
-    if (now < next_deadline()) {
+    if (now < next_deadline())
         return false;
-    }
     last_ = now;
     // An agent that is alone does not back off at first, unless its cluster is large. After a power
     // cut, the seeds may start later than it, and the members may have new addresses.

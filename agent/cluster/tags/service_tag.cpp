@@ -108,10 +108,9 @@ std::optional<ServiceTag> parse_service_tag(BytesView key, BytesView value) {
 
 std::vector<ServiceTag> service_tags(const Tags& tags) {
     std::vector<ServiceTag> found;
-    for (const auto& [key, value] : tags) {
+    for (const auto& [key, value] : tags)
         if (std::optional<ServiceTag> tag = parse_service_tag(key, value))
             found.push_back(*std::move(tag));
-    }
     std::sort(found.begin(), found.end(),
               [](const ServiceTag& a, const ServiceTag& b) { return a.name < b.name; });
     return found;

@@ -27,22 +27,19 @@ Result<Bytes> encode_tags(const Tags& tags) {
 }
 
 Tags decode_tags(BytesView meta) {
-    if (meta.empty() || meta.front() != map_follows) {
+    if (meta.empty() || meta.front() != map_follows)
         return {{"role", Bytes(meta)}};
-    }
     Tags tags;
     swim::Scratch scratch;
     swim::MsgpackReader reader(meta.substr(1), scratch);
     std::size_t entries = 0;
-    if (!reader.read_map(entries)) {
+    if (!reader.read_map(entries))
         return tags;
-    }
     for (std::size_t i = 0; i < entries; ++i) {
         BytesView key;
         BytesView value;
-        if (!reader.read_string(key) || !reader.read_string(value)) {
+        if (!reader.read_string(key) || !reader.read_string(value))
             break;
-        }
         tags.insert_or_assign(Bytes(key), Bytes(value));
     }
     return tags;

@@ -9,9 +9,8 @@
 namespace muster::cluster {
 
 void witness_unused(LamportClock& clock, LamportTime time, bool joining) {
-    if (time > 0 && time != max_lamport_time && (joining || is_credible(clock.time(), time))) {
+    if (time > 0 && time != max_lamport_time && (joining || is_credible(clock.time(), time)))
         clock.witness(time - 1);
-    }
 }
 
 // The weight limit allows one event of maximum size in every slot.
@@ -25,9 +24,8 @@ EventBuffers::EventBuffers(std::size_t event_buffer, std::size_t query_buffer)
 
 bool EventBuffers::record_event(LamportTime ltime, BytesView name, BytesView payload) {
     const bool fits = name.size() + payload.size() <= user_event_size_ceiling;
-    if (!fits || !is_credible(event_clock_.time(), ltime)) {
+    if (!fits || !is_credible(event_clock_.time(), ltime))
         return false;
-    }
     event_clock_.witness(ltime);
     seen_.advance(event_clock_.time());
     const EventDigest digest = digest_of(ltime, name, payload);
@@ -37,9 +35,8 @@ bool EventBuffers::record_event(LamportTime ltime, BytesView name, BytesView pay
         return false;
     }
     // An event of the previous run is buffered for push/pulls, but is not delivered again.
-    if (!seen_.add(digest)) {
+    if (!seen_.add(digest))
         return false;
-    }
     ++accepted_events_;
     return true;
 }
@@ -49,13 +46,11 @@ bool EventBuffers::receive(const UserEvent& event) {
 }
 
 bool EventBuffers::receive(const Query& query) {
-    if (!is_credible(query_clock_.time(), query.ltime)) {
+    if (!is_credible(query_clock_.time(), query.ltime))
         return false;
-    }
     query_clock_.witness(query.ltime);
-    if (query.name != beacon_query) {
+    if (query.name != beacon_query)
         persistent_query_time_ = std::max(persistent_query_time_, after(query.ltime));
-    }
     return queries_.insert(query_clock_.time(), query.ltime, query.id) == Queries::Verdict::New;
 }
 
@@ -65,9 +60,8 @@ void EventBuffers::witness(LamportTime events, LamportTime queries, bool joining
     seen_.advance(event_clock_.time());
     const LamportTime before = query_clock_.time();
     witness_unused(query_clock_, queries, joining);
-    if (query_clock_.time() != before) {
+    if (query_clock_.time() != before)
         persistent_query_time_ = query_clock_.time();
-    }
 }
 
 void EventBuffers::merge(const PushPull& state, std::vector<IncomingEvent>& new_events) {
@@ -97,12 +91,10 @@ void EventBuffers::restore(const Clocks& clocks, const std::optional<SavedEvents
         seen_.skip_to(after(clocks.event));
     }
     // Add all of these first, so that none counts as missed when a later one advances the clock.
-    for (const IncomingEvent& event : delivered) {
+    for (const IncomingEvent& event : delivered)
         seen_.add(digest_of(event.ltime, event.name, event.payload));
-    }
-    for (const IncomingEvent& event : delivered) {
+    for (const IncomingEvent& event : delivered)
         record_event(event.ltime, event.name, event.payload);
-    }
 }
 
 void EventBuffers::ignore_events_before(LamportTime ltime) {
@@ -118,15 +110,13 @@ void EventBuffers::fill(PushPull& state) const {
     const auto& slots = events_.slots();
     state.slots = slots.size();
     for (std::size_t i = 0; i < slots.size(); ++i) {
-        if (slots[i].items.empty()) {
+        if (slots[i].items.empty())
             continue;
-        }
         PushPull::Slot slot;
         slot.position = i;
         slot.ltime = slots[i].ltime;
-        for (const EventKey& event : slots[i].items) {
+        for (const EventKey& event : slots[i].items)
             slot.events.push_back({event.name, event.payload});
-        }
         state.events.push_back(std::move(slot));
     }
 }

@@ -20,29 +20,25 @@ void EventCoalescer::add(TimePoint now, IncomingEvent event, std::vector<Incomin
         ready.push_back(std::move(event));
         return;
     }
-    if (latest_.empty()) {
+    if (latest_.empty())
         full_at_ = now + period_;
-    }
     quiet_at_ = now + quiescent_;
     earliest_ = std::min(earliest_, event.ltime);
     std::vector<IncomingEvent>& latest = latest_[event.name];
-    if (!latest.empty() && event.ltime < latest.front().ltime) {
+    if (!latest.empty() && event.ltime < latest.front().ltime)
         return;
-    }
     if (!latest.empty() && event.ltime > latest.front().ltime) {
         pending_ -= latest.size();
         latest.clear();
     }
     latest.push_back(std::move(event));
-    if (++pending_ >= max_batch_size) {
+    if (++pending_ >= max_batch_size)
         flush(ready);
-    }
 }
 
 void EventCoalescer::tick(TimePoint now, std::vector<IncomingEvent>& ready) {
-    if (now >= next_deadline()) {
+    if (now >= next_deadline())
         flush(ready);
-    }
 }
 
 TimePoint EventCoalescer::next_deadline() const {
@@ -51,9 +47,8 @@ TimePoint EventCoalescer::next_deadline() const {
 
 void EventCoalescer::flush(std::vector<IncomingEvent>& ready) {
     const auto first = static_cast<std::ptrdiff_t>(ready.size());
-    for (auto& [name, events] : latest_) {
+    for (auto& [name, events] : latest_)
         std::move(events.begin(), events.end(), std::back_inserter(ready));
-    }
     std::stable_sort(
         ready.begin() + first, ready.end(),
         [](const IncomingEvent& a, const IncomingEvent& b) { return a.ltime < b.ltime; });

@@ -36,9 +36,8 @@ public:
     // `ltime`. An item that would exceed max_items_per_slot or `max_weight` is treated as a
     // duplicate. Only a flood reaches these limits.
     Verdict insert(LamportTime now, LamportTime ltime, Item item) {
-        if (ltime < minimum_ || (now > slots_.size() && ltime < now - slots_.size())) {
+        if (ltime < minimum_ || (now > slots_.size() && ltime < now - slots_.size()))
             return Verdict::TooOld;
-        }
         Slot& slot = slots_[static_cast<std::size_t>(ltime % slots_.size())];
         if (slot.items.empty() || slot.ltime != ltime) {
             slot.ltime = ltime;
@@ -48,9 +47,8 @@ public:
             return Verdict::Duplicate;
         }
         const std::size_t weight = Weight()(item);
-        if (weight > 0 && weight_ + weight > max_weight_) {
+        if (weight > 0 && weight_ + weight > max_weight_)
             return Verdict::Duplicate;
-        }
         weight_ += weight;
         slot.items.push_back(std::move(item));
         return Verdict::New;
@@ -67,9 +65,8 @@ private:
     static constexpr std::size_t max_items_per_slot = 1024;
 
     void clear_slot(Slot& slot) {
-        for (const Item& item : slot.items) {
+        for (const Item& item : slot.items)
             weight_ -= Weight()(item);
-        }
         slot.items.clear();
     }
 

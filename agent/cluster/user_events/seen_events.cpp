@@ -33,19 +33,16 @@ bool SeenEvents::add(const EventDigest& event) {
 }
 
 void SeenEvents::add_rejected(const EventDigest& event) {
-    if (event.ltime < floor_) {
+    if (event.ltime < floor_)
         return;
-    }
     const bool counted_as_unused = event.ltime < horizon_ && !has_event_at(event.ltime);
-    if (add(event) && !counted_as_unused && started_) {
+    if (add(event) && !counted_as_unused && started_)
         ++missed_;
-    }
 }
 
 void SeenEvents::advance(LamportTime clock) {
-    if (clock <= window_ || clock - window_ <= horizon_) {
+    if (clock <= window_ || clock - window_ <= horizon_)
         return;
-    }
     const LamportTime end = clock - window_;
     std::uint64_t unused = end - horizon_;
     for (auto event = events_.lower_bound({horizon_, 0});
@@ -54,9 +51,8 @@ void SeenEvents::advance(LamportTime clock) {
         --unused;
     }
     horizon_ = end;
-    if (started_) {
+    if (started_)
         missed_ += unused;
-    }
 }
 
 void SeenEvents::start(LamportTime ltime) {
@@ -92,11 +88,9 @@ void SeenEvents::restore(const SavedEvents& saved, LamportTime delivered) {
     started_ = saved.counted != 0;
     horizon_ = std::max(horizon_, saved.counted);
     missed_ = saved.missed;
-    for (const EventDigest& event : saved.digests) {
-        if (event.ltime <= delivered) {
+    for (const EventDigest& event : saved.digests)
+        if (event.ltime <= delivered)
             add(event);
-        }
-    }
 }
 
 bool SeenEvents::has_event_at(LamportTime ltime) const {

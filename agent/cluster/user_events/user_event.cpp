@@ -9,9 +9,8 @@ namespace muster::cluster {
 Result<Bytes> encode_user_event(const UserEvent& event, std::size_t limit) {
     const auto bytes = [](std::size_t size) { return std::to_string(size) + " bytes "; };
     const std::size_t size = event.name.size() + event.payload.value_or(BytesView()).size();
-    if (size > limit) {
+    if (size > limit)
         return Error{"user event exceeds configured limit of " + bytes(limit) + "before encoding"};
-    }
     if (size > user_event_size_ceiling) {
         return Error{"user event exceeds sane limit of " + bytes(user_event_size_ceiling) +
                      "before encoding"};

@@ -15,15 +15,13 @@ constexpr auto last_status = static_cast<std::uint64_t>(Status::Failed);
 
 bool read_keys(MsgpackReader& reader, RecordError& error, std::vector<std::string>& keys) {
     std::size_t count = 0;
-    if (!reader.read_array(count) || !within(error, "Keys", count, max_keys)) {
+    if (!reader.read_array(count) || !within(error, "Keys", count, max_keys))
         return false;
-    }
     keys.clear();
     for (std::size_t i = 0; i < count; ++i) {
         BytesView key;
-        if (!reader.read_string(key)) {
+        if (!reader.read_string(key))
             return false;
-        }
         keys.emplace_back(key);
     }
     return true;
@@ -31,9 +29,8 @@ bool read_keys(MsgpackReader& reader, RecordError& error, std::vector<std::strin
 
 bool read_text(MsgpackReader& reader, std::string& text) {
     BytesView bytes;
-    if (!reader.read_string(bytes)) {
+    if (!reader.read_string(bytes))
         return false;
-    }
     text = bytes;
     return true;
 }
@@ -60,9 +57,8 @@ void encode_conflict_response(const std::optional<MemberRecord>& record, Bytes& 
     write_field("Status", static_cast<std::uint64_t>(record->status), out);
     swim::write_string("Tags", out);
     swim::write_map(record->tags.size(), out);
-    for (const auto& [tag, value] : record->tags) {
+    for (const auto& [tag, value] : record->tags)
         write_text_field(tag, value, out);
-    }
 }
 
 void encode_key_request(BytesView key, Bytes& out) {
@@ -78,9 +74,8 @@ void encode_key_response(const KeyResult& result, bool list, Bytes& out) {
     swim::write_string("Keys", out);
     if (has_keys) {
         swim::write_array(result.keys.size(), out);
-        for (const std::string& key : result.keys) {
+        for (const std::string& key : result.keys)
             swim::write_string(key, out);
-        }
     } else {
         swim::write_nil(out);
     }
@@ -91,20 +86,17 @@ void encode_key_response(const KeyResult& result, bool list, Bytes& out) {
 }
 
 Result<std::optional<MemberRecord>> decode_conflict_response(BytesView payload) {
-    if (!has_type(payload, MessageType::ConflictResponse)) {
+    if (!has_type(payload, MessageType::ConflictResponse))
         return type_error("conflict response", payload);
-    }
     swim::Scratch unused;  // addresses are encoded as strings
     MsgpackReader reader(payload.substr(1), unused);
-    if (reader.next_is_nil()) {
+    if (reader.next_is_nil())
         return std::optional<MemberRecord>();
-    }
     MemberRecord record;
     RecordError error;
     const bool read = read_record(reader, [&](BytesView key) {
-        if (key == "Addr") {
+        if (key == "Addr")
             return in_field(error, "Addr", reader.read_string(record.ip));
-        }
         if (key == "Port") {
             std::uint64_t port = 0;
             const bool good = reader.read_uint(port, std::numeric_limits<std::uint16_t>::max());
@@ -119,16 +111,14 @@ Result<std::optional<MemberRecord>> decode_conflict_response(BytesView payload) 
         }
         return reader.skip();
     });
-    if (!read) {
+    if (!read)
         return message_error("conflict response", error, reader);
-    }
     return std::optional(record);
 }
 
 Result<BytesView> decode_key_request(BytesView payload) {
-    if (payload.empty()) {
+    if (payload.empty())
         return Error{"key request message: expected its type byte, found nothing"};
-    }
     swim::Scratch unused;  // a key encoded as an array of integers is rejected
     MsgpackReader reader(payload.substr(1), unused);
     BytesView key;
@@ -136,9 +126,8 @@ Result<BytesView> decode_key_request(BytesView payload) {
     const bool read = read_record(reader, [&](BytesView field) {
         return field == "Key" ? in_field(error, "Key", reader.read_string(key)) : reader.skip();
     });
-    if (!read) {
+    if (!read)
         return message_error("key request", error, reader);
-    }
     return key;
 }
 
@@ -152,18 +141,14 @@ Result<KeyResponse> decode_key_response(BytesView payload) {
     KeyResponse response;
     RecordError error;
     const bool read = read_record(reader, [&](BytesView key) {
-        if (key == "Keys") {
+        if (key == "Keys")
             return in_field(error, "Keys", read_keys(reader, error, response.keys));
-        }
-        if (key == "Message") {
+        if (key == "Message")
             return in_field(error, "Message", read_text(reader, response.message));
-        }
-        if (key == "PrimaryKey") {
+        if (key == "PrimaryKey")
             return in_field(error, "PrimaryKey", read_text(reader, response.primary));
-        }
-        if (key == "Result") {
+        if (key == "Result")
             return in_field(error, "Result", reader.read_bool(response.result));
-        }
         return reader.skip();
     });
     if (!read) {

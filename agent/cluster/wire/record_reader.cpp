@@ -3,16 +3,14 @@
 namespace muster::cluster {
 
 bool in_field(RecordError& error, const char* field, bool read) {
-    if (!read && error.field.empty()) {
+    if (!read && error.field.empty())
         error.field = field;
-    }
     return read;
 }
 
 bool within(RecordError& error, const char* field, std::size_t count, std::size_t limit) {
-    if (count <= limit) {
+    if (count <= limit)
         return true;
-    }
     error.field = field;
     error.reason =
         "expected at most " + std::to_string(limit) + " entries, found " + std::to_string(count);

@@ -40,14 +40,12 @@ struct RecordError {
 template <class ReadField>
 bool read_record(swim::MsgpackReader& reader, ReadField read_field) {
     std::size_t fields = 0;
-    if (!reader.read_map(fields)) {
+    if (!reader.read_map(fields))
         return false;
-    }
     for (std::size_t i = 0; i < fields; ++i) {
         BytesView key;
-        if (!reader.read_string(key) || !read_field(key)) {
+        if (!reader.read_string(key) || !read_field(key))
             return false;
-        }
     }
     return true;
 }

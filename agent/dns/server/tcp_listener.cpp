@@ -129,8 +129,9 @@ void TcpListener::serve_next(Connection& connection) {
         append_uint16(framed, response.size());
         framed += response;
         if (response.empty() ||
-            bufferevent_write(client->stream.get(), framed.data(), framed.size()) != 0)
+            bufferevent_write(client->stream.get(), framed.data(), framed.size()) != 0) {
             close(*client);
+        }
     });
 }
 

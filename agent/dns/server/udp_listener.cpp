@@ -38,8 +38,9 @@ bool UdpListener::start(event_base* base) {
         const int on = 1;
         const bool is_ipv4 = local.ip().size() == sizeof(in_addr);
         if (::setsockopt(socket_.get(), is_ipv4 ? IPPROTO_IP : IPPROTO_IPV6,
-                         is_ipv4 ? IP_PKTINFO : IPV6_RECVPKTINFO, &on, sizeof on) != 0)
+                         is_ipv4 ? IP_PKTINFO : IPV6_RECVPKTINFO, &on, sizeof on) != 0) {
             return false;
+        }
     }
     readable_.reset(event_new(
         base, socket_.get(), EV_READ | EV_PERSIST,

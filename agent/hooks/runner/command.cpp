@@ -28,8 +28,9 @@ std::map<std::string, std::string, std::less<>> inheritable_environment(const Sp
         const std::string_view name = text.substr(0, equals);
         if ((!is_reserved(name) || (spec.serf && name.starts_with("SERF_"))) &&
             std::find(std::begin(systemd_variables), std::end(systemd_variables), name) ==
-                std::end(systemd_variables))
+                std::end(systemd_variables)) {
             all.emplace(name, text.substr(equals + 1));
+        }
     }
     return all;
 }

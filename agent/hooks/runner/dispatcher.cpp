@@ -126,8 +126,9 @@ void Dispatcher::load() {
     written_while_loading_.clear();
     journal_.overflows([this](const Result<std::vector<history::Overflow>>& overflows) {
         for (const history::Overflow& each :
-             overflows ? *overflows : std::vector<history::Overflow>())
+             overflows ? *overflows : std::vector<history::Overflow>()) {
             scheduler_.set_lost_count(each.hook, each.lost);
+        }
     });
     journal_.waiting([this](const Result<std::vector<history::Delivery>>& waiting) {
         if (!waiting) {
@@ -147,10 +148,9 @@ void Dispatcher::on_loaded(const std::vector<history::Delivery>& waiting) {
         scheduler_.add(timestamp(), delivery, out);
     }
     // Deliveries written during the load may be in both lists.
-    for (const history::Delivery& delivery : std::exchange(written_while_loading_, {})) {
+    for (const history::Delivery& delivery : std::exchange(written_while_loading_, {}))
         if (known.emplace(delivery.hook, delivery.seq).second)
             scheduler_.add(timestamp(), delivery, out);
-    }
     apply(std::move(out));
     tick(clock_.now());
 }
@@ -186,10 +186,9 @@ void Dispatcher::tick(TimePoint now) {
         return;
     processes_.tick(now);
     // Return the queued runs to the scheduler, which checks `only` again once the journal works.
-    if (!journal_.last_error().empty()) {
+    if (!journal_.last_error().empty())
         for (const Scheduler::Start& start : std::exchange(starts_, {}))
             requeue(start);
-    }
     // Start nothing while the journal is failing, because the outcome could not be recorded.
     if (loading_ == Loading::Done && scheduler_.has_work() && journal_.last_error().empty())
         apply(scheduler_.tick(timestamp(), deps_.conditions()));
@@ -299,9 +298,10 @@ void Dispatcher::prepare_call(const Scheduler::Start& start, std::vector<history
     if (start.merge && !changes.empty()) {
         changes = net_changes(changes, hooks_.at(start.spec->name).filter);
         // A call has one kind. A member's differs only if the operator dropped its deciding event.
-        if (changes.size() > 1)
+        if (changes.size() > 1) {
             std::erase_if(changes,
                           [&](const history::Change& each) { return each.kind != start.kind; });
+        }
     }
     if (changes.empty())  // all were filtered out or dropped
         return on_run_finished(start.run, {.ok = true, .ran = false});
@@ -458,9 +458,10 @@ Invocation Dispatcher::make_test_invocation(const Spec& spec, const Caller& call
     call.journal_id = "test";
     const std::optional<history::Kind> kind = spec.on.sample_kind();
     if (!kind) {
-        if (const std::optional<Bytes> name = spec.on.sample_query(test_name))
+        if (const std::optional<Bytes> name = spec.on.sample_query(test_name)) {
             return make_invocation(QueryCall{*name, {}, caller.name, 0, max_test_timeout}, spec,
                                    caller);
+        }
         change.kind = history::Kind::UserEvent;
         change.subject = spec.on.sample_user_event(test_name).value_or(Bytes(test_name));
         return make_invocation(call, spec, caller);

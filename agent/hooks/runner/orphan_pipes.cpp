@@ -67,10 +67,9 @@ void OrphanPipes::tick(TimePoint now) {
     if (now < resume_at_)
         return;
     resume_at_ = never;
-    for (Output& output : outputs_) {
+    for (Output& output : outputs_)
         if (std::exchange(output.paused, false))
             watch(output, true);
-    }
 }
 
 }  // namespace muster::hooks

@@ -22,10 +22,9 @@ constexpr std::uint64_t orphan_pipes_id = 0;  // run ids start at 1
 
 ProcessPool::~ProcessPool() {
     // Child does not kill a group whose leader has already exited, so do it here.
-    for (const auto& [id, run] : running_) {
+    for (const auto& [id, run] : running_)
         if (run.end)
             run.child.signal(SIGKILL);
-    }
     running_.clear();
     if (epoll_ >= 0)
         close(epoll_);
@@ -110,10 +109,9 @@ void ProcessPool::finish(std::map<std::uint64_t, Run>::iterator run) {
 void ProcessPool::tick(TimePoint now) {
     orphan_pipes_.tick(now);
     std::vector<std::uint64_t> due;
-    for (const auto& [id, run] : running_) {
+    for (const auto& [id, run] : running_)
         if (now >= run.deadline)
             due.push_back(id);
-    }
     for (const std::uint64_t id : due) {
         // A `done` callback may call tick() again and finish other runs, so check each one afresh.
         const auto current = running_.find(id);

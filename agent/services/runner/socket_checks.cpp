@@ -93,8 +93,9 @@ std::optional<Error> SocketChecks::start(const Endpoint& target, std::string req
         ::socket(address.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     const int fd = socket.get();
     if (!socket || (::connect(fd, address.get(), address.size) != 0 && errno != EINPROGRESS) ||
-        !watch(EPOLL_CTL_ADD, fd, EPOLLOUT))
+        !watch(EPOLL_CTL_ADD, fd, EPOLLOUT)) {
         return Error{failure_text("connect to", target, errno)};
+    }
     runs_.emplace(fd,
                   Run{std::move(socket), target, std::move(request), deadline, std::move(done)});
     return std::nullopt;
@@ -121,9 +122,10 @@ bool SocketChecks::advance(Run& run) const {
     if (run.unsent.empty())
         return read_response(run);
     const ssize_t size = ::send(fd, run.unsent.data(), run.unsent.size(), MSG_NOSIGNAL);
-    if (size < 0)
+    if (size < 0) {
         return errno == EAGAIN ||
                conclude(run, {{false, failure_text("send to", run.target, errno)}});
+    }
     run.unsent.erase(0, static_cast<std::size_t>(size));
     if (run.unsent.empty())
         (void)watch(EPOLL_CTL_MOD, fd, EPOLLIN);
@@ -133,9 +135,10 @@ bool SocketChecks::advance(Run& run) const {
 bool SocketChecks::read_response(Run& run) {
     std::array<char, 4096> buffer{};
     const ssize_t size = ::recv(run.socket.get(), buffer.data(), buffer.size(), 0);
-    if (size < 0)
+    if (size < 0) {
         return errno == EAGAIN ||
                conclude(run, {{false, failure_text("read from", run.target, errno)}});
+    }
     run.total_received += static_cast<std::size_t>(size);
     if (run.done) {
         run.received.append(buffer.data(), static_cast<std::size_t>(size));

@@ -50,9 +50,9 @@ bool follows(BytesView next_base64, BytesView previous_base64) {
 std::string make_successor(BytesView previous_base64, const std::function<Bytes()>& random_key) {
     const Bytes previous = format::decode_base64(previous_base64).value_or(Bytes());
     Bytes next;
-    do
+    do {
         next = random_key();
-    while (!raw_follows(next, previous));
+    } while (!raw_follows(next, previous));
     std::string text;
     format::append_base64(next, text);
     return text;

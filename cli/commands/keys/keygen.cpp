@@ -59,10 +59,11 @@ std::optional<Error> write_new_keyring(const std::string& path, const std::strin
         return error;
     const int file =
         ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
-    if (file < 0)
+    if (file < 0) {
         return Error{"cannot create the keyring file " + path + ": " + errno_text(errno) +
                      (errno == EEXIST ? " (a keyring is never overwritten: move it away first)"
                                       : " (its directory must exist and be writable)")};
+    }
     std::string text = swim::write_keyring(ring);
     const bool written = os::write_all(file, text) && ::fsync(file) == 0;
     const int error = errno;

@@ -42,9 +42,10 @@ struct KeyOperation final : Command {
     std::string key;
 
     void declare(FlagSet& flags) override {
-        if (command != nullptr)
+        if (command != nullptr) {
             flags.argument("KEY", key, "the key in base64; - reads it from standard input")
                 .required();
+        }
     }
 
     ExitStatus run(const Context& context) override {

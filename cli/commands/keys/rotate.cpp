@@ -124,10 +124,9 @@ std::optional<Error> RotateKeys::perform(const Context& context, Client& client,
     const api::KeysReply& reply = outcome->reply;
     std::string text = describe(step) + ": " + std::to_string(success_count(reply)) + " of " +
                        std::to_string(reply.members) + "\n";
-    if (reply.errors > 0) {
+    if (reply.errors > 0)
         for (const auto& [name, message] : reply.messages)
             text += "  " + format::printable(name) + ": " + format::printable(message) + "\n";
-    }
     report(context, text, to_string(step), reply.silent.value_or(std::vector<Bytes>()));
     return std::nullopt;
 }
@@ -138,12 +137,14 @@ std::string RotateKeys::done_text(std::span<const Bytes> skipped,
                        fingerprint(rotation_.from) + " was removed\n";
     if (skipped.empty() && absent.empty())
         return text;
-    if (!skipped.empty())
+    if (!skipped.empty()) {
         text += name_list(skipped) +
                 " did not confirm the new key and cannot communicate without it.\n";
-    if (!absent.empty())
+    }
+    if (!absent.empty()) {
         text += name_list(absent) + (absent.size() == 1 ? " is" : " are") +
                 " not in the cluster and cannot rejoin without the new key.\n";
+    }
     // The key is printed only on request, to keep it out of terminal scrollback.
     return text + "On each such host, run this as root before the agent starts:\n    printf '[\"" +
            (show_ ? rotation_.to : "KEY") +
@@ -165,9 +166,11 @@ void RotateKeys::report(const Context& context, const std::string& text, std::st
                         std::span<const Bytes> waiting) const {
     const auto write_json = [&](format::JsonEncoder& json) {
         json.text_field("step", step);
-        for (const auto& [name, key] : {std::pair("from", &rotation_.from), {"to", &rotation_.to}})
+        for (const auto& [name, key] :
+             {std::pair("from", &rotation_.from), {"to", &rotation_.to}}) {
             api::json_field(json, name, key->empty() ? "" : fingerprint(*key),
                             api::Field::JsonNullIfEmpty);
+        }
         json.text_list_field("waiting", waiting);
         if (show_ && !rotation_.to.empty())
             json.text_field("key", rotation_.to);

@@ -11,28 +11,27 @@ namespace {
 // Returns every reported key with the number of members whose primary key it is.
 api::CountMap primary_counts(std::span<const MemberKeys> members) {
     api::CountMap counts;
-    for (const MemberKeys& member : members) {
+    for (const MemberKeys& member : members)
         for (const Bytes& key : member.keys.value_or(std::vector<Bytes>()))
             counts[key] += key == member.keys->front() ? 1U : 0U;
-    }
     return counts;
 }
 
 std::string primary_counts_text(const api::CountMap& counts) {
     std::string text;
-    for (const auto& [key, count] : counts)
+    for (const auto& [key, count] : counts) {
         text += (text.empty() ? "" : ", ") + fingerprint(key) + " (primary on " +
                 std::to_string(count) + ")";
+    }
     return text;
 }
 
 std::vector<Rotation> successor_pairs(const api::CountMap& keys) {
     std::vector<Rotation> pairs;
     for (const auto& from : keys) {
-        for (const auto& to : keys) {
+        for (const auto& to : keys)
             if (from.first != to.first && follows(to.first, from.first))
                 pairs.push_back({from.first, to.first});
-        }
     }
     return pairs;
 }
@@ -69,10 +68,9 @@ std::vector<MemberKeys> member_keys(const api::MembersReply& list, const api::Ke
     for (const api::MemberInfo& info : list.members) {
         MemberKeys& member = members.emplace_back(MemberKeys{info.name, info.status, std::nullopt});
         if (reply.key_lists) {
-            for (const api::KeysReply::MemberKeys& entry : *reply.key_lists) {
+            for (const api::KeysReply::MemberKeys& entry : *reply.key_lists)
                 if (entry.name == info.name)
                     member.keys = entry.keys;
-            }
         } else if (reply.keys && all_responded && info.status == "alive") {
             member.keys = keys_from_counts(reply, known_primary);
         }
@@ -86,10 +84,9 @@ std::vector<MemberKeys> member_keys(const api::MembersReply& list, const api::Ke
 
 std::vector<Bytes> absent_members(std::span<const MemberKeys> members) {
     std::vector<Bytes> names;
-    for (const MemberKeys& member : members) {
+    for (const MemberKeys& member : members)
         if (member.status == "left" || member.status == "gone")
             names.push_back(member.name);
-    }
     return names;
 }
 
@@ -109,18 +106,21 @@ Result<Bytes> begin_rotation(std::span<const MemberKeys> members) {
     const api::CountMap keys = primary_counts(members);
     if (keys.empty())
         return no_keys_error(members);
-    if (const auto pairs = successor_pairs(keys); !pairs.empty())
+    if (const auto pairs = successor_pairs(keys); !pairs.empty()) {
         return Error{"a rotation is in progress from " + fingerprint(pairs.front().from) + " to " +
                      fingerprint(pairs.front().to) + ": complete it with --resume"};
+    }
     api::CountMap primaries = keys;
     std::erase_if(primaries, [](const auto& entry) { return entry.second == 0; });
-    if (primaries.size() != 1)
+    if (primaries.size() != 1) {
         return Error{"the members have different primary keys: " + primary_counts_text(keys) +
                      "; see muster keys status, or complete the change with --resume"};
-    if (primaries.begin()->first.empty())
+    }
+    if (primaries.begin()->first.empty()) {
         return Error{"a Serf agent does not report which of its " +
                      std::to_string(keys.size() - 1) +
                      " keys is primary: remove the unused keys first (see muster keys list)"};
+    }
     return primaries.begin()->first;
 }
 
@@ -146,9 +146,10 @@ Result<std::optional<Rotation>> find_rotation(std::span<const MemberKeys> member
     const auto to = std::find_if(keys.begin(), keys.end(), [&](const auto& entry) {
         return fingerprint(entry.first) == to_fingerprint;
     });
-    if (to == keys.end())
+    if (to == keys.end()) {
         return Error{"no member has a key with the fingerprint '" + to_fingerprint +
                      "'; the keys are " + listing};
+    }
     if (keys.size() > 2)
         return too_many;
     return Found(Rotation{(to == keys.begin() ? std::next(to) : keys.begin())->first, to->first});

@@ -209,8 +209,9 @@ std::optional<RunExit> LockGuard::wait_for_grant() {
         if (std::optional<RunExit> failed = check_progress())
             return failed;
         if (const Phase phase = holder_.phase(clock_.now());
-            phase == Phase::Held || phase == Phase::Kept)
+            phase == Phase::Held || phase == Phase::Kept) {
             return std::nullopt;
+        }
         report_wait();
         if (const int number = pause_until_due(); number != 0)
             return RunExit{process::signalled_status + number};
@@ -221,10 +222,11 @@ std::optional<RunExit> LockGuard::acquire() {
     std::optional<RunExit> failed = wait_for_grant();
     if (!failed)
         return std::nullopt;
-    if (holder_.keep_in_doubt() || holder_.phase(clock_.now()) == Phase::Kept)
+    if (holder_.keep_in_doubt() || holder_.phase(clock_.now()) == Phase::Kept) {
         failed->message += (failed->message.empty() ? "not run" : "") +
                            ("; this member may keep a slot of " + label_) +
                            " (repeat the command, or use `muster unlock`)";
+    }
     release();
     return failed;
 }

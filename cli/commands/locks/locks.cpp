@@ -105,9 +105,10 @@ struct Unlock final : Command {
         if (!reply)
             return context.fail(reply.error());
         const bool released = reply->token != 0;
-        if (context.json())
+        if (context.json()) {
             return context.print(api::json_object(
                 [&](format::Encoder& json) { api::json_field(json, "released", released); }));
+        }
         const std::string member = request.member.empty() ? "this member" : request.member;
         const std::string text = member + (released ? " no longer keeps" : " does not keep") +
                                  " lock \"" + request.name + "\"";

@@ -24,8 +24,9 @@ ExitStatus run_once(const Context& context, const OnceOptions& options) {
                                      .every = options.every};
     // Leave the period to a member that has the program.
     if (const auto unusable =
-            check_program(options.command, "not run (the period was not claimed): "))
+            check_program(options.command, "not run (the period was not claimed): ")) {
         return report_exit(context, *unusable);
+    }
     const Result<api::LockReply> reply =
         request_until_handled(context, commands::job_claim, claim, options.wait);
     if (!reply) {
@@ -34,9 +35,10 @@ ExitStatus run_once(const Context& context, const OnceOptions& options) {
             (in_doubt ? "not run (the period may have been claimed): " : "not run: ") +
             reply.error().text);
     }
-    if (reply->state == api::lock_state::claimed)
+    if (reply->state == api::lock_state::claimed) {
         return context.fail(process::exec_unsupervised(
             {options.command, {{"MUSTER_PERIOD", std::to_string(claim.start)}}}));
+    }
     if (reply->state != api::lock_state::taken)
         return context.fail("not run: the agent replied with the state '" + reply->state + "'");
     // This is the normal case on all hosts but one, and cron would mail the output.

@@ -37,17 +37,19 @@ Result<api::LockReply> request_until_handled(const Context& context,
         // each retry, so that a retry cannot release a newer hold. Also keep it in the reply, so
         // that the command reports the release even if an earlier attempt performed it.
         if constexpr (std::is_same_v<Request, api::LockUnkeepRequest>) {
-            if (outcome)
+            if (outcome) {
                 outcome->reply.token = request.token =
                     std::max(request.token, outcome->reply.token);
+            }
         }
         if (outcome && outcome->reply.state != api::lock_state::unavailable)
             return outcome->reply;
         in_doubt = in_doubt || outcome || outcome.error().code != ErrorCode::NoAgent;
         const std::string& problem = outcome ? outcome->reply.reason : outcome.error().text;
-        if (Clock::now() - start >= wait)
+        if (Clock::now() - start >= wait) {
             return Error{"timed out after " + format::duration_to_string(wait) + ": " + problem,
                          in_doubt ? ErrorCode::NoLeader : ErrorCode::NoAgent};
+        }
         if (context.terminal().is_interactive())
             log.failed(problem + "; retrying");
         poll(nullptr, 0, static_cast<int>(locks::retry_interval / std::chrono::milliseconds(1)));

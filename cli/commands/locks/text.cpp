@@ -19,14 +19,16 @@ std::string locks_table(const api::LocksReply& reply) {
     for (const api::LockInfo& lock : reply.locks) {
         const std::string name = format::printable(lock.name);
         const std::string limit = std::to_string(lock.limit);
-        for (const api::LockHolder& holder : lock.holders)
+        for (const api::LockHolder& holder : lock.holders) {
             rows.push_back({name, limit, format::printable(holder.member),
                             holder.kept ? "kept" : "held", std::to_string(holder.slot),
                             holder.kept ? "-" : format::duration_to_string(holder.ttl),
                             std::to_string(holder.token)});
-        for (const api::LockWaiter& waiter : lock.waiters)
+        }
+        for (const api::LockWaiter& waiter : lock.waiters) {
             rows.push_back(
                 {name, limit, format::printable(waiter.member), "waiting", "-", "-", "-"});
+        }
     }
     return render_table(rows);
 }
@@ -44,9 +46,10 @@ std::string contention_text(const api::LockInfo& lock, locks::Place place) {
     const auto ahead = static_cast<std::uint64_t>(
         std::count_if(lock.waiters.begin(), lock.waiters.end(),
                       [place](const api::LockWaiter& waiter) { return waiter.place < place; }));
-    if (ahead != 0)
+    if (ahead != 0) {
         text +=
             (text.empty() ? "" : "; ") + format::pluralize(ahead, "waiter", "waiters") + " ahead";
+    }
     return text.empty() ? "no slot is free" : text;
 }
 

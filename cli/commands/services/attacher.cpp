@@ -31,10 +31,9 @@ Result<std::optional<api::InstanceInfo>> find_declared(Client& client,
     const auto local = client.call(commands::services, {.name = request.name, .local = true});
     if (!local)
         return local.error();
-    for (const api::InstanceInfo& instance : local->instances) {
+    for (const api::InstanceInfo& instance : local->instances)
         if (instance.id == request.id && instance.check && instance.check->declared)
             return std::optional(instance);
-    }
     return std::optional<api::InstanceInfo>();
 }
 
@@ -42,20 +41,24 @@ Result<std::optional<api::InstanceInfo>> find_declared(Client& client,
 std::optional<Error> declaration_conflict(const api::ServiceAttachRequest& request,
                                           const std::optional<api::InstanceInfo>& declared) {
     const std::string label = label_of(request);
-    if (!declared && request.port == 0)
+    if (!declared && request.port == 0) {
         return Error{label + " is not declared: pass --port, or add a [[provide]] table with " +
                      "check = \"attached\""};
+    }
     if (!declared)
         return std::nullopt;
-    if (declared->check->kind != "attached")
+    if (declared->check->kind != "attached") {
         return Error{label + " is declared with check = \"" + declared->check->kind +
                      R"(": change it to "attached", or use another ID)"};
-    if (request.port != 0 && request.port != declared->port)
+    }
+    if (request.port != 0 && request.port != declared->port) {
         return Error{label + " is declared with port " + std::to_string(declared->port) +
                      ": omit --port, or use another ID"};
-    if (request.weight && *request.weight != declared->weight)
+    }
+    if (request.weight && *request.weight != declared->weight) {
         return Error{label + " is declared with weight " + std::to_string(declared->weight) +
                      ": omit --weight, or use another ID"};
+    }
     return std::nullopt;
 }
 
@@ -92,15 +95,17 @@ void Attacher::run_until_cancelled() {
         const std::optional<Error> error = try_attach();
         if (error) {
             disconnect();
-            if (!is_cancelled())
+            if (!is_cancelled()) {
                 log_.failed("cannot attach " + label_of(request_) + ": " +
                             service_error_text(*error) + "; retrying");
+            }
         }
         // An agent that is exiting or starting causes a few errors of any kind.
         failures_ = error && error->code != ErrorCode::NoAgent ? failures_ + 1 : 0;
-        if (!attached_)
+        if (!attached_) {
             wait_for_input(-1,
                            failures_ > quick_retries ? refused_interval_ms : attach_interval_ms);
+        }
     }
 }
 
@@ -118,9 +123,10 @@ std::optional<Error> Attacher::try_attach() {
     }
     const std::string address = endpoint_.to_string();
     if (!api::Connection::open_tcp(address, Clock::now() + port_timeout, target_.cancel_fd)) {
-        if (Clock::now() - started_ >= slow_start && !is_cancelled())
+        if (Clock::now() - started_ >= slow_start && !is_cancelled()) {
             log_.failed("waiting for " + address + " to accept connections before attaching " +
                         label_of(request_));
+        }
         return std::nullopt;
     }
     if (const auto reply = client_->call(commands::service_attach, request_); !reply)
@@ -132,9 +138,10 @@ std::optional<Error> Attacher::try_attach() {
 
 void Attacher::announce_stop() {
     // An older agent rejects the request. Closing the connection then detaches.
-    if (attached_)
+    if (attached_) {
         (void)client_->call(commands::service_detach, {},
                             {.deadline = Clock::now() + detach_timeout});
+    }
     disconnect();
 }
 

@@ -55,16 +55,14 @@ IsolationGuard::Backends IsolationGuard::lost_backends(const Instances& listed,
                                                        const PeerContact& contact) const {
     Backends lost = backends_;
     std::set<BytesView> failed;
-    for (const api::InstanceInfo& instance : listed) {
+    for (const api::InstanceInfo& instance : listed)
         if (is_on_failed_member(instance))
             failed.insert(instance.member);
         else
             lost.erase(instance.member);
-    }
-    for (const api::MemberInfo& member : contact.members) {
+    for (const api::MemberInfo& member : contact.members)
         if (!failed.contains(member.name))
             lost.erase(member.name);
-    }
     return lost;
 }
 

@@ -19,14 +19,14 @@ bool file_has_content(const std::string& path, const std::string& content) {
 }
 
 std::optional<Error> check_output_file(const std::string& path) {
-    struct stat status {};
+    struct stat status{};
     if (::stat(path.c_str(), &status) == 0 && !S_ISREG(status.st_mode))
         return Error{"cannot replace " + path + ": it is not a regular file"};
     return os::can_replace(path);
 }
 
 Result<bool> update_output_file(const std::string& path, const std::string& content) {
-    struct stat status {};
+    struct stat status{};
     const bool exists = ::stat(path.c_str(), &status) == 0;
     if (exists && S_ISREG(status.st_mode) && file_has_content(path, content))
         return false;

@@ -11,10 +11,9 @@ inline Result<api::MemberInfo> fetch_own_member(Client& client) {
     Result<api::MembersReply> view = client.members();
     if (!view)
         return view.error();
-    for (api::MemberInfo& member : view->members) {
+    for (api::MemberInfo& member : view->members)
         if (member.self.value_or(false))
             return std::move(member);
-    }
     return Error{"the agent does not list itself as a member"};
 }
 

@@ -62,10 +62,9 @@ std::set<std::string> enabled_servers(std::istream& config) {
     constexpr int max_word_size = 256;
     std::set<std::string> servers;
     std::string previous;
-    for (std::string word; config >> std::setw(max_word_size) >> word; previous = word) {
+    for (std::string word; config >> std::setw(max_word_size) >> word; previous = word)
         if (word == "weight" || word.starts_with("weight="))
             servers.insert(previous);
-    }
     return servers;
 }
 

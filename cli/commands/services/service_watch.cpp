@@ -57,9 +57,10 @@ public:
             return api::stat_number(*stats, "probing", key).value_or(0);
         };
         PeerContact contact{.members = std::move(view->members)};
-        if (count("probes") > 0)
+        if (count("probes") > 0) {
             contact.acked_probes =
                 count("probes_direct") + count("probes_relayed") + count("probes_tcp");
+        }
         return contact;
     }
 
@@ -251,11 +252,12 @@ Result<api::ServicesReply> ServiceWatch::next_list(Clock::duration max_wait, boo
         guard_.apply(TimePoint(Clock::now().time_since_epoch()), std::move(instances), *contact);
     if (options_.request.healthy)
         std::erase_if(instances, [](const auto& each) { return !each.healthy; });
-    if (guard_.kept_members() > 0)
+    if (guard_.kept_members() > 0) {
         isolation_log_.failed(
             "the agent has lost contact with all other members; keeping their servers enabled");
-    else
+    } else {
         isolation_log_.succeeded("following the agent's list again");
+    }
     return reply;
 }
 
@@ -263,10 +265,9 @@ Result<api::ServicesReply> ServiceWatch::next_list(Clock::duration max_wait, boo
 void ServiceWatch::adopt_file(const api::ServicesReply& reply) {
     std::ifstream file(options_.file);
     const std::set<std::string> enabled = enabled_servers(file);
-    for (const api::InstanceInfo& instance : reply.instances) {
+    for (const api::InstanceInfo& instance : reply.instances)
         if (enabled.contains(instance.endpoint().plain().to_string()))
             guard_.assume_healthy(instance);
-    }
 }
 
 // Returns true if the output differs from that of the previous call in more than the view's index.
@@ -285,8 +286,9 @@ void ServiceWatch::write(const api::ServicesReply& reply) {
     if (has_changed(reply))
         content_ = options_.render(reply);
     if (!feed_.is_trusted() && ::access(file.c_str(), F_OK) == 0 &&
-        !file_has_content(file, content_))
+        !file_has_content(file, content_)) {
         return file_log_.failed("keeping " + file + " until the agent lists a healthy instance");
+    }
     const Result<bool> replaced = update_output_file(file, content_);
     // A file may have been replaced although syncing its directory failed.
     if (!replaced || *replaced)

@@ -43,10 +43,9 @@ ColumnWidths fit_columns(const ColumnWidths& needed, TableColumn sorted, std::si
     widen(NameColumn, short_name);
     widen(StatusColumn, available);
     widen(NameColumn, long_name);
-    for (const TableColumn column : {SinceColumn, RttColumn, TagsColumn, FailuresColumn}) {
+    for (const TableColumn column : {SinceColumn, RttColumn, TagsColumn, FailuresColumn})
         if (!show(column))
             break;
-    }
     widen(NameColumn, available);
     widen(TagsColumn, available);
     return widths;

@@ -77,9 +77,10 @@ std::optional<KeyPress> take_key_press(std::string& bytes) {
         return consume_key(bytes, length, Key::Text);
     // Either the start of a multi-byte character or invalid UTF-8.
     constexpr std::size_t max_utf8_length = 4;
-    const bool incomplete = octet(bytes.front()) >= 0xc2 && bytes.size() < max_utf8_length &&
-                            std::all_of(bytes.begin() + 1, bytes.end(),
-                                        [](char c) { return (octet(c) & 0xc0) == 0x80; });
+    const bool incomplete =
+        octet(bytes.front()) >= 0xc2 && bytes.size() < max_utf8_length &&
+        std::all_of(
+            bytes.begin() + 1, bytes.end(), [](char c) { return (octet(c) & 0xc0) == 0x80; });
     return incomplete ? std::nullopt : std::optional(consume_key(bytes, 1, Key::Unknown));
 }
 

@@ -24,10 +24,9 @@ constexpr std::size_t max_label_width = 16;
 Positions positions_of(const api::CoordinatesReply& coordinates) {
     const std::vector<std::optional<PlanePoint>> all = cluster::project_to_plane(coordinates.all);
     Positions positions;
-    for (std::size_t i = 0; i < all.size(); ++i) {
+    for (std::size_t i = 0; i < all.size(); ++i)
         if (all[i])
             positions.emplace(coordinates.all[i].name, *all[i]);
-    }
     return positions;
 }
 
@@ -167,9 +166,10 @@ Frame render_map(const Model& model, const std::vector<MemberRow>& rows, Size si
         else if (column >= length && occupancy.reserve(line, column - length, length))
             frame[line].push_back({column - length, text, Style::Plain});
     }
-    for (Line& line : frame)
+    for (Line& line : frame) {
         std::sort(line.begin(), line.end(),
                   [](const TextSpan& a, const TextSpan& b) { return a.column < b.column; });
+    }
     frame.push_back({{0, clip_to_width(legend(scale, unplaced), size.columns), Style::Muted}});
     return frame;
 }

@@ -13,10 +13,9 @@ void RecentChanges::append(history::ChangeRecord change) {
 
 std::map<Bytes, unsigned> RecentChanges::failures(std::int64_t since_ns) const {
     std::map<Bytes, unsigned> counts;
-    for (const history::ChangeRecord& change : changes_) {
+    for (const history::ChangeRecord& change : changes_)
         if (change.event == "member-failed" && change.wall_ns >= since_ns)
             ++counts[change.subject];
-    }
     return counts;
 }
 

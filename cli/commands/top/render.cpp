@@ -185,10 +185,11 @@ std::string space_separated(const std::vector<std::string>& texts) {
 
 std::string status_cell(const api::MemberInfo& member, std::int64_t now_ns) {
     std::string text = printable(member.shown_status());
-    if (member.held_until_ns)
+    if (member.held_until_ns) {
         text += *member.held_until_ns > now_ns
                     ? ", held out " + coarse_duration(*member.held_until_ns - now_ns)
                     : ", held out";
+    }
     if (cluster::is_drained(member.tags))
         text += ", drained";
     return text;
@@ -274,10 +275,9 @@ void update_selection(const std::vector<MemberRow>& rows, UiState& ui) {
     ui.first_row = std::min(ui.first_row, rows.size() - shown);
     if (rows.empty())
         return ui.selected.clear();
-    for (std::size_t i = ui.first_row; i < ui.first_row + shown; ++i) {
+    for (std::size_t i = ui.first_row; i < ui.first_row + shown; ++i)
         if (rows[i].member->name == ui.selected)
             ui.selected_row = i;
-    }
     ui.selected_row = std::min(ui.selected_row, rows.size() - 1);
     ui.selected = rows[ui.selected_row].member->name;
     ui.first_row = std::clamp(ui.first_row, ui.selected_row - std::min(ui.selected_row, shown - 1),
@@ -315,14 +315,13 @@ Frame explanation_lines(const Model& model, BytesView name, std::size_t columns)
             lines.push_back(LineBuilder(columns).add(part, style).take());
     };
     const MemberExplanation& explanation = model.explanation;
-    if (explanation.member != name) {
+    if (explanation.member != name)
         add("Waiting for the agent...", Style::Muted);
-    } else if (!explanation.error.empty()) {
+    else if (!explanation.error.empty())
         add("No explanation: " + printable(explanation.error), Style::Bad);
-    } else {
+    else
         for (const Bytes& sentence : explanation.sentences)
             add(printable(sentence), Style::Plain);
-    }
     for (const api::MemberInfo& member : model.members.members) {
         if (member.name != name)
             continue;
@@ -341,9 +340,10 @@ void add_explanation(const Model& model, UiState& ui, Size available, Frame& out
     const std::size_t shown = std::min(lines.size(), ui.page_size);
     ui.first_line = std::min(ui.first_line, lines.size() - shown);
     LineBuilder range(available.columns);
-    if (shown < lines.size())
+    if (shown < lines.size()) {
         range.add(range_text(ui.first_line, shown) + std::to_string(lines.size()) + " lines",
                   Style::Muted);
+    }
     out.push_back(range.take());
     out.push_back(bar({{0, "Explanation of " + printable(ui.selected)}}, available.columns));
     for (std::size_t i = ui.first_line; i < ui.first_line + shown; ++i)
@@ -367,12 +367,13 @@ void add_changes(const Model& model, Size available, Frame& out) {
 }
 
 Line key_bar(const UiState& ui, std::size_t columns) {
-    if (ui.editing_filter)
+    if (ui.editing_filter) {
         return LineBuilder(columns)
             .add("Filter: ", Style::Bold)
             .add(printable(ui.filter) + "_")
             .add("   Enter to apply, Escape to clear", Style::Muted)
             .take();
+    }
     std::string_view text = "q quit  / filter  m map  ? help  Escape member list";
     if (ui.page == UiState::Page::Members)
         text = "q quit  s sort  r reverse  / filter  m map  ? help  arrows select  Enter explain";

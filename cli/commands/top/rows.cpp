@@ -23,12 +23,11 @@ std::string lower(std::string text) {
 
 std::vector<std::string> split_filter(std::string_view text) {
     std::vector<std::string> words(1);
-    for (const char c : text) {
+    for (const char c : text)
         if (c != ' ')
             words.back() += c;
         else if (!words.back().empty())
             words.emplace_back();
-    }
     if (words.back().empty())
         words.pop_back();
     return words;

@@ -118,8 +118,9 @@ std::vector<std::string> wrap_to_width(std::string_view text, std::size_t column
     while (!text.empty()) {
         std::size_t length = std::max(fitting_length(text, columns), character_length(text, 0));
         if (const std::size_t space = text.rfind(' ', length);
-            length < text.size() && space != std::string_view::npos && space > 0)
+            length < text.size() && space != std::string_view::npos && space > 0) {
             length = space;
+        }
         lines.emplace_back(text.substr(0, length));
         text.remove_prefix(std::min(text.find_first_not_of(' ', length), text.size()));
     }

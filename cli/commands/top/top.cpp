@@ -108,7 +108,7 @@ void TopDisplay::draw() {
 }
 
 void TopDisplay::handle_signals() {
-    for (int signal = signals_.take(); signal != 0; signal = signals_.take()) {
+    for (int signal = signals_.take(); signal != 0; signal = signals_.take())
         if (signal == SIGTSTP)
             suspend();
         else if (signal == SIGCONT)
@@ -117,7 +117,6 @@ void TopDisplay::handle_signals() {
             shown_.clear();
         else
             quit_ = true;
-    }
 }
 
 void TopDisplay::read_keys() {

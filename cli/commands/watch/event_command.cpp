@@ -72,10 +72,9 @@ void EventCommand::wait(int descriptor, Deadline deadline) {
 
 std::vector<std::string> inherited_environment() {
     std::vector<std::string> all;
-    for (char** each = environ; *each != nullptr; ++each) {
+    for (char** each = environ; *each != nullptr; ++each)
         if (!hooks::is_reserved(*each))
             all.emplace_back(*each);
-    }
     return all;
 }
 

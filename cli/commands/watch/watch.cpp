@@ -62,9 +62,10 @@ struct WatchCommand final : Command {
     std::string validate(bool /*json*/) override {
         if (const auto events = api::watched_events(on); !events)
             return "--on: " + events.error().text;
-        if (timeout && (*timeout <= Duration::zero() || *timeout > hooks::max_timeout))
+        if (timeout && (*timeout <= Duration::zero() || *timeout > hooks::max_timeout)) {
             return "--timeout: must be greater than 0 and at most 24h, got " +
                    format::duration_to_string(*timeout);
+        }
         const bool is_default = name.empty();
         if (is_default)
             name = cursor.empty() ? "watch" : cursor.substr(cursor.rfind('/') + 1);
@@ -330,9 +331,10 @@ std::optional<Error> Watcher::handle_gap(Client& client, std::uint64_t from,
         print((context_.json() ? api::gap_json : gap_text)(from, to), last + 1);
         return std::nullopt;
     }
-    if (to)
+    if (to) {
         context_.warn("changes " + std::to_string(from) + " to " + std::to_string(*to) +
                       " are no longer in the journal");
+    }
     // Like a hook that has lost events, the command gets the member list to resynchronise from.
     history::Change gap;
     gap.kind = history::Kind::Gap;
@@ -360,10 +362,9 @@ std::optional<Error> Watcher::deliver(Client& client, history::Change change) {
     call.changes = {std::move(change)};
     call.journal_id = journal_;
     unsigned failures = 0;
-    while (!attempt(call, *caller, failures)) {
+    while (!attempt(call, *caller, failures))
         if (exit_ || command_->stop_requested())
             return std::nullopt;
-    }
     advance(seq + 1);
     save();
     return std::nullopt;
@@ -403,9 +404,10 @@ bool Watcher::attempt(hooks::Call& call, const hooks::Caller& caller, unsigned& 
     const Duration delay = hooks::retry_delay(std::max(failures, 1U), random_);
     text += "; retrying in " +
             format::duration_to_string(std::chrono::ceil<std::chrono::seconds>(delay));
-    if (outcome.started)
+    if (outcome.started) {
         text +=
             " (retry " + std::to_string(failures) + " of " + std::to_string(spec_.retries) + ")";
+    }
     context_.warn(text);
     pause(std::chrono::ceil<Clock::duration>(delay));
     return false;

@@ -11,21 +11,17 @@ using namespace std::chrono_literals;
 
 AvailabilityChecker::AvailabilityChecker(World& world) : world_(world) {
     world_.watch([this](HostId observer, const Effects& effects) {
-        for (const MemberEvent& event : effects.events) {
-            if (event.kind == MemberEvent::Kind::Failed) {
+        for (const MemberEvent& event : effects.events)
+            if (event.kind == MemberEvent::Kind::Failed)
                 check_failure(observer, event);
-            }
-        }
     });
     poll();
 }
 
 void AvailabilityChecker::poll() {
-    for (HostId observer = 0; observer < world_.size(); ++observer) {
-        for (HostId subject = 0; subject < world_.size(); ++subject) {
+    for (HostId observer = 0; observer < world_.size(); ++observer)
+        for (HostId subject = 0; subject < world_.size(); ++subject)
             check_path(observer, subject);
-        }
-    }
     world_.after(250ms, [this] { poll(); });
 }
 
@@ -42,9 +38,8 @@ void AvailabilityChecker::check_path(HostId observer, HostId subject) {
         return;
     }
     longest_exclusion_ = std::max(longest_exclusion_, now - path.last_included);
-    if (now - path.last_included >= max_exclusion) {
+    if (now - path.last_included >= max_exclusion)
         report(observer, subject, problem);
-    }
 }
 
 void AvailabilityChecker::check_failure(HostId observer, const MemberEvent& event) {
@@ -78,25 +73,19 @@ bool AvailabilityChecker::is_repeat_offender(HostId host) const {
 const char* AvailabilityChecker::exclusion(HostId observer, HostId subject) const {
     const Node& node = world_.node(observer);
     const std::optional<MemberView> view = node.member(world_.name(subject));
-    if (view && (view->held_until || (view->self && node.own_hold()))) {
+    if (view && (view->held_until || (view->self && node.own_hold())))
         return is_repeat_offender(subject) ? nullptr : "is held out";
-    }
     if (!view || view->status != cluster::Status::Alive ||
         view->endpoint != world_.endpoint(subject)) {
         return "is not listed as alive at its address";
     }
     const cluster::Tags tags = cluster::decode_tags(view->tags);
-    for (const cluster::ServiceTag& instance : world_.node(subject).announcer().wanted()) {
-        if (instance.up && !cluster::offers_service(tags, instance.name.service)) {
+    for (const cluster::ServiceTag& instance : world_.node(subject).announcer().wanted())
+        if (instance.up && !cluster::offers_service(tags, instance.name.service))
             return "has an instance that is not listed as up";
-        }
-    }
-    for (const ring::Tracker& tracker : node.rings().all()) {
-        if (tracker.in_use()->find(view->name) == ring::no_rank &&
-            tracker.next_deadline() == never) {
+    for (const ring::Tracker& tracker : node.rings().all())
+        if (tracker.in_use()->find(view->name) == ring::no_rank && tracker.next_deadline() == never)
             return "is missing from a settled ring";
-        }
-    }
     return nullptr;
 }
 

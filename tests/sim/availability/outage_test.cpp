@@ -45,11 +45,9 @@ TEST_CASE("outages: a host is back within 5 s of its cable, and no bystander fai
     sim.run_for(5s);
     CHECK(cluster.is_whole());
     sim.run_for(1min);
-    for (HostId observer = 1; observer < size; ++observer) {
-        for (HostId subject = 1; subject < size; ++subject) {
+    for (HostId observer = 1; observer < size; ++observer)
+        for (HostId subject = 1; subject < size; ++subject)
             CHECK(removals(sim, observer, subject) == 0);
-        }
-    }
 }
 
 TEST_CASE("outages: repeated failures of the network hold no member out") {
@@ -97,9 +95,8 @@ TEST_CASE("outages: an unexpected verdict removes only a member that does not re
     Sim sim{GENERATE(from_range(seeds(3))), SmallCluster::options()};
     const bool has_crashed = GENERATE(false, true);
     const SmallCluster cluster(sim, 5);
-    if (has_crashed) {
+    if (has_crashed)
         sim.kill(4);
-    }
     Bytes packet;
     swim::encode(swim::Dead{sim.sees(0, 4).incarnation, sim.name(4), sim.name(1)}, packet);
     sim.inject(0, sim.endpoint(1), packet);
@@ -131,9 +128,8 @@ TEST_CASE("outages: a member that missed a verdict has it within 5 s of its netw
     const Traffic lost = GENERATE(Traffic::Datagrams, Traffic::Both);
     CAPTURE(size, delay / 1s, lost == Traffic::Both);
     SmallCluster cluster(sim, size);
-    for (const HostId host : cluster.hosts()) {
+    for (const HostId host : cluster.hosts())
         sim.block(host, 1, lost);
-    }
     sim.kill(2);
     REQUIRE(sim.run_until([&] { return sim.sees(0, 2, Status::Failed); }, 1min));
     sim.run_for(delay);
@@ -189,9 +185,8 @@ TEST_CASE("outages: hosts that all return at new addresses form their cluster wi
     const bool seeds_last = GENERATE(false, true);
     CAPTURE(size, gap / 1ms, seeds_last);
     SmallCluster cluster(sim, size);
-    for (const HostId host : cluster.hosts()) {
+    for (const HostId host : cluster.hosts())
         sim.crash(host);
-    }
     cluster.renumber();
     for (const HostId host : cluster.hosts()) {
         sim.run_for(gap);
@@ -209,11 +204,10 @@ TEST_CASE("outages: an agent with a taken name exits only if the name's owner is
     const HostId added = sim.add();
     sim.config(added).swim.name = sim.name(3);
     sim.set_seeds(added, {0});
-    if (owner == "crashed") {
+    if (owner == "crashed")
         sim.kill(3);
-    } else if (owner == "unreachable") {
+    else if (owner == "unreachable")
         sim.partition({3}, {added});
-    }
     sim.boot(added);
     sim.run_for(owner == "alive" ? 5s : owner == "crashed" ? 60s : 180s);
     CHECK(sim.running(added) == (owner == "crashed"));

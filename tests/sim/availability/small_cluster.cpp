@@ -40,31 +40,27 @@ SmallCluster::SmallCluster(World& world, std::size_t size) : world_(world) {
 void SmallCluster::set_seeds() {
     Hosts seeds = hosts_;
     seeds.resize(std::min<std::size_t>(3, seeds.size()));
-    for (const HostId host : hosts_) {
+    for (const HostId host : hosts_)
         world_.set_seeds(host, seeds);
-    }
 }
 
 // Linux gives up on a neighbour after three requests, one second apart.
 void SmallCluster::expire_arp_queue() {
-    while (!arp_queue_.empty() && world_.now() - arp_queue_.front().sent > 3s) {
+    while (!arp_queue_.empty() && world_.now() - arp_queue_.front().sent > 3s)
         arp_queue_.pop_front();
-    }
 }
 
 void SmallCluster::partition(const Hosts& side, Fault fault) {
     Hosts others = hosts_;
-    for (const HostId host : side) {
+    for (const HostId host : side)
         std::erase(others, host);
-    }
     world_.network().partition({side, others});
     fault_ = fault;
 }
 
 void SmallCluster::fail_switch(Fault fault) {
-    for (const HostId host : hosts_) {
+    for (const HostId host : hosts_)
         world_.network().block_host(host, /*in=*/true, /*out=*/true);
-    }
     fault_ = fault;
 }
 
@@ -72,11 +68,9 @@ void SmallCluster::repair() {
     world_.network().heal();
     fault_ = Fault::Firewall;
     expire_arp_queue();
-    for (const QueuedDatagram& queued : std::exchange(arp_queue_, {})) {
-        if (world_.running(queued.to)) {
+    for (const QueuedDatagram& queued : std::exchange(arp_queue_, {}))
+        if (world_.running(queued.to))
             world_.arrive(queued.to, world_.endpoint(queued.from), queued.bytes);
-        }
-    }
 }
 
 // Does what Shutdown::stop_for_restart() does.
@@ -93,9 +87,8 @@ void SmallCluster::leave(HostId host) {
 }
 
 void SmallCluster::renumber() {
-    for (const HostId host : hosts_) {
+    for (const HostId host : hosts_)
         world_.move(host);
-    }
     set_seeds();
 }
 

@@ -66,15 +66,13 @@ private:
     }
 
     void partition() {
-        if (world_.size() < 4) {
+        if (world_.size() < 4)
             return pull_cable();
-        }
         Hosts side = cluster_.hosts();
         random_.shuffle(side);
         side.resize(2 + random_.below(side.size() - 3));
-        for (const HostId host : side) {
+        for (const HostId host : side)
             world_.note(host, "is cut off with others");
-        }
         cluster_.partition(side, any_fault());
         repair_later();
     }
@@ -117,13 +115,11 @@ private:
 
     void cut_power() {
         Hosts order = cluster_.hosts();
-        for (const HostId host : order) {
+        for (const HostId host : order)
             world_.crash(host);
-        }
         wait(1s, 60s);
-        if (random_.chance(0.5)) {
+        if (random_.chance(0.5))
             cluster_.renumber();
-        }
         random_.shuffle(order);
         for (const HostId host : order) {
             world_.boot(host);
@@ -152,24 +148,21 @@ StormReport run_availability_storm(std::uint64_t seed, std::string* text) {
     Leaders leaders(world, cluster.voters());
     AvailabilityChecker checker(world);
     OrdinaryEvents events(world, cluster, checker, random.split());
-    for (int i = 0; i < events_per_storm && checker.violation().empty(); ++i) {
+    for (int i = 0; i < events_per_storm && checker.violation().empty(); ++i)
         events.run_one();
-    }
     leaders.judge();
 
     StormReport report;
     report.seed = seed;
     report.broken = invariants.broken();
     report.broken.insert(report.broken.end(), leaders.broken().begin(), leaders.broken().end());
-    if (!checker.violation().empty()) {
+    if (!checker.violation().empty())
         report.broken.push_back(checker.violation());
-    }
     report.agreement = checker.longest_exclusion();
     report.steps = invariants.steps();
     report.hash = world.transcript().hash();
-    if (text != nullptr) {
+    if (text != nullptr)
         *text = world.transcript().text();
-    }
     return report;
 }
 

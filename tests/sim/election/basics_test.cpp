@@ -10,13 +10,11 @@ struct Cluster {
     explicit Cluster(std::size_t voters, WorldOptions options = {})
         : world(options), invariants(world) {
         std::vector<HostId> members;
-        for (std::size_t i = 0; i < voters; ++i) {
+        for (std::size_t i = 0; i < voters; ++i)
             members.push_back(world.add_host());
-        }
         world.bootstrap(members, static_cast<std::uint8_t>(voters));
-        for (const HostId member : members) {
+        for (const HostId member : members)
             world.boot(member);
-        }
     }
     World world;
     Invariants invariants;

@@ -67,9 +67,8 @@ public:
         record.target = 3;
         record.lease_ms = lease_ms;
         record.drift_ppm = 0;
-        for (std::uint64_t i = 0; i < 3; ++i) {
+        for (std::uint64_t i = 0; i < 3; ++i)
             record.voters.push_back({std::string(1, static_cast<char>('a' + i)), VoterId{i + 1}});
-        }
         for (const Voter& voter : record.voters) {
             HardState state;
             state.name = voter.name;
@@ -79,9 +78,8 @@ public:
             ModelVoter& seat = scene.voters.emplace_back();
             seat.slots[0] = seat.slots[1] = encode_slot(state, 1);
         }
-        for (std::size_t i = 0; i < 3; ++i) {
+        for (std::size_t i = 0; i < 3; ++i)
             restart(scene, i);
-        }
         return scene;
     }
 
@@ -92,9 +90,8 @@ public:
         while (!open.empty() && broken_.empty()) {
             const auto [scene, depth] = std::move(open.front());
             open.pop_front();
-            if (depth < limits_.depth) {
+            if (depth < limits_.depth)
                 expand(scene, depth, open);
-            }
         }
         return broken_;
     }
@@ -132,12 +129,10 @@ private:
     }
 
     static void take(ModelState& scene, std::size_t who, Output& out) {
-        for (Outgoing& message : out.messages) {
+        for (Outgoing& message : out.messages)
             scene.mail.insert({static_cast<std::size_t>(message.to) - 1, std::move(message.bytes)});
-        }
-        if (out.write) {
+        if (out.write)
             scene.voters[who].write = std::move(out.write);
-        }
     }
 
     static std::uint64_t hash(const ModelState& scene) {
@@ -159,9 +154,8 @@ private:
         digest.add(scene.copies);
         digest.add(scene.campaigns);
         std::uint64_t value = 0xCBF29CE484222325U;
-        for (const char each : digest.bytes()) {
+        for (const char each : digest.bytes())
             value = (value ^ octet(each)) * 0x100000001B3U;
-        }
         return value;
     }
 
@@ -169,73 +163,61 @@ private:
 
     void visit(ModelState scene, unsigned depth, Open& open) {
         check(scene);
-        if (broken_.empty() && seen_.insert(hash(scene)).second) {
+        if (broken_.empty() && seen_.insert(hash(scene)).second)
             open.emplace_back(std::move(scene), depth);
-        }
     }
 
     // Checks I1, I3 and I4, and that a leader commits only in its own term (I2 for a fixed set).
     void check(ModelState& scene) {
         unsigned acting = 0;
         for (const ModelVoter& seat : scene.voters) {
-            if (!seat.election) {
+            if (!seat.election)
                 continue;
-            }
             const Election& election = *seat.election;
             acting += election.is_leader(clock(scene)) ? 1U : 0U;
             if (const Term term = election.lease_term(); term != 0) {
                 const auto [leader, first] = scene.leaders.emplace(term, election.state().id);
                 tenures_ += first ? 1U : 0U;
-                if (leader->second != election.state().id) {
+                if (leader->second != election.state().id)
                     broken_ = "I1: two leaders of term " + std::to_string(term);
-                }
                 const Key committed = election.lease()->committed;
-                if (committed != Key{} && committed.term != term) {
+                if (committed != Key{} && committed.term != term)
                     broken_ = "I2: a record of an older term was committed by counting";
-                }
             }
             const HardState& disk = election.stored_state();
-            if (election.state().term < disk.term || election.state().key() < disk.key()) {
+            if (election.state().term < disk.term || election.state().key() < disk.key())
                 broken_ = "I3: a voter went back";
-            }
         }
-        if (acting > 1) {
+        if (acting > 1)
             broken_ = "I4: two act at once";
-        }
     }
 
     void expand(const ModelState& scene, unsigned depth, Open& open) {
-        for (const InFlight& letter : scene.mail) {
+        for (const InFlight& letter : scene.mail)
             deliver(scene, letter, depth, open);
-        }
         ModelState later = scene;
         later.now += clock_step;
         visit(std::move(later), depth + 1, open);
-        for (std::size_t who = 0; who < scene.voters.size(); ++who) {
+        for (std::size_t who = 0; who < scene.voters.size(); ++who)
             act(scene, who, depth, open);
-        }
     }
 
     void deliver(const ModelState& scene, const InFlight& letter, unsigned depth, Open& open) {
-        if (!scene.voters[letter.to].election) {
+        if (!scene.voters[letter.to].election)
             return;
-        }
         for (const bool copy : {false, true}) {
-            if (copy && scene.copies >= limits_.copies) {
+            if (copy && scene.copies >= limits_.copies)
                 continue;
-            }
             ModelState next = scene;
-            if (copy) {
+            if (copy)
                 ++next.copies;
-            } else {
+            else
                 next.mail.erase(letter);
-            }
             give(next, letter.to, [&](Election& election, TimePoint now, Output& out) {
                 election.receive(now, Endpoint(), letter.bytes, out);
             });
-            if (next.mail.size() <= limits_.mail) {
+            if (next.mail.size() <= limits_.mail)
                 visit(std::move(next), depth + 1, open);
-            }
         }
     }
 
@@ -252,31 +234,27 @@ private:
             next.campaigns += stands ? 1U : 0U;
             give(next, who,
                  [](Election& election, TimePoint now, Output& out) { election.tick(now, out); });
-            if (next.campaigns <= limits_.campaigns && next.mail.size() <= limits_.mail) {
+            if (next.campaigns <= limits_.campaigns && next.mail.size() <= limits_.mail)
                 visit(std::move(next), depth + 1, open);
-            }
         }
         if (seat.write) {
             ModelState next = scene;
             end_write(next, who);
             visit(std::move(next), depth + 1, open);
         }
-        if (scene.crashes < limits_.crashes) {
+        if (scene.crashes < limits_.crashes)
             crash(scene, who, depth, open);
-        }
     }
 
     void crash(const ModelState& scene, std::size_t who, unsigned depth, Open& open) {
         for (const bool written : {false, true}) {
-            if (written && !scene.voters[who].write) {
+            if (written && !scene.voters[who].write)
                 continue;
-            }
             ModelState next = scene;
             ++next.crashes;
             ModelVoter& seat = next.voters[who];
-            if (written) {
+            if (written)
                 seat.slots[0] = seat.slots[1] = seat.write->slot;
-            }
             seat.write.reset();
             seat.election.reset();
             visit(std::move(next), depth + 1, open);
@@ -300,11 +278,9 @@ ModelState led(std::size_t who) {
     Explorer::give(scene, who,
                    [](Election& election, TimePoint now, Output& out) { election.tick(now, out); });
     for (unsigned i = 0; i < 40; ++i) {
-        for (std::size_t seat = 0; seat < 3; ++seat) {
-            if (scene.voters[seat].write) {
+        for (std::size_t seat = 0; seat < 3; ++seat)
+            if (scene.voters[seat].write)
                 Explorer::end_write(scene, seat);
-            }
-        }
         if (!scene.mail.empty()) {
             const InFlight letter = *scene.mail.begin();
             scene.mail.erase(scene.mail.begin());

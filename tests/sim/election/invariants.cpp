@@ -55,9 +55,8 @@ void Invariants::check_state(HostId host, const Election& election) {
     }
     known.memory = state;
     known.acknowledged = election.stored_state();
-    if (known.acknowledged.record) {
+    if (known.acknowledged.record)
         founded_.insert(known.acknowledged.record->cluster);
-    }
     known.life = world_[host].life;
     keys_.resize(std::max(keys_.size(), host + 1));
     if (state.record && election.lease_term() != 0 && state.key().term == state.term &&
@@ -69,9 +68,8 @@ void Invariants::check_state(HostId host, const Election& election) {
 
 // I1, and what leaders report as committed
 void Invariants::check_leader(HostId host, const Election& election) {
-    if (election.lease_term() == 0) {
+    if (election.lease_term() == 0)
         return;
-    }
     const HardState& state = election.state();
     History& history = clusters_[state.record->cluster];
     const auto [leader, first] = history.leaders.emplace(election.lease_term(), state.id);
@@ -81,9 +79,8 @@ void Invariants::check_leader(HostId host, const Election& election) {
                            world_[host].name + " is one");
     }
     const Key committed = election.lease()->committed;
-    if (committed != Key{} && committed == state.key() && history.committed.count(committed) == 0) {
+    if (committed != Key{} && committed == state.key() && history.committed.count(committed) == 0)
         check_commit(history, *state.record);
-    }
 }
 
 // I2
@@ -93,28 +90,23 @@ void Invariants::check_commit(History& history, const Record& record) {
     const auto descends = [&history](Key later, Key earlier) {
         while (later > earlier) {
             const auto parent = history.parents.find(later);
-            if (parent == history.parents.end()) {
+            if (parent == history.parents.end())
                 return true;  // it predates the checker
-            }
             later = parent->second;
         }
         return later == earlier;
     };
     const auto here = history.committed.find(record.key);
-    if (here != history.committed.begin() && !descends(record.key, std::prev(here)->first)) {
+    if (here != history.committed.begin() && !descends(record.key, std::prev(here)->first))
         complain("I2", words(record.key) + " undoes " + words(std::prev(here)->first));
-    }
-    if (std::next(here) != history.committed.end() &&
-        !descends(std::next(here)->first, record.key)) {
+    if (std::next(here) != history.committed.end() && !descends(std::next(here)->first, record.key))
         complain("I2", words(std::next(here)->first) + " undoes " + words(record.key));
-    }
 }
 
 // I4
 void Invariants::check_overlap() {
-    if (overlap_allowed_) {
+    if (overlap_allowed_)
         return;
-    }
     std::string acting;
     HostId first = 0;
     Term term = 0;
@@ -132,17 +124,13 @@ void Invariants::check_overlap() {
     for (HostId id = 0; id < world_.hosts().size(); ++id) {
         const Host& host = world_[id];
         const TimePoint now = host.clock.at(world_.now());
-        if (host.election && host.election->is_leader(now)) {
+        if (host.election && host.election->is_leader(now))
             act(id, host.election->state().record->cluster, host.election->lease_term(), "lease");
-        }
-        if (host.runner && host.runner->term != 0 && now < host.runner->end) {
+        if (host.runner && host.runner->term != 0 && now < host.runner->end)
             act(id, host.runner->cluster, host.runner->term, "holder");
-        }
-        for (const Runner& orphan : host.orphans) {
-            if (orphan.term != 0 && now < orphan.end) {
+        for (const Runner& orphan : host.orphans)
+            if (orphan.term != 0 && now < orphan.end)
                 act(id, orphan.cluster, orphan.term, "orphaned holder");
-            }
-        }
     }
 }
 
@@ -167,13 +155,11 @@ void Invariants::check_message(HostId host, const Message& message) {
     };
     if (const auto* vote = std::get_if<VoteAnswer>(&message.body);
         vote != nullptr && vote->granted) {
-        if (disk.term != message.header.term || disk.voted_for != message.header.to) {
+        if (disk.term != message.header.term || disk.voted_for != message.header.to)
             late("a vote");
-        }
     } else if (std::get_if<Vote>(&message.body) != nullptr) {
-        if (disk.term != message.header.term || disk.voted_for != message.header.from) {
+        if (disk.term != message.header.term || disk.voted_for != message.header.from)
             late("a candidacy");
-        }
     } else if (const auto* answer = std::get_if<AppendAnswer>(&message.body); answer != nullptr) {
         const auto asked = asked_.find({host, message.header.to, message.header.term, answer->seq});
         const std::uint32_t promised =

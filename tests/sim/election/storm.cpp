@@ -10,9 +10,8 @@ namespace {
 
 std::optional<std::uint64_t> environment(const char* name) {
     const char* text = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): one thread
-    if (text == nullptr) {
+    if (text == nullptr)
         return std::nullopt;
-    }
     return std::strtoull(text, nullptr, 10);
 }
 
@@ -25,9 +24,8 @@ double up_to(double most, Random& random) {
 }  // namespace
 
 std::vector<std::uint64_t> seeds(unsigned ordinarily) {
-    if (const auto seed = environment("MUSTER_SIM_SEED")) {
+    if (const auto seed = environment("MUSTER_SIM_SEED"))
         return {*seed};
-    }
     std::vector<std::uint64_t> all(environment("MUSTER_SIM_SEEDS").value_or(ordinarily));
     std::iota(all.begin(), all.end(), std::uint64_t{1});
     return all;
@@ -73,24 +71,20 @@ Storm::Storm(StormOptions options)
         {14, &Storm::heal},        {4, &Storm::change_network}, {3, &Storm::change_disk},
         {4, &Storm::change_clock},
     };
-    if (options_.transfers) {
+    if (options_.transfers)
         choices_.push_back({5, &Storm::give_up});
-    }
     if (options_.changes) {
         choices_.push_back({24, &Storm::change_voters});
         choices_.push_back({3, &Storm::use_once});
     }
-    if (options_.wipes) {
+    if (options_.wipes)
         choices_.push_back({3, &Storm::wipe});
-    }
     std::vector<HostId> members;
-    for (std::size_t i = 0; i < options_.voters; ++i) {
+    for (std::size_t i = 0; i < options_.voters; ++i)
         members.push_back(world_.add_host());
-    }
     world_.bootstrap(members, static_cast<std::uint8_t>(options_.voters));
-    for (std::size_t i = 0; i < options_.spares; ++i) {
+    for (std::size_t i = 0; i < options_.spares; ++i)
         world_.add_host();
-    }
     for (Host& host : world_.hosts()) {
         host.config.settle = 2s;
         host.config.change_pause = random_.below(Duration(1s));
@@ -103,9 +97,8 @@ Storm::Storm(StormOptions options)
     world_.finished = [this](HostId, const RequestDone& done) {
         changes_done_ += done.error.empty() ? 1U : 0U;
         const auto once = once_asked_.find(done.request);
-        if (once != once_asked_.end() && done.error.empty()) {
+        if (once != once_asked_.end() && done.error.empty())
             ++once_ran_[once->second];
-        }
     };
     const auto look = world_.observe;
     world_.observe = [this, look](HostId host) {
@@ -129,9 +122,8 @@ void Storm::run() {
 
 void Storm::act() {
     std::uint64_t total = 0;
-    for (const Choice& choice : choices_) {
+    for (const Choice& choice : choices_)
         total += choice.weight;
-    }
     std::uint64_t dice = random_.below(total);
     for (const Choice& choice : choices_) {
         if (dice < choice.weight) {
@@ -144,27 +136,23 @@ void Storm::act() {
 
 // Hits half of all new candidates, leaders and proposals with a fault within about a round trip.
 void Storm::aim(HostId host) {
-    if (!raging_ || !world_.up(host)) {
+    if (!raging_ || !world_.up(host))
         return;
-    }
     const Election& election = *world_[host].election;
     const bool busy = election.lease_term() != 0 ||
                       election.campaign().phase() == Campaign::Phase::Voting ||
                       election.campaign().phase() == Campaign::Phase::StoringVote;
     const Key mark{election.state().term, election.state().key().index};
-    if (!busy || seen_[host] == mark) {
+    if (!busy || seen_[host] == mark)
         return;
-    }
     seen_[host] = mark;
-    if (!random_.chance(0.5)) {
+    if (!random_.chance(0.5))
         return;
-    }
     const Moment at = world_.now() + random_.below(Duration(options_.instant ? 1us : 8ms));
     const std::uint64_t kind = random_.below(std::uint64_t{4});
     world_.at(at, [this, host, kind] {
-        if (!raging_) {
+        if (!raging_)
             return;
-        }
         switch (kind) {
             case 0:
                 return world_.crash(host);
@@ -192,12 +180,10 @@ void Storm::stop_faults() {
         const auto rho = static_cast<std::int64_t>(options_.world.timing.drift_ppm);
         host.clock.set_rate(world_.now(), random_.chance(0.5) ? rho : -rho);
         world_.resume(id);
-        if (world_.up(id) && world_[id].election->write_failed()) {
+        if (world_.up(id) && world_[id].election->write_failed())
             world_.crash(id);
-        }
-        if (!world_.up(id)) {
+        if (!world_.up(id))
             world_.boot(id);
-        }
     }
     // The faults end when the last slow write completes.
     const auto writes = [this] {
@@ -216,73 +202,59 @@ bool Storm::leader_in_time() {
     const Duration bound =
         10 * (promise + std::chrono::milliseconds(timing.spread_ms) + 6 * 2ms + 3 * 8ms);
     const Moment end = world_.now() + bound;
-    while (!world_.leader()) {
-        if (!world_.step(end)) {
+    while (!world_.leader())
+        if (!world_.step(end))
             return world_.leader().has_value();
-        }
-    }
     return true;
 }
 
 std::optional<HostId> Storm::pick(const std::function<bool(HostId)>& wanted) {
     std::vector<HostId> found;
-    for (HostId host = 0; host < world_.hosts().size(); ++host) {
-        if (wanted(host)) {
+    for (HostId host = 0; host < world_.hosts().size(); ++host)
+        if (wanted(host))
             found.push_back(host);
-        }
-    }
-    if (found.empty()) {
+    if (found.empty())
         return std::nullopt;
-    }
     return found[random_.below(found.size())];
 }
 
 // ---- faults ----
 
 void Storm::crash() {
-    if (const auto host = pick([this](HostId each) { return world_.up(each); })) {
+    if (const auto host = pick([this](HostId each) { return world_.up(each); }))
         world_.crash(*host);
-    }
 }
 
 void Storm::boot() {
-    if (const auto host = pick([this](HostId each) { return !world_.up(each); })) {
+    if (const auto host = pick([this](HostId each) { return !world_.up(each); }))
         world_.boot(*host);
-    }
 }
 
 void Storm::pause_or_resume() {
     const auto paused = [this](HostId each) { return world_.up(each) && world_[each].paused; };
-    if (const auto host = pick(paused); host && random_.chance(0.9)) {
+    if (const auto host = pick(paused); host && random_.chance(0.9))
         return world_.resume(*host);
-    }
     const auto runs = [&](HostId each) { return world_.up(each) && !paused(each); };
-    if (const auto host = pick(runs)) {
+    if (const auto host = pick(runs))
         world_.pause(*host);
-    }
 }
 
 void Storm::split() {
     std::vector<bool> sides;
-    for (std::size_t i = 0; i < world_.hosts().size(); ++i) {
+    for (std::size_t i = 0; i < world_.hosts().size(); ++i)
         sides.push_back(random_.chance(0.5));
-    }
     for (HostId from = 0; from < sides.size(); ++from) {
-        for (HostId to = 0; to < sides.size(); ++to) {
-            if (sides[from] != sides[to]) {
+        for (HostId to = 0; to < sides.size(); ++to)
+            if (sides[from] != sides[to])
                 world_.network().blocked.insert({from, to});
-            }
-        }
     }
 }
 
 void Storm::cut_one_way() {
     const HostId from = random_.below(world_.hosts().size());
-    for (HostId to = 0; to < world_.hosts().size(); ++to) {
-        if (random_.chance(0.5)) {
+    for (HostId to = 0; to < world_.hosts().size(); ++to)
+        if (random_.chance(0.5))
             world_.network().blocked.insert({from, to});
-        }
-    }
 }
 
 void Storm::clog() {
@@ -299,17 +271,15 @@ void Storm::change_network() {
     Network& network = world_.network();
     network.loss = up_to(0.3, random_);
     network.duplication = up_to(0.5, random_);
-    if (!options_.instant) {
+    if (!options_.instant)
         network.delay_spread = 1ms + random_.below(Duration(random_.chance(0.3) ? 200ms : 10ms));
-    }
 }
 
 void Storm::change_disk() {
     Disk& disk = world_[random_.below(world_.hosts().size())].disk;
     disk.failing = random_.chance(0.1);
-    if (!options_.instant) {
+    if (!options_.instant)
         disk.latency = random_.chance(0.3) ? random_.below(Duration(3s)) : Duration(2ms);
-    }
 }
 
 // The ends of the range are the hardest cases.
@@ -328,9 +298,8 @@ void Storm::change_clock() {
 
 void Storm::give_up() {
     const auto leader = world_.leader();
-    if (!leader) {
+    if (!leader)
         return;
-    }
     Resignation departure;
     if (random_.chance(0.7)) {
         const Record& record = *world_[*leader].election->state().record;
@@ -345,9 +314,8 @@ const Record* Storm::greatest_record() const {
     const Record* greatest = nullptr;
     for (const Host& host : world_.hosts()) {
         const auto& record = host.disk.held.record;
-        if (record && (greatest == nullptr || record->key > greatest->key)) {
+        if (record && (greatest == nullptr || record->key > greatest->key))
             greatest = &*record;
-        }
     }
     return greatest;
 }
@@ -356,25 +324,21 @@ const Record* Storm::greatest_record() const {
 // current voter set and in the set before any change in flight.
 bool Storm::can_lose_a_disk() const {
     const Record* record = greatest_record();
-    if (record == nullptr) {
+    if (record == nullptr)
         return false;
-    }
     const auto spared = [this](const std::vector<Voter>& set) {
         std::size_t whole = 0;
-        for (const Voter& voter : set) {
-            for (const Host& host : world_.hosts()) {
+        for (const Voter& voter : set)
+            for (const Host& host : world_.hosts())
                 whole += host.name == voter.name && host.disk.held.id == voter.id ? 1U : 0U;
-            }
-        }
         return whole > set.size() / 2 + 1;
     };
     return spared(record->voters) && spared(record->previous_voters());
 }
 
 void Storm::wipe() {
-    if (!can_lose_a_disk()) {
+    if (!can_lose_a_disk())
         return;
-    }
     const HostId host = random_.below(world_.hosts().size());
     world_.crash(host);
     world_.wipe(host);
@@ -382,9 +346,8 @@ void Storm::wipe() {
 
 void Storm::change_voters() {
     const auto leader = world_.leader();
-    if (!leader) {
+    if (!leader)
         return;
-    }
     const Record& record = *world_[*leader].election->state().record;
     Change change;
     const Host& other = world_[random_.below(world_.hosts().size())];
@@ -393,12 +356,10 @@ void Storm::change_voters() {
         const std::uint32_t lease = options_.world.timing.lease_ms;
         change.lease_ms = random_.chance(0.5) ? lease : lease * 2;
     } else {
-        if (state.id != no_voter && record.voter(state.id) == nullptr) {
+        if (state.id != no_voter && record.voter(state.id) == nullptr)
             change.add = Voter{other.name, state.id, 100};
-        }
-        if (record.voters.size() > 1 && (!change.add || random_.chance(0.5))) {
+        if (record.voters.size() > 1 && (!change.add || random_.chance(0.5)))
             change.remove = record.voters[random_.below(record.voters.size())].id;
-        }
     }
     world_.input(*leader, [&](Election& election, TimePoint now, Output& out) {
         election.change(now, next_request_++, change, out);
@@ -407,9 +368,8 @@ void Storm::change_voters() {
 
 void Storm::use_once() {
     const auto leader = world_.leader();
-    if (!leader) {
+    if (!leader)
         return;
-    }
     const RequestId request = next_request_++;
     const std::uint64_t hash = 1 + random_.below(std::uint64_t{12});
     once_asked_[request] = hash;
@@ -420,9 +380,8 @@ void Storm::use_once() {
 
 unsigned Storm::most_runs_of_one_key() const {
     unsigned most = 0;
-    for (const auto& [key, runs] : once_ran_) {
+    for (const auto& [key, runs] : once_ran_)
         most = std::max(most, runs);
-    }
     return most;
 }
 

@@ -11,15 +11,13 @@ namespace muster::election::sim {
 // ---- clocks ----
 
 Moment DriftingClock::when(TimePoint local) const {
-    if (local <= local_) {
+    if (local <= local_)
         return since_;
-    }
     __extension__ using Wide = __int128;
     const Wide span = static_cast<Wide>((local - local_).count()) * million;
     Moment moment = since_ + Duration(static_cast<Duration::rep>(span / (million + ppm_)));
-    while (at(moment) < local) {
+    while (at(moment) < local)
         moment += 1ns;
-    }
     return moment;
 }
 
@@ -33,9 +31,8 @@ void DriftingClock::set_rate(Moment now, std::int64_t ppm) {
 
 World::World(WorldOptions options) : options_(options), random_(options.seed) {
     hosts_.reserve(16);
-    if (options_.gossip) {
+    if (options_.gossip)
         schedule(Moment{}, [this] { gossip(); });
-    }
 }
 
 HostId World::add_host() {
@@ -99,23 +96,19 @@ void World::reread(HostId id) {
 
 void World::crash(HostId id) {
     Host& host = hosts_[id];
-    if (!host.election) {
+    if (!host.election)
         return;
-    }
     if (host.disk.running) {
         const Bytes& slot = host.disk.running->slot;
         const std::uint64_t fate = random_.below(std::uint64_t{4});
         Bytes& first = host.disk.slots[host.disk.running->first];
         Bytes& second = host.disk.slots[1 - host.disk.running->first];
-        if (fate >= 1 && second != slot) {
+        if (fate >= 1 && second != slot)
             first = slot;
-        }
-        if (fate == 1 && second != slot) {
+        if (fate == 1 && second != slot)
             first.replace(2048, 2048, 2048, '\x55');
-        }
-        if (fate == 3) {
+        if (fate == 3)
             second = slot;
-        }
         host.disk.running.reset();
         reread(id);
     }
@@ -123,9 +116,8 @@ void World::crash(HostId id) {
     host.paused = false;
     host.backlog.clear();
     ++host.life;
-    if (host.runner) {
+    if (host.runner)
         host.orphans.push_back(*std::exchange(host.runner, std::nullopt));
-    }
 }
 
 void World::pause(HostId id) {
@@ -134,23 +126,19 @@ void World::pause(HostId id) {
 
 void World::resume(HostId id) {
     Host& host = hosts_[id];
-    if (!host.paused) {
+    if (!host.paused)
         return;
-    }
     host.paused = false;
     observe(id);  // a request may be handled before any timer fires
     std::vector<std::function<void()>> backlog = std::exchange(host.backlog, {});
     const unsigned life = host.life;
     // Buffered messages are read in random order, interleaved with timers.
     random_.shuffle(backlog);
-    for (const auto& what : backlog) {
-        if (host.life == life) {
+    for (const auto& what : backlog)
+        if (host.life == life)
             what();
-        }
-    }
-    if (host.life == life) {
+    if (host.life == life)
         arm(id);
-    }
 }
 
 void World::wipe(HostId id) {
@@ -172,14 +160,12 @@ void World::at_host(HostId id, Moment at, std::function<void()> what) {
     const unsigned life = hosts_[id].life;
     schedule(at, [this, id, life, what = std::move(what)] {
         Host& host = hosts_[id];
-        if (host.life != life || !host.election) {
+        if (host.life != life || !host.election)
             return;
-        }
-        if (host.paused) {
+        if (host.paused)
             host.backlog.push_back(what);
-        } else {
+        else
             what();
-        }
     });
 }
 
@@ -204,9 +190,8 @@ void World::run_for(Duration span) {
 
 void World::input(HostId id, const std::function<void(Election&, TimePoint, Output&)>& give) {
     Host& host = hosts_[id];
-    if (!host.election || host.paused) {
+    if (!host.election || host.paused)
         return;
-    }
     give(*host.election, local(id), host.out);
     perform(id);
 }
@@ -216,19 +201,15 @@ void World::input(HostId id, const std::function<void(Election&, TimePoint, Outp
 void World::perform(HostId id) {
     Host& host = hosts_[id];
     observe(id);
-    for (const Outgoing& message : host.out.messages) {
+    for (const Outgoing& message : host.out.messages)
         transmit(id, message);
-    }
-    for (const Event& happened : host.out.events) {
+    for (const Event& happened : host.out.events)
         event(id, happened);
-    }
-    for (const RequestDone& done : host.out.done) {
+    for (const RequestDone& done : host.out.done)
         finished(id, done);
-    }
     host.refused += host.out.refused;
-    if (host.runner && !host.out.release.empty()) {
+    if (host.runner && !host.out.release.empty())
         host.runner->told_to_end = true;
-    }
     if (host.out.write) {
         MUSTER_ASSERT(!host.disk.running);
         host.disk.running = std::move(host.out.write);
@@ -250,25 +231,21 @@ void World::arm(HostId id) {
         return;
     }
     const Moment at = std::max(host.clock.when(deadline), now_);
-    if (at >= host.tick_at && host.tick_at > now_) {
+    if (at >= host.tick_at && host.tick_at > now_)
         return;  // an earlier timer is pending and will rearm
-    }
     host.tick_at = at;
     at_host(id, at, [this, id, at] {
-        if (hosts_[id].tick_at != at && hosts_[id].tick_at > now_) {
+        if (hosts_[id].tick_at != at && hosts_[id].tick_at > now_)
             return;
-        }
         hosts_[id].tick_at = Moment::max();
         input(id, [](Election& election, TimePoint now, Output& out) { election.tick(now, out); });
     });
 }
 
 HostId World::find(const Outgoing& message) const {
-    for (HostId id = 0; id < hosts_.size(); ++id) {
-        if (hosts_[id].name == message.to_name) {
+    for (HostId id = 0; id < hosts_.size(); ++id)
+        if (hosts_[id].name == message.to_name)
             return id;
-        }
-    }
     return hosts_.size();
 }
 
@@ -278,13 +255,11 @@ void World::transmit(HostId from, const Outgoing& outgoing) {
     sending(from, *message);
     ++messages_;
     const HostId to = find(outgoing);
-    if (to == hosts_.size() || to == from || network_.blocked.count({from, to}) != 0) {
+    if (to == hosts_.size() || to == from || network_.blocked.count({from, to}) != 0)
         return;
-    }
     unsigned copies = random_.chance(network_.loss) ? 0 : 1;
-    while (copies < 3 && random_.chance(network_.duplication)) {
+    while (copies < 3 && random_.chance(network_.duplication))
         ++copies;
-    }
     const auto clogged = network_.clogged.find({from, to});
     const Moment free = clogged == network_.clogged.end() ? now_ : std::max(now_, clogged->second);
     const Bytes ip{10, 0, 0, static_cast<char>(from + 1)};
@@ -293,9 +268,8 @@ void World::transmit(HostId from, const Outgoing& outgoing) {
         const Moment arrival = free + network_.delay_min + random_.below(network_.delay_spread);
         schedule(arrival, [this, to, source, bytes = outgoing.bytes] {
             Host& host = hosts_[to];
-            if (!host.election) {
+            if (!host.election)
                 return;
-            }
             const unsigned life = host.life;
             const auto read = [this, to, life, source, bytes] {
                 if (hosts_[to].life == life && hosts_[to].election) {
@@ -305,11 +279,10 @@ void World::transmit(HostId from, const Outgoing& outgoing) {
                     });
                 }
             };
-            if (host.paused) {
+            if (host.paused)
                 host.backlog.emplace_back(read);
-            } else {
+            else
                 read();
-            }
         });
     }
 }
@@ -322,16 +295,13 @@ void World::start_write(HostId id) {
     const unsigned life = hosts_[id].life;
     schedule(now_ + took, [this, id, life, ticket] {
         Host& host = hosts_[id];
-        if (host.life != life || !host.disk.running || host.disk.running->ticket != ticket) {
+        if (host.life != life || !host.disk.running || host.disk.running->ticket != ticket)
             return;
-        }
         const bool failed = host.disk.failing;
-        if (!failed || random_.chance(0.5)) {  // a failed write may still reach the disk
+        if (!failed || random_.chance(0.5))  // a failed write may still reach the disk
             host.disk.slots[host.disk.running->first] = host.disk.running->slot;
-        }
-        if (!failed) {
+        if (!failed)
             host.disk.slots[1 - host.disk.running->first] = host.disk.running->slot;
-        }
         reread(id);
         at_host(id, now_, [this, id, ticket, failed] { end_write(id, ticket, failed); });
     });
@@ -364,9 +334,8 @@ void World::gossip() {
     }
     for (HostId id = 0; id < hosts_.size(); ++id) {
         for (const Host& other : hosts_) {
-            if (other.seen.name.empty()) {
+            if (other.seen.name.empty())
                 continue;
-            }
             MemberHint seen = other.seen;
             seen.alive = seen.alive != random_.chance(options_.lies);
             input(id, [&](Election& election, TimePoint now, Output& out) {
@@ -384,9 +353,8 @@ void World::gossip() {
 // Renews the hold every H/2. The request waits in a socket before the node reads it.
 void World::run_runner(HostId id) {
     Host& host = hosts_[id];
-    if (!host.runner) {
+    if (!host.runner)
         return;
-    }
     Runner& runner = *host.runner;
     const TimePoint asked = local(id) - random_.below(Duration(2ms));
     if (runner.holder == 0) {
@@ -413,9 +381,8 @@ void World::run_runner(HostId id) {
     }
     host.out = std::move(out);
     const bool over = local(id) >= runner.end;
-    if (over) {
+    if (over)
         host.runner.reset();
-    }
     perform(id);
     if (!over && host.election) {
         at_host(id, now_ + renewal_interval(options_.timing.lease_ms) / 2,
@@ -430,11 +397,9 @@ bool World::leads(HostId id) const {
 }
 
 std::optional<HostId> World::leader() const {
-    for (HostId id = 0; id < hosts_.size(); ++id) {
-        if (leads(id)) {
+    for (HostId id = 0; id < hosts_.size(); ++id)
+        if (leads(id))
             return id;
-        }
-    }
     return std::nullopt;
 }
 

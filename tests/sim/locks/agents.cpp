@@ -30,14 +30,12 @@ std::optional<locks::Message> lock_message_in(BytesView packet) {
 Agents::Agents(World& world, std::size_t members, std::size_t voters)
     : world_(world), voters_(voters) {
     world_.watch([this](HostId, const Effects& effects) {
-        for (const locks::Reply& reply : effects.lock_replies) {
+        for (const locks::Reply& reply : effects.lock_replies)
             on_reply(reply);
-        }
     });
     Hosts all;
-    for (std::size_t i = 0; i < members; ++i) {
+    for (std::size_t i = 0; i < members; ++i)
         all.push_back(world_.add());
-    }
     for (const HostId host : all) {
         if (host < voters) {
             election::Config& config = world_.config(host).election->config;
@@ -80,9 +78,8 @@ void Agents::call(HostId host, locks::Request request, Latency latency, Done don
 
 void Agents::read(RequestId number) {
     const auto found = calls_.find(number);
-    if (found == calls_.end()) {
+    if (found == calls_.end())
         return;
-    }
     Call& pending = found->second;
     pending.arrived = true;
     if (pending.unread && world_.running(pending.host) &&
@@ -113,12 +110,10 @@ void Agents::sweep() {
         const ProcessState state = world_.process(pending.host);
         const bool exited = world_.run_id(pending.host) != pending.run ||
                             (state != ProcessState::Running && state != ProcessState::Paused);
-        if (exited || world_.now() >= pending.deadline) {
+        if (exited || world_.now() >= pending.deadline)
             finish(pending, std::nullopt);
-        }
-        if (pending.arrived && pending.unread && world_.running(pending.host)) {
+        if (pending.arrived && pending.unread && world_.running(pending.host))
             world_.after(Duration::zero(), [this, number = each->first] { read(number); });
-        }
         each = exited ? calls_.erase(each) : std::next(each);
     }
     world_.after(sweep_interval, [this] { sweep(); });

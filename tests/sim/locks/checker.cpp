@@ -44,9 +44,8 @@ void LockChecker::on_held(HostId host, const locks::Holder& holder, TimePoint be
     check_exclusion(grant.name);
     if (is_new) {
         check_token(grant, began);
-        for (HostId voter = 0; voter < agents_.voters(); ++voter) {
+        for (HostId voter = 0; voter < agents_.voters(); ++voter)
             check_covers(voter);
-        }
     }
 }
 
@@ -54,9 +53,8 @@ void LockChecker::on_kept(HostId host, const locks::Holder& holder, TimePoint be
     Grant grant = grant_of(host, holder);
     grant.end = never;
     const Unkeeps& unkeeps = unkeeps_[{grant.name, host}];
-    if (unkeeps.running > 0 || unkeeps.last_end > began || majority_lost_at_ >= began) {
+    if (unkeeps.running > 0 || unkeeps.last_end > began || majority_lost_at_ >= began)
         return;  // it may already have ended
-    }
     kept_.insert_or_assign({grant.name, host}, grant);
     check_exclusion(grant.name);
     check_token(grant, began);
@@ -67,9 +65,8 @@ void LockChecker::on_told_lost(const locks::Holder& holder) {
     const auto found = leases_.find(holder.id());
     if (found != leases_.end() && is_valid(found->second)) {
         // After a reset, the new cluster rejects all tokens of the old one.
-        if (holder.last_reply().cluster == found->second.cluster) {
+        if (holder.last_reply().cluster == found->second.cluster)
             complain("a valid lease was answered with Lost: " + describe(found->second));
-        }
     }
 }
 
@@ -94,11 +91,9 @@ void LockChecker::on_majority_lost() {
 void LockChecker::check_exclusion(const Bytes& name) {
     std::vector<const Grant*> valid;
     const auto collect = [&](const auto& grants) {
-        for (const auto& [key, grant] : grants) {
-            if (grant.name == name && is_valid(grant)) {
+        for (const auto& [key, grant] : grants)
+            if (grant.name == name && is_valid(grant))
                 valid.push_back(&grant);
-            }
-        }
     };
     collect(leases_);
     collect(kept_);
@@ -122,32 +117,27 @@ void LockChecker::check_token(const Grant& grant, TimePoint began) {
         return use.grant.cluster == grant.cluster && use.grant.token >= grant.token &&
                (use.grant.slot == grant.slot || use.at < began);
     });
-    if (greater != uses.end()) {
+    if (greater != uses.end())
         complain("a token went back: " + describe(grant) + " after " + describe(greater->grant));
-    }
     uses.push_back({world_.now(), grant});
 }
 
 // ---- Covers ----
 
 void LockChecker::observe(HostId host, const Effects& effects) {
-    if (host >= agents_.voters()) {
+    if (host >= agents_.voters())
         return;
-    }
-    if (const auto& lease = world_.node(host).election()->lease()) {
+    if (const auto& lease = world_.node(host).election()->lease())
         committed_ = std::max(committed_, lease->committed);
-    }
-    if (effects.election_write) {
+    if (effects.election_write)
         check_covers(host);
-    }
 }
 
 // No voter can be elected with a record that is older than a committed one.
 void LockChecker::check_covers(HostId voter) {
     const election::Record* record = agents_.record(voter);
-    if (record == nullptr || record->key < committed_ || leases_.empty()) {
+    if (record == nullptr || record->key < committed_ || leases_.empty())
         return;
-    }
     const locks::Covers covers = locks::read_extension(*record).extension.covers;
     for (const auto& [id, grant] : leases_) {
         if (is_valid(grant) &&

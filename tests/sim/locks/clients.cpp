@@ -29,9 +29,8 @@ void LockClient::release() {
 
 void LockClient::resume() {
     paused_ = false;
-    if (deferred_) {
+    if (deferred_)
         std::exchange(deferred_, nullptr)();
-    }
 }
 
 void LockClient::crash() {
@@ -43,23 +42,20 @@ void LockClient::crash() {
 void LockClient::schedule() {
     const std::uint64_t step = ++step_;
     const TimePoint due = holder_.next_request_at(world_.local_time(host_));
-    if (due == never) {
+    if (due == never)
         return;
-    }
     const TimePoint at = std::max(world_.host(host_).clock.world(due), world_.now());
     world_.after(at - world_.now(), [this, step] {
         const TimePoint now = world_.local_time(host_);
-        if (step != step_ || holder_.next_request_at(now) == never) {
+        if (step != step_ || holder_.next_request_at(now) == never)
             return;
-        }
         if (paused_) {
             deferred_ = [this] { schedule(); };
             return;
         }
         agents_.call(host_, holder_.next_request(now), latency, [this, step](const auto& reply) {
-            if (step == step_) {
+            if (step == step_)
                 on_outcome(reply);
-            }
         });
     });
 }
@@ -74,13 +70,12 @@ void LockClient::on_outcome(const std::optional<locks::Reply>& reply) {
         return schedule();
     }
     holder_.on_reply(world_.local_time(host_), *reply);
-    if (phase() == Phase::Held) {
+    if (phase() == Phase::Held)
         checker_.on_held(host_, holder_, began_);
-    } else if (phase() == Phase::Kept) {
+    else if (phase() == Phase::Kept)
         checker_.on_kept(host_, holder_, began_);
-    } else if (phase() == Phase::Lost) {
+    else if (phase() == Phase::Lost)
         checker_.on_told_lost(holder_);
-    }
     if (const auto leader = agents_.leader();
         leader && holds() && reply->state == locks::State::Held) {
         const election::Term term = world_.node(*leader).election()->lease_term();
@@ -107,13 +102,11 @@ const JobClient& LockClients::claim(HostId host, Bytes name, std::uint64_t perio
 
 void LockClients::send_claim(JobClient& job) {
     agents_.call(job.host, job.claim, {}, [this, &job](const auto& reply) {
-        if (!reply || reply->state == locks::State::Unavailable) {
+        if (!reply || reply->state == locks::State::Unavailable)
             return agents_.world().after(locks::retry_interval, [this, &job] { send_claim(job); });
-        }
         job.outcome = reply;
-        if (reply->state == locks::State::Claimed) {
+        if (reply->state == locks::State::Claimed)
             checker_.on_claimed(job.claim, job.began);
-        }
     });
 }
 

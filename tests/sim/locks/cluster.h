@@ -28,9 +28,8 @@ struct LockCluster {
 
     explicit LockCluster(std::uint64_t seed = 1, std::size_t voters = 3)
         : sim(seed, with_election()), agents(sim, members, voters) {
-        for (HostId host = 0; host < members; ++host) {
+        for (HostId host = 0; host < members; ++host)
             sim.step_wall(host, std::chrono::hours(24 * 365 * 50));
-        }
         await([&] { return agents.leader() && sim.converged(); }, 1min);
         sim.run_for(2s);
     }
@@ -105,9 +104,8 @@ struct LockCluster {
         sim.filter([this, matches](const SentDatagram& sent) {
             const std::optional<locks::Message> message = lock_message_in(sent.packet);
             const M* body = message ? std::get_if<M>(&message->body) : nullptr;
-            if (body == nullptr || !matches(*body)) {
+            if (body == nullptr || !matches(*body))
                 return false;
-            }
             withheld.push_back({sent.from, *sent.to, Bytes(sent.packet)});
             return true;
         });
@@ -116,9 +114,8 @@ struct LockCluster {
     // Delivers a copy of each withheld message to its recipient, or else to `to`.
     void deliver_withheld(std::optional<HostId> to = {}) {
         REQUIRE_FALSE(withheld.empty());
-        for (const Withheld& each : std::vector(withheld)) {
+        for (const Withheld& each : std::vector(withheld))
             sim.inject(to.value_or(each.to), sim.endpoint(each.from), each.packet);
-        }
     }
 
     // ---- Clients ----

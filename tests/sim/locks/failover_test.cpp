@@ -7,9 +7,8 @@ namespace {
 TEST_CASE("Locks: holders on voters and non-voters survive one failover after another") {
     LockCluster c(GENERATE(from_range(seeds(2))));
     std::vector<const LockClient*> holders;
-    for (HostId host = 0; host < LockCluster::members; ++host) {
+    for (HostId host = 0; host < LockCluster::members; ++host)
         holders.push_back(&c.hold(host, {.name = "x", .limit = LockCluster::members}));
-    }
     const LockClient& extra = c.queue(3, {.name = "x", .limit = LockCluster::members});
     for (int i = 0; i < 4; ++i) {
         c.fail_over();
@@ -52,17 +51,14 @@ TEST_CASE("Locks: waiters keep their order across a change of leader") {
     const bool planned = GENERATE(false, true);
     LockClient* holder = &c.hold(3, {.name = "x", .ttl_ms = 6000});
     std::vector<LockClient*> waiters;
-    for (const HostId host : {5U, 4U, 3U, 5U}) {
+    for (const HostId host : {5U, 4U, 3U, 5U})
         waiters.push_back(&c.queue(host, {.name = "x", .ttl_ms = 6000}));
-    }
-    for (LockClient* waiter : waiters) {
+    for (LockClient* waiter : waiters)
         waiter->pause();
-    }
-    if (planned) {
+    if (planned)
         c.transfer_to(c.after(c.leader()));
-    } else {
+    else
         c.fail_over();
-    }
     // The new leader hears from a newcomer first, and then from the waiters in reverse order.
     LockClient& newcomer = c.clients.acquire(4, {.name = "x", .ttl_ms = 6000});
     for (LockClient* waiter : std::vector<LockClient*>(waiters.rbegin(), waiters.rend())) {

@@ -18,14 +18,12 @@ LockFaults::LockFaults(Agents& agents, LockChecker& checker, Random random, Drif
       interval_(1s + random_.below(3s)),
       aim_chance_(random_.chance(0.4) ? 0.15 : 0.03),
       planned_share_(random_.chance(0.4) ? 0.5 : 0.15) {
-    for (HostId host = 0; host < world_.size(); ++host) {
+    for (HostId host = 0; host < world_.size(); ++host)
         change_clock(host);
-    }
-    if (agents_.voters() >= 3 && random_.chance(0.06)) {
+    if (agents_.voters() >= 3 && random_.chance(0.06))
         later(3s, [this] { lose_majority(); });
-    } else {
+    else
         changes_voters_ = agents_.voters() >= 3 && random_.chance(0.3);
-    }
     world_.watch([this](HostId host, const Effects& effects) { aim(host, effects); });
     world_.filter([this](const SentDatagram& sent) { return intercept(sent); });
     later(interval_, [this] { next(); });
@@ -39,21 +37,18 @@ void LockFaults::stop() {
     for (HostId host = 0; host < world_.size(); ++host) {
         world_.set_disk(host, {});
         world_.step_wall(host, world_.wall_time(0) - world_.wall_time(host));
-        if (world_.process(host) == ProcessState::Paused) {
+        if (world_.process(host) == ProcessState::Paused)
             world_.resume(host);
-        }
-        if (world_.running(host) && world_.node(host).leaving()) {
+        if (world_.running(host) && world_.node(host).leaving())
             world_.kill(host);
-        }
         revive(host);
     }
 }
 
 void LockFaults::later(Duration longest, std::function<void()> undo) {
     world_.after(random_.below(longest), [this, action = std::move(undo)] {
-        if (!stopped_) {
+        if (!stopped_)
             action();
-        }
     });
 }
 
@@ -63,9 +58,8 @@ HostId LockFaults::victim() {
 
 void LockFaults::next() {
     later(interval_, [this] { next(); });
-    if (random_.chance(planned_share_)) {
+    if (random_.chance(planned_share_))
         return hand_over();
-    }
     switch (random_.below(std::uint64_t{12})) {
         case 0:
             return partition();
@@ -92,23 +86,20 @@ void LockFaults::aim(HostId host, const Effects& effects) {
         critical = critical || event.kind == election::Event::Kind::LeaderAcquired ||
                    event.kind == election::Event::Kind::LeaderLost;
     }
-    if (critical && random_.chance(aim_chance_)) {
+    if (critical && random_.chance(aim_chance_))
         later(6ms, [this, host] { strike(host); });
-    }
 }
 
 bool LockFaults::intercept(const SentDatagram& sent) {
     const bool muted = muted_ && (muted_ == sent.from || muted_ == sent.to);
     const bool late = random_.chance(late_chance_);
-    if ((!muted && !late) || !lock_message_in(sent.packet)) {
+    if ((!muted && !late) || !lock_message_in(sent.packet))
         return false;
-    }
     if (late || random_.chance(0.3)) {
         later(random_.chance(0.5) ? 1s : 10s,
               [this, to = *sent.to, from = sent.from, packet = Bytes(sent.packet)] {
-                  if (world_.running(to)) {
+                  if (world_.running(to))
                       world_.inject(to, world_.endpoint(from), packet);
-                  }
               });
     }
     return muted || random_.chance(0.5);
@@ -117,9 +108,8 @@ bool LockFaults::intercept(const SentDatagram& sent) {
 // ---- Hosts ----
 
 void LockFaults::strike(HostId host) {
-    if (!world_.running(host)) {
+    if (!world_.running(host))
         return;
-    }
     switch (random_.below(std::uint64_t{3})) {
         case 0:
             kill(host);
@@ -127,9 +117,8 @@ void LockFaults::strike(HostId host) {
         case 1:
             world_.pause(host);
             return later(4s, [this, host] {
-                if (world_.process(host) == ProcessState::Paused) {
+                if (world_.process(host) == ProcessState::Paused)
                     world_.resume(host);
-                }
             });
         default:
             world_.note(host, "is cut off");
@@ -142,16 +131,14 @@ void LockFaults::strike(HostId host) {
 }
 
 void LockFaults::kill(HostId host) {
-    if (world_.running(host) || world_.process(host) == ProcessState::Paused) {
+    if (world_.running(host) || world_.process(host) == ProcessState::Paused)
         random_.chance(0.5) ? world_.crash(host) : world_.kill(host);
-    }
 }
 
 void LockFaults::revive(HostId host) {
     const ProcessState state = world_.process(host);
-    if (!is_lost(host) && (state == ProcessState::Killed || state == ProcessState::Left)) {
+    if (!is_lost(host) && (state == ProcessState::Killed || state == ProcessState::Left))
         world_.boot(host);
-    }
 }
 
 void LockFaults::change_disk() {
@@ -192,9 +179,8 @@ void LockFaults::change_network() {
 
 void LockFaults::hand_over() {
     const std::optional<HostId> leader = agents_.leader();
-    if (!leader || world_.node(*leader).leaving()) {
+    if (!leader || world_.node(*leader).leaving())
         return;
-    }
     if (random_.chance(0.15)) {
         world_.leave(*leader);
         return later(3s, [this, host = *leader] {
@@ -213,9 +199,8 @@ void LockFaults::hand_over() {
 void LockFaults::change_voters() {
     const std::optional<HostId> leader = agents_.leader();
     const auto host = static_cast<HostId>(random_.below(agents_.voters()));
-    if (!changes_voters_ || !leader || host == leader) {
+    if (!changes_voters_ || !leader || host == leader)
         return;
-    }
     using Action = election::ChangeVoters::Action;
     election::ChangeVoters change;
     change.name = world_.name(host);
@@ -244,12 +229,10 @@ void LockFaults::lose_majority() {
 // The operator keeps trying, also after the faults have stopped.
 void LockFaults::recover(HostId survivor) {
     const election::Record* record = agents_.record(survivor);
-    if (record != nullptr && record->voters.size() == 1 && agents_.leader()) {
+    if (record != nullptr && record->voters.size() == 1 && agents_.leader())
         return;
-    }
-    if (world_.running(survivor) && record != nullptr && record->voters.size() > 1) {
+    if (world_.running(survivor) && record != nullptr && record->voters.size() > 1)
         world_.leader_request(survivor, election::Recover{{world_.name(survivor)}});
-    }
     world_.after(500ms, [this, survivor] { recover(survivor); });
 }
 

@@ -10,9 +10,8 @@ using locks::TablePage;
 // Fills a semaphore with clients on n3, so that the table has several pages, and cuts them off.
 std::vector<const LockClient*> fill_and_isolate(LockCluster& c, std::uint32_t limit) {
     std::vector<const LockClient*> holders;
-    for (std::uint32_t i = 0; i < limit; ++i) {
+    for (std::uint32_t i = 0; i < limit; ++i)
         holders.push_back(&c.hold(3, {.name = "x", .limit = limit}));
-    }
     c.isolate(3);
     return holders;
 }
@@ -136,9 +135,8 @@ TEST_CASE("Handover: a leader in its grace period passes the rest of it on") {
 
 TEST_CASE("Handover: frequent transfers expire a dead holder on time and keep a live one") {
     LockCluster c(GENERATE(from_range(seeds(2))));
-    for (HostId voter = 0; voter < 3; ++voter) {
+    for (HostId voter = 0; voter < 3; ++voter)
         c.sim.set_drift(voter, LockCluster::max_drift);
-    }
     c.sim.set_drift(3, -LockCluster::max_drift);
     const locks::Holder::Options options{.name = "x", .limit = 2};
     const LockClient& live = c.hold(5, options);

@@ -9,9 +9,8 @@ using Claims = std::vector<const JobClient*>;
 
 Claims claim_everywhere(LockCluster& c) {
     Claims claims;
-    for (HostId host = 0; host < LockCluster::members; ++host) {
+    for (HostId host = 0; host < LockCluster::members; ++host)
         claims.push_back(&c.clients.claim(host, "report"));
-    }
     return claims;
 }
 
@@ -48,9 +47,8 @@ TEST_CASE("Jobs: a claim that is not committed is neither won nor reported as ta
 
 TEST_CASE("Jobs: each period has one winner with skewed clocks and failovers, in one entry") {
     LockCluster c(GENERATE(from_range(seeds(1))));
-    for (HostId host = 0; host < LockCluster::members; ++host) {
+    for (HostId host = 0; host < LockCluster::members; ++host)
         c.sim.step_wall(host, 5s * host - 12s);
-    }
     // Each host claims when its own clock enters a period, as cron does.
     Claims claims;
     constexpr int periods = 3;
@@ -84,9 +82,8 @@ TEST_CASE("Jobs: one wrong clock claims no other period, even on the leader") {
 TEST_CASE("Jobs: a period is not claimed again after all clocks were set back") {
     LockCluster c(GENERATE(from_range(seeds(1))));
     for (const Duration step : {0s, 60s, -60s}) {
-        for (HostId host = 0; host < LockCluster::members; ++host) {
+        for (HostId host = 0; host < LockCluster::members; ++host)
             c.sim.step_wall(host, step);
-        }
         c.sim.run_for(1s);
         CHECK(count_outcomes(c, claim_everywhere(c), State::Claimed) == (step < 0s ? 0 : 1));
     }

@@ -58,9 +58,8 @@ TEST_CASE("Kept holds: a late keep does not bring an ended hold back") {
     const LockClient& a = c.hold(3, {.name = "x", .keep = true});
     REQUIRE(c.unkeep(3, "x", 3).state == State::Released);
     const bool fails_over = GENERATE(false, true);
-    if (fails_over) {
+    if (fails_over)
         c.fail_over();
-    }
     CHECK(c.ask(3, locks::Keep{renewal_of(a)}).state != State::Kept);
     c.sim.run_for(11s);
     CHECK(c.extension(c.leader()).kept.empty());

@@ -69,9 +69,8 @@ TEST_CASE("Locks: a leader with an empty table keeps the covers during its grace
 TEST_CASE("Locks: a recovered cluster assumes the longest lease in every bucket (L5)") {
     LockCluster c(GENERATE(from_range(seeds(1))));
     const bool used_before = GENERATE(false, true);
-    if (used_before) {
+    if (used_before)
         c.release(c.hold(3, {.name = "y"}));
-    }
     const HostId leader = c.leader();
     const HostId survivor = c.after(leader);
     c.isolate(survivor);
@@ -94,9 +93,8 @@ TEST_CASE("Locks: a cluster that is bootstrapped after a reset assumes the longe
     LockCluster c(GENERATE(from_range(seeds(1))));
     const LockClient& a = c.hold(3, {.name = "x", .ttl_ms = 60000});
     c.isolate(3);
-    for (HostId voter = 0; voter < 3; ++voter) {
+    for (HostId voter = 0; voter < 3; ++voter)
         c.sim.leader_request(voter, election::Reset{true});
-    }
     c.await([&] { return c.agents.leader().has_value(); }, 30s);
     REQUIRE(c.agents.record(c.leader())->cluster != a.holder().cluster());
     c.await_succession(a, c.clients.acquire(0, {.name = "x"}), 65s);
@@ -135,9 +133,8 @@ TEST_CASE("Locks: of two claims to one slot the greater token wins, in either or
     LockCluster c(GENERATE(from_range(seeds(1))));
     const bool stale_first = GENERATE(true, false);
     const StaleClaim stale(c);
-    if (stale_first) {
+    if (stale_first)
         REQUIRE(c.ask(3, renewal_of(stale.a)).state == State::Held);
-    }
     stale.b->resume();
     c.sim.run_for(1s);
     CHECK(c.ask(3, renewal_of(stale.a)).state == State::Lost);

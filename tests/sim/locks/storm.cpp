@@ -39,11 +39,10 @@ public:
         sample();
     }
 
-    std::uint64_t total(std::uint64_t locks::Stats::*counter) const {
+    std::uint64_t total(std::uint64_t locks::Stats::* counter) const {
         std::uint64_t sum = 0;
-        for (const auto& [run, stats] : latest_) {
+        for (const auto& [run, stats] : latest_)
             sum += stats.*counter;
-        }
         return sum;
     }
 
@@ -66,25 +65,21 @@ private:
 bool makes_progress(World& world, LockClients& clients, const LockWorkload& workload, HostId host,
                     Duration bound) {
     std::vector<const LockClient*> last;
-    for (const LockWorkload::Lock& lock : workload.locks()) {
+    for (const LockWorkload::Lock& lock : workload.locks())
         last.push_back(&clients.acquire(host, {.name = lock.name, .ttl_ms = 6000}));
-    }
     const JobClient* job = &clients.claim(host, "last-job");
     for (const TimePoint end = world.now() + bound; world.now() < end;) {
-        for (const auto& [name, member] : workload.keepers()) {
+        for (const auto& [name, member] : workload.keepers())
             clients.unkeep(host, name, member, [](const auto& /*reply*/) {});
-        }
-        if (job->ended_as(locks::State::Refused)) {  // the period has passed
+        if (job->ended_as(locks::State::Refused))  // the period has passed
             job = &clients.claim(host, "last-job");
-        }
         const auto all_done = [&] {
             return job->ended_as(locks::State::Claimed) &&
                    std::all_of(last.begin(), last.end(),
                                [](const LockClient* client) { return client->holds(); });
         };
-        if (world.run_until(all_done, 3s)) {
+        if (world.run_until(all_done, 3s))
             return true;
-        }
     }
     return false;
 }
@@ -127,12 +122,10 @@ StormReport run_lock_storm(std::uint64_t seed, std::string* text) {
     LockClients clients(agents, checker);
     const LeaderCounters leaders(agents);
     const Duration date = std::chrono::hours(24 * 365 * 50) + random.below(1min);
-    for (HostId host = 0; host < world.size(); ++host) {
+    for (HostId host = 0; host < world.size(); ++host)
         world.step_wall(host, date);
-    }
-    if (!world.run_until([&] { return agents.leader().has_value(); }, 1min)) {
+    if (!world.run_until([&] { return agents.leader().has_value(); }, 1min))
         checker.complain("the voters did not bootstrap");
-    }
 
     LockFaults faults(agents, checker, random.split(), drift);
     LockWorkload workload(world, clients, random.split());
@@ -146,9 +139,8 @@ StormReport run_lock_storm(std::uint64_t seed, std::string* text) {
     workload.stop();
     const TimePoint calm_since = world.now();
     auto host = static_cast<HostId>(random.below(world.size()));
-    while (faults.is_lost(host)) {
+    while (faults.is_lost(host))
         ++host;  // the last host is not a voter, so it is never lost
-    }
     if (!makes_progress(world, clients, workload, host,
                         faults.recovers() ? recovery_bound : progress_bound)) {
         checker.complain(world.name(host) + " did not get every lock and a job after the faults");
@@ -157,9 +149,8 @@ StormReport run_lock_storm(std::uint64_t seed, std::string* text) {
     report.broken = checker.broken();
     report.steps = world.steps();
     report.hash = world.transcript().hash();
-    if (text != nullptr) {
+    if (text != nullptr)
         *text = world.transcript().text();
-    }
     return report;
 }
 

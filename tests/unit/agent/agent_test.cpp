@@ -222,10 +222,9 @@ TEST_CASE("Agent: a labelled ping gets a labelled ack") {
     swim::PacketReader reader;
     reader.decode(opened.content);
     bool acked = false;
-    for (const swim::Message& message : reader.messages()) {
+    for (const swim::Message& message : reader.messages())
         if (const auto* ack = std::get_if<swim::Ack>(&message))
             acked = acked || ack->sequence == 5;
-    }
     CHECK(acked);
 }
 
@@ -287,10 +286,9 @@ TEST_CASE("Agent: encrypts acks with the primary key, and reports undecryptable 
     swim::PacketReader reader;
     reader.decode(opened.content);
     std::vector<std::uint32_t> acked;
-    for (const swim::Message& message : reader.messages()) {
+    for (const swim::Message& message : reader.messages())
         if (const auto* ack = std::get_if<swim::Ack>(&message))
             acked.push_back(ack->sequence);
-    }
     CHECK(acked == std::vector<std::uint32_t>{7});
     CHECK(recv(neighbour.fd(), nullptr, 0, MSG_DONTWAIT) < 0);
 }

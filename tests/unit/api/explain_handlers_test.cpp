@@ -91,9 +91,10 @@ TEST_CASE("explain: uses the newest changes of a member with a long history") {
         CHECK(question.newest);
         CHECK(question.limit == history::max_explained_changes);
         history::Page page;
-        for (std::uint64_t seq = 1001; seq < 1001 + question.limit; ++seq)
+        for (std::uint64_t seq = 1001; seq < 1001 + question.limit; ++seq) {
             page.changes.push_back(
                 step(seq, Kind::MemberUpdate, MemberState::Alive, MemberState::Alive));
+        }
         page.next = 1001 + question.limit;
         return page;
     };

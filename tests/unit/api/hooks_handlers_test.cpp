@@ -297,10 +297,11 @@ TEST_CASE("hook handlers: journal and hook errors are returned to the client") {
     arrange(agent);
     agent.fake_hooks.letters = Error{"cannot read journal.db: disk I/O error"};
     agent.fake_hooks.tested = Error{"the agent is about to end"};
-    for (const char* const command : {"hooks-replay", "hooks-drop"})
+    for (const char* const command : {"hooks-replay", "hooks-drop"}) {
         CHECK(error_from(agent,
                          request(command, 2, ChangeLettersRequest{.hook = "page", .all = true})) ==
               "cannot read journal.db: disk I/O error");
+    }
     CHECK(error_from(agent, request("hooks-dead", 2, DeadLettersRequest{})) ==
           "cannot read journal.db: disk I/O error");
     CHECK(error_from(agent, request("hooks-test", 2, HookTestRequest{.hook = "page"})) ==
@@ -311,21 +312,23 @@ TEST_CASE("hook handlers: a replay or drop that could not be stored fails") {
     FakeBackend agent;
     arrange(agent, {3});
     agent.fake_hooks.store_error = "cannot write journal.db: disk full";
-    for (const char* const command : {"hooks-replay", "hooks-drop"})
+    for (const char* const command : {"hooks-replay", "hooks-drop"}) {
         CHECK(error_from(agent,
                          request(command, 2, ChangeLettersRequest{.hook = "page", .all = true})) ==
               "cannot write journal.db: disk full: the change is queued, but would be lost if this "
               "agent restarted");
+    }
 }
 
 TEST_CASE("hook handlers: replay and drop fail while the outbox cannot be written") {
     FakeBackend agent;
     arrange(agent, {3});
     agent.fake_hooks.outbox_failure = "cannot write journal.db: disk full";
-    for (const char* const command : {"hooks-replay", "hooks-drop"})
+    for (const char* const command : {"hooks-replay", "hooks-drop"}) {
         CHECK(error_from(agent,
                          request(command, 2, ChangeLettersRequest{.hook = "page", .all = true})) ==
               "cannot write journal.db: disk full");
+    }
     CHECK(agent.fake_hooks.calls == std::vector<std::string>{"dead page", "dead page"});
 }
 
@@ -372,9 +375,10 @@ TEST_CASE("hook handlers: read-only clients may list, but not test, replay, drop
     agent.fake_hooks.calls.clear();
     for (const char* const asked :
          {R"("hooks-replay","Hook":"page","All":true)", R"("hooks-drop","Hook":"page","All":true)",
-          R"("hooks-test","Hook":"page")", R"("reload")"})
+          R"("hooks-test","Hook":"page")", R"("reload")"}) {
         CHECK(conn.send("{\"Command\":" + std::string(asked) + "}\n") ==
               "{\"Seq\":0,\"Error\":\"permission denied: only root may\"}\n");
+    }
     CHECK(agent.fake_hooks.calls.empty());
 }
 

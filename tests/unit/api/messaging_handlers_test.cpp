@@ -97,10 +97,9 @@ TEST_CASE("stream: sends the user events and queries that match the filter") {
     conn.publish(incoming_query(1));
     std::string names;
     const std::string lines = conn.take_output();
-    for (const char* name : {"deploy", "other", "load"}) {
+    for (const char* name : {"deploy", "other", "load"})
         if (lines.find(R"("Name":")" + std::string(name) + "\"") != std::string::npos)
             names += (names.empty() ? "" : " ") + std::string(name);
-    }
     CHECK(names == hears);
 }
 

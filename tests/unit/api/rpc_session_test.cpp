@@ -214,10 +214,9 @@ TEST_CASE("RpcSession: the fields of every record are sorted bytewise") {
                 self(self, (*map)[i].value);
             }
         }
-        if (const Value::List* list = value.list()) {
+        if (const Value::List* list = value.list())
             for (const Value& element : *list)
                 self(self, element);
-        }
     };
     const std::vector<Value> objects = objects_in(conn.take_output());
     CHECK(objects.size() == 10);

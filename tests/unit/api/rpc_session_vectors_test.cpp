@@ -175,10 +175,9 @@ void cli_auth_members(Replay& replay) {
 
 void stats(Replay& replay) {
     const Value body = replay.captured_body();
-    for (const Value::Field& section : *body.map()) {
+    for (const Value::Field& section : *body.map())
         for (const Value::Field& value : *section.value.map())
             replay.backend.sections[section.key][value.key] = *value.value.text();
-    }
     replay.send_requests();
     check_ignoring_order(replay);
 }
@@ -206,10 +205,9 @@ void keys(Replay& replay) {
     report.errors = number_of(body, "NumErr");
     for (const Value::Field& message : *body.find("Messages")->map())
         report.messages[message.key] = *message.value.text();
-    if (const Value::Map* held = body.find("Keys")->map()) {
+    if (const Value::Map* held = body.find("Keys")->map())
         for (const Value::Field& key : *held)
             report.keys[key.key] = *key.value.uint();
-    }
     replay.send_requests();
     check_ignoring_order(replay);
     REQUIRE(replay.backend.calls.size() == 1);
@@ -227,13 +225,14 @@ void query(Replay& replay) {
     for (const Bytes& object : replay.conversation.server) {
         const Value record = decoded(object);
         const Bytes type = text_of(record, "Type");
-        if (type == "ack")
+        if (type == "ack") {
             replay.backend.answer(0, Kind::Ack, text_of(record, "From"));
-        else if (type == "response")
+        } else if (type == "response") {
             replay.backend.answer(0, Kind::Response, text_of(record, "From"),
                                   text_of(record, "Payload"));
-        else if (type == "done")
+        } else if (type == "done") {
             replay.backend.answer(0, Kind::Done);
+        }
     }
     replay.check_bytes();
     CHECK_FALSE(replay.conn.session->is_subscribed());
@@ -332,10 +331,9 @@ void stream_member(Replay& replay) {
         CHECK(to_hex(found) == to_hex(join_all(conversation.server)));
     } else {
         Value::List members;
-        for (const Value& object : objects_in(found)) {
+        for (const Value& object : objects_in(found))
             if (text_of(object, "Event") == "member-update")
                 members.push_back(object.find("Members")->list()->at(0));
-        }
         CHECK(canonical(Value(members)) == canonical(Value(captured)));
     }
     publish_all();
@@ -369,10 +367,9 @@ Bytes with_printable_logs(const CapturedSession& conversation) {
 }
 
 void monitor(Replay& replay) {
-    for (const Bytes& object : replay.conversation.server) {
+    for (const Bytes& object : replay.conversation.server)
         if (const Bytes line = text_of(decoded(object), "Log"); !line.empty())
             replay.backend.kept_log.push_back(log_line(line));
-    }
     replay.backend.kept_log.push_back({LogLevel::Info, 0, "too low a level"});
     replay.send_requests();
     CHECK(to_hex(replay.conn.take_output()) == to_hex(with_printable_logs(replay.conversation)));

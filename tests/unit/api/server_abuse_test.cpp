@@ -307,8 +307,9 @@ TEST_CASE("Server: another user may read, and a write fails with the permitted u
         char buffer[4096];
         if (::setuid(65534) != 0 ||
             ::connect(socket, reinterpret_cast<sockaddr*>(&address), sizeof address) != 0 ||
-            ::write(socket, lines, sizeof lines - 1) < 0)
+            ::write(socket, lines, sizeof lines - 1) < 0) {
             ::_exit(1);
+        }
         ::shutdown(socket, SHUT_WR);
         for (ssize_t size = 0; (size = ::read(socket, buffer, sizeof buffer)) > 0;)
             if (::write(pipe[1], buffer, static_cast<std::size_t>(size)) < 0)

@@ -23,7 +23,7 @@ TEST_CASE("Server: the socket has its configured mode on start") {
     World world;
     world.config.mode = 0600;
     world.start();
-    struct stat found {};
+    struct stat found{};
     REQUIRE(::stat(world.config.path.c_str(), &found) == 0);
     CHECK((found.st_mode & 07777) == 0600);
 }

@@ -27,9 +27,10 @@ TEST_CASE("services and pick: replies follow the view's index") {
         R"("Instances":[{"Addr":"10.0.0.1","Healthy":true,"ID":"","Member":"a","Port":80,)"
         R"("Reason":"","Service":"web","Suspect":false,)";
     CHECK_THAT(json_call(conn, "services"), Contains(first) && Contains(R"("Reason":"down")"));
-    for (const char* filter : {R"("Healthy":true)", R"("Tags":{"zone":"x"})"})
+    for (const char* filter : {R"("Healthy":true)", R"("Tags":{"zone":"x"})"}) {
         CHECK_THAT(json_call(conn, "services", filter),
                    Contains(first + R"("Tags":{"zone":"x"},"Weight":1}])"));
+    }
     CHECK_THAT(json_call(conn, "services", R"("Name":"db")"), Contains(R"("Instances":[])"));
     CHECK_THAT(json_call(conn, "pick", R"("Name":"web")"), Contains(first + R"("Weight":1}])"));
 

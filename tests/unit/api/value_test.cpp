@@ -137,9 +137,8 @@ TEST_CASE("Value: the error for invalid JSON gives the byte position") {
 TEST_CASE("Value: parses every captured message") {
     for (const CapturedSession& conversation : captured_sessions()) {
         CAPTURE(conversation.id, conversation.version);
-        for (const auto* side : {&conversation.client, &conversation.server}) {
+        for (const auto* side : {&conversation.client, &conversation.server})
             for (const Bytes& object : *side)
                 CHECK(parse_msgpack(object, {}));
-        }
     }
 }

@@ -48,10 +48,9 @@ const std::vector<CapturedSession>& captured_sessions() {
 }
 
 const CapturedSession& captured(std::string_view id) {
-    for (const CapturedSession& conversation : captured_sessions()) {
+    for (const CapturedSession& conversation : captured_sessions())
         if (conversation.id == id)
             return conversation;
-    }
     FAIL("no captured conversation " << id);
     throw std::logic_error("unreachable");
 }

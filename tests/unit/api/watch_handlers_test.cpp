@@ -76,14 +76,15 @@ struct WatchFixture {
             }
             const auto record = decode<WatchRecord>(objects[i + 1], "record");
             REQUIRE(record);
-            if (record->change)
+            if (record->change) {
                 words.push_back(std::to_string(record->change->seq));
-            else if (record->gap)
+            } else if (record->gap) {
                 words.push_back("gap " + std::to_string(record->gap->from) + "-" +
                                 std::to_string(record->gap->to));
-            else
+            } else {
                 words.push_back((record->is_done() ? "done, next " : "next ") +
                                 std::to_string(record->next));
+            }
         }
         return words;
     }

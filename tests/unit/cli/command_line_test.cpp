@@ -146,8 +146,9 @@ TEST_CASE("command line: join, leave and force-leave pass on their arguments") {
     agent.start();
     for (const char* line :
          {"join h1 h2:7946 --replay", "join h1 --format json", "join --replay h1",
-          "force-leave --prune n2", "force-leave n2", "leave"})
+          "force-leave --prune n2", "force-leave n2", "leave"}) {
         CHECK(muster_at(agent, split_at(line)).status == ExitStatus::Done);
+    }
     CHECK(agent.backend.calls == Arguments{"join, replay h1 h2:7946", "join h1", "join, replay h1",
                                            "force-leave n2 prune", "force-leave n2", "leave"});
 }
@@ -179,8 +180,9 @@ TEST_CASE("command line: an event keeps its payload, and a dash reads standard i
     Agent agent;
     agent.start();
     for (const char* line : {"event e v1 --coalesce", "event e -", "event -- e -v", "event e",
-                             "event e ++", "event e [a,b]"})
+                             "event e ++", "event e [a,b]"}) {
         CHECK(muster_at(agent, split_at(line), "input").status == ExitStatus::Done);
+    }
     CHECK(agent.backend.calls == Arguments{"event e v1 coalesce", "event e input", "event e -v",
                                            "event e ", "event e ++", "event e [a,b]"});
 }
@@ -389,8 +391,9 @@ TEST_CASE("help: every command has a usage line, valid examples and no parser in
             CHECK(accepted(split_at(example)).command != nullptr);
         }
         for (const char* internal : {"TEXT", "UINT", ":INT", "REQUIRED", "Needs:", "Excludes:",
-                                     "Env:", "Positionals:", "SUBCOMMAND", "arg0", ":{"})
+                                     "Env:", "Positionals:", "SUBCOMMAND", "arg0", ":{"}) {
             CHECK_THAT(help + usage_of({"--help"}).text, !Contains(internal));
+        }
     }
 }
 

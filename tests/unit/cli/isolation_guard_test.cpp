@@ -36,9 +36,10 @@ struct GuardedProxy {
             const char* status = state == 'f' || state == 'h' ? "failed"
                                  : state == 'l'               ? "left"
                                                               : "alive";
-            if (state != 'u')
+            if (state != 'u') {
                 contact.members.push_back(
                     {.name = instance.member, .status = status, .suspect = instance.suspect});
+            }
             if (state != 'u' && state != 'l')
                 listed.push_back(instance);
         }

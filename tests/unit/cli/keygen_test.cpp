@@ -48,7 +48,7 @@ TEST_CASE("write_new_keyring: uses mode 0600 and Serf's format") {
     const std::string path = directory.path + "/keyring";
     REQUIRE_FALSE(write_new_keyring(path, key));
     CHECK(content(path) == "[\n  \"" + std::string(key) + "\"\n]");
-    struct stat found {};
+    struct stat found{};
     REQUIRE(::stat(path.c_str(), &found) == 0);
     CHECK((found.st_mode & 0777) == 0600);
 }

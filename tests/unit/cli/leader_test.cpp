@@ -193,8 +193,9 @@ TEST_CASE("voters: list, replace, target and recover") {
     const auto change = [&] {
         for (std::size_t i = agent.backend.leader_requests.size(); i > 0; --i) {
             if (const auto* found =
-                    std::get_if<election::ChangeVoters>(&agent.backend.leader_requests[i - 1]))
+                    std::get_if<election::ChangeVoters>(&agent.backend.leader_requests[i - 1])) {
                 return *found;
+            }
         }
         return election::ChangeVoters{};
     };

@@ -13,9 +13,10 @@ using Catch::Matchers::StartsWith;
 namespace {
 
 void fill(Agent& agent, const std::vector<Bytes>& names) {
-    for (const Bytes& name : names)
+    for (const Bytes& name : names) {
         agent.backend.ring_views.update_member(TimePoint(1s), name, ring::Eligibility::Eligible, {},
                                                false);
+    }
     std::vector<ring::Change> ring_changes;
     agent.backend.ring_views.tick(TimePoint(1s), ring_changes);
 }
@@ -135,9 +136,10 @@ TEST_CASE("ring status: the exit code says whether all agents agree") {
                 ring::make_status_response(TimePoint(1s), agent.backend.ring_views, "", {});
             if (answers == 2)
                 answer.rings["default"].in_use = 7;
-            if (answers > 0)
+            if (answers > 0) {
                 agent.backend.answer(query, cluster::QueryReply::Kind::Response, "n1",
                                      ring::encode_status(answer, 1000));
+            }
             agent.backend.answer(query, cluster::QueryReply::Kind::Done);
         });
     };

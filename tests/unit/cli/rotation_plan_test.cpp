@@ -130,10 +130,9 @@ TEST_CASE("begin_rotation: starts from the common primary key") {
 TEST_CASE("find_rotation: recognises a generated key at every step") {
     Bytes seed(32, 'x');
     const Bytes next = make_successor(key('A'), [&] {
-        for (char& c : seed) {
+        for (char& c : seed)
             if (++c != 0)
                 break;
-        }
         return seed;
     });
     REQUIRE(follows(next, key('A')));

@@ -95,10 +95,9 @@ std::string column_titles(const std::string& screen) {
     const std::size_t start = screen.find("\nNAME") + 1;
     std::istringstream header(screen.substr(start, screen.find('\n', start) - start));
     std::string titles;
-    for (std::string word; header >> word;) {
+    for (std::string word; header >> word;)
         if (word != "v")
             titles += (titles.empty() ? "" : " ") + word;
-    }
     return titles;
 }
 
@@ -254,10 +253,9 @@ TEST_CASE("top: the selection follows its member, but never scrolls the table by
 }
 
 TEST_CASE("top --once: no member is highlighted") {
-    for (const Line& line : render_full_frame(sample_model(), 80, now)) {
+    for (const Line& line : render_full_frame(sample_model(), 80, now))
         for (const TextSpan& span : line)
             CHECK(span.style != Style::Selected);
-    }
 }
 
 TEST_CASE("top: a narrow terminal hides the least useful columns first") {
@@ -345,10 +343,9 @@ TEST_CASE("top: a frame fits any window size") {
         type(ui, keys);
         const Frame all = render_frame(model, ui, {columns, lines}, now);
         CHECK(all.size() == lines);
-        for (const Line& line : all) {
+        for (const Line& line : all)
             if (!line.empty())
                 CHECK(line.back().column + line.back().text.size() <= columns);
-        }
     }
 }
 

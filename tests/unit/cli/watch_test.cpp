@@ -150,12 +150,13 @@ TEST_CASE("watch: resumes after an agent restart without missing or repeating ev
     journal.newest = 3;
     std::atomic<bool> restarted = false;
     journal.on_read = [&](const history::Query&) {
-        if (journal.questions == 2)  // the page after the reply
+        if (journal.questions == 2) {  // the page after the reply
             agent.later([&] {
                 agent.restart();
                 restarted = true;
                 journal.newest = 6;
             });
+        }
     };
     agent.start();
     const Outcome watched = until_write(agent, 6, {"watch", "--from", "1"});

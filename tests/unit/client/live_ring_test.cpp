@@ -13,9 +13,10 @@ namespace {
 // Adds ring members at `at`, which must increase with each call. Call in the agent's loop or before
 // it starts.
 void add_ring_members(Agent& agent, TimePoint at, std::initializer_list<BytesView> names) {
-    for (const BytesView name : names)
+    for (const BytesView name : names) {
         agent.backend.ring_views.update_member(at, name, ring::Eligibility::Eligible, {},
                                                /*drained=*/false);
+    }
     std::vector<ring::Change> ring_changes;
     agent.backend.ring_views.tick(at + 1s, ring_changes);
 }

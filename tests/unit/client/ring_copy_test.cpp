@@ -29,20 +29,20 @@ api::RingExportReply export_reply(const json& vector) {
     ring.vnodes = vector.at("vnodes");
     ring.replicas = 2;
     ring.self = "n1";
-    for (const json& member : vector.at("members"))
+    for (const json& member : vector.at("members")) {
         ring.members.push_back({.name = bytes_of(member.at("name")),
                                 .weight = member.at("weight"),
                                 .zone = bytes_of(member.at("zone"))});
+    }
     return ring;
 }
 
 json ring_vectors() {
     std::ifstream file(muster::test::vectors_file("ring.json"));
     json rings = json::array();
-    for (const json& vector : json::parse(file)) {
+    for (const json& vector : json::parse(file))
         if (vector.at("name").get<std::string>().starts_with("ring/"))
             rings.push_back(vector);
-    }
     return rings;
 }
 

@@ -85,9 +85,8 @@ TEST_CASE("Cluster: a member that fails during a hold keeps its earlier failure 
 
 TEST_CASE("Cluster: a degraded member is reported as failed until it recovers") {
     Agent agent;
-    for (std::uint8_t host = 2; host < 8; ++host) {
+    for (std::uint8_t host = 2; host < 8; ++host)
         agent.see(Kind::Join, "n" + std::to_string(host), host);
-    }
     WireRecord record = test::record(2);
     record.degraded = true;
     const auto refute = [&](std::uint32_t incarnation) {
@@ -153,13 +152,11 @@ TEST_CASE("Cluster: a delayed join intent from before the failure does not end a
     agent.see(Kind::Join, "m", 3);
     agent.receive(Join{20, "m"});  // "n" sent its intent earlier, at time 19
     agent.see(Kind::Leave, "n", 2);
-    if (before_return) {
+    if (before_return)
         agent.receive(Join{19, "n"});
-    }
     agent.see(with_incarnation(Kind::Join, "n", 2), 2);
-    if (!before_return) {
+    if (!before_return)
         agent.receive(Join{19, "n"});
-    }
     CHECK(member(agent, "n").held);
     agent.receive(Join{21, "n"});
     CHECK(summarize(agent.out.events) == Strings{"member-join:n:alive"});

@@ -161,9 +161,8 @@ TEST_CASE("Cluster: the push/pull state has status times, left members and the e
 TEST_CASE("Cluster: a push/pull propagates a leave without a broadcast") {
     Agent one;
     Agent two;
-    for (Agent* agent : {&one, &two}) {
+    for (Agent* agent : {&one, &two})
         agent->see(Kind::Join, "n");
-    }
     one.receive(Leave{7, "n", false});
     one.see(Kind::Leave, "n");
     two.see(Kind::Leave, "n");
@@ -361,9 +360,8 @@ TEST_CASE("Cluster: keeps reconnecting to a failed member after it is reaped") {
         CHECK(agent.cluster.reconnect_list().size() == 0);
     }
     SECTION("until forget_after expires") {
-        for (int hours = 0; hours < 24 * 30; ++hours) {
+        for (int hours = 0; hours < 24 * 30; ++hours)
             agent.pass(1h);
-        }
         CHECK(agent.cluster.reconnect_list().size() == 0);
     }
 }

@@ -42,15 +42,12 @@ TEST_CASE("ConflictVote: keeping the name requires a majority of any responses")
     }));
     CAPTURE(ours, other, nobodys);
     ConflictVote vote{endpoint(1), endpoint(2)};
-    for (int i = 0; i < ours; ++i) {
+    for (int i = 0; i < ours; ++i)
         vote.add_response(held_at(i % 2 == 0 ? endpoint(1) : endpoint(1).mapped()));
-    }
-    for (int i = 0; i < other; ++i) {
+    for (int i = 0; i < other; ++i)
         vote.add_response(held_at(endpoint(2)));
-    }
-    for (int i = 0; i < nobodys; ++i) {
+    for (int i = 0; i < nobodys; ++i)
         vote.add_response(unknown());
-    }
     CHECK(vote.lost() == lost);
     CHECK(vote.matching == static_cast<std::size_t>(ours));
 }

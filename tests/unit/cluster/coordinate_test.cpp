@@ -34,9 +34,8 @@ Coordinate coordinate(const nlohmann::json& value) {
     result.adjustment = number(value["Adjustment"]);
     result.error = number(value["Error"]);
     result.height = number(value["Height"]);
-    for (std::size_t i = 0; i < result.vec.size(); ++i) {
+    for (std::size_t i = 0; i < result.vec.size(); ++i)
         result.vec[i] = number(value["Vec"][i]);
-    }
     return result;
 }
 
@@ -48,9 +47,8 @@ void check_close(const Coordinate& ours, const Coordinate& theirs) {
     CHECK(close(ours.adjustment, theirs.adjustment));
     CHECK(close(ours.error, theirs.error));
     CHECK(close(ours.height, theirs.height));
-    for (std::size_t i = 0; i < ours.vec.size(); ++i) {
+    for (std::size_t i = 0; i < ours.vec.size(); ++i)
         CHECK(close(ours.vec[i], theirs.vec[i]));
-    }
 }
 
 }  // namespace
@@ -119,33 +117,29 @@ TEST_CASE("Vivaldi: invalid coordinates and round trips are rejected without eff
 TEST_CASE("Coordinate: ack payloads encode and decode as in Serf") {
     std::size_t seen = 0;
     for (const auto& message : vectors()["messages"]) {
-        if (message.value("type", "") != "ack-payload") {
+        if (message.value("type", "") != "ack-payload")
             continue;
-        }
         INFO(message["id"]);
         ++seen;
         Bytes bytes;
         const auto hex = message["hex"].get<std::string>();
-        for (std::size_t i = 0; i < hex.size(); i += 2) {
+        for (std::size_t i = 0; i < hex.size(); i += 2)
             bytes.push_back(static_cast<char>(std::stoi(hex.substr(i, 2), nullptr, 16)));
-        }
         const auto decoded = decode_ack_payload(bytes);
         REQUIRE(decoded);
         const auto& said = message["decoded"];
         CHECK(decoded->adjustment == said["Adjustment"].get<double>());
         CHECK(decoded->error == said["Error"].get<double>());
         CHECK(decoded->height == said["Height"].get<double>());
-        for (std::size_t i = 0; i < decoded->vec.size(); ++i) {
+        for (std::size_t i = 0; i < decoded->vec.size(); ++i)
             CHECK(decoded->vec[i] == said["Vec"][i].get<double>());
-        }
         if (message.value("encode_exact", false)) {
             Bytes again;
             encode_ack_payload(*decoded, again);
             CHECK(again == bytes);
         }
-        for (std::size_t cut = 0; cut < bytes.size(); ++cut) {
+        for (std::size_t cut = 0; cut < bytes.size(); ++cut)
             CHECK_FALSE(decode_ack_payload(BytesView(bytes).substr(0, cut)));
-        }
     }
     CHECK(seen >= 2);
 }

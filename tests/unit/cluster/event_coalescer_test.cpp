@@ -22,9 +22,8 @@ struct CoalescerFixture {
     // Returns "name@ltime payload" for each event delivered since the last call.
     std::vector<std::string> take() {
         std::vector<std::string> said;
-        for (const IncomingEvent& event : delivered) {
+        for (const IncomingEvent& event : delivered)
             said.push_back(event.name + "@" + std::to_string(event.ltime) + " " + event.payload);
-        }
         delivered.clear();
         return said;
     }
@@ -90,9 +89,8 @@ TEST_CASE("EventCoalescer: a period of zero disables coalescing") {
 
 TEST_CASE("EventCoalescer: flushes early when too many names are pending") {
     CoalescerFixture fixture;
-    for (int i = 0; i < 1023; ++i) {
+    for (int i = 0; i < 1023; ++i)
         fixture.add(0s, 5, std::to_string(i));
-    }
     CHECK(fixture.delivered.empty());
     fixture.add(0s, 5, "one more");
     CHECK(fixture.delivered.size() == 1024);

@@ -87,12 +87,10 @@ TEST_CASE("FlapDamper: failures of a fifth of the members, and at least two, do 
     DamperFixture fixture;
     fixture.circumstances.members = members;
     for (const Duration start : {0s, 30s}) {
-        for (int i = 0; i < failing; ++i) {
+        for (int i = 0; i < failing; ++i)
             fixture.fail(start + 1s * i, std::to_string(i));
-        }
-        for (int i = 0; i < failing; ++i) {
+        for (int i = 0; i < failing; ++i)
             CHECK(fixture.rejoin(start + 20s, std::to_string(i)) == (held && start > 0s));
-        }
     }
 }
 
@@ -116,9 +114,8 @@ TEST_CASE("FlapDamper: a probation ends during a long outage of the network") {
 TEST_CASE("FlapDamper: an impaired observer holds no member") {
     DamperFixture fixture;
     fixture.circumstances.observer_impaired = true;
-    for (int i = 0; i < 10; ++i) {
+    for (int i = 0; i < 10; ++i)
         CHECK_FALSE(fixture.flap(1s * i, "b"));
-    }
     CHECK_FALSE(fixture.damper.hold_degraded(at(10s), "b", 5, fixture.circumstances));
 }
 
@@ -169,9 +166,8 @@ TEST_CASE("FlapDamper: a suspicion stops the timer, and a refutation restarts it
 
 TEST_CASE("FlapDamper: a restart is held only if it is the fourth in ten minutes") {
     DamperFixture fixture;
-    for (const LamportTime life : {6U, 7U, 8U}) {
+    for (const LamportTime life : {6U, 7U, 8U})
         CHECK_FALSE(fixture.flap(Duration(1min) * life, "b", life));
-    }
     fixture.fail(14min, "b", 8);
     // SWIM reports the return before the join intent arrives. The member is held in between.
     SECTION("the fourth restart stays held") {
@@ -205,9 +201,8 @@ TEST_CASE("FlapDamper: a restart is held only if it is the fourth in ten minutes
 
 TEST_CASE("FlapDamper: holds fewer than a fifth of the members as degraded") {
     FlapDamper damper{first_hold};
-    for (int i = 0; i < 9; ++i) {
+    for (int i = 0; i < 9; ++i)
         CHECK(damper.hold_degraded(at(0s), "n" + std::to_string(i), 5, {cluster_size}));
-    }
     CHECK_FALSE(damper.hold_degraded(at(0s), "n3", 5, {cluster_size}));  // already held
     CHECK_FALSE(damper.hold_degraded(at(0s), "n9", 5, {cluster_size}));
     CHECK_FALSE(damper.held("n9"));
@@ -229,9 +224,8 @@ TEST_CASE("FlapDamper: blames the network if half of the members keep refuting")
         }
     };
     REQUIRE(fixture.damper.hold_degraded(at(1s), "n3", 5, {cluster_size}));
-    for (const Duration when : {2s, 3s, 4s, 5s}) {
+    for (const Duration when : {2s, 3s, 4s, 5s})
         all_refute(when);
-    }
     // If the network is at fault, refutations neither extend a hold nor start one.
     CHECK(fixture.damper.remaining(at(5s), "n3") == (network ? first_hold - 4s : first_hold));
     CHECK(fixture.damper.hold_degraded(at(6s), "n9", 5, {cluster_size}) == !network);
@@ -332,9 +326,8 @@ TEST_CASE("read_held: rejects a malformed map and caps holds at ten minutes") {
     std::vector<HeldTime> held;
     CHECK(read_held(reader, fault, held) == given.read);
     CHECK(fault.reason == given.reason);
-    if (given.read && !held.empty()) {
+    if (given.read && !held.empty())
         CHECK(held.front().remaining == max_hold_time);
-    }
 }
 
 TEST_CASE("FlapDamper: invariants hold under random operations") {
@@ -376,9 +369,8 @@ TEST_CASE("FlapDamper: invariants hold under random operations") {
         released.clear();
         damper.tick(at(now), released);
         damper.check();
-        for (const Bytes& each : released) {
+        for (const Bytes& each : released)
             CHECK_FALSE(damper.held(each));
-        }
         for (const FlapDamper::Hold& hold : damper.list(at(now))) {
             CHECK(hold.remaining <= max_hold_time);
             CHECK(hold.remaining > Duration::zero());

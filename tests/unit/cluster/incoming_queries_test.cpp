@@ -36,9 +36,8 @@ TEST_CASE("IncomingQueries: keeps a query until its deadline and never reuses it
 TEST_CASE("IncomingQueries: a flood of long-lived queries does not evict short-lived ones") {
     IncomingQueries heard(3);
     const QueryHandle honest = heard.add(until(3s));
-    for (int i = 0; i < 1000; ++i) {
+    for (int i = 0; i < 1000; ++i)
         heard.add(until(24h));
-    }
     CHECK(heard.size() == 3);
     CHECK(heard.find(honest) != nullptr);
     const QueryHandle next = heard.add(until(4s));

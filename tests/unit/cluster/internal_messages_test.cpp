@@ -37,9 +37,8 @@ void check_conflict_response(const json& said, const Bytes& bytes) {
             {},
             {octet_of("ProtocolMin"), octet_of("ProtocolMax"), octet_of("ProtocolCur"),
              octet_of("DelegateMin"), octet_of("DelegateMax"), octet_of("DelegateCur")}};
-        for (const auto& [tag, value] : said.at("Tags").items()) {
+        for (const auto& [tag, value] : said.at("Tags").items())
             record->tags[tag] = value.get<std::string>();
-        }
     }
     Bytes again;
     encode_conflict_response(record, again);

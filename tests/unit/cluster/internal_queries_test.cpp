@@ -43,9 +43,8 @@ TEST_CASE("Internal queries: known names are delivered, and others depend on the
     CHECK(agent.out.broadcasts.size() == 1);
     CHECK(agent.out.queries.size() == (heard ? 1 : 0));
     CHECK(agent.out.directs.size() == (heard ? 1 : 0));  // the ack
-    if (heard) {
+    if (heard)
         CHECK(agent.out.queries[0].from == endpoint(2));
-    }
 }
 
 TEST_CASE("Internal queries: a beacon advances the query clock but not the saved clock") {

@@ -32,9 +32,8 @@ TEST_CASE("key_action: maps exactly the key query names to their actions") {
 }
 
 TEST_CASE("validate_key: rejects a key of the wrong size") {
-    for (const std::size_t size : {16U, 24U, 32U}) {
+    for (const std::size_t size : {16U, 24U, 32U})
         CHECK_FALSE(validate_key(KeyAction::Install, Bytes(size, 'k')));
-    }
     for (const std::size_t size : {0U, 15U, 17U, 33U}) {
         CHECK(validate_key(KeyAction::Use, Bytes(size, 'k'))->text ==
               "key size must be 16, 24 or 32 bytes");
@@ -103,9 +102,8 @@ TEST_CASE("fit_key_response: truncates an oversized key list as Serf does") {
     for (const json& row : vector.at("rows")) {
         INFO(row);
         KeyResult given{true, "", {}};
-        for (std::size_t i = 0; i < row.at("keys_installed"); ++i) {
+        for (std::size_t i = 0; i < row.at("keys_installed"); ++i)
             given.keys.push_back(std::string(43, 'k') + "=");
-        }
         Bytes message;
         const auto fits = [&](BytesView payload) {
             message.clear();

@@ -66,8 +66,7 @@ TEST_CASE("LamportBuffer: bounds the total size and frees space when a slot is r
 TEST_CASE("LamportBuffer: bounds the number of items per Lamport time") {
     Ring ring(4);
     std::size_t news = 0;
-    for (int i = 0; i < 5000; ++i) {
+    for (int i = 0; i < 5000; ++i)
         news += ring.insert(2, 1, {std::to_string(i), ""}) == Ring::Verdict::New ? 1U : 0U;
-    }
     CHECK(news == 1024);
 }

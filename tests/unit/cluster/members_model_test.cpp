@@ -39,9 +39,8 @@ public:
     }
     void leave(TimePoint now, BytesView name) {
         const auto found = entries.find(name);
-        if (found == entries.end()) {
+        if (found == entries.end())
             return;
-        }
         found->second.suspect = false;
         if (found->second.status == "leaving") {
             found->second.status = "left";
@@ -54,9 +53,8 @@ public:
         }
     }
     void update(BytesView name) {
-        if (entries.count(name) > 0) {
+        if (entries.count(name) > 0)
             emit("member-update", name);
-        }
     }
     void suspect(BytesView name, bool suspect) {
         const auto found = entries.find(name);
@@ -68,9 +66,8 @@ public:
     }
     void intent(TimePoint now, BytesView name, const Intent& intent) {
         Entry& entry = entries.find(name)->second;
-        if (intent.ltime <= entry.ltime) {
+        if (intent.ltime <= entry.ltime)
             return;
-        }
         entry.ltime = intent.ltime;
         if (intent.kind == Intent::Kind::Join) {
             if (entry.status == "leaving") {
@@ -85,18 +82,15 @@ public:
             entry.status = "left";
             emit("member-leave", name);
         }
-        if (intent.prune && entry.status == "leaving") {
+        if (intent.prune && entry.status == "leaving")
             entry.prune = now + prune_delay;
-        } else if (intent.prune) {
+        else if (intent.prune)
             erase(name);
-        }
     }
     void pass(TimePoint now) {
-        for (const auto& [name, entry] : std::map<Bytes, Entry, std::less<>>(entries)) {
-            if (entry.prune && *entry.prune <= now) {
+        for (const auto& [name, entry] : std::map<Bytes, Entry, std::less<>>(entries))
+            if (entry.prune && *entry.prune <= now)
                 erase(name);
-            }
-        }
     }
     void reap(TimePoint now) {
         for (const auto& [name, entry] : std::map<Bytes, Entry, std::less<>>(entries)) {
@@ -140,9 +134,8 @@ void compare(const Members& members, Model& model, Members::Events& events) {
         REQUIRE(member->status_ltime == entry.ltime);
         ++counts[entry.status];
     }
-    for (const Status status : {Status::Alive, Status::Leaving, Status::Left, Status::Failed}) {
+    for (const Status status : {Status::Alive, Status::Leaving, Status::Left, Status::Failed})
         REQUIRE(members.count(status) == counts[to_string(status)]);
-    }
     members.check();
 }
 

@@ -127,9 +127,8 @@ TEST_CASE("Members: a refreshed incarnation is recorded without an event") {
 
 TEST_CASE("Members: reaps only failed and left members, each after its own timeout") {
     Fixture f;
-    for (const char* name : {"alive", "leaving", "left", "failed"}) {
+    for (const char* name : {"alive", "leaving", "left", "failed"})
         f.join(at(0s), name);
-    }
     f.intent(at(0s), "leaving", Intent::Kind::Leave, 5);
     f.intent(at(0s), "left", Intent::Kind::Leave, 5);
     f.fail(at(10s), "left");

@@ -44,16 +44,13 @@ void check_ring(const PushPull& state, const json& ring) {
     std::vector<std::pair<std::size_t, json>> used;
     if (ring.is_object()) {
         CHECK(state.slots == ring.at("slots").get<std::size_t>());
-        for (const json& slot : ring.at("non_nil")) {
+        for (const json& slot : ring.at("non_nil"))
             used.emplace_back(slot.at("index").get<std::size_t>(), slot);
-        }
     } else {
         CHECK(state.slots == ring.size());
-        for (std::size_t i = 0; i < ring.size(); ++i) {
-            if (!ring[i].is_null()) {
+        for (std::size_t i = 0; i < ring.size(); ++i)
+            if (!ring[i].is_null())
                 used.emplace_back(i, ring[i]);
-            }
-        }
     }
     REQUIRE(state.events.size() == used.size());
     for (std::size_t i = 0; i < used.size(); ++i) {
@@ -69,9 +66,8 @@ void check_meaning(const PushPull& state, const json& decoded) {
     const std::vector<std::string> left(state.left_members.begin(), state.left_members.end());
     CHECK(left == decoded.at("LeftMembers").get<std::vector<std::string>>());
     std::map<std::string, std::uint64_t> times;
-    for (const auto& [name, ltime] : state.status_ltimes) {
+    for (const auto& [name, ltime] : state.status_ltimes)
         times.emplace(name, ltime);
-    }
     CHECK(times == decoded.at("StatusLTimes").get<std::map<std::string, std::uint64_t>>());
     check_ring(state, decoded.at("Events"));
 }
@@ -80,9 +76,8 @@ template <class Message>
 void check_vector(const Result<Message>& message, const Bytes& bytes, const json& vector) {
     REQUIRE(message);
     check_meaning(*message, vector.at("decoded"));
-    if (vector.value("encode_exact", false)) {
+    if (vector.value("encode_exact", false))
         CHECK(encoded(*message) == bytes);
-    }
 }
 
 // Checks a leave, join or push/pull vector. Returns false for any other type.
@@ -91,15 +86,14 @@ bool check_vector(const json& vector) {
     const Bytes bytes = from_hex(vector.at("hex"));
     INFO("vector " << vector.at("id"));
     swim::Scratch scratch;
-    if (type == "leave") {
+    if (type == "leave")
         check_vector(decode_leave(bytes), bytes, vector);
-    } else if (type == "join") {
+    else if (type == "join")
         check_vector(decode_join(bytes), bytes, vector);
-    } else if (type == "pushPull") {
+    else if (type == "pushPull")
         check_vector(decode_push_pull(bytes, scratch), bytes, vector);
-    } else {
+    else
         return false;
-    }
     return true;
 }
 
@@ -164,11 +158,9 @@ PushPull sample_state() {
 
 TEST_CASE("Serf messages: leave, join and push/pull match the golden vectors") {
     std::size_t checked = 0;
-    for (const char* group : {"messages", "live_messages"}) {
-        for (const json& vector : vectors().at(group)) {
+    for (const char* group : {"messages", "live_messages"})
+        for (const json& vector : vectors().at(group))
             checked += check_vector(vector) ? 1U : 0U;
-        }
-    }
     CHECK(checked == 26);
 }
 
@@ -180,9 +172,8 @@ TEST_CASE("Serf messages: accepts the field encodings that Serf accepts") {
         const std::string name = vector.at("case");
         const std::string field = name.substr(0, name.find(' '));
         const Bytes body = from_hex(vector.at("hex"));
-        if (field.size() != 1 || BytesView("BLSTU").find(field) == BytesView::npos) {
+        if (field.size() != 1 || BytesView("BLSTU").find(field) == BytesView::npos)
             continue;
-        }
         INFO("case " << name);
         const Bytes message = with_field(field, BytesView(body).substr(3));
         const bool accepted = vector.at("accepted_by_v0.9.4") || vector.at("accepted_by_head");
@@ -294,9 +285,8 @@ TEST_CASE("Serf messages: random push/pull states round-trip") {
     INFO("seed " << seed);
     Random random(seed);
     std::vector<Bytes> names;
-    for (std::uint64_t i = 0; i < 40; ++i) {
+    for (std::uint64_t i = 0; i < 40; ++i)
         names.push_back(Bytes(random.below(70), 'x') + std::to_string(100 + i));
-    }
     std::sort(names.begin(), names.end());
     PushPull state;
     state.ltime = random.next() >> random.below(64);
@@ -311,12 +301,10 @@ TEST_CASE("Serf messages: random push/pull states round-trip") {
         }
     }
     for (const Bytes& name : names) {
-        if (random.chance(0.5)) {
+        if (random.chance(0.5))
             state.status_ltimes.push_back({name, random.next() >> random.below(64)});
-        }
-        if (random.chance(0.2)) {
+        if (random.chance(0.2))
             state.left_members.push_back(name);
-        }
     }
     const Bytes bytes = encoded(state);
     swim::Scratch scratch;

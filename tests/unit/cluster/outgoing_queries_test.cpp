@@ -62,9 +62,8 @@ TEST_CASE("OutgoingQueries: bounds the number of responders per query") {
     open.add(query(5, 50, 10s));
     CHECK(open.full());
     std::size_t counted = 0;
-    for (int i = 0; i < 10000; ++i) {
+    for (int i = 0; i < 10000; ++i)
         counted += take(open, 1s, 5, 50, std::to_string(i)) == Judged::Accepted ? 1U : 0U;
-    }
     CHECK(counted == 70);
     CHECK(take(open, 1s, 5, 50, "one more") == Judged::TooMany);
 }

@@ -36,9 +36,8 @@ Query remote_query(LamportTime ltime, std::uint32_t id, std::uint32_t flags = 0)
 // Returns an agent "self" at 10.0.0.1 that knows "n2" to "n<count>" at 10.0.0.2 and up.
 Agent with_others(std::uint8_t count, Config config = {}) {
     Agent agent(config);
-    for (std::uint8_t i = 2; i <= count; ++i) {
+    for (std::uint8_t i = 2; i <= count; ++i)
         agent.see(Kind::Join, "n" + std::to_string(i), i);
-    }
     return agent;
 }
 
@@ -74,9 +73,8 @@ Strings replies_of(const Output& out) {
 
 Bytes response(const Query& query, BytesView from, BytesView payload, std::uint32_t flags = 0) {
     QueryResponse response{flags, from, query.id, query.ltime, std::nullopt};
-    if (flags == 0) {
+    if (flags == 0)
         response.payload = payload;
-    }
     return encoded(response);
 }
 
@@ -96,9 +94,8 @@ TEST_CASE("Queries: delivery and rebroadcast match Serf") {
     const json& vector = vectors().at("queries");
     Agent agent;
     Tags tags;
-    for (const auto& [tag, value] : vector.at("local_tags").items()) {
+    for (const auto& [tag, value] : vector.at("local_tags").items())
         tags[tag] = value.get<std::string>();
-    }
     agent.cluster.wire_event(agent.now, wire(Kind::Update, "self"),
                              {endpoint(1), *encode_tags(tags), {}}, agent.out);
     for (const json& step : vector.at("steps")) {
@@ -106,18 +103,15 @@ TEST_CASE("Queries: delivery and rebroadcast match Serf") {
         Query query = remote_query(step.at("ltime"), step.at("id"), step.at("flags"));
         query.name = "q";
         std::vector<Bytes> filters;
-        if (!step.at("filters").is_null()) {
-            for (const json& filter : step.at("filters")) {
+        if (!step.at("filters").is_null())
+            for (const json& filter : step.at("filters"))
                 filters.push_back(byte_string(filter));
-            }
-        }
         query.filters.assign(filters.begin(), filters.end());
         const Bytes message = encoded(query);
         agent.receive_bytes(message);
         Strings told;
-        for (const IncomingQuery& heard : agent.out.queries) {
+        for (const IncomingQuery& heard : agent.out.queries)
             told.push_back("query:" + heard.name + ":" + std::to_string(heard.ltime));
-        }
         CHECK(told == step.at("delivered").get<Strings>());
         CHECK(agent.out.broadcasts.size() == (step.at("rebroadcast").get<bool>() ? 1 : 0));
         CHECK(agent.cluster.query_time() == step.at("query_clock_after"));
@@ -163,9 +157,8 @@ TEST_CASE("Queries: reports each member's response once, and completion once") {
     const Bytes wrong = encoded(QueryResponse{0, "n3", query.id + 1, query.ltime, "no"});
     const Bytes unknown = encoded(QueryResponse{0, "n3", query.id, query.ltime + 1, "no"});
     agent.out.clear();
-    for (const Bytes& message : {ack, ack, yes, yes, wrong, unknown}) {
+    for (const Bytes& message : {ack, ack, yes, yes, wrong, unknown})
         agent.cluster.user_message(agent.now, agent.from, message, agent.out);
-    }
     CHECK_FALSE(agent.cluster.respond(agent.now, own, "mine", agent.out));
     CHECK(agent.out.directs.empty());
     CHECK(replies_of(agent.out) == Strings{"ack n2", "response n2 yes", "response self mine"});
@@ -433,9 +426,8 @@ TEST_CASE("Queries: a key query produces a key request, whose result is sent as 
     agent.out.clear();
     // A client cannot respond to a key query.
     CHECK(agent.cluster.respond(agent.now, wanted.handle, "x", agent.out));
-    for (int i = 0; i < 2; ++i) {
+    for (int i = 0; i < 2; ++i)
         agent.cluster.respond_to_key_query(agent.now, wanted.handle, {true, "", {}}, agent.out);
-    }
     REQUIRE(agent.out.directs.size() == 1);
     Bytes said;
     encode_key_response({true, "", {}}, false, said);

@@ -32,19 +32,16 @@ TEST_CASE("filters_match: gives the same results as Serf") {
     const json& vector = vectors().at("queries");
     const Bytes name = vector.at("local_node");
     Tags tags;
-    for (const auto& [tag, value] : vector.at("local_tags").items()) {
+    for (const auto& [tag, value] : vector.at("local_tags").items())
         tags[tag] = value.get<std::string>();
-    }
     std::size_t checked = 0;
     for (const json& step : vector.at("steps")) {
-        if (step.at("filters").is_null()) {
+        if (step.at("filters").is_null())
             continue;
-        }
         INFO(step.at("case"));
         std::vector<Bytes> filters;
-        for (const json& filter : step.at("filters")) {
+        for (const json& filter : step.at("filters"))
             filters.push_back(byte_string(filter));
-        }
         CHECK(matches(filters, name, tags) == !step.at("delivered").empty());
         ++checked;
     }
@@ -97,9 +94,8 @@ TEST_CASE("Query filters: more than 16 tag filters are rejected and match no mem
     request.filter_tags.assign(17, {"role", "web"});
     CHECK(encode_filters(request).error().text == "a query can filter on at most 16 tags, got 17");
     std::vector<Bytes> filters(16);
-    for (Bytes& filter : filters) {
+    for (Bytes& filter : filters)
         encode(TagFilter{"role", "web"}, filter);
-    }
     CHECK(matches(filters, "a", web));
     filters.push_back(filters.front());
     CHECK_FALSE(matches(filters, "a", web));

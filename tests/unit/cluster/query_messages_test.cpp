@@ -13,9 +13,8 @@ using nlohmann::json;
 namespace {
 
 Payload payload_of(const json& value, Bytes& keep) {
-    if (value.is_null()) {
+    if (value.is_null())
         return std::nullopt;
-    }
     keep = byte_string(value);
     return keep;
 }
@@ -54,9 +53,8 @@ void check_query(const json& said, const Bytes& bytes, bool canonical) {
     CHECK(query->timeout.count() == said.at("Timeout").get<std::int64_t>());
     const json filters = said.at("Filters").is_null() ? json::array() : said.at("Filters");
     REQUIRE(query->filters.size() == filters.size());
-    for (std::size_t i = 0; i < filters.size(); ++i) {
+    for (std::size_t i = 0; i < filters.size(); ++i)
         CHECK(query->filters[i] == byte_string(filters[i]));
-    }
     if (canonical) {
         Bytes again;
         encode(*query, again);
@@ -100,9 +98,8 @@ void check_filter(const json& said, const Bytes& bytes) {
     if (said.at("kind") == 0) {
         REQUIRE(filter.node);
         REQUIRE(filter.node->names.size() == said.at("nodes").size());
-        for (std::size_t i = 0; i < filter.node->names.size(); ++i) {
+        for (std::size_t i = 0; i < filter.node->names.size(); ++i)
             CHECK(filter.node->names[i] == said.at("nodes")[i].get<std::string>());
-        }
         encode(*filter.node, again);
     } else {
         REQUIRE(filter.tag);
@@ -123,9 +120,8 @@ TEST_CASE("Query messages: events, queries, responses, relays and filters match 
         ++seen;
         // A vector has two forms where Serf's versions differ. muster writes the older one.
         for (const char* form : {"hex", "hex_head"}) {
-            if (!vector.contains(form)) {
+            if (!vector.contains(form))
                 continue;
-            }
             const Bytes bytes = from_hex(vector.at(form));
             const bool ours = std::string(form) == "hex";
             const json& said = vector.at("decoded");

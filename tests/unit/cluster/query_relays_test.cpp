@@ -64,11 +64,9 @@ TEST_CASE("choose_relays: chooses uniformly") {
     CAPTURE(seed);
     Random random(seed);
     std::map<Endpoint, int> turns;
-    for (int i = 0; i < 4000; ++i) {
-        for (const Endpoint& one : choose_relays(members, "self", 2, random)) {
+    for (int i = 0; i < 4000; ++i)
+        for (const Endpoint& one : choose_relays(members, "self", 2, random))
             ++turns[one];
-        }
-    }
     CHECK(turns.size() == 8);
     for (const auto& [one, count] : turns) {
         CHECK(count > 850);

@@ -19,9 +19,8 @@ struct ReconnectFixture {
         while (list.next_deadline() <= end) {
             now = std::max(now, list.next_deadline());
             const auto attempt = list.next(now);
-            if (!attempt) {
+            if (!attempt)
                 continue;  // the entry expired instead
-            }
             REQUIRE_FALSE(list.next(now + reconnect_spacing - 1ns));
             tries[attempt->name].push_back(now);
         }
@@ -81,26 +80,23 @@ TEST_CASE("ReconnectList: an agent that loses all peers of a large cluster retri
 
 TEST_CASE("ReconnectList: retries every failed member, one at a time") {
     ReconnectFixture fixture;
-    for (int i = 0; i < 50; ++i) {
+    for (int i = 0; i < 50; ++i)
         fixture.list.add(at(0s), "n" + std::to_string(i), endpoint(9));
-    }
     fixture.run_for(6h);
     CHECK(fixture.tries.size() == 50);
     for (const auto& [name, tries] : fixture.tries) {
         INFO(name);
         CHECK(tries.size() >= 10);
-        for (std::size_t i = 1; i < tries.size(); ++i) {
+        for (std::size_t i = 1; i < tries.size(); ++i)
             CHECK(tries[i] - tries[i - 1] <= 1h + 50s);
-        }
     }
 }
 
 TEST_CASE("ReconnectList: when many members return at once, the rest are retried promptly") {
     ReconnectFixture fixture;
     fixture.list.set_alive_count(at(0s), 500);
-    for (const char* name : {"a", "b", "c"}) {
+    for (const char* name : {"a", "b", "c"})
         fixture.list.add(at(0s), name, endpoint(9));
-    }
     fixture.run_for(100ms);
     const std::size_t before = fixture.tries.size();
     fixture.list.set_alive_count(fixture.now, 1000);
@@ -108,9 +104,8 @@ TEST_CASE("ReconnectList: when many members return at once, the rest are retried
     CHECK(fixture.tries.size() == before);
     fixture.run_for(1500ms);
     CHECK(fixture.tries.size() == 3);
-    for (const auto& [name, tries] : fixture.tries) {
+    for (const auto& [name, tries] : fixture.tries)
         CHECK(tries.size() == 1);
-    }
 }
 
 TEST_CASE("ReconnectList: uses the member's latest address") {
@@ -130,9 +125,8 @@ TEST_CASE("ReconnectList: a small cluster retries without backoff for ten minute
     fixture.list.add(at(0s), "n", endpoint(9));
     fixture.run_for(10min);
     TimePoint before = at(0s);
-    for (const TimePoint attempt : std::exchange(fixture.tries["n"], {})) {
+    for (const TimePoint attempt : std::exchange(fixture.tries["n"], {}))
         REQUIRE(attempt - std::exchange(before, attempt) <= 2s);
-    }
     CHECK(before >= at(10min - 2s));
     fixture.run_for(10min);
     CHECK(fixture.tries["n"].size() < 20);
@@ -184,9 +178,8 @@ TEST_CASE("ReconnectList: max_failures_per_day counts only failures within one d
         fixture.list.add(at(day * 24h + 1h), "b" + std::to_string(day), endpoint(9));
     }
     CHECK(fixture.list.max_failures_per_day() == 3);  // two, and the next day's first
-    for (int i = 0; i < 7; ++i) {
+    for (int i = 0; i < 7; ++i)
         fixture.list.restore(at(20 * 24h), "c" + std::to_string(i), endpoint(9), at(-1h * i));
-    }
     CHECK(fixture.list.max_failures_per_day() == 9);
     fixture.list.forget("c0");
     CHECK(fixture.list.max_failures_per_day() == 8);

@@ -59,9 +59,8 @@ inline std::string summarize(const MemberEvent& event) {
 inline std::vector<std::string> summarize(const std::vector<MemberEvent>& events) {
     std::vector<std::string> all;
     all.reserve(events.size());
-    for (const MemberEvent& event : events) {
+    for (const MemberEvent& event : events)
         all.push_back(summarize(event));
-    }
     return all;
 }
 

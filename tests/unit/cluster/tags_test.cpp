@@ -20,17 +20,15 @@ Tags tags_of(const json& value) {
 TEST_CASE("Tags: encoding and decoding match the golden vectors") {
     std::size_t checked = 0;
     for (const json& vector : vectors().at("messages")) {
-        if (vector.at("group") != "meta") {
+        if (vector.at("group") != "meta")
             continue;
-        }
         INFO("vector " << vector.at("id"));
         const Bytes meta = from_hex(vector.at("hex"));
         const json& decoded = vector.at("decoded");
         CHECK(decode_tags(meta) == tags_of(decoded.at("decodes_to")));
         // Protocol 2 carries only the role. muster reads it but does not write it.
-        if (decoded.value("protocol", 2) >= 3 && vector.at("encode_exact")) {
+        if (decoded.value("protocol", 2) >= 3 && vector.at("encode_exact"))
             CHECK(*encode_tags(tags_of(decoded.at("tags"))) == meta);
-        }
         ++checked;
     }
     for (const json& vector : vectors().at("live_messages")) {

@@ -20,9 +20,8 @@ Config at_once() {
 // "user:name:ltime", as the vectors write it.
 Strings delivered_events(const Output& out) {
     Strings all;
-    for (const IncomingEvent& event : out.user_events) {
+    for (const IncomingEvent& event : out.user_events)
         all.push_back("user:" + event.name + ":" + std::to_string(event.ltime));
-    }
     return all;
 }
 

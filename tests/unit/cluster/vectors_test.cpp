@@ -30,9 +30,8 @@ Members table_with(const std::string& status) {
     Members members(65536);
     Members::Events events;
     members.joined(at(0s), wire(Kind::Join, "n"), record(), &before, events);
-    if (status == "left" || status == "failed") {
+    if (status == "left" || status == "failed")
         members.left(at(0s), wire(Kind::Leave, "n"), events);
-    }
     REQUIRE(to_string(members.find("n")->status) == status);
     return members;
 }
@@ -58,11 +57,10 @@ TEST_CASE("Serf vectors: the Lamport clock matches") {
     LamportClock clock;
     CHECK(clock.time() == vector.at("initial"));
     for (const json& step : vector.at("steps")) {
-        if (step.at("op") == "witness") {
+        if (step.at("op") == "witness")
             clock.witness(step.at("value"));
-        } else {
+        else
             CHECK(clock.increment() == step.at("returns"));
-        }
         CHECK(clock.time() == step.at("time_after"));
     }
 }
@@ -94,13 +92,12 @@ TEST_CASE("Serf vectors: SWIM events about a known member have the same effect")
         Members members = table_with(row.at("initial_status"));
         Members::Events events;
         const std::string callback = row.at("callback");
-        if (callback == "join") {
+        if (callback == "join")
             members.joined(at(1s), wire(Kind::Join, "n"), record(), nullptr, events);
-        } else if (callback == "leave") {
+        else if (callback == "leave")
             members.left(at(1s), wire(Kind::Leave, "n"), events);
-        } else {
+        else
             members.updated(wire(Kind::Update, "n"), record(), events);
-        }
         check_after(members, events, row);
     }
 }
@@ -121,11 +118,10 @@ TEST_CASE("Serf vectors: a buffered intent applies when its member joins") {
     for (const json& row : intents().at("memberlist_join_of_new_node")) {
         INFO(row);
         Agent agent;
-        if (row.at("buffered") == "join") {
+        if (row.at("buffered") == "join")
             agent.receive(Join{row.at("buffered_ltime"), "u"});
-        } else if (row.at("buffered") == "leave") {
+        else if (row.at("buffered") == "leave")
             agent.receive(Leave{row.at("buffered_ltime"), "u", false});
-        }
         agent.see(Kind::Join, "u");
         CHECK(summarize(agent.out.events) == row.at("events").get<Strings>());
         CHECK(to_string(agent.status("u")) == row.at("status_after"));

@@ -15,8 +15,9 @@ TEST_CASE("toml_files_in: lists a directory's configuration files in name order"
         fs::temp_directory_path() / ("muster-conf-" + std::to_string(::getpid()));
     fs::create_directories(folder);
     for (const char* const name :
-         {"20-b.toml", "10-a.toml", ".hidden.toml", "note.txt", "9.toml.bak", ".toml"})
+         {"20-b.toml", "10-a.toml", ".hidden.toml", "note.txt", "9.toml.bak", ".toml"}) {
         std::ofstream(folder / name) << "x";
+    }
     CHECK(*toml_files_in(folder.string()) == std::vector<std::string>{"10-a.toml", "20-b.toml"});
     CHECK(*read_whole_file((folder / "20-b.toml").string()) == "x");
     const std::string pipe = (folder / "pipe").string();

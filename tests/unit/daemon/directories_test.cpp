@@ -21,7 +21,7 @@ struct Scratch {
 };
 
 unsigned mode(const std::string& path) {
-    struct stat found {};
+    struct stat found{};
     REQUIRE(stat(path.c_str(), &found) == 0);
     return found.st_mode & 0777U;
 }

@@ -30,10 +30,9 @@ struct Host {
         };
         environment.list_directory = [this](const std::string& folder) {
             std::vector<std::string> names;
-            for (const auto& [path, text] : files) {
+            for (const auto& [path, text] : files)
                 if (path.starts_with(folder + "/"))
                     names.push_back(path.substr(folder.size() + 1));
-            }
             return Result<std::vector<std::string>>(names);
         };
         environment.read_keyring = [](const std::string&) { return swim::Keyring{}; };

@@ -26,10 +26,9 @@ ImportResult imported_from(const SerfSources& sources,
         if (path != "/etc/serf")
             return std::nullopt;
         Words names;
-        for (const auto& [name, text] : files) {
+        for (const auto& [name, text] : files)
             if (name.starts_with(path))
                 names.push_back(name.substr(path.size() + 1));
-        }
         return names;
     };
     return import_serf(sources, {read_file, list});

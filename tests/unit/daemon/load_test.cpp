@@ -406,10 +406,9 @@ TEST_CASE("load: the command line selects the action") {
     CHECK(World{}.load({"--version", "--bind=a b"}).errors.empty());
     const LoadedConfig help = World{}.load({"--help"});
     CHECK(help.action == Action::Help);
-    for (const Option& option : all_options()) {
+    for (const Option& option : all_options())
         if (option.has_flag())
             CHECK_THAT(help.help, Catch::Contains(option.flag() + " "));
-    }
 }
 
 TEST_CASE("load: reads a keyring or a single key under any alias") {
@@ -541,9 +540,10 @@ TEST_CASE("load: a key with too many dotted parts is refused before it is parsed
         key += part;
     key += "a";
     for (const std::string& line :
-         {key + " = 1", "[" + key + "]", R"(x = {y = """\""""", )" + key + " = 1}"})
+         {key + " = 1", "[" + key + "]", R"(x = {y = """\""""", )" + key + " = 1}"}) {
         CHECK_THAT(with_file("# it's\n" + line).errors(),
                    Catch::StartsWith("m.toml:2: a key must have at most 8"));
+    }
     CHECK(with_file("# ..........\nlabel = '''\n'..........''''\nnode = \"\\\"..........\"")
               .errors()
               .empty());

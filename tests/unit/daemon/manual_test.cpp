@@ -46,10 +46,9 @@ Manual read_manual() {
 
 std::set<std::string> names_of(const std::vector<Option>& options, std::string_view section) {
     std::set<std::string> names;
-    for (const Option& option : options) {
+    for (const Option& option : options)
         if (option.section == section && option.value.kind != ValueKind::Pairs)
             names.emplace(option.key);
-    }
     return names;
 }
 
@@ -115,10 +114,11 @@ TEST_CASE("muster.toml(5): states each key's default and range") {
             rest >> macro >> said;
             CHECK(said == value);
         }
-        if (option.value.kind == ValueKind::Number)
+        if (option.value.kind == ValueKind::Number) {
             CHECK(text.find("From " + std::to_string(option.value.min) + " to " +
                             std::to_string(option.value.max) + ".\n") != std::string::npos);
-        else
+        } else {
             CHECK(text.find("\nFrom ") == std::string::npos);
+        }
     }
 }

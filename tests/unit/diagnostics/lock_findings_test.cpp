@@ -31,8 +31,9 @@ TEST_CASE("lock_findings: each limit is reported from seven eighths") {
     facts.table.record_bytes = 787;
     CHECK(lock_findings(facts).empty());
     for (std::size_t* used :
-         {&facts.table.waiters, &facts.table.kept, &facts.table.jobs, &facts.table.record_bytes})
+         {&facts.table.waiters, &facts.table.kept, &facts.table.jobs, &facts.table.record_bytes}) {
         ++*used;
+    }
     const auto found = lock_findings(facts);
     REQUIRE(found.size() == 4);
     CHECK(found[0].evidence == "1792 of 2048 entries are in use");

@@ -68,8 +68,9 @@ inline std::optional<ParsedResponse> parse_response(BytesView bytes) {
     ns_msg message{};
     if (ns_initparse(reinterpret_cast<const unsigned char*>(bytes.data()),
                      static_cast<int>(bytes.size()), &message) != 0 ||
-        ns_msg_getflag(message, ns_f_qr) == 0)
+        ns_msg_getflag(message, ns_f_qr) == 0) {
         return std::nullopt;
+    }
     ParsedResponse parsed;
     parsed.id = ns_msg_id(message);
     parsed.rcode = ns_msg_getflag(message, ns_f_rcode);

@@ -21,9 +21,8 @@ Record record(std::size_t voters = 3) {
     record.target = 3;
     record.lease_ms = 800;
     record.drift_ppm = 10000;
-    for (std::size_t i = 0; i < voters; ++i) {
+    for (std::size_t i = 0; i < voters; ++i)
         record.voters.push_back({"node-" + std::to_string(i), VoterId{i + 1}, 100});
-    }
     record.once = {{17, 1000}, {18, 2000}};
     return record;
 }
@@ -106,9 +105,8 @@ TEST_CASE("Election codec: an invalid record is rejected with a reason") {
     CHECK(broken([](Record& r) { r.voters[1].name = r.voters[0].name; }) ==
           "record: a voter is listed twice");
     CHECK(broken([](Record& r) {
-              for (Voter& voter : r.voters) {
+              for (Voter& voter : r.voters)
                   voter.priority = 0;
-              }
           }) == "record: no voter can lead: all have priority 0");
     CHECK(!broken([](Record& r) { r.added = Voter{"x", VoterId{50}, 1}; }).empty());
     CHECK(!broken([](Record& r) { r.removed = r.voters[0]; }).empty());
@@ -138,9 +136,8 @@ TEST_CASE("Election codec: every kind of message survives a round trip and fits 
 TEST_CASE("Election codec: a truncated message or one with trailing bytes is rejected") {
     for (const Body& body : bodies()) {
         const Bytes bytes = message_of(body);
-        for (std::size_t size = 0; size < bytes.size(); ++size) {
+        for (std::size_t size = 0; size < bytes.size(); ++size)
             CHECK_FALSE(decode_message(BytesView(bytes).substr(0, size)));
-        }
         CHECK_FALSE(decode_message(bytes + "x"));
     }
 }
@@ -151,14 +148,12 @@ TEST_CASE("Election codec: arbitrary bytes are decoded or rejected without a cra
     for (const Body& body : bodies()) {
         for (unsigned i = 0; i < 500; ++i) {
             Bytes bytes = message_of(body);
-            for (unsigned change = 0; change < 3; ++change) {
+            for (unsigned change = 0; change < 3; ++change)
                 bytes[3 + random.below(bytes.size() - 3)] = static_cast<char>(random.next());
-            }
             const Result<Message> read = decode_message(bytes);
             refused += read ? 0U : 1U;
-            if (read) {
+            if (read)
                 CHECK(decode_message(encode(*read)));
-            }
         }
     }
     CHECK(refused > 1000);

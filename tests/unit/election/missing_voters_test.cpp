@@ -22,9 +22,8 @@ TEST_CASE("Election: before bootstrap, the status reports what it is waiting for
     fixture.host("q1", 3);
     fixture.host("q2", 3);
     fixture.host("X").config.candidate = false;
-    for (const char* name : {"q1", "q2", "X"}) {
+    for (const char* name : {"q1", "q2", "X"})
         fixture.start(name);
-    }
     fixture.exchange_tags();
     CHECK(reason(fixture, "q1") == "not bootstrapped yet: 2 of 3 voters are present");
     CHECK(reason(fixture, "X") == "not bootstrapped yet: 2 of 3 voters are present");

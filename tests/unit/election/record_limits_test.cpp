@@ -77,9 +77,8 @@ TEST_CASE("Election: a member whose name is longer than a voter's can ask who le
 
 TEST_CASE("Election: a LeaderAnswer about nine voters with the longest names fits in a message") {
     std::vector<std::string> names;
-    for (char letter = 'A'; names.size() < max_voters; ++letter) {
+    for (char letter = 'A'; names.size() < max_voters; ++letter)
         names.emplace_back(max_name, letter);
-    }
     TestCluster fixture;
     fixture.bootstrap(names);
     fixture.host("worker").config.candidate = false;

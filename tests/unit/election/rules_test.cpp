@@ -34,9 +34,8 @@ std::string change(TestCluster& fixture, RequestId request, const Change& change
 
 std::set<Bytes> voters(TestCluster& fixture, const std::string& name) {
     std::set<Bytes> names;
-    for (const Voter& voter : fixture.at(name).state().record->voters) {
+    for (const Voter& voter : fixture.at(name).state().record->voters)
         names.insert(voter.name);
-    }
     return names;
 }
 
@@ -347,9 +346,8 @@ TEST_CASE("Election: a reset voter rejoins its previous cluster only if it sees 
     TestCluster fixture = led_by_a();
     const bool met = GENERATE(true, false);
     CAPTURE(met);
-    if (met) {
+    if (met)
         fixture.see("B", seen_of("X", CandidateTag{true, VoterId{500}, ClusterId{88}}));
-    }
     const VoterId before = fixture.at("B").state().id;
     fixture.apply_input("B", [](Election& election, TimePoint now, Output& out) {
         CHECK_FALSE(election.reset(now, false, out).empty());
@@ -363,9 +361,8 @@ TEST_CASE("Election: a reset voter rejoins its previous cluster only if it sees 
         fixture.start("B");
     }
     fixture.exchange_tags();
-    if (met) {
+    if (met)
         fixture.see("B", seen_of("X", CandidateTag{true, VoterId{500}, ClusterId{88}}));
-    }
     fixture.run({"A", "B", "C"}, 10s);
     REQUIRE(fixture.leads("A"));
     CHECK(fixture.at("B").state().record.has_value() == !met);
@@ -385,9 +382,8 @@ TEST_CASE("Election: spares that lost all voters bootstrap again after a reset")
         MemberHint gone = seen_of(name, fixture.at(name).candidate_tag());
         gone.alive = false;
         fixture.crash(name);
-        for (const std::string& spare : spares) {
+        for (const std::string& spare : spares)
             fixture.see(spare, gone);
-        }
     }
     const auto reset = [&](const std::string& name) {
         fixture.apply_input(name, [](Election& election, TimePoint now, Output& out) {

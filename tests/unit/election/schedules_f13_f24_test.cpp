@@ -59,9 +59,8 @@ TEST_CASE("Election: a transfer waits for the holders of the old leader's lease 
         CHECK(fixture.leads("B"));
         CHECK(fixture.now() < told + 300ms);
     } else {
-        while (!fixture.leads("B")) {
+        while (!fixture.leads("B"))
             fixture.run({"A", "B"}, 1ms);
-        }
         CHECK(fixture.now() >= told + std::chrono::milliseconds(lease));
     }
 }
@@ -133,9 +132,8 @@ TEST_CASE("Election: a healthy voter is not replaced when gossip reports it fail
     REQUIRE(fixture.leads("A"));
     const Record& record = *fixture.at("A").state().record;
     CHECK(record.voters.size() == 3);
-    for (const char* name : {"A", "B", "C"}) {
+    for (const char* name : {"A", "B", "C"})
         CHECK(record.voter_named(name) != nullptr);
-    }
     // D does replace B once the leader itself gets no response from B.
     fixture.crash("B");
     fixture.run({"A", "C", "D"}, 20s);
@@ -354,11 +352,9 @@ TEST_CASE("Election: a recovered cluster starts far above any term of the old on
     fixture.run({"C"}, 3s);
     REQUIRE(fixture.leads("C"));
     const Term old_term = fixture.term("C");
-    for (const char* left : {"A", "B"}) {
-        for (const char* right : {"C", "D", "E"}) {
+    for (const char* left : {"A", "B"})
+        for (const char* right : {"C", "D", "E"})
             fixture.cut(left, right);
-        }
-    }
     fixture.run({"A", "B", "C"}, 10s);
     REQUIRE(fixture.leads("C"));
     CHECK(!fixture.leads("A"));
@@ -386,18 +382,15 @@ TEST_CASE("Election: late votes from the old set do not elect a recovery coordin
     fixture.bootstrap({"A", "B", "C", "D", "E"});
     fixture.run({"C"}, 3s);
     REQUIRE(fixture.leads("C"));
-    for (const char* left : {"A", "B"}) {
-        for (const char* right : {"C", "D", "E"}) {
+    for (const char* left : {"A", "B"})
+        for (const char* right : {"C", "D", "E"})
             fixture.cut(left, right);
-        }
-    }
     fixture.run({"A", "B"}, 6s);
     // D and E are paused, with A's latest request in their sockets.
     fixture.heal();
     fixture.withhold("PreVote");
-    while (fixture.withheld.empty()) {
+    while (fixture.withheld.empty())
         fixture.run({"A"}, 1ms);
-    }
     fixture.stop_withholding();
     fixture.withhold("LockAnswer");  // the first is lost
     fixture.apply_input("A", [](Election& election, TimePoint now, Output& out) {
@@ -406,11 +399,9 @@ TEST_CASE("Election: late votes from the old set do not elect a recovery coordin
     fixture.settle();
     fixture.crash("C");
     const std::vector<SentMessage> late = fixture.withheld;
-    for (const SentMessage& mail : late) {
-        if (mail.to == "D" || mail.to == "E") {
+    for (const SentMessage& mail : late)
+        if (mail.to == "D" || mail.to == "E")
             fixture.deliver(mail);
-        }
-    }
     fixture.run({"A"}, 20ms);
     REQUIRE(fixture.at("A").state().lock.has_value());
     CHECK_FALSE(fixture.leads("A"));
@@ -426,9 +417,8 @@ TEST_CASE("Election: a voter in contact with a leader refuses a recovery (F23)")
 
 TEST_CASE("Election: a full --once table rejects keys, and one clock step frees none (F24)") {
     std::vector<OnceKey> keys;
-    for (std::uint64_t i = 0; i < max_once; ++i) {
+    for (std::uint64_t i = 0; i < max_once; ++i)
         CHECK_FALSE(add_once_key({i, 1000}, 500, keys));
-    }
     CHECK(add_once_key({3, 1000}, 500, keys).value().code == ErrorCode::KeyUsed);
     CHECK(add_once_key({99, 1000}, 500, keys).value().code == ErrorCode::Other);
     CHECK(keys.size() == max_once);
@@ -537,15 +527,13 @@ TEST_CASE("Election: replayed messages of a dead leader do not prevent an electi
     fixture.stop_withholding();
     const std::vector<SentMessage> said = fixture.withheld;
     REQUIRE(said.size() > 2);
-    for (const SentMessage& mail : said) {
+    for (const SentMessage& mail : said)
         fixture.deliver(mail);
-    }
     fixture.crash("A");
     for (int i = 0; i < 30; ++i) {
         fixture.run({"B", "C"}, 100ms);
-        for (const SentMessage& mail : said) {
+        for (const SentMessage& mail : said)
             fixture.deliver(mail);
-        }
     }
     CHECK((fixture.leads("B") || fixture.leads("C")));
 }

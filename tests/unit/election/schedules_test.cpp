@@ -19,9 +19,8 @@ TestCluster led_by_a(Timing timing = standard_timing) {
 
 // Runs until the voter is elected, whether or not its record is accepted.
 void elect(TestCluster& fixture, const std::string& name) {
-    for (unsigned i = 0; i < 10000 && fixture.at(name).lease_term() == 0; ++i) {
+    for (unsigned i = 0; i < 10000 && fixture.at(name).lease_term() == 0; ++i)
         fixture.run({name}, 1ms);
-    }
     REQUIRE(fixture.at(name).lease_term() != 0);
 }
 
@@ -61,11 +60,9 @@ TEST_CASE("Election: five hosts that expect three voters do not bootstrap two cl
         fixture.start(name);
     }
     const auto exchange_tags = [&](const std::vector<std::string>& group) {
-        for (const std::string& a : group) {
-            for (const std::string& b : group) {
+        for (const std::string& a : group)
+            for (const std::string& b : group)
                 fixture.see(a, seen_of(b, fixture.at(b).candidate_tag()));
-            }
-        }
     };
     // n1 knows {n1, n2, n3}, n3 knows {n3, n4, n5}; n1 reaches n2 alone, and n3 reaches n4 alone:
     // each has two of three.
@@ -83,9 +80,8 @@ TEST_CASE("Election: five hosts that expect three voters do not bootstrap two cl
     for (const std::string& a : names) {
         for (const std::string& b : names) {
             const bool near = a + b == "n1n2" || a + b == "n3n4";
-            if (a < b && !near) {
+            if (a < b && !near)
                 fixture.cut(a, b);
-            }
         }
     }
     fixture.run(all, 5s);
@@ -93,9 +89,8 @@ TEST_CASE("Election: five hosts that expect three voters do not bootstrap two cl
     REQUIRE(fixture.at("n4").state().lock.has_value());
     fixture.run(all, 20s);
     std::set<ClusterId> clusters;
-    for (const std::string& name : names) {
+    for (const std::string& name : names)
         CHECK(!fixture.at(name).state().record);
-    }
     // With full connectivity, one cluster forms.
     TestCluster again;
     for (const std::string& name : names) {
@@ -136,11 +131,9 @@ TEST_CASE("Election: a majority of only the new set does not commit a change (F3
             fixture.stop_withholding();
         }
         const std::vector<SentMessage> kept = fixture.withheld;
-        for (const SentMessage& mail : kept) {
-            if (mail.from == answers) {
+        for (const SentMessage& mail : kept)
+            if (mail.from == answers)
                 fixture.deliver(mail);
-            }
-        }
     }
     fixture.run({"A"}, 50ms);
     REQUIRE(fixture.at("A").state().record->in_flight());
@@ -204,11 +197,9 @@ TEST_CASE("Election: a majority of only the new set elects no leader (F3, I1)") 
     });
     for (unsigned i = 0; i < 1000 && !fixture.on_disk("D").record->in_flight(); ++i) {
         fixture.run({"A"}, 1ms);
-        for (const SentMessage& append : std::exchange(fixture.withheld, {})) {
-            if (append.to == "D" || !fixture.at("A").state().record->in_flight()) {
+        for (const SentMessage& append : std::exchange(fixture.withheld, {}))
+            if (append.to == "D" || !fixture.at("A").state().record->in_flight())
                 fixture.deliver(append);
-            }
-        }
     }
     REQUIRE(fixture.on_disk("D").record->in_flight());
     fixture.stop_withholding();
@@ -280,9 +271,8 @@ TEST_CASE("Election: a delayed vote request elects no candidate with an older re
     fixture.cut("A", "C");
     // B grants C's pre-vote, and C's vote request is then delayed.
     fixture.withhold("Vote");
-    for (unsigned i = 0; i < 20000 && fixture.term("C") < 4; ++i) {
+    for (unsigned i = 0; i < 20000 && fixture.term("C") < 4; ++i)
         fixture.run({"C"}, 1ms);
-    }
     REQUIRE(fixture.term("C") == 4);
     REQUIRE(!fixture.withheld.empty());
     const SentMessage late = *std::find_if(fixture.withheld.rbegin(), fixture.withheld.rend(),
@@ -335,11 +325,9 @@ TEST_CASE("Election: a record that a majority has superseded elects no leader (F
     fixture.crash("S3");
     fixture.heal();
     fixture.run({"S1", "S5", "S4"}, 20s);
-    for (const char* name : {"S1", "S4", "S5"}) {
-        if (fixture.leads(name)) {
+    for (const char* name : {"S1", "S4", "S5"})
+        if (fixture.leads(name))
             CHECK(fixture.at(name).state().key() > theirs);
-        }
-    }
     CHECK(fixture.at("S4").state().key() >= theirs);
 }
 
@@ -369,9 +357,8 @@ TEST_CASE("Election: a voter that returns from a partition disrupts no leader (F
     fixture.heal();
     fixture.run({"A", "B", "C"}, 10s);
     CHECK(fixture.leads("A"));
-    for (const char* name : {"A", "B", "C"}) {
+    for (const char* name : {"A", "B", "C"})
         CHECK(fixture.term(name) == term);
-    }
 }
 
 TEST_CASE("Election: a leader keeps its own promise in a later term and after a restart (F7)") {
@@ -391,9 +378,8 @@ TEST_CASE("Election: a leader keeps its own promise in a later term and after a 
     } else {
         fixture.pass(810ms);  // the lease expires while its timers are stopped
     }
-    while (!fixture.leads("A")) {
+    while (!fixture.leads("A"))
         fixture.run({"A"}, 1ms);
-    }
     CHECK(fixture.now() >= told + std::chrono::milliseconds(lease));
     CHECK(fixture.term("A") == 3);
 }
@@ -407,9 +393,8 @@ TEST_CASE("Election: a promise outlasts the lease on any two clocks within the b
     const double shortest_promise = promise_ms(lease, ppm) / (1 + ppm / 1e6);
     CHECK(shortest_promise > longest_lease);
     // Allowing for only one clock's drift is too short, unless rounding hides it.
-    if (lease >= 800 && ppm >= 10000) {
+    if (lease >= 800 && ppm >= 10000)
         CHECK(lease * (1 + ppm / 1e6) / (1 + ppm / 1e6) < longest_lease);
-    }
 }
 
 TEST_CASE("Election: leases do not overlap at the limits of the drift bound (F9)") {
@@ -454,9 +439,8 @@ TEST_CASE("Election: a lease counts from the request, however late the responses
     fixture.pass(500ms);
     const std::vector<SentMessage> answers = fixture.withheld;
     fixture.stop_withholding();
-    for (const SentMessage& answer : answers) {
+    for (const SentMessage& answer : answers)
         fixture.deliver(answer);
-    }
     CHECK(fixture.leads("A"));
     CHECK(fixture.at("A").lease_end() <= asked + 800ms);
     for (unsigned i = 0; i < 3000; ++i) {

@@ -22,17 +22,15 @@ struct TwoCommands {
         for (Duration passed{}; passed < span; passed += 100ms) {
             fixture.apply_input("A", [&](Election& election, TimePoint now, Output& out) {
                 REQUIRE(election.hold(now, 1, "db", out));
-                if (web_runs) {
+                if (web_runs)
                     REQUIRE(election.hold(now, 2, "web", out));
-                } else {
+                else
                     election.released(now, 2, out);
-                }
             });
             fixture.apply_input("B", [&](Election& election, TimePoint now, Output&) {
                 election.set_wants_to_lead(web_waits);
-                if (web_waits) {
+                if (web_waits)
                     election.add_standby(now, "web");
-                }
             });
             fixture.run({"A"}, 100ms);
         }
@@ -79,9 +77,8 @@ TEST_CASE("Standbys: nothing is reported without recent lists from the current l
     const auto wait = [&](Duration span, std::optional<Term> listed_by) {
         for (const TimePoint end = now + span; now < end; now += 500ms) {
             standbys.on_waiting(now, "web");
-            if (listed_by) {
+            if (listed_by)
                 standbys.on_held(now, *listed_by, {});
-            }
         }
     };
     wait(10s, std::nullopt);  // an older leader sends no lists
@@ -100,9 +97,8 @@ TEST_CASE("Standbys: the longest lists fit in a message") {
     Standbys standbys;
     TimePoint now = TimePoint{} + 1h;
     for (int second = 0; second < 10; ++second, now += 1s) {
-        for (char letter = 'a'; letter <= 'z'; ++letter) {
+        for (char letter = 'a'; letter <= 'z'; ++letter)
             standbys.on_waiting(now, Bytes(255, letter));
-        }
         standbys.on_held(now, 7, {});
     }
     AppendAnswer response{.key = {4, 9}, .stranded = standbys.report(now, 7)};

@@ -73,9 +73,8 @@ public:
         record.target = static_cast<std::uint8_t>(names.size());
         record.lease_ms = timing_.lease_ms;
         record.drift_ppm = timing_.drift_ppm;
-        for (const std::string& name : names) {
+        for (const std::string& name : names)
             record.voters.push_back({name, VoterId{100 + names_++}, host(name).config.priority});
-        }
         for (const Voter& voter : record.voters) {
             HardState state;
             state.name = voter.name;
@@ -108,11 +107,9 @@ public:
     // Delivers every candidate tag to every running voter.
     void exchange_tags() {
         for (auto& [observer, unused] : hosts_) {
-            for (auto& [name, at] : hosts_) {
-                if (at.election) {
+            for (auto& [name, at] : hosts_)
+                if (at.election)
                     see(observer, seen_of(name, at.election->candidate_tag()));
-                }
-            }
         }
     }
     void see(const std::string& observer, const MemberHint& seen) {
@@ -130,9 +127,8 @@ public:
     }
     void cut_one_way(const std::string& from, const std::string& to) { cut_.insert({from, to}); }
     void isolate(const std::string& name) {
-        for (const auto& [other, unused] : hosts_) {
+        for (const auto& [other, unused] : hosts_)
             cut(name, other);
-        }
     }
     void heal() { cut_.clear(); }
     // Withholds messages of this kind from now on, for the test to deliver.
@@ -175,9 +171,8 @@ public:
     void pass(Duration span) { now_ += span; }  // runs no timers
     void end_write(const std::string& name, bool works = true) {
         const Write write = *std::exchange(host(name).write, std::nullopt);
-        if (works) {
+        if (works)
             host(name).slots[0] = host(name).slots[1] = write.slot;
-        }
         apply_input(name, [&](Election& election, TimePoint now, Output& out) {
             works ? election.stored(now, write.ticket, out)
                   : election.store_failed(now, write.ticket, out);
@@ -187,9 +182,8 @@ public:
 
     template <class Input>
     void apply_input(const std::string& name, Input input) {
-        if (!up(name)) {
+        if (!up(name))
             return;
-        }
         Output out;
         input(at(name), local(name), out);
         take(name, out);
@@ -221,18 +215,16 @@ private:
         from.to_release.insert(from.to_release.end(), out.release.begin(), out.release.end());
         for (const Outgoing& message : out.messages) {
             const SentMessage mail{name, message.to_name, message.bytes};
-            if (withheld_kinds_.count(to_string(mail.message().body)) != 0) {
+            if (withheld_kinds_.count(to_string(mail.message().body)) != 0)
                 withheld.push_back(mail);
-            } else if (cut_.count({mail.from, mail.to}) == 0 && mail.from != mail.to) {
+            else if (cut_.count({mail.from, mail.to}) == 0 && mail.from != mail.to)
                 mail_.push_back(mail);
-            }
         }
         if (out.write) {
             REQUIRE(!from.write);
             from.write = std::move(out.write);
-            if (!from.slow_disk) {
+            if (!from.slow_disk)
                 end_write(name);
-            }
         }
     }
 

@@ -36,9 +36,10 @@ TEST_CASE("missing_value_error: detects a flag taken as the previous flag's valu
 TEST_CASE("whole_number_error: accepts only digits") {
     CHECK(muster::format::whole_number_error("0").empty());
     CHECK(muster::format::whole_number_error("18446744073709551615").empty());
-    for (const char* text : {"", "-1", "x", "1.5", "1e3", "+1", "1 1"})
+    for (const char* text : {"", "-1", "x", "1.5", "1e3", "+1", "1 1"}) {
         CHECK(muster::format::whole_number_error(text) ==
               "'" + std::string(text) + "' is not a non-negative integer");
+    }
 }
 
 TEST_CASE("closest_match: suggests the nearest word only if it is similar") {

@@ -73,10 +73,9 @@ std::optional<Explanation> explain_n3(const std::vector<Change>& changes, const 
 bool has_sentence(const Explanation& explanation, const std::string& sentence) {
     const auto found =
         std::find(explanation.sentences.begin(), explanation.sentences.end(), sentence);
-    if (found == explanation.sentences.end()) {
+    if (found == explanation.sentences.end())
         for (const std::string& each : explanation.sentences)
             UNSCOPED_INFO(each);
-    }
     return found != explanation.sentences.end();
 }
 
@@ -342,9 +341,10 @@ TEST_CASE("explain: a conflict is resolved once the new host takes over the name
 
 TEST_CASE("explain: shortens a long episode to its first and last changes") {
     std::vector<Change> changes{joined(hour)};
-    for (std::int64_t i = 0; i < 40; ++i)
+    for (std::int64_t i = 0; i < 40; ++i) {
         changes.push_back(step(Kind::MemberUpdate, MemberState::Alive, MemberState::Alive,
                                "updated", (40 - i) * second));
+    }
     const auto explanation = explain_n3(changes, is(MemberState::Alive));
     REQUIRE(explanation->evidence.size() == max_evidence);
     CHECK(explanation->evidence[0].kind == Kind::MemberJoin);

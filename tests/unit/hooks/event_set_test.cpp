@@ -27,10 +27,9 @@ std::string error(std::string_view text) {
 // Returns the names of the kinds that the set matches for any subject.
 std::string kinds_of(const EventSet& interest) {
     std::string out;
-    for (unsigned kind = 1; kind <= static_cast<unsigned>(history::last_kind); ++kind) {
+    for (unsigned kind = 1; kind <= static_cast<unsigned>(history::last_kind); ++kind)
         if (interest.contains(static_cast<Kind>(kind), "x"))
             out += (out.empty() ? "" : " ") + std::string(to_string(static_cast<Kind>(kind)));
-    }
     return out + (interest.contains_query("x") ? " query" : "");
 }
 

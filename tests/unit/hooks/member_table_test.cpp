@@ -45,10 +45,11 @@ struct Script {
             const bool is_list = event == "start" || event == "resync";
             const bool is_update = event == "member-update";
             if (event == "member-join" ||
-                (wanted && (is_list || (is_update && (only_web || table.contains(name))))))
+                (wanted && (is_list || (is_update && (only_web || table.contains(name)))))) {
                 table[name] = rest;
-            else if (event != "member-suspect" && event != "member-cleared")
+            } else if (event != "member-suspect" && event != "member-cleared") {
                 table.erase(name);
+            }
         }
     }
 };
@@ -169,9 +170,10 @@ private:
         const auto change_details = [&] {
             entry.tags = encoded({{"role", random_.chance(0.6) ? "web" : "db"},
                                   {"v", std::to_string(random_.below(2))}});
-            if (!is_known || random_.chance(0.3))
+            if (!is_known || random_.chance(0.3)) {
                 entry.endpoint =
                     *Endpoint::parse("10.0.0." + std::to_string(1 + random_.below(3)), 1);
+            }
         };
         if (!is_known || !history::is_live(entry.state)) {
             if (is_known && random_.chance(0.2)) {
@@ -203,8 +205,9 @@ private:
     // A restarted agent sees each live member join when it first reaches it.
     void reach(const Bytes& name) {
         if (view_.contains(name) || !members_.contains(name) ||
-            !history::is_live(members_.at(name).state))
+            !history::is_live(members_.at(name).state)) {
             return;
+        }
         members_.at(name).state = MemberState::Alive;
         record(event(Kind::MemberJoin, name));
     }
@@ -231,10 +234,9 @@ private:
 
     // A crash: running hooks may or may not have had their effect, and members change unseen.
     void restart() {
-        for (const Run& run : std::exchange(running_, {})) {
+        for (const Run& run : std::exchange(running_, {}))
             if (random_.chance(0.5))
                 take_effect(run);
-        }
         batch_ = {};
         view_.clear();
         for (auto changes = random_.below(5); changes > 0; --changes)
@@ -297,10 +299,9 @@ private:
         constexpr std::string_view prefix = "SERF_EVENT=";
         const std::string& variable = run.invocation.environment.front();
         REQUIRE(variable.starts_with(prefix));
-        for (Script& script : scripts_) {
+        for (Script& script : scripts_)
             if (std::count(script.hooks.begin(), script.hooks.end(), *run.start.spec) > 0)
                 script.run(variable.substr(prefix.size()), run.invocation.input);
-        }
     }
 
     Random random_;

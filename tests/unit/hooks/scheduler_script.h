@@ -108,10 +108,9 @@ public:
     std::vector<std::string> outcomes() { return std::exchange(outcomes_, {}); }
     std::vector<std::string> resyncs() { return std::exchange(resyncs_, {}); }
     HookStatus status(const std::string& name) const {
-        for (const HookStatus& each : scheduler_.status(now_)) {
+        for (const HookStatus& each : scheduler_.status(now_))
             if (each.name == name)
                 return each;
-        }
         FAIL("no hook " << name);
         return {};
     }

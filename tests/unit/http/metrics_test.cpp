@@ -157,10 +157,9 @@ TEST_CASE("metrics: the loop lag histogram has the same buckets as LoopLag") {
         measured.stats.sections["loop"]["up_to_" + std::to_string(ms) + "_ms"] = "1";
     }
     std::vector<std::string> buckets;
-    for (const std::string& line : lines(metrics(measured))) {
+    for (const std::string& line : lines(metrics(measured)))
         if (line.starts_with("muster_loop_lag_seconds_bucket"))
             buckets.push_back(line);
-    }
     REQUIRE(buckets.size() == diagnostics::LoopLag::bounds.size() + 1);
     CHECK_THAT(buckets[buckets.size() - 2],
                EndsWith(" " + std::to_string(diagnostics::LoopLag::bounds.size())));

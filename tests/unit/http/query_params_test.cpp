@@ -113,11 +113,13 @@ TEST_CASE("is_allowed_host: accepts only IP addresses, localhost and configured 
     const std::vector<std::string> names{"monitor.example"};
     for (const char* const own :
          {"127.0.0.1:7374", "127.0.0.1", "[::1]:7374", "[::1]", "localhost", "localhost:7374",
-          "LOCALHOST:1", "monitor.example:7374", "Monitor.Example"})
+          "LOCALHOST:1", "monitor.example:7374", "Monitor.Example"}) {
         CHECK(is_allowed_host(own, names));
+    }
     CHECK(is_allowed_host("monitor.example", {"Monitor.Example"}));
     for (const char* const other :
          {"", "evil.example", "evil.example:7374", "localhost.evil.example",
-          "127.0.0.1.evil.example", "127.0.0.1:7374:1", "monitor.example.evil"})
+          "127.0.0.1.evil.example", "127.0.0.1:7374:1", "monitor.example.evil"}) {
         CHECK_FALSE(is_allowed_host(other, names));
+    }
 }

@@ -88,6 +88,7 @@ TEST_CASE("metrics: services and DNS appear only where they are used") {
                              R"(muster_service_check_passing{service="db",id=""} 1)",
                              R"(muster_dns_responses_total{rcode="NOERROR"} 0)",
                              R"(muster_dns_responses_total{rcode="NXDOMAIN"} 3)",
-                             "muster_dns_truncated_total 2", "muster_dns_dropped_total 0"})
+                             "muster_dns_truncated_total 2", "muster_dns_dropped_total 0"}) {
         CHECK_THAT(text, Contains("\n" + std::string(line) + "\n"));
+    }
 }

@@ -51,10 +51,9 @@ Batch next_after(std::uint64_t last) {
         }
     }
     for (std::uint64_t seq = before - std::min(before, per_batch) + 1; seq <= before; ++seq) {
-        for (const std::string& hook : hooks_of(seq)) {
+        for (const std::string& hook : hooks_of(seq))
             if (seq % 3 == 2)
                 next.outcomes.push_back(outcome(hook, seq, history::DeliveryOutcome::Type::Done));
-        }
     }
     return next;
 }
@@ -114,10 +113,9 @@ Expected expected_after(std::uint64_t newest) {
                 expected.waiting.push_back(word + "1");
         }
     }
-    for (auto& [hook, all] : expected.dead) {
+    for (auto& [hook, all] : expected.dead)
         if (all.size() > history::max_dead_letters)
             all.erase(all.begin(), all.end() - history::max_dead_letters);
-    }
     return expected;
 }
 

@@ -70,15 +70,17 @@ struct Hooks : test::World {
     Words dead(const std::string& hook = "") {
         std::vector<history::Delivery> deliveries;
         for (const auto& letter : answer<std::vector<history::DeadLetter>>(
-                 [&](auto done) { journaling->dead(hook, std::move(done)); }))
+                 [&](auto done) { journaling->dead(hook, std::move(done)); })) {
             deliveries.push_back(letter.delivery);
+        }
         return hook_and_seq(deliveries);
     }
     std::uint64_t lost() {
         std::uint64_t all = 0;
         for (const auto& overflow : answer<std::vector<history::Overflow>>(
-                 [this](auto done) { journaling->overflows(std::move(done)); }))
+                 [this](auto done) { journaling->overflows(std::move(done)); })) {
             all += overflow.lost;
+        }
         return all;
     }
 
@@ -111,9 +113,8 @@ TEST_CASE("Journal: publishes deliveries after the write, only for existing hook
     REQUIRE(hooks.puts.size() == 2);
     CHECK(hook_and_seq(hooks.puts[1].deliveries) == Words{"a:2", "b:2"});
     CHECK(hooks.waiting() == Words{"a:2", "b:2"});
-    const auto changes = hooks.answer<std::vector<Change>>([&](auto done) {
-        hooks.journaling->changes({2, 7}, std::move(done));
-    });
+    const auto changes = hooks.answer<std::vector<Change>>(
+        [&](auto done) { hooks.journaling->changes({2, 7}, std::move(done)); });
     REQUIRE(changes.size() == 1);
     CHECK(changes[0].subject == "x");
 }

@@ -94,9 +94,10 @@ Answer there(Result<Answer> answer) {
 inline std::vector<std::string> words(const std::vector<history::Delivery>& deliveries) {
     std::vector<std::string> all;
     all.reserve(deliveries.size());
-    for (const history::Delivery& each : deliveries)
+    for (const history::Delivery& each : deliveries) {
         all.push_back(each.hook + ":" + std::to_string(each.seq) + ":" +
                       std::to_string(each.attempts));
+    }
     return all;
 }
 inline std::vector<std::string> words(const std::vector<history::DeadLetter>& letters) {

@@ -29,9 +29,8 @@ TEST_CASE("Lock messages: every kind survives a round trip, and no truncation de
         REQUIRE(decoded);
         CHECK(decoded->body.index() == body.index());
         CHECK(encode(*decoded) == bytes);
-        for (std::size_t size = 0; size < bytes.size(); ++size) {
+        for (std::size_t size = 0; size < bytes.size(); ++size)
             CHECK_FALSE(decode_message(bytes.substr(0, size)));
-        }
     }
 }
 
@@ -45,9 +44,8 @@ TEST_CASE("Lock messages: values out of range are rejected") {
                                       ClaimJob{"x", 1, UINT64_MAX, 60},
                                       Answer{static_cast<State>(200)},
                                       TablePage{{}, 2, 1, 1, {}, {}}};
-    for (const Body& body : bodies) {
+    for (const Body& body : bodies)
         CHECK_FALSE(decode_message(encode(Message{9, "n", body})));
-    }
 }
 
 TEST_CASE("TableTransfer: pages fit in datagrams, and a lost page is fetched") {

@@ -18,28 +18,23 @@ struct LockCluster {
             election::Config& config = world.config(host).election.emplace().config;
             config.candidate = host != worker;
             config.expect = static_cast<std::uint8_t>(config.candidate ? voters : 0);
-            if (host == worker) {
+            if (host == worker)
                 world.config(host).swim.name = Bytes(255, 'w');
-            }
-            if (host > 0) {
+            if (host > 0)
                 world.set_seeds(host, {0});
-            }
             world.boot(host);
         }
         world.watch([this](sim::HostId, const Effects& effects) {
-            for (const Reply& reply : effects.lock_replies) {
+            for (const Reply& reply : effects.lock_replies)
                 REQUIRE(replies.emplace(reply.request, reply).second);
-            }
         });
     }
     sim::HostId elect() {
         sim::HostId host = 0;
         const auto has_leader = [&] {
-            for (host = 0; host < worker; ++host) {
-                if (world.running(host) && world.leader(host).self) {
+            for (host = 0; host < worker; ++host)
+                if (world.running(host) && world.leader(host).self)
                     return true;
-                }
-            }
             return false;
         };
         REQUIRE(world.run_until(has_leader, 60s));
@@ -77,9 +72,8 @@ TEST_CASE("Node: a member with a 255-byte name finds the leader, and holds and k
     CHECK(nodes.ask(nodes.worker, keep).state == State::Kept);
     const Reply listing = nodes.ask(nodes.worker, List{});
     CHECK(listing.entries.size() == 40);
-    for (const Entry& entry : listing.entries) {
+    for (const Entry& entry : listing.entries)
         CHECK(entry.member == nodes.world.name(nodes.worker));
-    }
     const Reply ended = nodes.ask(leader, Unkeep{"40", nodes.world.name(nodes.worker)});
     CHECK(ended.state == State::Released);
     CHECK(ended.token == held.token);
@@ -126,9 +120,8 @@ TEST_CASE("Node: a failed lock request says whether the voters or the leader are
             Bytes packet(datagram.packet);
             const std::size_t key = packet.find("\xa5locks");
             const std::size_t start = packet.find("\x08\x4d\x01\x10");
-            if (key == Bytes::npos || start == Bytes::npos) {
+            if (key == Bytes::npos || start == Bytes::npos)
                 return false;
-            }
             packet[key + 1] = 'x';
             nodes.world.after(1ms, [&nodes, message = packet.substr(start)] {
                 nodes.world.inject(nodes.worker, nodes.world.endpoint(0), message);

@@ -84,9 +84,8 @@ TEST_CASE_METHOD(RelayFixture, "Relay: invalid, cancelled and excess requests en
     relay.submit(now, 3, Cancel{2});
     CHECK(replies.size() == 3);
     CHECK(relay.idle());
-    for (RequestId id = 0; id <= max_pending; ++id) {
+    for (RequestId id = 0; id <= max_pending; ++id)
         relay.submit(now, 10 + id, List{});
-    }
     CHECK(replies.size() == 4);
     CHECK(replies.back().reason == Reason::Busy);
 }

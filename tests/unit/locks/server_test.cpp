@@ -64,11 +64,9 @@ struct Leader {
     }
     std::vector<Id> take_turns() {
         std::vector<Id> ids;
-        for (const Outgoing& message : std::exchange(out, {})) {
-            if (const auto* turn = std::get_if<Turn>(&message.body); turn && turn->id != 0) {
+        for (const Outgoing& message : std::exchange(out, {}))
+            if (const auto* turn = std::get_if<Turn>(&message.body); turn && turn->id != 0)
                 ids.push_back(turn->id);
-            }
-        }
         return ids;
     }
 
@@ -191,22 +189,19 @@ TEST_CASE("Lock server: a kept hold survives a failover and ends only with its t
 TEST_CASE("Lock server: each limit has its own reason") {
     Leader leader;
     SECTION("entries") {
-        for (Id id = 1; id <= max_entries; ++id) {
+        for (Id id = 1; id <= max_entries; ++id)
             leader.ask(Hold{std::to_string(id % 64), id});
-        }
         CHECK(leader.ask(Hold{"x", 9999}).reason == Reason::TableFull);
     }
     SECTION("kept holds") {
-        for (Id id = 1; id <= max_kept; ++id) {
+        for (Id id = 1; id <= max_kept; ++id)
             CHECK(leader.settle(Keep{leader.acquire({"x", id, 20})}).state == State::Kept);
-        }
         CHECK(leader.ask(Keep{leader.acquire({"x", 99, 20})}).reason == Reason::TooManyKept);
     }
     SECTION("the record") {
         Answer answer;
-        for (Id id = 1; id <= max_kept; ++id) {
+        for (Id id = 1; id <= max_kept; ++id)
             answer = leader.settle(Keep{leader.acquire({Bytes(64, 'x'), id, 20})}, Bytes(255, 'm'));
-        }
         CHECK(answer.reason == Reason::RecordFull);
         CHECK(election::greatest_size(leader.record) <= max_record_bytes);
     }

@@ -117,7 +117,7 @@ TEST_CASE("journald: an entry omits empty fields") {
 TEST_CASE("journald: is detected by the device and inode in JOURNAL_STREAM") {
     std::array<int, 2> ends{};
     REQUIRE(pipe(ends.data()) == 0);
-    struct stat is {};
+    struct stat is{};
     REQUIRE(fstat(ends[1], &is) == 0);
     const std::string name = std::to_string(is.st_dev) + ":" + std::to_string(is.st_ino);
     CHECK(is_journal_stream(ends[1], name.c_str()));

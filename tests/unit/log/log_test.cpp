@@ -182,9 +182,10 @@ TEST_CASE("Log: writes batched lines intact and in order when the batch ends") {
         }
         const auto lines = pipe.lines_until(" " + std::to_string(count) + " of the " + turn);
         REQUIRE(lines.size() == count);
-        for (std::size_t i = 1; i <= count; ++i)
+        for (std::size_t i = 1; i <= count; ++i) {
             CHECK(without_time(lines[i - 1], 0) ==
                   " info " + std::to_string(i) + " of the " + turn);
+        }
     }
 }
 
@@ -243,8 +244,9 @@ TEST_CASE("Log: a listener receives each line") {
 
 TEST_CASE("parse_log_level: accepts the name of every level") {
     for (const LogLevel level :
-         {LogLevel::Trace, LogLevel::Debug, LogLevel::Info, LogLevel::Warn, LogLevel::Err})
+         {LogLevel::Trace, LogLevel::Debug, LogLevel::Info, LogLevel::Warn, LogLevel::Err}) {
         CHECK(parse_log_level(to_string(level)) == level);
+    }
     CHECK(parse_log_level(" Warning") == LogLevel::Warn);
     CHECK_FALSE(parse_log_level("loud"));
     CHECK_FALSE(parse_log_level(""));

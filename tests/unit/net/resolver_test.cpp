@@ -30,21 +30,21 @@ std::vector<net::Resolved> resolve(net::AddressFamilies reach,
 
 // Knows the hosts "one", "both" and "_plain._tcp", and the services "_good._tcp" and "_bad._tcp".
 net::NameService fake_names() {
-    return {
-        [](const std::string& name) -> Result<std::vector<Endpoint>> {
-            if (name == "both")
-                return std::vector{*Endpoint::parse("::1", 0), *Endpoint::parse("127.0.0.1", 0)};
-            if (name == "one" || name == "_plain._tcp")
-                return std::vector{*Endpoint::parse("10.0.0.1", 0)};
-            return Error{"no such host"};
-        },
-        [](const std::string& name) -> Result<std::vector<net::SrvRecord>> {
-            if (name == "_good._tcp")
-                return std::vector<net::SrvRecord>{{"gone", 1}, {"one", 8001}};
-            if (name == "_bad._tcp")
-                return std::vector<net::SrvRecord>{{"gone", 1}};
-            return std::vector<net::SrvRecord>();
-        }};
+    return {[](const std::string& name) -> Result<std::vector<Endpoint>> {
+                if (name == "both")
+                    return std::vector{*Endpoint::parse("::1", 0),
+                                       *Endpoint::parse("127.0.0.1", 0)};
+                if (name == "one" || name == "_plain._tcp")
+                    return std::vector{*Endpoint::parse("10.0.0.1", 0)};
+                return Error{"no such host"};
+            },
+            [](const std::string& name) -> Result<std::vector<net::SrvRecord>> {
+                if (name == "_good._tcp")
+                    return std::vector<net::SrvRecord>{{"gone", 1}, {"one", 8001}};
+                if (name == "_bad._tcp")
+                    return std::vector<net::SrvRecord>{{"gone", 1}};
+                return std::vector<net::SrvRecord>();
+            }};
 }
 
 }  // namespace

@@ -51,9 +51,8 @@ TEST_CASE("Node: handling a ping, an ack and known gossip allocates nothing once
     encode(swim::Ack{999999, coordinate}, ack);
 
     const auto round = [&] {
-        for (const Bytes* packet : {&gossip, &ping, &ack}) {
+        for (const Bytes* packet : {&gossip, &ping, &ack})
             node.recycle(node.receive(now, endpoint(2), *packet));
-        }
     };
     round();
     // Drain the broadcasts that the five joins queued.
@@ -63,9 +62,8 @@ TEST_CASE("Node: handling a ping, an ack and known gossip allocates nothing once
         round();
     }
     const std::size_t before = test::allocations();
-    for (int i = 0; i < 1000; ++i) {
+    for (int i = 0; i < 1000; ++i)
         round();
-    }
     CHECK(test::allocations() == before);
     CHECK(node.member_count() == 6);
 }
@@ -95,11 +93,9 @@ TEST_CASE("Node: probing and updating the coordinate allocates nothing") {
         std::uint32_t sequence = 0;
         for (const swim::Datagram& datagram : effects.wire.datagrams) {
             reader.decode(effects.wire.view(datagram));
-            for (const swim::Message& message : reader.messages()) {
-                if (const auto* ping = std::get_if<swim::Ping>(&message)) {
+            for (const swim::Message& message : reader.messages())
+                if (const auto* ping = std::get_if<swim::Ping>(&message))
                     sequence = ping->sequence;
-                }
-            }
         }
         node.recycle(std::move(effects));
         if (sequence != 0) {
@@ -113,14 +109,12 @@ TEST_CASE("Node: probing and updating the coordinate allocates nothing") {
             ++answered;
         }
     };
-    for (int i = 0; i < 500; ++i) {
+    for (int i = 0; i < 500; ++i)
         step();
-    }
     const std::size_t warm = answered;
     const std::size_t before = test::allocations();
-    for (int i = 0; i < 500; ++i) {
+    for (int i = 0; i < 500; ++i)
         step();
-    }
     CHECK(test::allocations() == before);
     CHECK(answered > warm + 100);
     CHECK(node.coordinate(peer) == coordinate);

@@ -34,18 +34,14 @@ struct NodeFixture {
     }
 
     void collect(Effects effects) {
-        for (RequestDone& one : effects.done) {
+        for (RequestDone& one : effects.done)
             done.push_back(std::move(one));
-        }
-        for (MemberEvent& one : effects.events) {
+        for (MemberEvent& one : effects.events)
             events.push_back(std::move(one));
-        }
-        for (swim::StreamOpen& one : effects.wire.opens) {
+        for (swim::StreamOpen& one : effects.wire.opens)
             opens.push_back(std::move(one));
-        }
-        for (const swim::Datagram& one : effects.wire.datagrams) {
+        for (const swim::Datagram& one : effects.wire.datagrams)
             packets.emplace_back(effects.wire.view(one));
-        }
         left = left || effects.left;
         node.recycle(std::move(effects));
         node.check();
@@ -241,14 +237,12 @@ TEST_CASE("Node: a join skips the node's own address and fails if no peer is rea
 TEST_CASE("Node: a join of many addresses bounds the number of open streams") {
     NodeFixture a;
     std::vector<Endpoint> peers;
-    for (unsigned i = 2; i < 42; ++i) {
+    for (unsigned i = 2; i < 42; ++i)
         peers.push_back(endpoint(i));
-    }
     a.collect(a.node.join(a.now, 1, peers));
     CHECK(a.opens.size() == 8);
-    for (std::size_t i = 0; i < a.opens.size(); ++i) {
+    for (std::size_t i = 0; i < a.opens.size(); ++i)
         a.collect(a.node.stream_failed(a.now, a.opens[i].id, "no route"));
-    }
     CHECK(a.opens.size() == 40);
     REQUIRE(a.done.size() == 1);
     CHECK(a.done[0].failures.size() == 40);
@@ -299,13 +293,11 @@ TEST_CASE("Node: a leave sends the intent before the dead message") {
     for (const Bytes& packet : a.packets) {
         swim::PacketReader reader;
         reader.decode(packet);
-        for (const swim::Message& message : reader.messages()) {
-            if (const auto* user = std::get_if<swim::User>(&message)) {
+        for (const swim::Message& message : reader.messages())
+            if (const auto* user = std::get_if<swim::User>(&message))
                 said += user->payload[0] == 0 ? 'i' : '?';
-            } else if (std::get_if<swim::Dead>(&message) != nullptr) {
+            else if (std::get_if<swim::Dead>(&message) != nullptr)
                 said += 'd';
-            }
-        }
     }
     CHECK(said.find('i') == 0);
     CHECK(said.find('d') != std::string::npos);
@@ -390,9 +382,8 @@ TEST_CASE("Node: S4 a failed member must ack a ping by name before any push/pull
     REQUIRE(sequence != 0);
     // A timely ack starts a push/pull without the join flag.
     a.packets.clear();
-    while (a.packets.empty()) {
+    while (a.packets.empty())
         a.pass(100ms);
-    }
     swim::PacketReader reader;
     reader.decode(a.packets.back());
     const auto* ping = std::get_if<swim::Ping>(&reader.messages()[0]);
@@ -437,11 +428,9 @@ TEST_CASE("Node: counts members that are reachable only indirectly, and absent m
             for (const Bytes& packet : a.packets) {
                 swim::PacketReader reader;
                 reader.decode(packet);
-                for (const swim::Message& message : reader.messages()) {
-                    if (const auto* ping = std::get_if<swim::Ping>(&message)) {
+                for (const swim::Message& message : reader.messages())
+                    if (const auto* ping = std::get_if<swim::Ping>(&message))
                         sequence = ping->sequence;
-                    }
-                }
             }
             a.packets.clear();
         }
@@ -455,9 +444,8 @@ TEST_CASE("Node: counts members that are reachable only indirectly, and absent m
     CHECK(a.node.probe_paths(a.now).responded == 1);
     answer(600ms);
     CHECK(a.node.probe_paths(a.now).relayed == 0);  // a single lost packet does not count
-    for (int i = 0; i < 70; ++i) {
+    for (int i = 0; i < 70; ++i)
         answer(600ms);
-    }
     CHECK(a.node.probe_paths(a.now).responded == 1);
     CHECK(a.node.probe_paths(a.now).relayed == 1);
     CHECK(a.node.probe_paths(a.now).streamed == 0);

@@ -26,12 +26,10 @@ struct NodeFixture {
     }
 
     void collect(Effects effects) {
-        for (RequestDone& one : effects.done) {
+        for (RequestDone& one : effects.done)
             done.push_back(std::move(one));
-        }
-        for (ring::Change& one : effects.ring_changes) {
+        for (ring::Change& one : effects.ring_changes)
             ring_changes.push_back(std::move(one));
-        }
         snapshot_dirty = snapshot_dirty || effects.snapshot_dirty;
         node.recycle(std::move(effects));
         node.check();
@@ -140,9 +138,8 @@ TEST_CASE("Node: set_tags rejects the reserved muster tag") {
 TEST_CASE("Node: can be drained even with tags of the maximum size") {
     NodeFixture a;
     std::size_t size = 512;
-    while (!a.node.set_tags(a.now, 1, {{"t", Bytes(size, 'x')}})) {
+    while (!a.node.set_tags(a.now, 1, {{"t", Bytes(size, 'x')}}))
         --size;
-    }
     REQUIRE(size > 480);
     a.collect(a.node.drain(a.now, 2, never));
     CHECK(cluster::is_drained(a.announced()));
@@ -162,9 +159,8 @@ TEST_CASE("PendingResponses: bounds responses and spreads them out before their 
     // An expired query gets no response.
     answers.add(now, query(0s, 1), 100);
     CHECK(answers.next_deadline() == never);
-    for (cluster::QueryHandle handle = 0; handle < 2 * PendingResponses::max_pending; ++handle) {
+    for (cluster::QueryHandle handle = 0; handle < 2 * PendingResponses::max_pending; ++handle)
         answers.add(now, query(4s, handle), 100);
-    }
     // With 100 members, responses are due within 100 ms, which is under a quarter of the timeout.
     CHECK(answers.take_due(now - 1ns).empty());
     const auto taken = answers.take_due(now + 100ms);
@@ -183,9 +179,8 @@ TEST_CASE("RingUpdater: a held-out member replaces the last other owner") {
     RingUpdater updater(members);
     updater.start(now, {}, /*wait_for_join=*/false);
     const auto only_owner = [&](Duration later) {
-        for (const Bytes& name : members.take_touched()) {
+        for (const Bytes& name : members.take_touched())
             updater.update_member(now + later, name, /*held_out=*/false);
-        }
         std::vector<ring::Change> changes;
         updater.tick(now + later, /*first_join_done=*/true, /*has_join_targets=*/false, changes);
         REQUIRE(changes.at(0).after->members().size() == 1);

@@ -41,9 +41,8 @@ SavedMember one(const Bytes& name, Status status, TimePoint since = now - 1min) 
 std::vector<Bytes> names(const std::vector<SavedMember>& members) {
     std::vector<Bytes> out;
     out.reserve(members.size());
-    for (const SavedMember& member : members) {
+    for (const SavedMember& member : members)
         out.push_back(member.name);
-    }
     return out;
 }
 
@@ -152,18 +151,14 @@ struct SnapshotFixture {
     void collect(Effects effects) {
         dirty = effects.snapshot_dirty;
         can_wait = effects.snapshot_can_wait;
-        for (const swim::Datagram& one : effects.wire.datagrams) {
+        for (const swim::Datagram& one : effects.wire.datagrams)
             packets.emplace_back(one.to, effects.wire.view(one));
-        }
-        for (swim::StreamOpen& one : effects.wire.opens) {
+        for (swim::StreamOpen& one : effects.wire.opens)
             opens.push_back(std::move(one));
-        }
-        for (MemberEvent& one : effects.events) {
+        for (MemberEvent& one : effects.events)
             events.push_back(std::move(one));
-        }
-        for (Notice& one : effects.notices) {
+        for (Notice& one : effects.notices)
             notices.push_back(std::move(one));
-        }
         node.recycle(std::move(effects));
         node.check();
     }
@@ -188,11 +183,9 @@ struct SnapshotFixture {
         for (const auto& [to, packet] : packets) {
             swim::PacketReader reader;
             reader.decode(packet);
-            for (const swim::Message& message : reader.messages()) {
-                if (const auto* ping = std::get_if<swim::Ping>(&message)) {
+            for (const swim::Message& message : reader.messages())
+                if (const auto* ping = std::get_if<swim::Ping>(&message))
                     out.emplace_back(ping->node, ping->sequence);
-                }
-            }
         }
         packets.clear();
         return out;
@@ -477,9 +470,8 @@ TEST_CASE("Node: announces its restart after merging the last batch of a large s
     swim::PushPullMessage state = std::get<swim::PushPullMessage>(decoder.message());
     std::vector<Bytes> names;
     names.reserve(1500);
-    for (int i = 0; i < 1500; ++i) {
+    for (int i = 0; i < 1500; ++i)
         names.push_back("m" + std::to_string(i));
-    }
     state.nodes.clear();
     const Endpoint there = endpoint(9);
     for (const Bytes& name : names) {
@@ -497,9 +489,8 @@ TEST_CASE("Node: announces its restart after merging the last batch of a large s
             reader.decode(packet);
             for (const swim::Message& message : reader.messages()) {
                 const auto* user = std::get_if<swim::User>(&message);
-                if (user != nullptr && cluster::decode_join(user->payload)) {
+                if (user != nullptr && cluster::decode_join(user->payload))
                     return true;
-                }
             }
         }
         return false;
@@ -643,15 +634,13 @@ TEST_CASE("Node: only other members' tags and user events can wait for the snaps
         CHECK((fixture.dirty && !fixture.can_wait));
     }
     SECTION("many events arrive") {
-        for (cluster::LamportTime ltime = 2; ltime < 300; ++ltime) {
+        for (cluster::LamportTime ltime = 2; ltime < 300; ++ltime)
             receive_event(ltime, false);
-        }
         CHECK((fixture.dirty && !fixture.can_wait));
     }
     SECTION("many tags change") {
-        for (std::uint32_t incarnation = 3; incarnation < 300; ++incarnation) {
+        for (std::uint32_t incarnation = 3; incarnation < 300; ++incarnation)
             receive_tag(incarnation);
-        }
         CHECK((fixture.dirty && !fixture.can_wait));
     }
 }

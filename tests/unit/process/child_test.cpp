@@ -52,10 +52,9 @@ std::optional<ExitResult> turn(Child& child) {
 }
 
 ExitResult ended(Child& child) {
-    for (;;) {
+    for (;;)
         if (std::optional<ExitResult> end = turn(child))
             return *std::move(end);
-    }
 }
 
 ExitResult run(const Command& command) {
@@ -286,7 +285,7 @@ TEST_CASE("Child: unread input does not raise SIGPIPE in the parent") {
     Command command = shell("exec <&-; cat <&3 >/dev/null; echo done");
     command.input = Bytes(1024 * 1024, 'x');
     command.second_input = command.input;
-    struct sigaction before {};
+    struct sigaction before{};
     sigaction(SIGPIPE, nullptr, &before);
     REQUIRE(before.sa_handler == SIG_DFL);
     CHECK(run(command).output == "done\n");

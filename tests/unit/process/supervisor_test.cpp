@@ -289,8 +289,9 @@ TEST_CASE("Supervisor: the command dies if the guard is killed or stopped") {
         SupervisedProcess command;
         if (command.start(
                 shell("trap '' TERM; echo ready" + pipe.out() + "; while :; do sleep 1; done"),
-                under(300ms)))
+                under(300ms))) {
             _exit(1);
+        }
         pause();
         _exit(0);
     }

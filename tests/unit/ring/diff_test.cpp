@@ -18,27 +18,23 @@ Bytes name_in(const Ring& ring, std::uint32_t rank) {
 
 NamedMoves named(const Ring& before, const Ring& after, const Difference& found) {
     NamedMoves moves;
-    for (const Move& move : found.moves) {
+    for (const Move& move : found.moves)
         moves[{name_in(before, move.from), name_in(after, move.to)}] += move.share;
-    }
     return moves;
 }
 
 // Compares the owners of each arc between adjacent points of either ring.
 NamedMoves naive_moves(const Naive& before, const Naive& after) {
     std::set<std::uint64_t> ends{circle_size - 1};
-    for (const Naive* naive : {&before, &after}) {
-        for (const auto& [position, name] : naive->points()) {
+    for (const Naive* naive : {&before, &after})
+        for (const auto& [position, name] : naive->points())
             ends.insert(position);
-        }
-    }
     NamedMoves moves;
     std::uint64_t next = 0;
     for (const std::uint64_t end : ends) {
         const std::pair<Bytes, Bytes> move{before.owner_at(end), after.owner_at(end)};
-        if (move.first != move.second) {
+        if (move.first != move.second)
             moves[move] += end + 1 - next;
-        }
         next = end + 1;
     }
     return moves;
@@ -46,9 +42,8 @@ NamedMoves naive_moves(const Naive& before, const Naive& after) {
 
 std::uint64_t sum(const std::vector<Move>& moves) {
     std::uint64_t total = 0;
-    for (const Move& move : moves) {
+    for (const Move& move : moves)
         total += move.share;
-    }
     return total;
 }
 
@@ -68,9 +63,8 @@ TEST_CASE("Ring difference: matches a naive comparison of every arc for vnode ri
             after.back().weight = random.chance(0.8) ? member.weight : 3;
         }
     }
-    for (std::uint64_t i = random.below(std::uint64_t{4}); i > 0; --i) {
+    for (std::uint64_t i = random.below(std::uint64_t{4}); i > 0; --i)
         after.push_back(random_member(random));
-    }
     // The empty name means "no owner" here.
     const auto nameless = [](const Member& member) { return member.name.empty(); };
     std::erase_if(before, nameless);
@@ -125,9 +119,8 @@ TEST_CASE("Ring difference: the rendezvous estimate matches a sample of keys") {
         const Bytes key = "key-" + std::to_string(i);
         const Bytes from = name_in(*before, before->owner(key));
         const Bytes to = name_in(*after, after->owner(key));
-        if (from != to) {
+        if (from != to)
             counted[{from, to}] += circle_size / keys;
-        }
     }
     const NamedMoves moves = named(*before, *after, expected);
     // Each pair in either map must agree within 2%: four standard deviations for 10,000 keys.
@@ -157,9 +150,8 @@ TEST_CASE("Ring difference: changing the algorithm moves all keys but coincident
 
 TEST_CASE("Ring difference: omits a move list over the limit but keeps the total share") {
     std::vector<Member> others = plain_members(20);
-    for (Member& member : others) {
+    for (Member& member : others)
         member.name += "'";
-    }
     const auto [old_algorithm, new_algorithm] = GENERATE(table<Algorithm, Algorithm>({
         {Algorithm::Vnodes, Algorithm::Vnodes},
         {Algorithm::Rendezvous, Algorithm::Rendezvous},

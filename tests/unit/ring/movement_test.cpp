@@ -38,13 +38,11 @@ TEST_CASE("Ring: a join or leave moves keys only to or from that member") {
     const std::uint64_t share = with->shares()[with->set().find(name)];
     CHECK(near_one_of(share, count));
     const Difference left = difference(*with, *less);
-    for (const Move& move : left.moves) {
+    for (const Move& move : left.moves)
         CHECK(with->set().members()[move.from].name == name);
-    }
     const Difference joined = difference(*less, *again);
-    for (const Move& move : joined.moves) {
+    for (const Move& move : joined.moves)
         CHECK(again->set().members()[move.to].name == name);
-    }
     CHECK(left.exact == (algorithm == Algorithm::Vnodes));
     CHECK(left.moves.size() == joined.moves.size());
     CHECK(left.moved == share);

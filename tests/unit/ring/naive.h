@@ -18,24 +18,20 @@ namespace muster::ring::test {
 class Naive {
 public:
     Naive(Placement function, const std::vector<Member>& given) : function_(function) {
-        for (const Member& member : given) {
+        for (const Member& member : given)
             members_[member.name] = member;
-        }
         if (function_.algorithm == Algorithm::Vnodes) {
-            for (const auto& [name, member] : members_) {
-                for (std::uint32_t j = 0; j < function_.vnodes * member.weight; ++j) {
+            for (const auto& [name, member] : members_)
+                for (std::uint32_t j = 0; j < function_.vnodes * member.weight; ++j)
                     points_.emplace(hash(name, j) >> 16U, name);
-                }
-            }
         }
     }
 
     std::vector<Bytes> walk(const Bytes& key) const {
         std::vector<Bytes> names;
         const auto meet = [&names](const Bytes& name) {
-            if (std::find(names.begin(), names.end(), name) == names.end()) {
+            if (std::find(names.begin(), names.end(), name) == names.end())
                 names.push_back(name);
-            }
         };
         if (function_.algorithm == Algorithm::Rendezvous) {
             Bytes prefix;
@@ -43,28 +39,23 @@ public:
             std::vector<std::pair<std::uint64_t, Bytes>> scores;
             for (const auto& [name, member] : members_) {
                 std::uint64_t score = 0;
-                for (std::uint32_t j = 0; j < member.weight; ++j) {
+                for (std::uint32_t j = 0; j < member.weight; ++j)
                     score = std::max(score, hash(prefix + name, j));
-                }
-                if (member.weight > 0) {
+                if (member.weight > 0)
                     scores.emplace_back(score, name);
-                }
             }
             std::sort(scores.begin(), scores.end(), [](const auto& a, const auto& b) {
                 return a.first != b.first ? a.first > b.first : a.second < b.second;
             });
-            for (const auto& [score, name] : scores) {
+            for (const auto& [score, name] : scores)
                 names.push_back(name);
-            }
             return names;
         }
         const std::uint64_t wanted = xxh3_64(key) >> 16U;
         for (const bool ahead : {true, false}) {
-            for (const auto& [position, name] : points_) {
-                if ((position >= wanted) == ahead) {
+            for (const auto& [position, name] : points_)
+                if ((position >= wanted) == ahead)
                     meet(name);
-                }
-            }
         }
         return names;
     }
@@ -119,9 +110,8 @@ inline SharedRing changed(const Ring& before, std::vector<Member> members) {
 inline std::vector<Bytes> names_of(const Ring& ring, const std::vector<std::uint32_t>& ranks) {
     std::vector<Bytes> names;
     names.reserve(ranks.size());
-    for (const std::uint32_t rank : ranks) {
+    for (const std::uint32_t rank : ranks)
         names.push_back(ring.set().members().at(rank).name);
-    }
     return names;
 }
 
@@ -133,17 +123,15 @@ inline std::vector<Bytes> owners(const Ring& ring, BytesView key, OwnerRequest w
 
 inline std::vector<Member> plain_members(std::size_t count) {
     std::vector<Member> members(count);
-    for (std::size_t i = 0; i < count; ++i) {
+    for (std::size_t i = 0; i < count; ++i)
         members[i].name = "n" + std::to_string(i);
-    }
     return members;
 }
 
 inline Bytes random_bytes(Random& random, std::uint64_t longest) {
     Bytes bytes;
-    for (std::uint64_t size = random.below(longest + 1); size > 0; --size) {
+    for (std::uint64_t size = random.below(longest + 1); size > 0; --size)
         bytes.push_back(static_cast<char>(random.below(std::uint64_t{256})));
-    }
     return bytes;
 }
 

@@ -16,9 +16,8 @@ using MemberMap = std::map<Bytes, Member>;
 
 std::vector<Member> listed(const MemberMap& crowd) {
     std::vector<Member> members;
-    for (const auto& [name, member] : crowd) {
+    for (const auto& [name, member] : crowd)
         members.push_back(member);
-    }
     return members;
 }
 
@@ -65,9 +64,8 @@ TEST_CASE("Ring: fresh and incremental builds match a naive ring for random memb
     MemberMap crowd;
     SharedRing ring = ring_of(function, {});
     for (int step = 0; step < 30; ++step) {
-        for (std::uint64_t changes = 1 + random.below(std::uint64_t{3}); changes > 0; --changes) {
+        for (std::uint64_t changes = 1 + random.below(std::uint64_t{3}); changes > 0; --changes)
             change_one(crowd, random);
-        }
         const SharedRing anew = ring_of(function, listed(crowd));
         ring = changed(*ring, listed(crowd));
         REQUIRE(ring->fingerprint() == anew->fingerprint());
@@ -76,9 +74,8 @@ TEST_CASE("Ring: fresh and incremental builds match a naive ring for random memb
             REQUIRE(ring->points().position(i) == anew->points().position(i));
             REQUIRE(ring->points().rank(i) == anew->points().rank(i));
         }
-        if (step % 4 == 0) {
+        if (step % 4 == 0)
             check_against_naive(*ring, Naive(function, listed(crowd)), random);
-        }
     }
 }
 
@@ -117,9 +114,8 @@ TEST_CASE("Ring: the order of joins does not affect ownership") {
 TEST_CASE("Ring: each share equals the number of positions that the member owns") {
     Random random(5);
     std::vector<Member> members(20);
-    for (Member& member : members) {
+    for (Member& member : members)
         member = random_member(random);
-    }
     const Placement function{Algorithm::Vnodes, 5};
     const SharedRing ring = ring_of(function, members);
     const Naive naive(function, members);
@@ -145,9 +141,8 @@ TEST_CASE("Ring: has no owner if the total weight is 0") {
     const auto algorithm = GENERATE(Algorithm::Vnodes, Algorithm::Rendezvous);
     const auto members = GENERATE(0U, 1U, 3U);
     std::vector<Member> drained = plain_members(members);
-    for (Member& member : drained) {
+    for (Member& member : drained)
         member.weight = 0;
-    }
     const SharedRing ring = ring_of({algorithm, default_vnodes}, drained);
     CHECK(ring->owner("user:42") == no_rank);
     CHECK(owners(*ring, "user:42", {3, true}).empty());
@@ -165,9 +160,8 @@ TEST_CASE("Ring: building an oversized ring fails with an error that suggests a 
     CHECK(crowd.error().text == "the ring would have 65536 members, more than 65535: add a filter");
 
     std::vector<Member> heavy = plain_members(750);
-    for (Member& member : heavy) {
+    for (Member& member : heavy)
         member.weight = max_weight;
-    }
     const SharedRing before = ring_of({}, plain_members(2));
     const auto set = std::make_shared<const MemberSet>(Placement{}, heavy);
     const std::string expected =

@@ -63,13 +63,9 @@ TEST_CASE("RingSettings: an error names the invalid key and the valid values") {
         {[](RawRingSettings& t) { t.name = "a b"; }, "ring 'a b': name: 'a b" + name_words},
         {[](RawRingSettings& t) { t.name = std::string(65, 'x'); },
          "ring '" + std::string(65, 'x') + "': name: '" + std::string(65, 'x') + name_words},
-        {[](RawRingSettings& t) {
-             t.filter = {{{"", "x"}}};
-         },
+        {[](RawRingSettings& t) { t.filter = {{{"", "x"}}}; },
          "ring 'r': filter: a tag needs a name"},
-        {[](RawRingSettings& t) {
-             t.filter = {{{"a", "x"}, {"a", "y"}}};
-         },
+        {[](RawRingSettings& t) { t.filter = {{{"a", "x"}, {"a", "y"}}}; },
          "ring 'r': filter: the tag 'a' appears twice"},
         {[](RawRingSettings& t) { t.algorithm = "maglev"; },
          "ring 'r': algorithm: 'maglev' is not an algorithm (vnodes or rendezvous)"},
@@ -99,7 +95,6 @@ TEST_CASE("RingSettings: an error names the invalid key and the valid values") {
     const auto ring = settings_of(text, &invalid_key);
     REQUIRE_FALSE(ring);
     CHECK(ring.error().text == expected);
-    if (text.name) {
+    if (text.name)
         CHECK_THAT(ring.error().text, Catch::Contains("': " + std::string(invalid_key) + ": "));
-    }
 }

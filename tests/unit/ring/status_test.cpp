@@ -84,9 +84,8 @@ TEST_CASE("Ring status: a response is encoded as a map with sorted keys") {
 TEST_CASE("Ring status: an oversized response omits names and reports how many") {
     StatusResponse answer;
     answer.rings["default"] = {~std::uint64_t{0}, ~std::uint64_t{0}, 1min};
-    for (int i = 0; i < 300; ++i) {
+    for (int i = 0; i < 300; ++i)
         answer.held.push_back("host-" + std::to_string(i));
-    }
     answer.held.insert(answer.held.begin(), Bytes(2000, 'n'));
     for (const std::size_t limit : {100U, 200U, 900U, 1000U}) {
         const std::size_t size = size_of(answer, limit);
@@ -99,9 +98,8 @@ TEST_CASE("Ring status: an oversized response omits names and reports how many")
     CHECK(read->held.front() == "host-0");
 
     StatusResponse many;
-    for (int i = 0; i < 16; ++i) {
+    for (int i = 0; i < 16; ++i)
         many.rings[Bytes(64, static_cast<char>('a' + i))] = {~std::uint64_t{0}, 1, 1s};
-    }
     size_of(many, 900);
     size_of(many, 60);
     CHECK(decode_status(encode_status(many, 900))->rings.size() > 5);

@@ -24,9 +24,8 @@ struct TrackerFixture {
     // Returns a tracker that has run for an hour with these members.
     static TrackerFixture settled(const std::vector<Bytes>& names, RingSettings settings = {}) {
         TrackerFixture fixture(std::move(settings));
-        for (const Bytes& name : names) {
+        for (const Bytes& name : names)
             fixture.put(0s, name, Eligibility::Eligible);
-        }
         fixture.pass(1h);
         fixture.changes.clear();
         return fixture;
@@ -44,9 +43,8 @@ struct TrackerFixture {
     std::vector<Bytes> used() const { return names(tracker.in_use()); }
     static std::vector<Bytes> names(const SharedMembers& set) {
         std::vector<Bytes> all;
-        for (const Member& member : set->members()) {
+        for (const Member& member : set->members())
             all.push_back(member.name);
-        }
         return all;
     }
 
@@ -73,16 +71,14 @@ TEST_CASE("Tracker: applies changes immediately during the first ten seconds") {
 TEST_CASE("Tracker: applies immediate changes at most every 50 ms") {
     TrackerFixture ring;
     ring.put(0s, "a", Eligibility::Eligible);
-    for (int i = 0; i < 100; ++i) {
+    for (int i = 0; i < 100; ++i)
         ring.put(1s + 1ms * i, "n" + std::to_string(i), Eligibility::Eligible);
-    }
     ring.pass(1s + 100ms);
     CHECK(ring.changes.size() == 4);  // the first one, and at 1.0, 1.05 and 1.1 s
     CHECK(ring.used().size() == 101);
     ring.pass(1h);
-    for (int i = 0; i < 100; ++i) {
+    for (int i = 0; i < 100; ++i)
         ring.put(1h + 1ms * i, "n" + std::to_string(i), Eligibility::Left);
-    }
     CHECK(ring.tracker.next_deadline() == at(1h + 100ms));
     ring.pass(1h + 100ms);
     CHECK(ring.changes.size() == 7);
@@ -278,9 +274,8 @@ TEST_CASE("Tracker: agents with different histories converge within five settle 
     }
     const Duration bound = 5 * 3s + late;
     for (Tracker* tracker : {&old_one.tracker, &new_one}) {
-        while (tracker->next_deadline() <= at(now + bound)) {
+        while (tracker->next_deadline() <= at(now + bound))
             tracker->tick(tracker->next_deadline(), ignored);
-        }
         tracker->check(at(now + bound));
         CHECK(tracker->next_deadline() == never);
     }

@@ -40,13 +40,11 @@ void for_each(const std::string& group, Check check) {
 
 Bytes bytes_of(const json& said) {
     auto text = said.get<std::string>();
-    if (text.rfind("hex:", 0) != 0) {
+    if (text.rfind("hex:", 0) != 0)
         return text;
-    }
     Bytes bytes;
-    for (std::size_t i = 4; i < text.size(); i += 2) {
+    for (std::size_t i = 4; i < text.size(); i += 2)
         bytes.push_back(static_cast<char>(std::stoi(text.substr(i, 2), nullptr, 16)));
-    }
     return bytes;
 }
 
@@ -67,13 +65,11 @@ std::vector<Member> members_of(const json& said) {
     std::vector<Member> members;
     for (const json& each : said) {
         cluster::Tags tags;
-        if (!each.value("zone", "").empty()) {
+        if (!each.value("zone", "").empty())
             tags["zone"] = bytes_of(each.at("zone"));
-        }
         if (each.contains("weight_tag")) {
-            if (!each.at("weight_tag").is_null()) {
+            if (!each.at("weight_tag").is_null())
                 tags["weight"] = bytes_of(each.at("weight_tag"));
-            }
         } else {
             tags["weight"] = std::to_string(each.at("weight").get<unsigned>());
         }
@@ -91,9 +87,8 @@ TEST_CASE("Ring vectors: the hash is XXH3-64 with seed 0") {
     for_each("hash", [](const json& vector) {
         const auto size = vector.at("size").get<unsigned>();
         Bytes bytes;
-        for (unsigned i = 0; i < size; ++i) {
+        for (unsigned i = 0; i < size; ++i)
             bytes.push_back(static_cast<char>(i * vector.at("multiplier").get<unsigned>() + size));
-        }
         CHECK(xxh3_64(bytes) == hex(vector.at("hash")));
     });
 }
@@ -101,9 +96,8 @@ TEST_CASE("Ring vectors: the hash is XXH3-64 with seed 0") {
 TEST_CASE("Ring vectors: a weight has one to three digits and is at most 100") {
     for_each("weight", [](const json& vector) {
         cluster::Tags tags;
-        if (!vector.at("tag").is_null()) {
+        if (!vector.at("tag").is_null())
             tags["weight"] = bytes_of(vector.at("tag"));
-        }
         const Member member = member_of("n", tags, {}, /*drained=*/false);
         CHECK(member.weight == vector.at("weight"));
         CHECK(member.bad_weight == vector.at("bad"));
@@ -116,9 +110,8 @@ TEST_CASE("Ring vectors: fingerprints, points, shares and owners match the speci
         CHECK(ring->fingerprint() == hex(vector.at("fingerprint")));
         CHECK(fingerprint_text(ring->fingerprint()) == vector.at("fingerprint").get<std::string>());
         std::vector<std::uint64_t> shares;
-        for (const json& share : vector.at("shares")) {
+        for (const json& share : vector.at("shares"))
             shares.push_back(decimal(share));
-        }
         CHECK(ring->shares() == shares);
         if (vector.contains("points")) {
             const json& points = vector.at("points");
@@ -134,15 +127,13 @@ TEST_CASE("Ring vectors: fingerprints, points, shares and owners match the speci
             const OwnerRequest wanted{question.at("n"), question.at("distinct_zones")};
             CAPTURE(key, wanted.owners, wanted.distinct_zones);
             std::vector<Bytes> expected;
-            for (const json& name : question.at("owners")) {
+            for (const json& name : question.at("owners"))
                 expected.push_back(bytes_of(name));
-            }
             CHECK(owners(*ring, key, wanted) == expected);
             const std::uint32_t first = ring->owner(key);
             CHECK((first == no_rank) == expected.empty());
-            if (first != no_rank) {
+            if (first != no_rank)
                 CHECK(ring->set().members()[first].name == expected.front());
-            }
         }
     });
 }

@@ -104,8 +104,9 @@ TEST_CASE("Catalog: held-out instances are healthy only if their service has no 
         {"other", member_address(), other}};
     const Catalog catalog(hosts);
     std::string healthy;
-    for (const Instance& instance : catalog.all())
+    for (const Instance& instance : catalog.all()) {
         healthy +=
             instance.healthy() ? instance.name.to_string() + "@" + instance.member + " " : "";
+    }
     CHECK(healthy == "db@other web@held ");
 }

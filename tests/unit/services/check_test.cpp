@@ -118,7 +118,8 @@ TEST_CASE("HTTP check: only a complete 2xx status line passes") {
     CHECK(verdict("HTTP/1.1 200") == "wait");
     CHECK(verdict("HTTP/1.1 200", /*ended=*/true) == "fail");
     for (const char* line : {"HTTP/1.1 301 Moved\r\n", "HTTP/1.1 503 x\r\n", "HTTP/1.1 2000 OK\r\n",
-                             "HTTP/1.1 2xx\r\n", "SSH-2.0 200\r\n", "\r\n"})
+                             "HTTP/1.1 2xx\r\n", "SSH-2.0 200\r\n", "\r\n"}) {
         CHECK(verdict(line) == "fail");
+    }
     CHECK(verdict("HTTP/1.1 200 " + Bytes(1024, 'x') + "\r\n") == "fail");
 }

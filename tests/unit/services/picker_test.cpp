@@ -46,10 +46,9 @@ Picker picker_with(const std::vector<Backend>& backends, const Bytes& self = "se
 std::string picks(Picker& picker, Pick request, int times = 1) {
     request.service = "web";
     std::string members;
-    for (int i = 0; i < times; ++i) {
+    for (int i = 0; i < times; ++i)
         for (const Instance* instance : picker.pick(request))
             members += instance->member;
-    }
     return members;
 }
 

@@ -64,7 +64,7 @@ TEST_CASE("ElectionFile: a new file is preallocated and holds no state") {
     CHECK_FALSE(opened.failure);
     CHECK_FALSE(opened.found.slot);
     CHECK(opened.found.problem.empty());
-    struct stat found {};
+    struct stat found{};
     REQUIRE(stat(directory.file("election.state").c_str(), &found) == 0);
     CHECK(found.st_size == 2 * slot_size);
     CHECK((found.st_mode & 0777U) == 0600);

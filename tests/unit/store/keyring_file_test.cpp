@@ -46,7 +46,7 @@ std::string content_of(const std::string& path) {
 }
 
 mode_t mode_of(const std::string& path) {
-    struct stat is {};
+    struct stat is{};
     REQUIRE(stat(path.c_str(), &is) == 0);
     return is.st_mode & 07777U;
 }

@@ -133,9 +133,10 @@ TEST_CASE("Snapshotter: a stalled write fails every waiter") {
     CHECK(told.size() == 2);
     wait();
     REQUIRE(told.size() == 3);
-    for (const std::string& error : told)
+    for (const std::string& error : told) {
         CHECK_THAT(error,
                    StartsWith("a write to " + directory.path + " has been stalled for 10 s"));
+    }
     fixture.posts.run_one();
     wait();
     CHECK(told.size() == 3);

@@ -176,9 +176,8 @@ TEST_CASE("StateDb: a delta keeps other members, and a full snapshot removes the
     std::set<Bytes> names;
     for (const SavedMember& one : memory.members) {
         names.insert(one.name);
-        if (one.name == "alive") {
+        if (one.name == "alive")
             CHECK(one == change.state.members[0]);
-        }
     }
     const std::set<Bytes> kept =
         change.full ? std::set<Bytes>{"alive", "new"}
@@ -241,38 +240,36 @@ TEST_CASE("StateDb: only the owner can access the files") {
     const Directory directory;
     const StateDb::Opened opened = open(directory);
     save(*opened.db, everything());
-    for (const char* name : {"state.db", "state.db-wal"})
+    for (const char* name : {"state.db", "state.db-wal"}) {
         CHECK(std::filesystem::status(directory.file(name)).permissions() ==
               (std::filesystem::perms::owner_read | std::filesystem::perms::owner_write));
+    }
 }
 
 TEST_CASE("StateDb: sets aside, reports and replaces a corrupt file") {
     const Directory directory;
     const std::string path = directory.file("state.db");
     SnapshotDelta change = everything();
-    for (int i = 0; i < 500; ++i) {
+    for (int i = 0; i < 500; ++i)
         change.state.members.push_back(member("m" + std::to_string(i), Status::Alive, 6));
-    }
     save(*open(directory).db, change);
     const std::string how = GENERATE("no database at all", "an empty header", "a page of noise",
                                      "cut short", "a table that is missing");
     CAPTURE(how);
     std::string bytes = contents(path);
     REQUIRE(bytes.size() > 20000);
-    if (how == "no database at all") {
+    if (how == "no database at all")
         bytes = "This is no database, it is a text that somebody has put here by mistake.";
-    } else if (how == "an empty header") {
+    else if (how == "an empty header")
         bytes.replace(0, 100, 100, '\0');
-    } else if (how == "a page of noise") {
+    else if (how == "a page of noise")
         bytes.replace(8192, 4096, 4096, '\xa5');
-    } else if (how == "cut short") {
+    else if (how == "cut short")
         bytes.resize(bytes.size() / 2 + 100);
-    }
-    if (how == "a table that is missing") {
+    if (how == "a table that is missing")
         run_sql(path, "PRAGMA journal_mode = DELETE; DROP TABLE live_tags;");
-    } else {
+    else
         std::ofstream(path, std::ios::binary) << bytes;
-    }
 
     StateDb::Opened opened = open(directory);
     CHECK(opened.snapshot.empty());
@@ -321,9 +318,8 @@ TEST_CASE("StateDb: a full disk keeps earlier state, and the write can be retrie
     StateDb::Opened opened = open(directory);
     save(*opened.db, everything());
     SnapshotDelta change = everything();
-    for (int i = 0; i < 2000; ++i) {
+    for (int i = 0; i < 2000; ++i)
         change.state.members.push_back(member("m" + std::to_string(i), Status::Alive, 6));
-    }
     {
         const FullDisk full(50'000);
         const std::optional<Error> error = opened.db->save(change);

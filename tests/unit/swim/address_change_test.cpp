@@ -24,14 +24,12 @@ struct AddressChangeFixture {
         while (true) {
             while (true) {
                 const Action action = address_change.next(now, alone);
-                if (action == Action::None) {
+                if (action == Action::None)
                     break;
-                }
                 done.push_back(action);
                 at.push_back((now - t) / 1ms);
-                if (action != Action::PingOldAddress && action != Action::Repeat) {
+                if (action != Action::PingOldAddress && action != Action::Repeat)
                     address_change.note_sent(now + 100ms, spread);
-                }
             }
             if (address_change.next_deadline() > t + end) {
                 now = t + end;
@@ -212,13 +210,11 @@ TEST_CASE("AddressChangeRetries: sends each peer one sequence of updates, in ord
 
 TEST_CASE("AddressChangeRetries: the number of pending peers is bounded") {
     AddressChangeRetries retries(500ms);
-    for (int i = 0; i < 1000; ++i) {
+    for (int i = 0; i < 1000; ++i)
         retries.add(t, "n" + std::to_string(i), StateAtPeer::Alive, 1);
-    }
     std::size_t told = 0;
-    while (retries.next(t)) {
+    while (retries.next(t))
         ++told;
-    }
     CHECK(told == 16);
 }
 

@@ -26,9 +26,8 @@ struct Queue {
         const std::size_t used = queue.take(budget, 2, limit, round, recipient, 127, parts);
         std::vector<Bytes> taken(parts.begin(), parts.end());
         std::size_t size = 0;
-        for (const Bytes& part : taken) {
+        for (const Bytes& part : taken)
             size += part.size() + 2;
-        }
         CHECK(used == size);
         CHECK(size <= budget);
         queue.commit(limit, finished);
@@ -70,9 +69,8 @@ TEST_CASE("BroadcastQueue: prefers recipients that have not yet been sent the br
 TEST_CASE("BroadcastQueue: skips only the most recent recipients") {
     Queue q;
     q.push("a", "it");
-    for (std::uint32_t id = 1; id <= 6; ++id) {
+    for (std::uint32_t id = 1; id <= 6; ++id)
         CHECK(q.packet(100, 20, Round::Regular, {.id = id, .others = 9}).size() == 1);
-    }
     CHECK(q.packet(100, 20, Round::Regular, {.id = 3, .others = 9}).empty());
     CHECK(q.packet(100, 20, Round::Regular, {.id = 6, .others = 9}).empty());
     CHECK(q.packet(100, 20, Round::Regular, {.id = 2, .others = 9}).size() == 1);
@@ -181,9 +179,8 @@ TEST_CASE("BroadcastQueue: random operations never exceed the retransmit limit")
                 CHECK(++sent[message] <= limit);
                 CHECK(newest[message.substr(0, 1)] == message);
             }
-            if (round == Round::Extra) {
+            if (round == Round::Extra)
                 q.queue.end_extra_round();
-            }
         }
     }
 }

@@ -18,9 +18,8 @@ Config config_that_probes() {
 std::pair<Endpoint, std::uint32_t> next_ping(Script& s) {
     for (int i = 0; i < 2000; ++i) {
         const auto pings = s.sent_of<Ping>();
-        if (!pings.empty()) {
+        if (!pings.empty())
             return {pings[0].first, pings[0].second.sequence};
-        }
         s.pass(1ms);
     }
     FAIL("no probe within two seconds");
@@ -83,9 +82,8 @@ TEST_CASE("ProbeCounts: a round trip is counted in the first bucket that fits") 
     }));
     ProbeCounts counts;
     counts.note_direct(time);
-    for (std::size_t i = 0; i < counts.round_trips.size(); ++i) {
+    for (std::size_t i = 0; i < counts.round_trips.size(); ++i)
         CHECK(counts.round_trips[i] == (i == bucket ? 1U : 0U));
-    }
     CHECK(counts.direct == 1);
     CHECK(counts.round_trips_sum == time);
 }

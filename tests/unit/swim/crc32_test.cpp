@@ -16,9 +16,8 @@ TEST_CASE("crc32: matches zlib's CRC-32 at every length and alignment") {
         std::uint32_t crc = 0xFFFFFFFF;
         for (const char c : bytes) {
             crc ^= octet(c);
-            for (int bit = 0; bit < 8; ++bit) {
+            for (int bit = 0; bit < 8; ++bit)
                 crc = (crc >> 1U) ^ ((crc & 1U) * 0xEDB88320U);
-            }
         }
         return ~crc;
     };

@@ -13,11 +13,9 @@ namespace {
 
 nlohmann::json cases_of(const std::string& name) {
     std::ifstream file(muster::test::vectors_file("memberlist.json"));
-    for (const auto& vector : nlohmann::json::parse(file)) {
-        if (vector["name"] == "formula/" + name) {
+    for (const auto& vector : nlohmann::json::parse(file))
+        if (vector["name"] == "formula/" + name)
             return vector["means"]["cases"];
-        }
-    }
     FAIL("no vector formula/" << name);
     return {};
 }

@@ -108,9 +108,8 @@ TEST_CASE("Gossip: under constant updates, extra rounds back off exponentially f
         ++incarnation;
         s.alive(2 + incarnation % 20, incarnation);
         s.pass(1ms);
-        if (!s.sent_of<Alive>().empty()) {
+        if (!s.sent_of<Alive>().empty())
             rounds.push_back(s.now);
-        }
     }
     // Extra rounds occur at about 1, 21, 61 and 141 ms. A regular tick may add another round.
     CHECK(rounds.size() >= 3);
@@ -159,9 +158,8 @@ TEST_CASE("Gossip: membership updates and user events do not starve each other")
 
     s.pass(1min);
     s.sent();
-    for (int i = 0; i < 300; ++i) {
+    for (int i = 0; i < 300; ++i)
         s.swim().broadcast(s.now, Tier::Event, Bytes(100, 'x'), 0, s.out);
-    }
     s.alive(101);
     s.pass(300ms);
     CHECK(s.swim().sender().queued(Tier::Event) > 50);
@@ -179,9 +177,8 @@ TEST_CASE("Gossip: dead members receive gossip for a while, but members that lef
     for (int i = 0; i < 20; ++i) {
         s.alive(4, static_cast<std::uint32_t>(i) + 2);
         s.pass(1s);
-        for (const Sent& one : s.sent()) {
+        for (const Sent& one : s.sent())
             to.insert(one.to);
-        }
     }
     CHECK(to.count(endpoint(2)) == 1);
     CHECK(to.count(endpoint(3)) == 0);
@@ -189,7 +186,6 @@ TEST_CASE("Gossip: dead members receive gossip for a while, but members that lef
     s.sent();
     s.alive(4, 100);
     s.pass(1s);
-    for (const Sent& one : s.sent()) {
+    for (const Sent& one : s.sent())
         CHECK(one.to == endpoint(4));
-    }
 }

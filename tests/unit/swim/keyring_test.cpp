@@ -105,9 +105,8 @@ TEST_CASE("Keyring: use promotes an installed key, and remove protects the prima
 
 TEST_CASE("Keyring: rejects new keys when full") {
     Keyring ring;
-    for (std::size_t i = 0; i < max_keys; ++i) {
+    for (std::size_t i = 0; i < max_keys; ++i)
         REQUIRE_THAT(error_text(ring.install(key_of(static_cast<char>(i)))), Catch::Equals(""));
-    }
     CHECK(error_text(ring.install(key_of('\xFF'))) ==
           "the keyring is full: it holds 32 keys (remove unused keys)");
     CHECK(ring.keys().size() == max_keys);
@@ -183,9 +182,8 @@ TEST_CASE("Keyring: a parse error gives the position and leaks no key") {
 
 TEST_CASE("Keyring: a file with too many keys is rejected") {
     std::string text = "[";
-    for (int i = 0; i <= static_cast<int>(max_keys); ++i) {
+    for (int i = 0; i <= static_cast<int>(max_keys); ++i)
         text += (i == 0 ? "\"" : ",\"") + key_of(static_cast<char>(i)).base64() + "\"";
-    }
     const Result<Keyring> ring = read_keyring(text + "]");
     REQUIRE_FALSE(ring);
     CHECK(ring.error().text ==

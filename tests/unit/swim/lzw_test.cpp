@@ -31,9 +31,8 @@ std::string decompress_error(BytesView stream, std::size_t limit) {
     Bytes out = "kept";
     const auto size = lzw_decompress(stream, limit, out);
     CHECK(out.starts_with("kept"));
-    if (size) {
+    if (size)
         return "none, " + std::to_string(*size) + " bytes";
-    }
     CHECK(out == "kept");
     return size.error().text;
 }
@@ -47,9 +46,8 @@ TEST_CASE("LZW: random inputs round-trip") {
     for (const std::uint64_t alphabet : {1U, 2U, 3U, 16U, 256U}) {
         for (const std::uint64_t bound : {10U, 300U, 2000U, 30000U}) {
             Bytes plain;
-            for (auto left = random.below(bound); left > 0; --left) {
+            for (auto left = random.below(bound); left > 0; --left)
                 plain.push_back(static_cast<char>(random.below(alphabet)));
-            }
             check_round_trip(plain);
         }
     }
@@ -91,9 +89,8 @@ TEST_CASE("LZW: codes stay valid when the table fills without a clear code") {
     unsigned count = 0;
     const auto put = [&](std::uint64_t code, unsigned width) {
         bits |= code << count;
-        for (count += width; count >= 8; count -= 8, bits >>= 8U) {
+        for (count += width; count >= 8; count -= 8, bits >>= 8U)
             stream.push_back(static_cast<char>(bits));
-        }
     };
     put(256, 9);
     put('a', 9);
@@ -138,9 +135,8 @@ TEST_CASE("LZW: survives random input") {
     std::size_t refused = 0;
     for (int i = 0; i < 2000; ++i) {
         Bytes stream;
-        for (auto left = random.below(std::uint64_t{200}); left > 0; --left) {
+        for (auto left = random.below(std::uint64_t{200}); left > 0; --left)
             stream.push_back(static_cast<char>(random.next()));
-        }
         Bytes out;
         refused += lzw_decompress(stream, 10'000, out) ? 0U : 1U;
         CHECK(out.size() <= 10'000);

@@ -52,9 +52,8 @@ TEST_CASE("MemberTable: matches a plain map under random operations") {
             }
             plain[name] = {state, now};
         } else {
-            for (const Bytes& reaped : table.reap(now - 30s, "n0")) {
+            for (const Bytes& reaped : table.reap(now - 30s, "n0"))
                 CHECK(plain.erase(reaped) == 1);
-            }
             for (const auto& [left, record] : plain) {
                 const bool gone = record.state == State::Dead || record.state == State::Left;
                 CHECK_FALSE((gone && record.since < now - 30s && left != "n0"));
@@ -109,9 +108,8 @@ TEST_CASE("MemberTable: find_by_address prefers live members to dead ones") {
     CHECK(resident(endpoint(2)).empty());
     CHECK(resident(endpoint(1).with_port(40000)).empty());
     // Add several, so that the result does not depend on the table's random order.
-    for (int i = 0; i < 8; ++i) {
+    for (int i = 0; i < 8; ++i)
         add("dead" + std::to_string(i), endpoint(2), i % 2 == 0 ? State::Dead : State::Left);
-    }
     CHECK(resident(endpoint(2)).starts_with("dead"));
     CHECK(resident(endpoint(2).with_port(40000)).empty());
     add("living", endpoint(2), State::Suspect);
@@ -144,9 +142,8 @@ TEST_CASE("MemberTable: colliding name hashes do not cause unbounded growth") {
         table.insert(name, endpoint(1), random);
         names.push_back(std::move(name));
     }
-    for (const Bytes& name : names) {
+    for (const Bytes& name : names)
         REQUIRE(table.find(name) != nullptr);
-    }
     table.check();
     table.reap(TimePoint{} + 1s, names[0]);
     CHECK(table.size() == 1);

@@ -135,9 +135,8 @@ TEST_CASE("Membership: adopts, once, the form of its address that peers have rec
     s.receive(Alive{1, "n1", endpoint(1).ip(), 7946, "meta", vsn});
     s.receive(Alive{1, "n1", mapped.ip(), 7946, "meta", vsn});
     CHECK(s.member(1)->endpoint == ours);
-    for (const WireEvent& event : s.events()) {
+    for (const WireEvent& event : s.events())
         CHECK(event.kind != WireEvent::Kind::Conflict);
-    }
 }
 
 TEST_CASE("Membership: keeps the adopted address form after a restart") {

@@ -25,11 +25,10 @@ std::string outcome(const std::string& hex, Read read, T value = {}) {
     }
     CHECK_FALSE(in.failed());
     CHECK(in.consumed() == bytes.size());
-    if constexpr (std::is_same_v<T, BytesView>) {
+    if constexpr (std::is_same_v<T, BytesView>)
         return to_hex(value);
-    } else {
+    else
         return std::to_string(value);
-    }
 }
 
 std::string uint_of(const std::string& hex, std::uint64_t max) {
@@ -291,31 +290,26 @@ TEST_CASE("MsgpackReader: next_is_nil does not consume input") {
 
 TEST_CASE("MsgpackReader: views of array-encoded bytes stay valid after later reads") {
     Bytes bytes;
-    for (int i = 0; i < 100; ++i) {
+    for (int i = 0; i < 100; ++i)
         bytes += from_hex("920102");
-    }
     Scratch scratch;
     MsgpackReader in(bytes, scratch);
     std::vector<BytesView> views(100);
-    for (BytesView& view : views) {
+    for (BytesView& view : views)
         CHECK(in.read_bytes(view));
-    }
-    for (const BytesView view : views) {
+    for (const BytesView view : views)
         CHECK(view == BytesView("\x01\x02"));
-    }
 }
 
 TEST_CASE("MsgpackReader: limits the number of array-encoded byte fields") {
     Bytes bytes;
-    for (std::size_t i = 0; i <= max_scratch; ++i) {
+    for (std::size_t i = 0; i <= max_scratch; ++i)
         bytes += "\x91\x07";
-    }
     Scratch scratch;
     MsgpackReader in(bytes, scratch);
     BytesView view;
-    for (std::size_t i = 0; i < max_scratch; ++i) {
+    for (std::size_t i = 0; i < max_scratch; ++i)
         REQUIRE(in.read_bytes(view));
-    }
     CHECK_FALSE(in.read_bytes(view));
     CHECK(in.reason() ==
           "expected bytes (too many fields are encoded as arrays), found an array of 1");

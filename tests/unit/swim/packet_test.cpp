@@ -28,9 +28,8 @@ Bytes compound(const std::vector<Bytes>& parts) {
         out.push_back(static_cast<char>(part.size() >> 8U));
         out.push_back(static_cast<char>(part.size()));
     }
-    for (const Bytes& part : parts) {
+    for (const Bytes& part : parts)
         out.append(part);
-    }
     return out;
 }
 
@@ -56,9 +55,8 @@ std::vector<std::string> outcome(BytesView packet) {
         const auto* payload = std::get_if<User>(&message);
         out.emplace_back(payload == nullptr ? "?" : Bytes(payload->payload));
     }
-    for (const PacketError& fault : reader.errors()) {
+    for (const PacketError& fault : reader.errors())
         out.push_back(std::string(to_string(fault.reason)) + ": " + fault.detail);
-    }
     return out;
 }
 
@@ -70,9 +68,8 @@ TEST_CASE("RejectReason: every reason has a display name") {
     const char* const words[] = {"empty",   "unknown-type", "crc",   "compression", "compound",
                                  "nesting", "body",         "label", "decrypt",     "filter"};
     REQUIRE(std::size(words) == reject_reason_count);
-    for (std::size_t i = 0; i < reject_reason_count; ++i) {
+    for (std::size_t i = 0; i < reject_reason_count; ++i)
         CHECK(std::string(to_string(static_cast<RejectReason>(i))) == words[i]);
-    }
 }
 
 TEST_CASE("PacketReader: rejects empty packets and unknown message types") {
@@ -145,9 +142,8 @@ TEST_CASE("PacketReader: verifies the checksum, which must be the outermost laye
 TEST_CASE("PacketReader: unwraps compression and compounds up to the nesting limit") {
     CHECK(outcome(compressed(compound({user("a"), compressed(user("b"))}))) == Outcome{"a", "b"});
     Bytes nest = user("x");
-    for (std::size_t i = 0; i < max_nesting; ++i) {
+    for (std::size_t i = 0; i < max_nesting; ++i)
         nest = i % 2 == 0 ? compound({nest}) : compressed(nest);
-    }
     CHECK(outcome(nest) == Outcome{"x"});
     CHECK(outcome(compound({nest, user("y")})) ==
           Outcome{"y", "nesting: compound: expected at most 4 wrappers around a message"});
@@ -230,9 +226,8 @@ TEST_CASE("frame_packet: compresses only if the packet gets smaller") {
 
     Random random(1);
     Bytes noise;
-    for (int i = 0; i < 1000; ++i) {
+    for (int i = 0; i < 1000; ++i)
         noise.push_back(static_cast<char>(random.next()));
-    }
     CHECK(framed({user(noise)}, {.compress = true}) == user(noise));
 }
 
@@ -241,9 +236,8 @@ TEST_CASE("frame_packet: does not compress if the size would stay the same") {
     std::size_t met = 0;
     for (int i = 0; i < 3000 && met < 3; ++i) {
         Bytes payload;
-        for (auto left = 150 + random.below(std::uint64_t{150}); left > 0; --left) {
+        for (auto left = 150 + random.below(std::uint64_t{150}); left > 0; --left)
             payload.push_back(static_cast<char>(random.below(std::uint64_t{16})));
-        }
         const Bytes message = user(payload);
         if (compressed(message).size() == message.size()) {
             CHECK(framed({message}, {.compress = true}) == message);

@@ -21,9 +21,8 @@ struct Agent {
 
     void sees(unsigned id, State state = State::Alive) {
         Member* member = table.find(name(id));
-        if (member == nullptr) {
+        if (member == nullptr)
             member = &table.insert(name(id), endpoint(id), random);
-        }
         table.set_state(*member, state, now);
     }
     // Advances to the next slot and returns its target.
@@ -50,9 +49,8 @@ std::vector<std::unique_ptr<Agent>> cluster(unsigned n) {
     std::vector<std::unique_ptr<Agent>> agents;
     for (unsigned id = 1; id <= n; ++id) {
         agents.push_back(std::make_unique<Agent>(id));
-        for (unsigned other = 1; other <= n; ++other) {
+        for (unsigned other = 1; other <= n; ++other)
             agents.back()->sees(other);
-        }
         agents.back()->now += 17s * id;
         agents.back()->slots.set_wall(1'700'000'000s - 17s * id);
     }
@@ -63,9 +61,8 @@ TEST_CASE("ProbeSchedule: each peer is the target once in n - 1 rounds") {
     const std::size_t n = GENERATE(2U, 3U, 4U, 5U, 7U, 16U, 128U, 1000U);
     for (const std::uint64_t epoch : {0U, 1U, 2U, 1'700'000U}) {
         std::set<std::size_t> distances;
-        for (std::uint64_t round = epoch * (n - 1); round < (epoch + 1) * (n - 1); ++round) {
+        for (std::uint64_t round = epoch * (n - 1); round < (epoch + 1) * (n - 1); ++round)
             distances.insert(slot_distance(round, n));
-        }
         CHECK(distances.size() == n - 1);
         CHECK(*distances.begin() == 1);
         CHECK(*distances.rbegin() == n - 1);
@@ -92,9 +89,8 @@ TEST_CASE("ProbeSchedule: every agent probes a member at the same offset in the 
         for (unsigned id = 1; id <= 9; ++id) {
             Agent& agent = *agents[id - 1];
             const Bytes target = agent.probe();
-            if (round == 0) {
+            if (round == 0)
                 continue;  // the first slot may already have passed
-            }
             const auto wall = agent.now.time_since_epoch() + 1'700'000'000s - 17s * id;
             const Duration moment{xxh3_64(target) % 1'000'000'000U};
             CHECK(wall % 1s == moment);
@@ -114,18 +110,15 @@ TEST_CASE("ProbeSchedule: incremental updates give the same slots as a fresh sch
         agent.now += 10s;  // makes both schedules restart
         agent.sees(id, comes ? State::Alive : State::Dead);
         comes ? (void)live.insert(id) : (void)live.erase(id);
-        if (change % 7 == 0) {
+        if (change % 7 == 0)
             agent.table.reap(agent.now + 1ns, agent.config.name);
-        }
-        if (change % 5 == 0) {
+        if (change % 5 == 0)
             continue;  // batches two changes
-        }
         Agent other(1);
         other.slots.set_wall(0s);
         other.now = agent.now;
-        for (const unsigned seen : live) {
+        for (const unsigned seen : live)
             other.sees(seen);
-        }
         REQUIRE(agent.slots.next(agent.now, 0) == other.slots.next(agent.now, 0));
     }
 }
@@ -136,9 +129,8 @@ TEST_CASE("ProbeSchedule: an unhealthy agent skips slots according to its health
     agent.probe();
     const unsigned score = GENERATE(0U, 1U, 7U);
     const TimePoint begin = agent.now;
-    for (int i = 0; i < 10; ++i) {
+    for (int i = 0; i < 10; ++i)
         agent.probe(score);
-    }
     const Duration took = agent.now - begin;
     CHECK(took > (10 * (score + 1) - 1) * 1s);
     CHECK(took < (10 * (score + 1) + 1) * 1s);
@@ -166,17 +158,15 @@ TEST_CASE("ProbeSchedule: a suspect's predecessor takes over its slots") {
     std::map<std::int64_t, std::multiset<Bytes>> probed;  // by round
     for (unsigned id = 1; id <= 9; ++id) {
         Agent& agent = *agents[id - 1];
-        for (const unsigned suspect : suspects) {
+        for (const unsigned suspect : suspects)
             agent.sees(suspect, State::Suspect);
-        }
         CHECK(agent.slots.stale());
         const Duration ahead = 1'700'000'000s - 17s * id;
         while (!suspects.contains(id) && agent.now + ahead < TimePoint(1'700'001'040s)) {
             agent.now = agent.slots.next(agent.now, 0).value();
             CHECK_FALSE(agent.slots.stale());
-            if (const Member* target = agent.slots.target(agent.now, 0)) {
+            if (const Member* target = agent.slots.target(agent.now, 0))
                 probed[(agent.now + ahead).time_since_epoch() / 1s].insert(target->name);
-            }
         }
     }
     for (std::int64_t round = 1'700'001'002; round < 1'700'001'040; ++round) {
@@ -196,15 +186,13 @@ TEST_CASE("ProbeSchedule: prefers other peers to a suspect that this agent has r
     suspect.suspicion =
         std::make_unique<Suspicion>(agent.now, Suspicion::Limits{1, 4s, 24s}, name(3));
     std::set<Bytes> probed;
-    for (int i = 0; i < 20; ++i) {
+    for (int i = 0; i < 20; ++i)
         probed.insert(agent.probe(score));
-    }
     CHECK(probed == std::set{name(2), name(3)});  // a probe could confirm the suspicion
     suspect.suspicion =
         std::make_unique<Suspicion>(agent.now, Suspicion::Limits{1, 4s, 24s}, agent.config.name);
-    for (int i = 0; i < 20; ++i) {
+    for (int i = 0; i < 20; ++i)
         CHECK(agent.probe(score) == name(3));
-    }
     agent.sees(3, State::Dead);
     CHECK(agent.probe(score + 1) == name(2));  // score 0 would add the suspect's slots
 }
@@ -230,9 +218,8 @@ TEST_CASE("ProbeSchedule: clock jumps and membership churn starve no member") {
     const auto agents = cluster(n);
     Agent& agent = *agents.front();
     std::map<Bytes, TimePoint> last;
-    for (unsigned id = 2; id < n; ++id) {
+    for (unsigned id = 2; id < n; ++id)
         last[name(id)] = agent.now;
-    }
     for (int step = 0; step < 400; ++step) {
         disturb(agent, step);
         last[agent.probe()] = agent.now;
@@ -264,9 +251,8 @@ TEST_CASE("ProbeSchedule: polling after a pause does not postpone the next slot"
     const std::optional<TimePoint> slot = agent.slots.next(agent.now, score);
     REQUIRE(slot);
     CHECK(*slot - agent.now <= (score + 2) * 1s);
-    for (; agent.now < *slot; agent.now += 100ms) {
+    for (; agent.now < *slot; agent.now += 100ms)
         CHECK(agent.slots.next(agent.now, score) == slot);
-    }
 }
 
 }  // namespace

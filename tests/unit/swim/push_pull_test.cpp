@@ -175,9 +175,8 @@ TEST_CASE("PushPull: repeats after a burst of joins until it finds no new member
     config.push_pull_interval = 24h;
     config.gossip_interval = GENERATE(200ms, 500ms);
     Script s(config);
-    for (unsigned i = 2; i < 12; ++i) {
+    for (unsigned i = 2; i < 12; ++i)
         s.alive(i);
-    }
     std::size_t exchanges = 0;
     for (int step = 0; step < 4'000; ++step) {
         s.pass(100ms);
@@ -203,9 +202,8 @@ TEST_CASE("PushPull: backs off under repeated bursts of joins") {
     Script s(config);
     unsigned next = 2;
     const auto ten_come = [&] {
-        for (const unsigned end = next + 10; next < end; ++next) {
+        for (const unsigned end = next + 10; next < end; ++next)
             s.alive(next);
-        }
     };
     for (int batch = 0; batch < 20; ++batch) {
         ten_come();

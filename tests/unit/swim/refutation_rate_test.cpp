@@ -15,9 +15,8 @@ Duration time_until_degraded(unsigned per_minute, Duration interval) {
     for (Duration time = 0s; time < 600 * interval; time += 60 * interval / per_minute) {
         const TimePoint now{1000s + time};
         rate.note(now, interval, 1);
-        if (rate.is_degraded(now, interval)) {
+        if (rate.is_degraded(now, interval))
             return time;
-        }
     }
     return Duration::max();
 }
@@ -34,9 +33,8 @@ TEST_CASE("RefutationRate: 15 refutations a minute mean degraded, but 6 do not")
 TEST_CASE("RefutationRate: a single burst does not mean degraded") {
     RefutationRate rate;
     const TimePoint now{1000s};
-    for (int i = 0; i < 100; ++i) {
+    for (int i = 0; i < 100; ++i)
         rate.note(now + i * 10ms, 1s, 1);
-    }
     CHECK_FALSE(rate.is_degraded(now + 1s, 1s));
 }
 

@@ -11,9 +11,8 @@ namespace {
 
 Bytes id_list(const MessageIds& ids) {
     Bytes list;
-    for (const MessageId id : ids) {
+    for (const MessageId id : ids)
         append_id(id, list);
-    }
     return list;
 }
 
@@ -95,9 +94,8 @@ TEST_CASE("RecentBroadcasts: stays bounded in a flood, and offers the newest IDs
     const std::size_t size = GENERATE(10U, 400U);
     const auto event = [&](int i) { return std::to_string(i) + Bytes(size, 'x'); };
     RecentBroadcasts recent(config);
-    for (int i = 0; i < 5000; ++i) {
+    for (int i = 0; i < 5000; ++i)
         recent.add_user(event(i));
-    }
     recent.advance(start);
     recent.check();
     std::set<MessageId> seen;
@@ -128,9 +126,8 @@ TEST_CASE("Repair: does not affect packets or timers 9 s after the last broadcas
                 traffic.push_back(
                     std::to_string(s.swim().next_deadline().time_since_epoch().count()));
             }
-            for (const auto& [to, ping] : s.sent_of<Ping>()) {
+            for (const auto& [to, ping] : s.sent_of<Ping>())
                 s.receive(Ack{ping.sequence, {}});
-            }
         }
         CHECK((s.swim().repair_status(s.now).counts.offers > 0) == repair);
         return traffic;
@@ -193,9 +190,8 @@ TEST_CASE("Repair: Gives are small, rate-limited, and sent only to live members"
     s.receive(Want{"stranger", id_list(ids)});
     s.receive(Want{"n2", id_list({12345})});
     CHECK(s.out.datagrams.empty());
-    for (int i = 0; i < 100; ++i) {
+    for (int i = 0; i < 100; ++i)
         s.receive(Want{"n2", id_list(ids)}, /*from=*/9);
-    }
     CHECK(s.out.datagrams.size() == 7);
     for (const Datagram& datagram : s.out.datagrams) {
         CHECK(datagram.to == endpoint(2));

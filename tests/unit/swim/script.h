@@ -91,9 +91,8 @@ public:
         sent();
     }
     void add_members(unsigned last) {
-        for (unsigned i = 2; i <= last; ++i) {
+        for (unsigned i = 2; i <= last; ++i)
             alive(i);
-        }
     }
 
     // Advances time, ticking at each deadline.
@@ -121,9 +120,8 @@ public:
             texts_.push_back(std::make_unique<Bytes>(out.view(datagram)));
             readers_.back()->decode(*texts_.back());
             CHECK(readers_.back()->errors().empty());
-            for (const Message& message : readers_.back()->messages()) {
+            for (const Message& message : readers_.back()->messages())
                 result.push_back({datagram.to, message});
-            }
         }
         out.datagrams.clear();
         out.bytes.clear();
@@ -133,11 +131,9 @@ public:
     template <class M>
     std::vector<std::pair<Endpoint, M>> sent_of() {
         std::vector<std::pair<Endpoint, M>> result;
-        for (const Sent& one : sent()) {
-            if (const auto* message = std::get_if<M>(&one.message)) {
+        for (const Sent& one : sent())
+            if (const auto* message = std::get_if<M>(&one.message))
                 result.emplace_back(one.to, *message);
-            }
-        }
         return result;
     }
     std::vector<WireEvent> events() { return std::exchange(out.events, {}); }

@@ -49,9 +49,8 @@ std::string opened(Seal& seal, BytesView datagram) {
 
 std::string stream_label(BytesView first, BytesView label) {
     const StreamLabel result = read_stream_label(first, label);
-    if (result.reject_reason) {
+    if (result.reject_reason)
         return to_string(*result.reject_reason);
-    }
     return result.need_more ? "more" : std::to_string(result.size);
 }
 
@@ -87,9 +86,8 @@ TEST_CASE("Label: a stream must have a header exactly when a label is configured
 
     const Bytes header = labelled("prod", "");
     CHECK(header == "\xF4\x04prod");
-    for (std::size_t size = 0; size < header.size(); ++size) {
+    for (std::size_t size = 0; size < header.size(); ++size)
         CHECK(stream_label(BytesView(header).substr(0, size), "prod") == "more");
-    }
     CHECK(stream_label(header, "prod") == "6");
     CHECK(stream_label(header + "content", "prod") == "6");
 }
@@ -191,9 +189,8 @@ TEST_CASE("Seal: rejects a packet with a flipped bit, or with missing or extra b
             CHECK(opened(seal, changed) == "decrypt");
         }
     }
-    for (std::size_t size = 0; size < datagram.size(); ++size) {
+    for (std::size_t size = 0; size < datagram.size(); ++size)
         CHECK(opened(seal, BytesView(datagram).substr(0, size)) == "decrypt");
-    }
     CHECK(opened(seal, datagram + "x") == "decrypt");
 }
 

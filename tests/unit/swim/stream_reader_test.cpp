@@ -37,23 +37,19 @@ Bytes written(Seal& seal, From side, BytesView message) {
 std::string read(Seal& seal, From side, BytesView bytes, std::size_t piece = 1) {
     StreamReader reader(side);
     auto progress = StreamReader::Progress::More;
-    for (std::size_t at = 0; at < bytes.size(); at += piece) {
+    for (std::size_t at = 0; at < bytes.size(); at += piece)
         progress = reader.feed(seal, bytes.substr(at, piece));
-    }
-    if (progress == StreamReader::Progress::Failed) {
+    if (progress == StreamReader::Progress::Failed)
         return to_string(reader.error().reason) + std::string(reader.error().outer ? "!" : "");
-    }
-    if (progress == StreamReader::Progress::More) {
+    if (progress == StreamReader::Progress::More)
         return "more";
-    }
     return "ping " + std::to_string(std::get<Ping>(reader.message()).sequence);
 }
 
 Bytes frame_header(std::uint32_t length) {
     Bytes header = "\x0A";
-    for (unsigned shift = 32; shift != 0; shift -= 8) {
+    for (unsigned shift = 32; shift != 0; shift -= 8)
         header.push_back(static_cast<char>(length >> (shift - 8)));
-    }
     return header;
 }
 
@@ -66,12 +62,10 @@ TEST_CASE("StreamReader: reads chunks of any size, with and without a label and 
     Seal seal = seal_with(keys, label);
     const Bytes bytes = written(seal, side, ping());
     CHECK((bytes.find(ping()) == Bytes::npos) == !keys.empty());
-    for (std::size_t piece = 1; piece <= bytes.size(); ++piece) {
+    for (std::size_t piece = 1; piece <= bytes.size(); ++piece)
         CHECK(read(seal, side, bytes, piece) == "ping 7");
-    }
-    for (std::size_t size = 0; size < bytes.size(); ++size) {
+    for (std::size_t size = 0; size < bytes.size(); ++size)
         CHECK(read(seal, side, BytesView(bytes).substr(0, size)) == "more");
-    }
     // Trailing bytes are ignored, as on a plaintext stream.
     CHECK(read(seal, side, bytes + "xyz") == "ping 7");
 }
@@ -145,9 +139,8 @@ TEST_CASE("StreamReader: never accepts a frame with a flipped bit") {
     Seal seal = seal_with("a");
     const Bytes bytes = written(seal, From::Dialer, ping());
     for (std::size_t i = 0; i < bytes.size(); ++i) {
-        if (i == sealed_stream_header) {
+        if (i == sealed_stream_header)
             continue;  // the version, which chooses the padding (seal_test.cpp)
-        }
         Bytes changed = bytes;
         changed[i] = static_cast<char>(octet(changed[i]) ^ 1U);
         INFO("byte " << i);

@@ -76,18 +76,16 @@ std::vector<Bytes> streams() {
 TEST_CASE("StreamDecoder: the result does not depend on the chunk size") {
     for (const Bytes& stream : streams()) {
         const std::string whole = outcome(stream);
-        for (const std::size_t piece : {1U, 2U, 3U, 7U, 64U, 1000U}) {
+        for (const std::size_t piece : {1U, 2U, 3U, 7U, 64U, 1000U})
             CHECK(outcome(stream, piece) == whole);
-        }
     }
 }
 
 TEST_CASE("StreamDecoder: finishes exactly at the last byte") {
     for (const Bytes& stream : streams()) {
         StreamDecoder decoder;
-        for (std::size_t i = 0; i + 1 < stream.size(); ++i) {
+        for (std::size_t i = 0; i + 1 < stream.size(); ++i)
             REQUIRE(decoder.feed(BytesView(stream).substr(i, 1)) == Progress::More);
-        }
         CHECK(decoder.feed(BytesView(stream).substr(stream.size() - 1)) == Progress::Done);
     }
 }
@@ -130,9 +128,8 @@ TEST_CASE("StreamDecoder: decodes a large array in small chunks in linear time")
         from_hex("0082a35a7a7add00100000") + Bytes(0x100000, '\x01') + from_hex("a55365714e6f07");
     StreamDecoder decoder;
     Progress progress = Progress::More;
-    for (std::size_t at = 0; at < stream.size(); at += 16) {
+    for (std::size_t at = 0; at < stream.size(); at += 16)
         progress = decoder.feed(BytesView(stream).substr(at, 16));
-    }
     REQUIRE(progress == Progress::Done);
     CHECK(std::get<Ping>(decoder.message()).sequence == 7);
 }

@@ -28,9 +28,8 @@ Config only_gossip() {
 std::pair<Endpoint, std::uint32_t> next_probe(Script& s) {
     for (int i = 0; i < 2000; ++i) {
         const auto pings = s.sent_of<Ping>();
-        if (!pings.empty()) {
+        if (!pings.empty())
             return {pings[0].first, pings[0].second.sequence};
-        }
         s.pass(1ms);
     }
     FAIL("no probe within two seconds");
@@ -139,9 +138,8 @@ TEST_CASE("Swim: the reporter keeps notifying a suspect until it refutes") {
     REQUIRE(s.state(id) == State::Suspect);
     const auto told = [&] {
         std::size_t count = 0;
-        for (const auto& [to, suspect] : s.sent_of<Suspect>()) {
+        for (const auto& [to, suspect] : s.sent_of<Suspect>())
             count += to == target && suspect.node == name(id) ? 1U : 0U;
-        }
         return count;
     };
     CHECK(told() == 1);
@@ -160,11 +158,9 @@ TEST_CASE("Swim: a new suspect is sent its suspicion together with a ping") {
     s.sent();
     s.pass(20ms);
     std::vector<Sent> to_target;
-    for (const Sent& one : s.sent()) {
-        if (one.to == target) {
+    for (const Sent& one : s.sent())
+        if (one.to == target)
             to_target.push_back(one);
-        }
-    }
     REQUIRE(to_target.size() >= 2);
     CHECK(std::holds_alternative<Ping>(to_target[0].message));
     REQUIRE(std::holds_alternative<Suspect>(to_target[1].message));
@@ -195,9 +191,8 @@ TEST_CASE("Swim: notifies many suspects reported by peers in batches") {
     config.buddy_system = false;
     Script s(config);
     s.add_members(200);
-    for (unsigned i = 2; i <= 200; ++i) {
+    for (unsigned i = 2; i <= 200; ++i)
         s.suspect(i, 1, i == 2 ? 3 : 2);
-    }
     s.pass(4703ms);  // the minimum suspicion timeout is 9,204 ms
     s.sent();
     std::set<Endpoint> told;
@@ -205,9 +200,8 @@ TEST_CASE("Swim: notifies many suspects reported by peers in batches") {
         s.pass(500ms);
         for (const auto& [to, suspect] : s.sent_of<Suspect>()) {
             // Ignore suspicions of other members that are piggybacked on a probe.
-            if (suspect.from == "n1" && s.swim().table().find(suspect.node)->endpoint == to) {
+            if (suspect.from == "n1" && s.swim().table().find(suspect.node)->endpoint == to)
                 CHECK(told.insert(to).second);
-            }
         }
         CHECK(told.size() == 32 * turn);
     }
@@ -231,9 +225,8 @@ TEST_CASE("Swim: a probe of a suspect carries the suspicion") {
     s.alive(2);
     s.suspect(2, 1, 3);
     s.sent();
-    for (int i = 0; i < 1200; ++i) {
+    for (int i = 0; i < 1200; ++i)
         s.pass(1ms);
-    }
     const auto sent = s.sent();
     REQUIRE(sent.size() >= 2);
     CHECK(std::holds_alternative<Ping>(sent[0].message));
@@ -327,9 +320,8 @@ TEST_CASE("Swim: a TCP ack prevents suspicion when UDP fails") {
     s.swim().receive_stream(s.now, s.out.opens[0].id, target, Ack{sequence, {}}, s.out);
     s.pass(500ms);
     CHECK(s.swim().prober().counts().failed == 0);
-    for (const WireEvent& event : s.events()) {
+    for (const WireEvent& event : s.events())
         CHECK(event.kind != WireEvent::Kind::Suspect);
-    }
 }
 
 TEST_CASE("Swim: poor health lengthens the probe interval but not the probe timeout") {
@@ -408,9 +400,8 @@ TEST_CASE("Swim: ping_by_name completes on an ack or times out after one interva
     REQUIRE(pings.size() == 1);
     CHECK(pings[0].second.node == "n9");
     const bool answers = GENERATE(true, false);
-    if (answers) {
+    if (answers)
         s.receive(Ack{pings[0].second.sequence, {}}, 9);
-    }
     s.pass(1100ms);
     REQUIRE(s.out.pings.size() == 1);
     CHECK(s.out.pings[0].answered == answers);
@@ -523,9 +514,8 @@ TEST_CASE("Swim: a node that left stays left when a peer reports its previous ad
     s.swim().receive_stream(s.now, {1, /*inbound=*/true}, endpoint(2), remote, s.out);
     s.pass(10s);
     CHECK(s.state(1) == State::Left);
-    for (const auto& [to, alive] : s.sent_of<Alive>()) {
+    for (const auto& [to, alive] : s.sent_of<Alive>())
         CHECK(alive.node == "n2");
-    }
 }
 
 TEST_CASE("Swim: new metadata is announced with the next incarnation") {

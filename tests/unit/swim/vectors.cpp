@@ -74,9 +74,8 @@ std::string to_hex(BytesView bytes) {
 }
 
 Bytes bytes_of(const json& value) {
-    if (value.is_null()) {
+    if (value.is_null())
         return {};
-    }
     const auto said = value.get<std::string>();
     return said.starts_with("hex:") ? from_hex(std::string_view(said).substr(4)) : said;
 }

@@ -33,18 +33,16 @@ std::vector<Case> cases(std::string_view kind) {
     std::vector<Case> found;
     for (const Vector& vector : vectors()) {
         json means = json::parse(vector.means);
-        if (means.at("kind") == kind) {
+        if (means.at("kind") == kind)
             found.push_back({vector.name, vector.bytes, std::move(means)});
-        }
     }
     return found;
 }
 
 // Returns `stated` with defaults for omitted fields, and with nil replaced by empty bytes.
 json complete(const json& stated, json fields) {
-    for (const auto& [name, value] : stated.items()) {
+    for (const auto& [name, value] : stated.items())
         fields[name] = value.is_null() ? json("hex:") : value;
-    }
     return fields;
 }
 
@@ -60,11 +58,10 @@ void check_message(const Message& decoded, const json& stated) {
     CHECK(message_names[decoded.index()] == stated.at("name").get<std::string>());
     std::visit(
         [&](const auto& message) {
-            if constexpr (std::is_same_v<std::decay_t<decltype(message)>, User>) {
+            if constexpr (std::is_same_v<std::decay_t<decltype(message)>, User>)
                 CHECK(message.payload == bytes_of(stated.at("payload")));
-            } else {
+            else
                 check_fields(message, stated.at("fields"));
-            }
         },
         decoded);
 }
@@ -73,9 +70,8 @@ void check_message(const Message& decoded, const json& stated) {
 std::size_t empty_strings(const json& stated) {
     if (stated.is_structured()) {
         std::size_t count = 0;
-        for (const json& value : stated) {
+        for (const json& value : stated)
             count += empty_strings(value);
-        }
         return count;
     }
     return stated == "hex:" ? 1 : 0;
@@ -132,13 +128,11 @@ bool has_layer(const json& means, const char* layer) {
 std::vector<json> flattened(const json& messages) {
     std::vector<json> flat;
     for (const json& message : messages) {
-        if (message.contains("inner")) {
-            for (const json& inner : message.at("inner")) {
+        if (message.contains("inner"))
+            for (const json& inner : message.at("inner"))
                 flat.push_back(inner);
-            }
-        } else {
+        else
             flat.push_back(message);
-        }
     }
     return flat;
 }
@@ -234,37 +228,31 @@ TEST_CASE("memberlist vectors: packets decode to the expected messages") {
         INFO(name);
         Seal seal = seal_of(means);
         const Opened opened = seal.open_packet(bytes);
-        if (!opened.reject_reason) {
+        if (!opened.reject_reason)
             reader.decode(opened.content);
-        }
         if (means.value("expect", "") == "drop") {
             CHECK((opened.reject_reason ||
                    (reader.messages().empty() && reader.errors().size() == 1)));
-            if (means.contains("encrypt")) {
+            if (means.contains("encrypt"))
                 CHECK(opened.reject_reason == RejectReason::Decrypt);
-            }
             continue;
         }
         REQUIRE_FALSE(opened.reject_reason);
-        if (means.contains("encrypt")) {
+        if (means.contains("encrypt"))
             CHECK(to_hex(opened.content) == to_hex(bytes_of(means.at("encrypt").at("plain"))));
-        }
         const auto stated = flattened(means.at("messages"));
         REQUIRE(reader.messages().size() == stated.size());
-        for (std::size_t i = 0; i < stated.size(); ++i) {
+        for (std::size_t i = 0; i < stated.size(); ++i)
             check_message(reader.messages()[i], stated[i]);
-        }
         REQUIRE(reader.errors().size() == (means.contains("truncated") ? 1 : 0));
         if (means.contains("truncated")) {
             CHECK(reader.errors()[0].reason == RejectReason::Compound);
             CHECK(reader.errors()[0].detail == "compound: 1 of 3 parts are truncated");
         }
-        if (means.contains("crc32")) {
+        if (means.contains("crc32"))
             CHECK(crc32(opened.content.substr(5)) == means.at("crc32").get<std::uint32_t>());
-        }
-        if (means.contains("compress")) {
+        if (means.contains("compress"))
             check_compression(means.at("compress"));
-        }
     }
 }
 
@@ -288,9 +276,8 @@ TEST_CASE("memberlist vectors: packets are framed byte for byte") {
         const Bytes content(seal.open_packet(bytes).content);
         reader.decode(content);
         std::vector<Bytes> messages;
-        for (const Message& message : reader.messages()) {
+        for (const Message& message : reader.messages())
             messages.push_back(rewritten(message));
-        }
         const std::vector<BytesView> parts(messages.begin(), messages.end());
         Bytes packet;
         frame_packet(parts, {has_layer(means, "compress"), has_layer(means, "crc")}, packet);
@@ -335,9 +322,8 @@ TEST_CASE("memberlist vectors: streams decode and re-encode byte for byte") {
             CHECK(exchange.user_state == bytes_of(stated.value("user_state", json(nullptr))));
             const json& nodes = stated.at("nodes");
             REQUIRE(exchange.nodes.size() == nodes.size());
-            for (std::size_t i = 0; i < nodes.size(); ++i) {
+            for (std::size_t i = 0; i < nodes.size(); ++i)
                 check_fields(exchange.nodes[i], nodes[i]);
-            }
             nil_instead = empty_strings(nodes);
         }
         Bytes again = rewritten(decoder.message());
