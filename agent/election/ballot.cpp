@@ -37,8 +37,8 @@ void Ballot::raise_term(Term term) {
     }
 }
 
-PreVoteAnswer Ballot::pre_vote(TimePoint now, const PreVote& request) const {
-    PreVoteAnswer response;
+PreVoteResponse Ballot::pre_vote(TimePoint now, const PreVote& request) const {
+    PreVoteResponse response;
     response.asked = request.asked;
     response.promise_left_ms = promise_left_ms(now);
     response.granted = request.asked > state.term && request.key >= state.key() && is_free(now);
@@ -47,8 +47,8 @@ PreVoteAnswer Ballot::pre_vote(TimePoint now, const PreVote& request) const {
     return response;
 }
 
-VoteAnswer Ballot::vote(TimePoint now, VoterId from, Term term, const Vote& request) {
-    VoteAnswer response;
+VoteResponse Ballot::vote(TimePoint now, VoterId from, Term term, const Vote& request) {
+    VoteResponse response;
     response.asked = term;
     response.promise_left_ms = promise_left_ms(now);
     const bool is_transfer = request.transfer_of != 0 && request.transfer_of == promise_.term;
@@ -68,8 +68,8 @@ VoteAnswer Ballot::vote(TimePoint now, VoterId from, Term term, const Vote& requ
     return response;
 }
 
-AppendAnswer Ballot::append(TimePoint now, VoterId from, Term term, const Append& append) {
-    AppendAnswer response;
+AppendResponse Ballot::append(TimePoint now, VoterId from, Term term, const Append& append) {
+    AppendResponse response;
     response.seq = append.seq;
     response.ready = startup_wait_over(now);
     if (term >= state.term) {

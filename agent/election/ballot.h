@@ -36,11 +36,11 @@ public:
 
     // ---- Rules. `from` and `term` come from the message's header. ----
 
-    PreVoteAnswer pre_vote(TimePoint now, const PreVote& request) const;
-    VoteAnswer vote(TimePoint now, VoterId from, Term term, const Vote& request);
+    PreVoteResponse pre_vote(TimePoint now, const PreVote& request) const;
+    VoteResponse vote(TimePoint now, VoterId from, Term term, const Vote& request);
     // An Append that this process has already handled does not extend the promise, because it may
     // be a replay.
-    AppendAnswer append(TimePoint now, VoterId from, Term term, const Append& append);
+    AppendResponse append(TimePoint now, VoterId from, Term term, const Append& append);
     // Ends the promise for `term`, whose leader has resigned.
     void release(TimePoint now, VoterId from, Term term);
     // Adopts a newer record, and raises the term to at least the record's. Returns false if the

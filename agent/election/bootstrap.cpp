@@ -75,13 +75,14 @@ std::vector<Voter> initial_voters(const Config& config, const HardState& state,
 
 // Returns a participant with the id that it has until the decision, or null if that is unknown. The
 // plan of a recovery contains new ids, so the old one comes from the record.
-const Voter* current_identity(const HardState& state, const Lock& lock, const Voter& participant) {
+const Voter* current_identity(const HardState& state, const PreparedBootstrap& lock,
+                              const Voter& participant) {
     return lock.recover ? state.record->voter_named(participant.name) : &participant;
 }
 
 // Returns why this node refuses to lock itself to the attempt, or an empty string if it agrees.
-std::string lock_error(const Config& config, const HardState& state, const LockRequest& request,
-                       bool isolated) {
+std::string lock_error(const Config& config, const HardState& state,
+                       const BootstrapPrepare& request, bool isolated) {
     if (state.lock && state.lock->attempt != request.attempt) {
         return "it is locked to an attempt by " + state.lock->founder_name +
                " (if that host lost its state, run `muster leader reset` on " + config.name + ")";
@@ -110,9 +111,12 @@ std::string lock_error(const Config& config, const HardState& state, const LockR
 }  // namespace
 
 bool Bootstrap::is_bootstrap_message(const Body& body) {
-    return std::holds_alternative<LockRequest>(body) || std::holds_alternative<LockAnswer>(body) ||
-           std::holds_alternative<Founded>(body) || std::holds_alternative<FoundedAnswer>(body) ||
-           std::holds_alternative<Cancel>(body) || std::holds_alternative<LockAsk>(body);
+    return std::holds_alternative<BootstrapPrepare>(body) ||
+           std::holds_alternative<BootstrapPrepareResponse>(body) ||
+           std::holds_alternative<BootstrapCommit>(body) ||
+           std::holds_alternative<BootstrapCommitResponse>(body) ||
+           std::holds_alternative<Cancel>(body) ||
+           std::holds_alternative<BootstrapOutcomeRequest>(body);
 }
 
 bool Bootstrap::matches_attempt(const HardState& state, const Body& body) {
@@ -120,11 +124,11 @@ bool Bootstrap::matches_attempt(const HardState& state, const Body& body) {
         return attempt != no_cluster &&
                (attempt == state.decided || (state.lock && state.lock->attempt == attempt));
     };
-    if (const auto* decision = std::get_if<Founded>(&body))
+    if (const auto* decision = std::get_if<BootstrapCommit>(&body))
         return is_ours(decision->attempt);
-    if (const auto* ack = std::get_if<FoundedAnswer>(&body))
+    if (const auto* ack = std::get_if<BootstrapCommitResponse>(&body))
         return is_ours(ack->attempt);
-    const auto* query = std::get_if<LockAsk>(&body);
+    const auto* query = std::get_if<BootstrapOutcomeRequest>(&body);
     return query != nullptr && is_ours(query->attempt);
 }
 
@@ -225,9 +229,11 @@ void Bootstrap::reset() {
 
 // ---- As the coordinator ----
 
-std::optional<Lock> Bootstrap::plan_bootstrap(const Config& config, const HardState& state,
-                                              const GossipHints& hints, Random& random) {
-    Lock lock;
+std::optional<PreparedBootstrap> Bootstrap::plan_bootstrap(const Config& config,
+                                                           const HardState& state,
+                                                           const GossipHints& hints,
+                                                           Random& random) {
+    PreparedBootstrap lock;
     lock.attempt = ClusterId{random.next() | 1U};
     lock.founder = state.id;
     lock.founder_name = config.name;
@@ -242,10 +248,11 @@ std::optional<Lock> Bootstrap::plan_bootstrap(const Config& config, const HardSt
     return lock;
 }
 
-Result<Lock> Bootstrap::plan_recovery(const Config& config, const HardState& state,
-                                      const GossipHints& hints, const std::vector<Bytes>& names,
-                                      Random& random) {
-    Lock lock;
+Result<PreparedBootstrap> Bootstrap::plan_recovery(const Config& config, const HardState& state,
+                                                   const GossipHints& hints,
+                                                   const std::vector<Bytes>& names,
+                                                   Random& random) {
+    PreparedBootstrap lock;
     lock.attempt = ClusterId{random.next() | 1U};
     lock.recover = true;
     lock.founder = state.id;
@@ -294,14 +301,14 @@ std::vector<Envelope> Bootstrap::begin(TimePoint now, const HardState& state) {
 
 std::vector<Envelope> Bootstrap::request_locks(TimePoint now, const HardState& state) {
     retransmit_at_ = now + lock_retry_interval;
-    const Lock& lock = *state.lock;
+    const PreparedBootstrap& lock = *state.lock;
     std::vector<Envelope> messages;
     for (const Voter& voter : lock.plan.voters) {
         if (has_locked(voter.name))
             continue;
         if (const Voter* current = current_identity(state, lock, voter)) {
             messages.push_back(
-                {current->id, voter.name, LockRequest{lock.attempt, lock.recover, lock.plan}});
+                {current->id, voter.name, BootstrapPrepare{lock.attempt, lock.recover, lock.plan}});
         }
     }
     return messages;
@@ -319,7 +326,7 @@ bool Bootstrap::all_locked(const Record& plan) const {
                        [this](const Voter& each) { return has_locked(each.name); });
 }
 
-Record Bootstrap::decide(const Lock& lock) const {
+Record Bootstrap::decide(const PreparedBootstrap& lock) const {
     if (!lock.recover || !newest_record_) {
         Record record = lock.plan;
         record.key = {term_floor_ + 1, 1};
@@ -353,12 +360,12 @@ std::vector<Envelope> Bootstrap::repeat_decision(TimePoint now, const HardState&
     std::vector<Envelope> messages;
     for (const Bytes& name : unacked_)
         if (const Voter* voter = state.record->voter_named(name))
-            messages.push_back({voter->id, name, Founded{state.decided, *state.record}});
+            messages.push_back({voter->id, name, BootstrapCommit{state.decided, *state.record}});
     return messages;
 }
 
 std::vector<Envelope> Bootstrap::cancel(TimePoint now, const Config& config, const HardState& state,
-                                        const Lock& lock, Random& random) {
+                                        const PreparedBootstrap& lock, Random& random) {
     back_off(now, random);
     std::vector<Envelope> messages;
     for (const Voter& voter : lock.plan.voters) {
@@ -378,9 +385,9 @@ void Bootstrap::back_off(TimePoint now, Random& random) {
 
 // ---- As a participant ----
 
-LockAnswer Bootstrap::respond(const Config& config, const HardState& state,
-                              const LockRequest& request, bool isolated) {
-    LockAnswer response;
+BootstrapPrepareResponse Bootstrap::respond(const Config& config, const HardState& state,
+                                            const BootstrapPrepare& request, bool isolated) {
+    BootstrapPrepareResponse response;
     response.attempt = request.attempt;
     response.reason = lock_error(config, state, request, isolated);
     response.locked = response.reason.empty();
@@ -392,11 +399,12 @@ LockAnswer Bootstrap::respond(const Config& config, const HardState& state,
 
 // Any node that has the decision returns it. A node that does not know the attempt returns Cancel,
 // but the participant obeys that only if it comes from the coordinator.
-std::optional<Body> Bootstrap::respond(const HardState& state, const LockAsk& request) {
+std::optional<Body> Bootstrap::respond(const HardState& state,
+                                       const BootstrapOutcomeRequest& request) {
     const bool decided = state.record && (state.decided == request.attempt ||
                                           state.record->cluster == request.attempt);
     if (decided)
-        return Founded{request.attempt, *state.record};
+        return BootstrapCommit{request.attempt, *state.record};
     if (!state.lock || state.lock->attempt != request.attempt)
         return Cancel{request.attempt};
     return std::nullopt;
@@ -409,12 +417,12 @@ void Bootstrap::await_outcome(TimePoint now) {
 std::vector<Envelope> Bootstrap::query_outcome(TimePoint now, const Config& config,
                                                const HardState& state) {
     await_outcome(now);
-    const Lock& lock = *state.lock;
+    const PreparedBootstrap& lock = *state.lock;
     std::vector<Envelope> messages;
     for (const Voter& voter : lock.plan.voters) {
         if (voter.name != config.name) {
             const VoterId id = voter.name == lock.founder_name ? lock.founder : voter.id;
-            messages.push_back({id, voter.name, LockAsk{lock.attempt}});
+            messages.push_back({id, voter.name, BootstrapOutcomeRequest{lock.attempt}});
         }
     }
     return messages;

@@ -1,10 +1,10 @@
 // Bootstrap creates a cluster of voters, and recovers one that has lost its majority
 // (docs/internals/election.md, "Bootstrap, recovery and reset").
 //
-// A coordinator (Lock::founder) sends a plan to the participants. All of them must durably lock
-// themselves to that attempt before the coordinator decides. A majority is not enough: five hosts
-// that expect three voters could form two clusters (F2). The coordinator's write of the record is
-// the decision. It may cancel the attempt before that write, but never after it.
+// A coordinator (PreparedBootstrap::founder) sends a plan to the participants. All of them must
+// durably lock themselves to that attempt before the coordinator decides. A majority is not enough:
+// five hosts that expect three voters could form two clusters (F2). The coordinator's write of the
+// record is the decision. It may cancel the attempt before that write, but never after it.
 //
 // This class owns the timers and the coordinator's tally. The lock itself is part of the hard
 // state, which this class only reads. Election changes it and enqueues the returned messages.
@@ -67,20 +67,22 @@ public:
 
     // Returns the lock for a new cluster, or nullopt if the present candidates form no valid
     // record.
-    static std::optional<Lock> plan_bootstrap(const Config& config, const HardState& state,
-                                              const GossipHints& hints, Random& random);
+    static std::optional<PreparedBootstrap> plan_bootstrap(const Config& config,
+                                                           const HardState& state,
+                                                           const GossipHints& hints,
+                                                           Random& random);
     // Returns the lock for a recovery with the named voters, each with a new id.
     // REQUIRES: `state` has a record.
-    static Result<Lock> plan_recovery(const Config& config, const HardState& state,
-                                      const GossipHints& hints, const std::vector<Bytes>& names,
-                                      Random& random);
+    static Result<PreparedBootstrap> plan_recovery(const Config& config, const HardState& state,
+                                                   const GossipHints& hints,
+                                                   const std::vector<Bytes>& names, Random& random);
     // Begins the attempt in `state.lock` and counts this node as locked. Returns the lock requests.
     std::vector<Envelope> begin(TimePoint now, const HardState& state);
     // Counts a participant as locked. REQUIRES: it has locked itself to the current attempt.
     void count_lock(BytesView name, Term term_floor, const std::optional<Record>& record);
     bool all_locked(const Record& plan) const;
     // Returns the record that the attempt results in. REQUIRES: all_locked(lock.plan)
-    Record decide(const Lock& lock) const;
+    Record decide(const PreparedBootstrap& lock) const;
     // Returns the messages that announce the decision. They are retransmitted until acknowledged.
     // REQUIRES: `state` contains the decided record.
     std::vector<Envelope> announce(TimePoint now, const Config& config, const HardState& state,
@@ -88,7 +90,7 @@ public:
     void count_ack(BytesView name) { unacked_.erase(Bytes(name)); }
     // Calls back_off() and returns the messages that cancel the attempt in `lock`.
     std::vector<Envelope> cancel(TimePoint now, const Config& config, const HardState& state,
-                                 const Lock& lock, Random& random);
+                                 const PreparedBootstrap& lock, Random& random);
     // Delays the next bootstrap by U[0, 3 s] * 2^k, where k counts the earlier calls, up to 6.
     void back_off(TimePoint now, Random& random);
 
@@ -97,11 +99,12 @@ public:
     // Returns the response to a lock request. If it grants the lock, the caller must store the lock
     // before it sends the response. `isolated` means that this node hears no leader, is bound by no
     // promise and reaches no majority.
-    static LockAnswer respond(const Config& config, const HardState& state,
-                              const LockRequest& request, bool isolated);
+    static BootstrapPrepareResponse respond(const Config& config, const HardState& state,
+                                            const BootstrapPrepare& request, bool isolated);
     // Returns the response to a participant that asks for the outcome of an attempt, or nullopt if
     // this node is waiting for that outcome too.
-    static std::optional<Body> respond(const HardState& state, const LockAsk& request);
+    static std::optional<Body> respond(const HardState& state,
+                                       const BootstrapOutcomeRequest& request);
     // Schedules periodic queries for the outcome. Call after this node has taken a lock.
     void await_outcome(TimePoint now);
     // Like await_outcome(), but the first query is due at once. Call for a lock loaded at startup.

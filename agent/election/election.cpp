@@ -25,8 +25,9 @@ HardState initial_state(const Config& config, const LoadedState& loaded, Random&
 
 // Returns true for messages that can be handled while a write is running.
 bool bypasses_write_queue(const Body& body) {
-    return std::holds_alternative<AppendAnswer>(body) || std::holds_alternative<LeaderAsk>(body) ||
-           std::holds_alternative<LeaderAnswer>(body);
+    return std::holds_alternative<AppendResponse>(body) ||
+           std::holds_alternative<LeaderRequest>(body) ||
+           std::holds_alternative<LeaderResponse>(body);
 }
 
 void log_cluster_conflict(BytesView name, Output& out) {
@@ -127,12 +128,12 @@ bool Election::is_for_this_node(const Message& message) const {
         return true;
     if (header.to != state().id || header.from == state().id)
         return false;
-    if (std::holds_alternative<LeaderAnswer>(message.body))
+    if (std::holds_alternative<LeaderResponse>(message.body))
         return true;
     if (!config_.candidate)
         return false;
     if (Bootstrap::is_bootstrap_message(message.body) ||
-        std::holds_alternative<LeaderAsk>(message.body)) {
+        std::holds_alternative<LeaderRequest>(message.body)) {
         return true;
     }
     if (state().record)
@@ -354,7 +355,7 @@ void Election::handle(TimePoint now, const Message& message, const Vote& body, O
     if (!can_vote())
         return;
     const Term before = state().term;
-    const VoteAnswer response = ballot_.vote(now, message.header.from, message.header.term, body);
+    const VoteResponse response = ballot_.vote(now, message.header.from, message.header.term, body);
     on_term_change(now, before, out);
     if (response.granted)
         campaign_.reset_election_timer(now, /*long_wait=*/true, random_);
@@ -373,7 +374,7 @@ void Election::handle(TimePoint now, const Message& message, const Append& body,
     const Key key_before = state().key();
     const Promise& promise = ballot_.promise();
     const bool is_new = promise.term != message.header.term || body.seq > promise.seq;
-    AppendAnswer response = ballot_.append(now, message.header.from, message.header.term, body);
+    AppendResponse response = ballot_.append(now, message.header.from, message.header.term, body);
     on_term_change(now, before, out);
     if (state().key() != key_before)
         update_priority_delay();
@@ -449,7 +450,7 @@ void Election::start_pre_vote(TimePoint now, Output& out) {
     }
 }
 
-void Election::handle(TimePoint now, const Message& message, const PreVoteAnswer& body,
+void Election::handle(TimePoint now, const Message& message, const PreVoteResponse& body,
                       Output& out) {
     if (campaign_.phase() != Phase::PreVoting || body.asked != state().term + 1) {
         ++out.refused;
@@ -483,7 +484,8 @@ void Election::request_votes(TimePoint now, Output& out) {
             enqueue({voter.id, voter.name, vote}, out);
 }
 
-void Election::handle(TimePoint now, const Message& message, const VoteAnswer& body, Output& out) {
+void Election::handle(TimePoint now, const Message& message, const VoteResponse& body,
+                      Output& out) {
     if (campaign_.phase() != Phase::Voting || body.asked != state().term) {
         ++out.refused;
         return;
@@ -594,7 +596,7 @@ void Election::send_append(TimePoint now, const Voter& peer, std::uint64_t seq, 
     send({peer.id, peer.name, std::move(append)}, out);
 }
 
-void Election::handle(TimePoint now, const Message& message, const AppendAnswer& body,
+void Election::handle(TimePoint now, const Message& message, const AppendResponse& body,
                       Output& out) {
     if (!lease_) {
         ++out.refused;
@@ -762,8 +764,8 @@ bool Election::can_extend(TimePoint now) const {
 void Election::extend(TimePoint now, const Bytes& entries, std::uint8_t count, Output& out) {
     Record record = *state().record;
     ++record.key.index;
-    record.unknown = entries;
-    record.unknown_entries = count;
+    record.extension = entries;
+    record.extension_entries = count;
     MUSTER_ASSERT(can_extend(now));
     propose_and_send(now, std::move(record), out);
     persist(now, out);
@@ -837,7 +839,7 @@ bool Election::is_isolated(TimePoint now) const {
     return !lease_ && ballot_.is_free(now) && (!quorum_reachable_ || !Campaign::eligible(state()));
 }
 
-void Election::begin_attempt(TimePoint now, Lock lock, Output& out) {
+void Election::begin_attempt(TimePoint now, PreparedBootstrap lock, Output& out) {
     campaign_.reset_election_timer(now, /*long_wait=*/false,
                                    random_);  // a locked node must not be elected
     ballot_.state.lock = std::move(lock);
@@ -846,18 +848,21 @@ void Election::begin_attempt(TimePoint now, Lock lock, Output& out) {
         decide_attempt(now, out);
 }
 
-void Election::handle(TimePoint now, const Message& message, const LockRequest& body, Output& out) {
-    LockAnswer response = Bootstrap::respond(config_, state(), body, is_isolated(now));
+void Election::handle(TimePoint now, const Message& message, const BootstrapPrepare& body,
+                      Output& out) {
+    BootstrapPrepareResponse response =
+        Bootstrap::respond(config_, state(), body, is_isolated(now));
     if (response.locked && !state().lock) {
-        ballot_.state.lock = Lock{body.attempt, body.recover, message.header.from,
-                                  message.header.from_name, body.plan};
+        ballot_.state.lock = PreparedBootstrap{body.attempt, body.recover, message.header.from,
+                                               message.header.from_name, body.plan};
         campaign_.reset_election_timer(now, /*long_wait=*/false, random_);
         bootstrap_.await_outcome(now);
     }
     reply(message, std::move(response), out);
 }
 
-void Election::handle(TimePoint now, const Message& message, const LockAnswer& body, Output& out) {
+void Election::handle(TimePoint now, const Message& message, const BootstrapPrepareResponse& body,
+                      Output& out) {
     if (!Bootstrap::is_coordinator(state()) || state().lock->attempt != body.attempt)
         return;
     const Voter* member = state().lock->plan.voter_named(message.header.from_name);
@@ -878,7 +883,7 @@ void Election::handle(TimePoint now, const Message& message, const LockAnswer& b
 
 // The decision takes effect when the new hard state is written. The announcements wait for that.
 void Election::decide_attempt(TimePoint now, Output& out) {
-    const Lock lock = *state().lock;
+    const PreparedBootstrap lock = *state().lock;
     const Record record = bootstrap_.decide(lock);
     if (!validate(record).empty() || !can_inherit(record))
         return cancel_attempt(now, out);
@@ -887,7 +892,7 @@ void Election::decide_attempt(TimePoint now, Output& out) {
 }
 
 // REQUIRES: `lock` is a copy, because this removes the lock from the hard state.
-void Election::adopt_decision(TimePoint now, const Lock& lock, const Record& record) {
+void Election::adopt_decision(TimePoint now, const PreparedBootstrap& lock, const Record& record) {
     HardState& hard_state = ballot_.state;
     if (lock.recover) {
         // This node becomes a different voter, so the old voter set can no longer count it.
@@ -905,24 +910,25 @@ void Election::adopt_decision(TimePoint now, const Lock& lock, const Record& rec
 }
 
 void Election::cancel_attempt(TimePoint now, Output& out) {
-    const Lock lock = *state().lock;
+    const PreparedBootstrap lock = *state().lock;
     ballot_.state.lock.reset();
     enqueue_all(bootstrap_.cancel(now, config_, state(), lock, random_), out);
     reschedule_bootstrap(now);  // there may be no change in gossip to trigger the next attempt
 }
 
-void Election::handle(TimePoint now, const Message& message, const Founded& body, Output& out) {
+void Election::handle(TimePoint now, const Message& message, const BootstrapCommit& body,
+                      Output& out) {
     const auto& lock = state().lock;
     if (lock && lock->attempt == body.attempt && body.record.cluster == lock->plan.cluster &&
         body.record.key > state().key()) {
-        adopt_decision(now, Lock(*lock), body.record);
+        adopt_decision(now, PreparedBootstrap(*lock), body.record);
     }
     if (state().decided == body.attempt)
-        reply(message, FoundedAnswer{body.attempt}, out);
+        reply(message, BootstrapCommitResponse{body.attempt}, out);
 }
 
-void Election::handle(TimePoint /*now*/, const Message& message, const FoundedAnswer& body,
-                      Output& /*out*/) {
+void Election::handle(TimePoint /*now*/, const Message& message,
+                      const BootstrapCommitResponse& body, Output& /*out*/) {
     if (body.attempt == state().decided)
         bootstrap_.count_ack(message.header.from_name);
 }
@@ -937,7 +943,8 @@ void Election::handle(TimePoint now, const Message& message, const Cancel& body,
     }
 }
 
-void Election::handle(TimePoint /*now*/, const Message& message, const LockAsk& body, Output& out) {
+void Election::handle(TimePoint /*now*/, const Message& message,
+                      const BootstrapOutcomeRequest& body, Output& out) {
     if (std::optional<Body> response = Bootstrap::respond(state(), body))
         reply(message, std::move(*response), out);
 }
@@ -952,7 +959,8 @@ std::string Election::recover(TimePoint now, const std::vector<Bytes>& names, Ou
     }
     if (!is_isolated(now))
         return "a leader or a majority of voters is still reachable: use `muster voters replace`";
-    Result<Lock> lock = Bootstrap::plan_recovery(config_, state(), hints_, names, random_);
+    Result<PreparedBootstrap> lock =
+        Bootstrap::plan_recovery(config_, state(), hints_, names, random_);
     if (!lock)
         return lock.error().text;
     begin_attempt(now, std::move(*lock), out);
@@ -1107,11 +1115,12 @@ std::uint64_t Election::query_leader(TimePoint /*now*/, QueryScope scope, Output
     return lookup_.last_query_seq();
 }
 
-void Election::handle(TimePoint now, const Message& message, const LeaderAsk& body, Output& out) {
+void Election::handle(TimePoint now, const Message& message, const LeaderRequest& body,
+                      Output& out) {
     if (!is_voter())
         return;
     const LeaderStatus status = leader(now);
-    LeaderAnswer response;
+    LeaderResponse response;
     response.seq = body.seq;
     if (status.leader && status.term) {
         response.leader = status.self ? state().id : lookup_.observed().id;
@@ -1140,7 +1149,7 @@ void Election::handle(TimePoint now, const Message& message, const LeaderAsk& bo
     send({message.header.from, message.header.from_name, std::move(response)}, out);
 }
 
-void Election::handle(TimePoint now, const Message& message, const LeaderAnswer& body,
+void Election::handle(TimePoint now, const Message& message, const LeaderResponse& body,
                       Output& /*out*/) {
     lookup_.on_response(now, config_, state(), hints_, message.header, body);
 }

@@ -87,7 +87,7 @@ public:
     // Requests a --once key. If Output::done reports success, the key is used up and the command
     // may start. Leader only.
     std::string use_once(TimePoint now, RequestId request, const OnceKey& key, Output& out);
-    // Replaces the record's extension (Record::unknown). The change is committed when
+    // Replaces the record's extension (Record::extension). The change is committed when
     // lease()->committed reaches the key of the record after this call.
     // REQUIRES: can_extend(now), and the new record fits() or is no larger.
     void extend(TimePoint now, const Bytes& entries, std::uint8_t count, Output& out);
@@ -192,8 +192,8 @@ private:
     void start_pre_vote(TimePoint now, Output& out);
     void vote_for_self(TimePoint now);
     void request_votes(TimePoint now, Output& out);
-    void handle(TimePoint now, const Message& message, const PreVoteAnswer& body, Output& out);
-    void handle(TimePoint now, const Message& message, const VoteAnswer& body, Output& out);
+    void handle(TimePoint now, const Message& message, const PreVoteResponse& body, Output& out);
+    void handle(TimePoint now, const Message& message, const VoteResponse& body, Output& out);
     void on_vote_rejected(TimePoint now, const Message& message,
                           const std::optional<Record>& record, Output& out);
     void set_quorum_reachable(bool reachable, Output& out);
@@ -204,7 +204,7 @@ private:
     void propose(Record record);
     void renew(TimePoint now, Output& out);
     void send_append(TimePoint now, const Voter& peer, std::uint64_t seq, Output& out);
-    void handle(TimePoint now, const Message& message, const AppendAnswer& body, Output& out);
+    void handle(TimePoint now, const Message& message, const AppendResponse& body, Output& out);
     void advance(TimePoint now, Output& out);
     void step_down(TimePoint now, const char* reason, Output& out);
     void finish_resigning(TimePoint now, Output& out);
@@ -221,22 +221,25 @@ private:
     void reschedule_bootstrap(TimePoint now);
     void tick_bootstrap(TimePoint now, Output& out);
     bool is_isolated(TimePoint now) const;
-    void begin_attempt(TimePoint now, Lock lock, Output& out);
+    void begin_attempt(TimePoint now, PreparedBootstrap lock, Output& out);
     void decide_attempt(TimePoint now, Output& out);
     void cancel_attempt(TimePoint now, Output& out);
-    void adopt_decision(TimePoint now, const Lock& lock, const Record& record);
+    void adopt_decision(TimePoint now, const PreparedBootstrap& lock, const Record& record);
     void forget_cluster(TimePoint now);
-    void handle(TimePoint now, const Message& message, const LockRequest& body, Output& out);
-    void handle(TimePoint now, const Message& message, const LockAnswer& body, Output& out);
-    void handle(TimePoint now, const Message& message, const Founded& body, Output& out);
-    void handle(TimePoint now, const Message& message, const FoundedAnswer& body, Output& out);
+    void handle(TimePoint now, const Message& message, const BootstrapPrepare& body, Output& out);
+    void handle(TimePoint now, const Message& message, const BootstrapPrepareResponse& body,
+                Output& out);
+    void handle(TimePoint now, const Message& message, const BootstrapCommit& body, Output& out);
+    void handle(TimePoint now, const Message& message, const BootstrapCommitResponse& body,
+                Output& out);
     void handle(TimePoint now, const Message& message, const Cancel& body, Output& out);
-    void handle(TimePoint now, const Message& message, const LockAsk& body, Output& out);
+    void handle(TimePoint now, const Message& message, const BootstrapOutcomeRequest& body,
+                Output& out);
 
     // Leader status and queries
     void fill_voter_status(TimePoint now, LeaderStatus& status) const;
-    void handle(TimePoint now, const Message& message, const LeaderAsk& body, Output& out);
-    void handle(TimePoint now, const Message& message, const LeaderAnswer& body, Output& out);
+    void handle(TimePoint now, const Message& message, const LeaderRequest& body, Output& out);
+    void handle(TimePoint now, const Message& message, const LeaderResponse& body, Output& out);
 
     std::vector<StrandedStandby> stranded_standbys(TimePoint now) const;
 

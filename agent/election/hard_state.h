@@ -20,14 +20,14 @@
 namespace muster::election {
 
 // Binds a candidate to one bootstrap or recovery until that is decided or cancelled.
-struct Lock {
+struct PreparedBootstrap {
     ClusterId attempt = no_cluster;  // identifies the attempt; in a bootstrap, also the new cluster
     bool recover = false;
     // The coordinator of the attempt.
     VoterId founder = no_voter;
     Bytes founder_name;
     Record plan;  // the proposed record; the decision sets its key
-    bool operator==(const Lock&) const = default;
+    bool operator==(const PreparedBootstrap&) const = default;
 };
 
 struct HardState {
@@ -36,7 +36,7 @@ struct HardState {
     Term term = 0;
     VoterId voted_for = no_voter;
     std::optional<Record> record;
-    std::optional<Lock> lock;
+    std::optional<PreparedBootstrap> lock;
     std::uint32_t longest_promise_ms = 0;  // after a restart, the voter waits this long
     Term term_floor = 0;                   // a new cluster's first term must be higher than this
     ClusterId decided = no_cluster;        // the last attempt that this node saw decided

@@ -54,7 +54,7 @@ void LeaderLease::on_sent(VoterId id, TimePoint now) {
     peer.last_sent_at = now;
 }
 
-void LeaderLease::on_response(TimePoint now, VoterId id, const AppendAnswer& response) {
+void LeaderLease::on_response(TimePoint now, VoterId id, const AppendResponse& response) {
     const auto known = peers_.find(id);
     const Round& round = rounds_[response.seq % rounds_kept];
     if (known == peers_.end() || round.seq != response.seq || response.seq > known->second.sent_seq)

@@ -64,7 +64,7 @@ public:
     // one that was last sent to longest ago, which is typically a host that has been replaced.
     void on_sent(VoterId id, TimePoint now);
     // Records a response. REQUIRES: it belongs to this term.
-    void on_response(TimePoint now, VoterId id, const AppendAnswer& response);
+    void on_response(TimePoint now, VoterId id, const AppendResponse& response);
     TimePoint last_round() const { return last_round_; }
 
     // ---- Lease and commit ----

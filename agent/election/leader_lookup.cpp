@@ -155,7 +155,7 @@ void LeaderLookup::on_step_down(TimePoint now, std::vector<VoterId> answering) {
 // ---- Queries ----
 
 Envelope LeaderLookup::query(VoterId id, const Bytes& name) {
-    return {id, name, LeaderAsk{++query_seq_}};
+    return {id, name, LeaderRequest{++query_seq_}};
 }
 
 std::vector<Envelope> LeaderLookup::query_voters(const Config& config, const HardState& state,
@@ -175,7 +175,7 @@ std::vector<Envelope> LeaderLookup::query_voters(const Config& config, const Har
     std::vector<Envelope> queries;
     queries.reserve(voters.size());
     for (const NamedVoter& voter : voters)
-        queries.push_back({voter.id, voter.name, LeaderAsk{query_seq_}});
+        queries.push_back({voter.id, voter.name, LeaderRequest{query_seq_}});
     return queries;
 }
 
@@ -190,7 +190,7 @@ std::vector<Envelope> LeaderLookup::query_foreign_voters(const HardState& state,
 
 void LeaderLookup::on_response(TimePoint now, const Config& config, const HardState& state,
                                const GossipHints& hints, const Header& header,
-                               const LeaderAnswer& response) {
+                               const LeaderResponse& response) {
     const MemberHint* member = hints.find(header.from_name);
     const bool known_sender = (member != nullptr && member->tag.id == header.from) ||
                               (state.record && state.record->in_electorate(header.from));
@@ -206,7 +206,8 @@ void LeaderLookup::on_response(TimePoint now, const Config& config, const HardSt
     }
 }
 
-void LeaderLookup::merge_response(TimePoint now, ClusterId cluster, const LeaderAnswer& response) {
+void LeaderLookup::merge_response(TimePoint now, ClusterId cluster,
+                                  const LeaderResponse& response) {
     KnownLeader* known = find_or_add(cluster);
     if (known == nullptr)
         return;

@@ -64,7 +64,8 @@ public:
     std::uint64_t last_query_seq() const { return query_seq_; }
     // Records the response to a query. Ignores a sender that neither gossip nor the record knows.
     void on_response(TimePoint now, const Config& config, const HardState& state,
-                     const GossipHints& hints, const Header& header, const LeaderAnswer& response);
+                     const GossipHints& hints, const Header& header,
+                     const LeaderResponse& response);
     const LeaderConfirmation& confirmed() const { return confirmed_; }
 
     // ---- Known clusters ----
@@ -96,7 +97,7 @@ private:
     // Returns the entry for `cluster`, and adds it if necessary. A full table first evicts the
     // clusters that appear in no tag. Returns null for no_cluster, or if the table is still full.
     KnownLeader* find_or_add(ClusterId cluster);
-    void merge_response(TimePoint now, ClusterId cluster, const LeaderAnswer& response);
+    void merge_response(TimePoint now, ClusterId cluster, const LeaderResponse& response);
 
     ObservedLeader observed_;
     std::map<ClusterId, KnownLeader> clusters_;

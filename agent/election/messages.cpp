@@ -52,7 +52,7 @@ void describe_vote(Fields& field, M& body) {
         field("asked", body.asked);
     if constexpr (is<M, Vote>)
         field("transfer_of", body.transfer_of);
-    if constexpr (is<M, PreVoteAnswer> || is<M, VoteAnswer>) {
+    if constexpr (is<M, PreVoteResponse> || is<M, VoteResponse>) {
         field("asked", body.asked);
         field("granted", body.granted);
         field("promise_left", body.promise_left_ms);
@@ -71,7 +71,7 @@ void describe_append(Fields& field, M& body) {
         field("answering", body.answering);
         field("held", body.held);
     }
-    if constexpr (is<M, AppendAnswer>) {
+    if constexpr (is<M, AppendResponse>) {
         field("seq", body.seq);
         field("key", body.key);
         field("promised", body.promised);
@@ -85,25 +85,26 @@ void describe_append(Fields& field, M& body) {
 
 template <class Fields, class M>
 void describe_bootstrap_and_query(Fields& field, M& body) {
-    if constexpr (is<M, LockRequest> || is<M, LockAnswer> || is<M, Founded> ||
-                  is<M, FoundedAnswer> || is<M, Cancel> || is<M, LockAsk>) {
+    if constexpr (is<M, BootstrapPrepare> || is<M, BootstrapPrepareResponse> ||
+                  is<M, BootstrapCommit> || is<M, BootstrapCommitResponse> || is<M, Cancel> ||
+                  is<M, BootstrapOutcomeRequest>) {
         field("attempt", body.attempt);
     }
-    if constexpr (is<M, LockRequest>) {
+    if constexpr (is<M, BootstrapPrepare>) {
         field("recover", body.recover);
         field("plan", body.plan);
     }
-    if constexpr (is<M, LockAnswer>) {
+    if constexpr (is<M, BootstrapPrepareResponse>) {
         field("locked", body.locked);
         field("term_floor", body.term_floor);
         field("record", body.record);
         field("reason", body.reason);
     }
-    if constexpr (is<M, Founded>)
+    if constexpr (is<M, BootstrapCommit>)
         field("record", body.record);
-    if constexpr (is<M, LeaderAsk> || is<M, LeaderAnswer>)
+    if constexpr (is<M, LeaderRequest> || is<M, LeaderResponse>)
         field("seq", body.seq);
-    if constexpr (is<M, LeaderAnswer>) {
+    if constexpr (is<M, LeaderResponse>) {
         field("leader", body.leader);
         field("leader_term", body.leader_term);
         field("leader_name", body.leader_name);
@@ -127,11 +128,23 @@ void describe(Fields& field, H& header, M& body) {
     describe_bootstrap_and_query(field, body);
 }
 
-constexpr std::array<const char*, 17> kind_names = {
-    "",           "PreVote",      "PreVoteAnswer", "Vote",        "VoteAnswer",
-    "Append",     "AppendAnswer", "Release",       "TransferNow", "Lock",
-    "LockAnswer", "Founded",      "FoundedAnswer", "Cancel",      "LockAsk",
-    "LeaderAsk",  "LeaderAnswer"};
+constexpr std::array<const char*, 17> kind_names = {"",
+                                                    "PreVote",
+                                                    "PreVoteResponse",
+                                                    "Vote",
+                                                    "VoteResponse",
+                                                    "Append",
+                                                    "AppendResponse",
+                                                    "Release",
+                                                    "TransferNow",
+                                                    "PreparedBootstrap",
+                                                    "BootstrapPrepareResponse",
+                                                    "BootstrapCommit",
+                                                    "BootstrapCommitResponse",
+                                                    "Cancel",
+                                                    "BootstrapOutcomeRequest",
+                                                    "LeaderRequest",
+                                                    "LeaderResponse"};
 static_assert(std::variant_size_v<Body> + 1 == kind_names.size());
 
 // Constructs the alternative of `body` for `kind`. Returns false if the kind is unknown.

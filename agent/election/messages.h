@@ -30,7 +30,7 @@ struct PreVote {
     Term asked = 0;
     Key key;
 };
-struct PreVoteAnswer {
+struct PreVoteResponse {
     static constexpr std::uint8_t kind = 2;
     Term asked = 0;  // copied from the request
     bool granted = false;
@@ -43,7 +43,7 @@ struct Vote {
     // The term whose leader transferred leadership; 0 in an ordinary election.
     Term transfer_of = 0;
 };
-struct VoteAnswer {
+struct VoteResponse {
     static constexpr std::uint8_t kind = 4;
     Term asked = 0;
     bool granted = false;
@@ -61,7 +61,7 @@ struct Append {
     // The XXH3 hashes of the names that the leader's clients hold (standbys.h). Optional.
     std::optional<std::vector<std::uint64_t>> held = {};
 };
-struct AppendAnswer {
+struct AppendResponse {
     static constexpr std::uint8_t kind = 6;
     std::uint64_t seq = 0;
     Key key;  // of the record on the sender's disk
@@ -82,13 +82,13 @@ struct TransferNow {
     static constexpr std::uint8_t kind = 8;
 };
 // Asks the recipient to lock itself to a bootstrap or recovery.
-struct LockRequest {
+struct BootstrapPrepare {
     static constexpr std::uint8_t kind = 9;
     ClusterId attempt = no_cluster;
     bool recover = false;
     Record plan;
 };
-struct LockAnswer {
+struct BootstrapPrepareResponse {
     static constexpr std::uint8_t kind = 10;
     ClusterId attempt = no_cluster;
     bool locked = false;
@@ -97,12 +97,12 @@ struct LockAnswer {
     Bytes reason;                  // why the sender did not lock itself
 };
 // Announces the decision of a bootstrap or recovery.
-struct Founded {
+struct BootstrapCommit {
     static constexpr std::uint8_t kind = 11;
     ClusterId attempt = no_cluster;
     Record record;
 };
-struct FoundedAnswer {
+struct BootstrapCommitResponse {
     static constexpr std::uint8_t kind = 12;
     ClusterId attempt = no_cluster;
 };
@@ -110,17 +110,17 @@ struct Cancel {
     static constexpr std::uint8_t kind = 13;
     ClusterId attempt = no_cluster;
 };
-// Asks for the outcome of an attempt. The response is Founded or Cancel.
-struct LockAsk {
+// Asks for the outcome of an attempt. The response is BootstrapCommit or Cancel.
+struct BootstrapOutcomeRequest {
     static constexpr std::uint8_t kind = 14;
     ClusterId attempt = no_cluster;
 };
 // Asks a voter who the leader is. Any member may send it.
-struct LeaderAsk {
+struct LeaderRequest {
     static constexpr std::uint8_t kind = 15;
     std::uint64_t seq = 0;
 };
-struct LeaderAnswer {
+struct LeaderResponse {
     static constexpr std::uint8_t kind = 16;
     std::uint64_t seq = 0;      // of the query, so that stale responses can be recognized
     VoterId leader = no_voter;  // no_voter if the sender knows of no leader
@@ -133,9 +133,10 @@ struct LeaderAnswer {
     std::optional<bool> locks = {};  // with `self`: the sender serves locks (agent/locks)
 };
 
-using Body = std::variant<PreVote, PreVoteAnswer, Vote, VoteAnswer, Append, AppendAnswer, Release,
-                          TransferNow, LockRequest, LockAnswer, Founded, FoundedAnswer, Cancel,
-                          LockAsk, LeaderAsk, LeaderAnswer>;
+using Body = std::variant<PreVote, PreVoteResponse, Vote, VoteResponse, Append, AppendResponse,
+                          Release, TransferNow, BootstrapPrepare, BootstrapPrepareResponse,
+                          BootstrapCommit, BootstrapCommitResponse, Cancel, BootstrapOutcomeRequest,
+                          LeaderRequest, LeaderResponse>;
 
 struct Header {
     ClusterId cluster = no_cluster;

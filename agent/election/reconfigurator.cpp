@@ -37,7 +37,7 @@ std::vector<std::uint64_t> known_wall_clocks(const LeaderContext& context, std::
 // An extension and a full table of keys together could leave no room to replace a voter.
 bool has_room_for_once_key(const Record& record, const Record& next) {
     return fits(next) &&
-           (next.unknown_entries == 0 ||
+           (next.extension_entries == 0 ||
             greatest_size(next) <= std::max(max_extended_size, greatest_size(record)));
 }
 

@@ -41,7 +41,7 @@ void describe_record(Fields& field, Rec& rec) {
     field("b", rec.lease_before);
     field("o", rec.once);
     field("f", rec.after_reset);
-    field.rest(rec.unknown, rec.unknown_entries);
+    field.rest(rec.extension, rec.extension_entries);
 }
 
 std::string validate_voters(const Record& record) {

@@ -63,8 +63,8 @@ struct Record {
     std::vector<OnceKey> once;
     // The extension: the encoded entries that the election does not interpret, and their number.
     // They belong to agent/locks or to a newer version, and are passed on unchanged.
-    Bytes unknown;
-    std::uint8_t unknown_entries = 0;
+    Bytes extension;
+    std::uint8_t extension_entries = 0;
     // Set if one of the first voters had been reset out of an earlier cluster.
     std::optional<bool> after_reset;
 

@@ -29,7 +29,7 @@ inline constexpr Duration token_check_timeout = std::chrono::seconds(1);
 // Begins or continues to act under this node's lease as `name`. Reply::lease_ms says for how
 // long, counted from before the request was sent. Fails if this node is not the leader or is
 // resigning. The holder must then stop what it started and send Released.
-struct Hold {
+struct LeaseClaim {
     HolderId holder = 0;
     Bytes name;
     bool waits = false;     // the client is waiting to lead, so leadership may move here
@@ -77,8 +77,8 @@ struct Reset {
     bool force = false;
 };
 
-using Request = std::variant<QueryLeader, CheckToken, Hold, Released, Resign, ChangeVoters, UseOnce,
-                             Recover, Reset>;
+using Request = std::variant<QueryLeader, CheckToken, LeaseClaim, Released, Resign, ChangeVoters,
+                             UseOnce, Recover, Reset>;
 
 struct Reply {
     std::uint64_t request = 0;
@@ -87,12 +87,12 @@ struct Reply {
     bool not_leader = false;         // the error is that this node is not the leader
     Term term = 0;                   // the term that was held or resigned; 0 if unfenced
     ClusterId cluster = no_cluster;  // the cluster that this term belongs to
-    std::uint32_t lease_ms = 0;      // Hold: the remaining time
-    std::uint32_t full_ms = 0;       // Hold: the length of a full lease
-    bool gives_up = false;           // Hold: this node is the leader, but is resigning
-    bool held = false;               // Hold: another client holds that name
-    bool stranded = false;           // Hold: another node leads, and the name is not held there
-    bool key_used = false;           // UseOnce: the error is that the key was already used
+    std::uint32_t lease_ms = 0;      // LeaseClaim: the remaining time
+    std::uint32_t full_ms = 0;       // LeaseClaim: the length of a full lease
+    bool gives_up = false;           // LeaseClaim: this node is the leader, but is resigning
+    bool held = false;               // LeaseClaim: another client holds that name
+    bool stranded = false;  // LeaseClaim: another node leads, and the name is not held there
+    bool key_used = false;  // UseOnce: the error is that the key was already used
     TokenVerdict verdict = TokenVerdict::Unknown;
     VoterId id = no_voter;
     std::uint32_t waits_ms = 0;

@@ -41,12 +41,12 @@ public:
     void on_held(TimePoint now, Term term, const std::vector<std::uint64_t>& held);
     // Returns the names that local clients wait for and that the leader of `term` does not hold.
     std::vector<Bytes> stranded(TimePoint now, Term term) const;
-    // Returns the value of AppendAnswer::stranded.
+    // Returns the value of AppendResponse::stranded.
     std::optional<std::vector<Bytes>> report(TimePoint now, Term term) const;
 
     // ---- On the leader ----
 
-    // Takes a voter's AppendAnswer::stranded.
+    // Takes a voter's AppendResponse::stranded.
     void on_report(TimePoint now, const Bytes& voter, const std::vector<Bytes>& names);
     // Returns the standbys that voters have reported, except those whose name is in `held`.
     std::vector<StrandedStandby> reported(TimePoint now, const std::vector<Bytes>& held) const;

@@ -18,7 +18,7 @@ void LockTracker::put(Key key, const Entry& entry) {
     entries_.insert_or_assign(std::move(key), entry);
 }
 
-std::optional<LockEvent> LockTracker::on_held(TimePoint now, const Hold& hold, Duration ttl,
+std::optional<LockEvent> LockTracker::on_held(TimePoint now, const Holder& hold, Duration ttl,
                                               bool is_renewal) {
     Key key{hold.name, hold.id};
     const auto known = entries_.find(key);
@@ -32,17 +32,17 @@ std::optional<LockEvent> LockTracker::on_held(TimePoint now, const Hold& hold, D
     return LockEvent{Kind::LockAcquired, hold.name, hold.token, hold.slot};
 }
 
-std::optional<LockEvent> LockTracker::on_kept(TimePoint now, const Hold& hold) {
+std::optional<LockEvent> LockTracker::on_kept(TimePoint now, const Holder& hold) {
     return end(now, hold, Kind::LockKept, {});
 }
 
-std::optional<LockEvent> LockTracker::on_lost(TimePoint now, const Hold& hold) {
+std::optional<LockEvent> LockTracker::on_lost(TimePoint now, const Holder& hold) {
     if (hold.token == 0)
         return std::nullopt;  // a waiter held nothing
     return end(now, hold, Kind::LockLost, lock_revoked);
 }
 
-std::optional<LockEvent> LockTracker::end(TimePoint now, const Hold& hold, Kind kind,
+std::optional<LockEvent> LockTracker::end(TimePoint now, const Holder& hold, Kind kind,
                                           std::string_view reason) {
     Key key{hold.name, hold.id};
     const auto known = entries_.find(key);

@@ -18,7 +18,7 @@ namespace muster::history {
 
 class LockTracker {
 public:
-    struct Hold {
+    struct Holder {
         Bytes name = {};
         std::uint64_t id = 0;
         std::uint64_t token = 0;
@@ -27,10 +27,10 @@ public:
 
     // These report the leader's reply, and return the event that it causes, if any. `is_renewal`
     // means that the client already had the token. Such a hold may be older than this process.
-    std::optional<LockEvent> on_held(TimePoint now, const Hold& hold, Duration ttl,
+    std::optional<LockEvent> on_held(TimePoint now, const Holder& hold, Duration ttl,
                                      bool is_renewal);
-    std::optional<LockEvent> on_kept(TimePoint now, const Hold& hold);
-    std::optional<LockEvent> on_lost(TimePoint now, const Hold& hold);
+    std::optional<LockEvent> on_kept(TimePoint now, const Holder& hold);
+    std::optional<LockEvent> on_lost(TimePoint now, const Holder& hold);
     // Reports that a request for the hold got no reply from a leader that serves locks.
     void on_unavailable(const Bytes& name, std::uint64_t id);
     // Reports the client's release. The hold has ended then, whether or not the leader replies.
@@ -53,7 +53,7 @@ private:
     };
     using Key = std::pair<Bytes, std::uint64_t>;  // the name and the ID
 
-    std::optional<LockEvent> end(TimePoint now, const Hold& hold, Kind kind,
+    std::optional<LockEvent> end(TimePoint now, const Holder& hold, Kind kind,
                                  std::string_view reason);
     void put(Key key, const Entry& entry);
 

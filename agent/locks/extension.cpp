@@ -100,8 +100,8 @@ Entry to_entry(const KeptHold& hold) {
 
 StoredExtension read_extension(const election::Record& record) {
     Bytes map;
-    swim::write_map(record.unknown_entries, map);
-    map += record.unknown;
+    swim::write_map(record.extension_entries, map);
+    map += record.extension;
     election::FieldReader field(map);
     std::optional<StampedCovers> stamped;
     std::optional<std::vector<KeptHold>> kept;
@@ -131,13 +131,13 @@ StoredExtension read_extension(const election::Record& record) {
 }
 
 election::Record with_extension(election::Record record, const Extension& extension) {
-    record.unknown.clear();
-    record.unknown_entries = extension.unknown_entries;
+    record.extension.clear();
+    record.extension_entries = extension.unknown_entries;
     const auto add = [&record](const char* key, const auto& value) {
         using election::encode_value;
-        swim::write_string(key, record.unknown);
-        encode_value(value, record.unknown);
-        ++record.unknown_entries;
+        swim::write_string(key, record.extension);
+        encode_value(value, record.extension);
+        ++record.extension_entries;
     };
     add("h",
         StampedCovers{epoch_of(record), Bytes(extension.covers.begin(), extension.covers.end())});
@@ -145,7 +145,7 @@ election::Record with_extension(election::Record record, const Extension& extens
         add("p", extension.kept);
     if (!extension.jobs.empty())
         add("j", PackedJobs{extension.jobs});
-    record.unknown += extension.unknown;
+    record.extension += extension.unknown;
     return record;
 }
 

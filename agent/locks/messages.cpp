@@ -117,7 +117,7 @@ void describe_response(Fields& field, M& body) {
         field("id", body.id);
         field("term", body.term);
     }
-    if constexpr (is<M, TablePage> || is<M, TableAsk>) {
+    if constexpr (is<M, TablePage> || is<M, TableRequest>) {
         field("cluster", body.cluster);
         field("term", body.term);
         field("index", body.index);
@@ -157,7 +157,7 @@ std::string validate_body(const M& body) {
         return valid ? "" : "state, reason or TTL out of range";
     } else if constexpr (is<M, TablePage>) {
         return body.index < body.total && body.total <= max_table_pages ? "" : "page out of range";
-    } else if constexpr (is<M, NotLeader> || is<M, Turn> || is<M, TableAsk>) {
+    } else if constexpr (is<M, NotLeader> || is<M, Turn> || is<M, TableRequest>) {
         return "";
     } else {
         return validate(body);

@@ -89,7 +89,7 @@ struct TablePage {
 };
 
 // Requests the pages of that table, beginning with `index`.
-struct TableAsk {
+struct TableRequest {
     election::ClusterId cluster = election::no_cluster;
     election::Term term = 0;
     std::uint32_t index = 0;
@@ -97,7 +97,7 @@ struct TableAsk {
 
 // The kind on the wire is the position in this list, counted from 1. The first six are requests.
 using Body = std::variant<Hold, Release, Keep, Unkeep, ListPage, ClaimJob, Answer, NotLeader, Turn,
-                          TablePage, TableAsk>;
+                          TablePage, TableRequest>;
 
 struct Message {
     std::uint64_t seq = 0;  // chosen by the relay, and copied into responses

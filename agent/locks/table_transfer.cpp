@@ -48,7 +48,7 @@ void TableTransfer::on_page(TablePage page) {
     }
 }
 
-void TableTransfer::on_ask(const Peer& from, const TableAsk& ask,
+void TableTransfer::on_ask(const Peer& from, const TableRequest& ask,
                            std::vector<Outgoing>& out) const {
     if (kept_ == Source{ask.cluster, ask.term})
         send_pages(from, ask.index, pages_per_ask, out);
@@ -87,7 +87,7 @@ void TableTransfer::tick(TimePoint now, std::vector<Outgoing>& out) {
     while (kept_ == wanted_ && pages_.count(missing) != 0)
         ++missing;
     for (const Bytes& voter : voters_)
-        out.push_back({{voter}, 0, TableAsk{wanted_.cluster, wanted_.term, missing}});
+        out.push_back({{voter}, 0, TableRequest{wanted_.cluster, wanted_.term, missing}});
 }
 
 }  // namespace muster::locks

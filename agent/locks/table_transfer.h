@@ -36,7 +36,7 @@ public:
                std::vector<Outgoing>& out);
     // Keeps a page, unless its table is older than the one that is kept.
     void on_page(TablePage page);
-    void on_ask(const Peer& from, const TableAsk& ask, std::vector<Outgoing>& out) const;
+    void on_ask(const Peer& from, const TableRequest& ask, std::vector<Outgoing>& out) const;
 
     // Begins to ask the other `voters` for the missing pages of a table.
     void fetch(TimePoint now, Source source, std::vector<Bytes> voters);

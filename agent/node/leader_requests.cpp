@@ -21,7 +21,7 @@ using election::TokenVerdict;
 
 namespace {
 
-// How long one Hold request counts as a wish to lead.
+// How long one LeaseClaim request counts as a wish to lead.
 constexpr Duration wants_leadership_for = std::chrono::seconds(2);
 // The lease that a holder gets in view mode. It only sets how soon the holder must renew.
 constexpr std::uint32_t unfenced_lease_ms = 2000;
@@ -64,7 +64,7 @@ bool needs_lookup(TimePoint now, const Election& election) {
     return !election.is_voter() && election.mode() == Mode::Quorum && !election.leader(now).leader;
 }
 
-void hold_unfenced(const LeaderStatus& view, const election::Hold& request,
+void hold_unfenced(const LeaderStatus& view, const election::LeaseClaim& request,
                    election::Reply& reply) {
     if (!request.unfenced) {
         reply.error = not_fenced_error;
@@ -77,7 +77,7 @@ void hold_unfenced(const LeaderStatus& view, const election::Hold& request,
         reply.error = describe_leader(view);
 }
 
-// Sets the error of a Hold request for `name` on a node that is not the leader.
+// Sets the error of a LeaseClaim request for `name` on a node that is not the leader.
 void explain_not_leader(const LeaderStatus& view, const Bytes& name, election::Reply& reply) {
     const auto found = std::find_if(view.stranded.begin(), view.stranded.end(),
                                     [&](const auto& each) { return each.name == name; });
@@ -293,7 +293,8 @@ void LeaderRequests::handle(const Context& context, const election::CheckToken& 
 
 // ---- holding and resigning leadership ----
 
-void LeaderRequests::handle(const Context& context, const election::Hold& request, Reply& reply) {
+void LeaderRequests::handle(const Context& context, const election::LeaseClaim& request,
+                            Reply& reply) {
     if (!in_quorum_mode(context)) {
         hold_unfenced(context.leader, request, reply);
         return;

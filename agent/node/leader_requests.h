@@ -69,7 +69,7 @@ private:
     // Each handler either completes `reply` or passes it to defer().
     void handle(const Context& context, const election::QueryLeader& request, Reply& reply);
     void handle(const Context& context, const election::CheckToken& request, Reply& reply);
-    void handle(const Context& context, const election::Hold& request, Reply& reply);
+    void handle(const Context& context, const election::LeaseClaim& request, Reply& reply);
     static void handle(const Context& context, const election::Released& request, Reply& reply);
     void handle(const Context& context, const election::Resign& request, Reply& reply);
     void handle(const Context& context, const election::ChangeVoters& request, Reply& reply);

@@ -174,7 +174,7 @@ void LockDriver::propose(TimePoint now, Effects& effects) {
         deliver(now, effects);
     } else if (server_->has_proposal() && state.can_extend(now)) {
         if (const auto record = server_->propose(*state.state().record))
-            election_.extend_record(now, record->unknown, record->unknown_entries, effects);
+            election_.extend_record(now, record->extension, record->extension_entries, effects);
     }
 }
 
@@ -217,7 +217,7 @@ void LockDriver::dispatch(TimePoint now, const locks::Peer& from, std::uint64_t 
             transfer_.on_page(std::move(*page));
             adopt_table(now);
         }
-    } else if (const auto* ask = std::get_if<locks::TableAsk>(&body)) {
+    } else if (const auto* ask = std::get_if<locks::TableRequest>(&body)) {
         // The response is large, so it goes to a known member and not to the source address.
         transfer_.on_ask({from.member}, *ask, outgoing_);
     } else {

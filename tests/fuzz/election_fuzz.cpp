@@ -222,12 +222,12 @@ private:
             case 0:
                 return PreVote{term, state.key()};
             case 1:
-                return PreVoteAnswer{term, yes, 800, {}};
+                return PreVoteResponse{term, yes, 800, {}};
             case 2:
                 return Vote{state.key(), yes ? 0 : term};
             case 3:
-                return VoteAnswer{term, yes, 800,
-                                  yes ? std::nullopt : std::optional(record(script))};
+                return VoteResponse{term, yes, 800,
+                                    yes ? std::nullopt : std::optional(record(script))};
             case 4:
             case 5: {
                 const Record given = record(script);
@@ -241,7 +241,7 @@ private:
             }
             case 6:
             case 7:
-                return AppendAnswer{
+                return AppendResponse{
                     script.byte(), state.key(),
                     yes,           true,
                     !yes,          !yes,
@@ -249,19 +249,20 @@ private:
             case 8:
                 return yes ? Body(Release{}) : Body(TransferNow{});
             case 9:
-                return LockRequest{attempt, !yes, record(script)};
+                return BootstrapPrepare{attempt, !yes, record(script)};
             case 10:
-                return LockAnswer{attempt, yes, term, {}, {}};
+                return BootstrapPrepareResponse{attempt, yes, term, {}, {}};
             case 11:
-                return Founded{attempt, record(script)};
+                return BootstrapCommit{attempt, record(script)};
             case 12:
-                return yes ? Body(FoundedAnswer{attempt}) : Body(Cancel{attempt});
+                return yes ? Body(BootstrapCommitResponse{attempt}) : Body(Cancel{attempt});
             case 13:
-                return LockAsk{attempt};
+                return BootstrapOutcomeRequest{attempt};
             case 14:
-                return LeaderAsk{script.byte()};
+                return LeaderRequest{script.byte()};
             default:
-                return LeaderAnswer{script.byte(), id_of("n1"), term, "n1", yes, 5, {"n1"}, {"n1"}};
+                return LeaderResponse{script.byte(), id_of("n1"), term,   "n1",
+                                      yes,           5,           {"n1"}, {"n1"}};
         }
     }
 

@@ -51,8 +51,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t siz
     }
     if (!input.empty() && input.size() <= election::max_record_size) {
         election::Record record;
-        record.unknown_entries = octet(input.front()) % 8;
-        record.unknown = input.substr(1);
+        record.extension_entries = octet(input.front()) % 8;
+        record.extension = input.substr(1);
         const Extension extension = read_extension(record).extension;
         MUSTER_ASSERT(read_extension(with_extension(record, extension)).extension == extension);
     }

@@ -194,10 +194,10 @@ private:
             case 0:
                 return election::CheckToken{script.byte()};
             case 1:
-                return election::Hold{.holder = script.byte(),
-                                      .name = Bytes(script.text()),
-                                      .waits = script.byte() % 2 == 0,
-                                      .unfenced = script.byte() % 2 == 0};
+                return election::LeaseClaim{.holder = script.byte(),
+                                            .name = Bytes(script.text()),
+                                            .waits = script.byte() % 2 == 0,
+                                            .unfenced = script.byte() % 2 == 0};
             case 2:
                 return election::Released{script.byte(), script.byte() % 2 == 0,
                                           std::chrono::seconds(script.byte())};

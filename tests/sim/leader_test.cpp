@@ -152,12 +152,12 @@ TEST_CASE("Leader: no other host leads while a holder's lease is valid") {
         Election election(sim, 3, 3);
         const HostId first = election.elect();
         sim.run_for(2s);
-        const Reply held = election.ask(first, election::Hold{1, "job", false, false});
+        const Reply held = election.ask(first, election::LeaseClaim{1, "job", false, false});
         REQUIRE(held.error.empty());
         REQUIRE(held.lease_ms > 0);
         const TimePoint end = sim.now() + std::chrono::milliseconds(held.lease_ms);
         sim.leader_request(first, election::Resign{});
-        const Reply refused = election.ask(first, election::Hold{1, "job", false, false});
+        const Reply refused = election.ask(first, election::LeaseClaim{1, "job", false, false});
         CHECK(refused.gives_up);
         CHECK_FALSE(refused.error.empty());
         REQUIRE(sim.run_until([&] { return election.leader().has_value(); }, 10s));
@@ -171,16 +171,16 @@ TEST_CASE("Leader: a vanished holder's name is refused with a hint while another
     Election election(sim, 3, 3);
     const HostId leader = election.elect();
     sim.run_for(2s);
-    const Reply held = election.ask(leader, election::Hold{1, "job", false, false});
+    const Reply held = election.ask(leader, election::LeaseClaim{1, "job", false, false});
     REQUIRE(held.error.empty());
-    CHECK(election.ask(leader, election::Hold{3, "job", false, false}).error ==
+    CHECK(election.ask(leader, election::LeaseClaim{3, "job", false, false}).error ==
           "\"job\" is held by another command");
     const TimePoint end = sim.now() + std::chrono::milliseconds(held.full_ms);
     while (sim.now() <= end) {
-        REQUIRE(election.ask(leader, election::Hold{2, "other", false, false}).error.empty());
+        REQUIRE(election.ask(leader, election::LeaseClaim{2, "other", false, false}).error.empty());
         sim.run_for(100ms);
     }
-    const Reply refused = election.ask(leader, election::Hold{3, "job", false, false});
+    const Reply refused = election.ask(leader, election::LeaseClaim{3, "job", false, false});
     CHECK(refused.held);
     CHECK(refused.error ==
           "the last holder of \"job\" disappeared and its requests may still be in flight, so the "
@@ -189,7 +189,7 @@ TEST_CASE("Leader: a vanished holder's name is refused with a hint while another
     sim.leader_request(leader, election::Resign{});
     REQUIRE(sim.run_until([&] { return !election.view(leader).self; }, 10s));
     const HostId next = election.elect();
-    CHECK(election.ask(next, election::Hold{3, "job", false, false}).error.empty());
+    CHECK(election.ask(next, election::LeaseClaim{3, "job", false, false}).error.empty());
 }
 
 TEST_CASE("Leader: a repeated leave request still transfers leadership") {
@@ -198,7 +198,7 @@ TEST_CASE("Leader: a repeated leave request still transfers leadership") {
         Election election(sim, 3, 3);
         const HostId leader = election.elect();
         sim.run_for(2s);
-        const Reply held = election.ask(leader, election::Hold{1, "job", false, false});
+        const Reply held = election.ask(leader, election::LeaseClaim{1, "job", false, false});
         REQUIRE(held.error.empty());
         const TimePoint end = sim.now() + std::chrono::milliseconds(held.lease_ms);
         const RequestId first = sim.leave(leader);
@@ -468,9 +468,9 @@ TEST_CASE("Leader: without voters, priority and then name decide, with no fencin
         CHECK(*view.leader == sim.name(0));
         CHECK(sim.node(host).election() == nullptr);  // no election state is allocated
     }
-    CHECK_FALSE(election.ask(0, election::Hold{1, "job", false, false}).error.empty());
-    CHECK(election.ask(0, election::Hold{1, "job", false, true}).error.empty());
-    CHECK(election.ask(1, election::Hold{1, "job", false, true}).not_leader);
+    CHECK_FALSE(election.ask(0, election::LeaseClaim{1, "job", false, false}).error.empty());
+    CHECK(election.ask(0, election::LeaseClaim{1, "job", false, true}).error.empty());
+    CHECK(election.ask(1, election::LeaseClaim{1, "job", false, true}).not_leader);
     // There is also no leadership to transfer and no voter to query.
     for (const election::Request& wanted :
          {election::Request(election::Resign{}), election::Request(election::ChangeVoters{})}) {

@@ -87,8 +87,8 @@ public:
                 return call.fail("this client already holds 16 names, which is the limit");
             holders.emplace(request.name, ++last_holder_);
         }
-        submit(election::Hold{holders[request.name], request.name, request.wants, request.unfenced,
-                              request.one_off},
+        submit(election::LeaseClaim{holders[request.name], request.name, request.wants,
+                                    request.unfenced, request.one_off},
                call);
     }
 

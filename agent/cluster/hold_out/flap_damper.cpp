@@ -272,8 +272,8 @@ std::optional<Duration> FlapDamper::remaining(TimePoint now, BytesView name) con
                                      : std::max(Duration::zero(), record.timer_end - now);
 }
 
-std::vector<FlapDamper::Hold> FlapDamper::list(TimePoint now) const {
-    std::vector<Hold> holds;
+std::vector<FlapDamper::HoldOut> FlapDamper::list(TimePoint now) const {
+    std::vector<HoldOut> holds;
     for (const auto& [name, record] : records_)
         if (record.hold)
             holds.push_back({name, *remaining(now, name)});
@@ -282,7 +282,7 @@ std::vector<FlapDamper::Hold> FlapDamper::list(TimePoint now) const {
 
 std::vector<HeldTime> FlapDamper::export_holds(TimePoint now) const {
     std::vector<HeldTime> times;
-    for (const Hold& hold : list(now))
+    for (const HoldOut& hold : list(now))
         times.push_back({hold.name, hold.remaining});
     return times;
 }

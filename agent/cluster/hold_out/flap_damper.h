@@ -114,12 +114,12 @@ public:
     bool held(BytesView name) const;
     // Returns why the member is held, or nullopt if it is not.
     std::optional<HoldReason> reason(BytesView name) const;
-    struct Hold {
+    struct HoldOut {
         BytesView name;
         Duration remaining{};  // assuming that the timer is not restarted
     };
     // Returns all holds, sorted by name. The views are valid until the next non-const call.
-    std::vector<Hold> list(TimePoint now) const;
+    std::vector<HoldOut> list(TimePoint now) const;
     // Returns all holds in the form that is sent to a joining member.
     std::vector<HeldTime> export_holds(TimePoint now) const;
     // Returns when the member's hold expires, `never` while the member is suspected, or nullopt if

@@ -153,14 +153,14 @@ void Invariants::check_message(HostId host, const Message& message) {
     const auto late = [&](const char* what) {
         complain("I7", world_[host].name + " sent " + what + " that is not on its disk");
     };
-    if (const auto* vote = std::get_if<VoteAnswer>(&message.body);
+    if (const auto* vote = std::get_if<VoteResponse>(&message.body);
         vote != nullptr && vote->granted) {
         if (disk.term != message.header.term || disk.voted_for != message.header.to)
             late("a vote");
     } else if (std::get_if<Vote>(&message.body) != nullptr) {
         if (disk.term != message.header.term || disk.voted_for != message.header.from)
             late("a candidacy");
-    } else if (const auto* answer = std::get_if<AppendAnswer>(&message.body); answer != nullptr) {
+    } else if (const auto* answer = std::get_if<AppendResponse>(&message.body); answer != nullptr) {
         const auto asked = asked_.find({host, message.header.to, message.header.term, answer->seq});
         const std::uint32_t promised =
             answer->promised && asked != asked_.end() ? asked->second : 0;

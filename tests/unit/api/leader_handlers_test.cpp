@@ -100,17 +100,17 @@ TEST_CASE("leader handlers: a holder is identified by its connection and a name"
           R"("Held":false,"ID":null,"LeaseMs":790,"NotLeader":false,"Term":7,"Verdict":"unknown",)"
           R"("WaitsMs":0})"
           "\n");
-    const auto first = last<election::Hold>(backend);
+    const auto first = last<election::LeaseClaim>(backend);
     CHECK(first.waits);
     CHECK(first.name == "job");
     conn.send("{\"Command\":\"leader-hold\",\"Name\":\"job\"}\n");
-    CHECK(last<election::Hold>(backend).holder == first.holder);
+    CHECK(last<election::LeaseClaim>(backend).holder == first.holder);
     conn.send("{\"Command\":\"leader-hold\",\"Name\":\"other\"}\n");
-    CHECK(last<election::Hold>(backend).holder != first.holder);
+    CHECK(last<election::LeaseClaim>(backend).holder != first.holder);
     // A second connection is a different holder, even with the same name.
     TestSession again(conn, TestSession::full_access());
     again.send("{\"Command\":\"leader-hold\",\"Name\":\"job\"}\n");
-    CHECK(last<election::Hold>(backend).holder != first.holder);
+    CHECK(last<election::LeaseClaim>(backend).holder != first.holder);
     conn.send("{\"Command\":\"leader-release\",\"Name\":\"job\",\"Resign\":true,\"HoldOff\":5}\n");
     CHECK(last<election::Released>(backend).holder == first.holder);
     CHECK(last<election::Released>(backend).resign);

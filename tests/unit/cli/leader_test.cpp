@@ -388,7 +388,7 @@ TEST_CASE("run: exits 1 if the key is refused for any other reason") {
         muster_at(agent, {"run", "--as-leader", "--no-wait", "--once", "nightly", "--", "true"});
     CHECK(refused.status == ExitStatus::Error);
     CHECK(refused.errors == "muster: not run: all slots are in use\n");
-    CHECK(std::get<election::Hold>(agent.backend.leader_requests.front()).one_off);
+    CHECK(std::get<election::LeaseClaim>(agent.backend.leader_requests.front()).one_off);
 }
 
 TEST_CASE("run: a program that cannot be started does not use the key") {
@@ -424,7 +424,7 @@ TEST_CASE("run: passes the command's own options through, and applies the defaul
     CHECK(ran.errors.empty());
     const std::vector<election::Request>& requests = agent.backend.leader_requests;
     REQUIRE(requests.size() >= 4);
-    CHECK(std::get<election::Hold>(requests[0]).name == "sh");
+    CHECK(std::get<election::LeaseClaim>(requests[0]).name == "sh");
     CHECK(std::get<election::UseOnce>(requests[1]).key == "nightly");
     const auto released = std::find_if(requests.begin(), requests.end(), [](const auto& each) {
         return std::holds_alternative<election::Released>(each);

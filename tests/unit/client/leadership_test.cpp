@@ -52,8 +52,8 @@ TEST_CASE("client::Leadership: waits for the grant, renews it, and resigns when 
     // The server has answered the last request, so its state is safe to read.
     REQUIRE(std::holds_alternative<election::Released>(agent.backend.leader_requests.back()));
     CHECK(std::get<election::Released>(agent.backend.leader_requests.back()).resign);
-    CHECK(std::get<election::Hold>(agent.backend.leader_requests.front()).waits);
-    CHECK(count<election::Hold>(agent) > 3);
+    CHECK(std::get<election::LeaseClaim>(agent.backend.leader_requests.front()).waits);
+    CHECK(count<election::LeaseClaim>(agent) > 3);
 }
 
 TEST_CASE("client::Leadership: is lost on a refusal, a new term or an agent restart") {

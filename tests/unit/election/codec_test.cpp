@@ -44,22 +44,23 @@ Bytes bytes_of(const Value& value) {
 
 std::vector<Body> bodies() {
     return {PreVote{5, {4, 9}},
-            PreVoteAnswer{5, false, 812, in_flight()},
+            PreVoteResponse{5, false, 812, in_flight()},
             Vote{{4, 9}, 3},
-            VoteAnswer{5, true, 0, {}},
+            VoteResponse{5, true, 0, {}},
             Append{77, 818, {4, 9}, record(), {4, 8}, {VoterId{1}, VoterId{2}}},
             Append{78, 818, {4, 9}, {}, {}, {}},
-            AppendAnswer{77, {4, 9}, true, true, false, true, 1700000000},
+            AppendResponse{77, {4, 9}, true, true, false, true, 1700000000},
             Release{},
             TransferNow{},
-            LockRequest{ClusterId{8}, true, record()},
-            LockAnswer{ClusterId{8}, false, 12, record(), "it is not among the proposed voters"},
-            Founded{ClusterId{8}, record()},
-            FoundedAnswer{ClusterId{8}},
+            BootstrapPrepare{ClusterId{8}, true, record()},
+            BootstrapPrepareResponse{ClusterId{8}, false, 12, record(),
+                                     "it is not among the proposed voters"},
+            BootstrapCommit{ClusterId{8}, record()},
+            BootstrapCommitResponse{ClusterId{8}},
             Cancel{ClusterId{8}},
-            LockAsk{ClusterId{8}},
-            LeaderAsk{8},
-            LeaderAnswer{8, VoterId{3}, 6, "node-3", true, 40, {"a", "b"}, {"a"}}};
+            BootstrapOutcomeRequest{ClusterId{8}},
+            LeaderRequest{8},
+            LeaderResponse{8, VoterId{3}, 6, "node-3", true, 40, {"a", "b"}, {"a"}}};
 }
 
 Bytes message_of(const Body& body) {
@@ -87,7 +88,7 @@ TEST_CASE("Election codec: a record's unknown entries are preserved") {
         13);
     const Result<Record> read = decode_record(newer);
     REQUIRE(read);
-    CHECK(read->unknown_entries == 2);
+    CHECK(read->extension_entries == 2);
     CHECK(bytes_of(*read) == newer);
 }
 
@@ -181,7 +182,7 @@ TEST_CASE("Election codec: the hard state survives a round trip through its slot
     state.term = 12;
     state.voted_for = VoterId{6};
     state.record = in_flight();
-    state.lock = Lock{ClusterId{4}, true, VoterId{6}, "node-2", record()};
+    state.lock = PreparedBootstrap{ClusterId{4}, true, VoterId{6}, "node-2", record()};
     state.longest_promise_ms = 818;
     state.term_floor = 3;
     state.decided = ClusterId{9};

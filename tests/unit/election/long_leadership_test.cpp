@@ -28,7 +28,7 @@ TEST_CASE("Election: a leader learns of new candidates, however many it has seen
         const std::uint64_t seq = tenure.begin_round(now, record);
         tenure.on_sent(voter, now);
         tenure.on_sent(VoterId{i}, now);
-        AppendAnswer answer;
+        AppendResponse answer;
         answer.seq = seq;
         tenure.on_response(now, voter, answer);
         tenure.on_response(now, VoterId{i}, answer);

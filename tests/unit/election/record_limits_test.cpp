@@ -11,11 +11,11 @@ namespace {
 
 // Adds an extension that makes the encoded record exactly `size` bytes long.
 void fill_record(Record& record, std::size_t size) {
-    record.unknown = "\xa1z";
-    record.unknown_entries = 1;
+    record.extension = "\xa1z";
+    record.extension_entries = 1;
     Bytes bytes;
     encode(record, bytes);
-    swim::write_string(Bytes(size - bytes.size() - 3, 'x'), record.unknown);
+    swim::write_string(Bytes(size - bytes.size() - 3, 'x'), record.extension);
 }
 
 void restart_with_record_size(TestCluster& fixture, std::size_t size) {
@@ -61,7 +61,7 @@ TEST_CASE("Election: a member whose name is longer than a voter's can ask who le
     fixture.start(name);
     fixture.exchange_tags();
     fixture.run({"A"}, 3s);
-    fixture.withhold("LeaderAnswer");
+    fixture.withhold("LeaderResponse");
     fixture.apply_input(name, [](Election& election, TimePoint now, Output& out) {
         (void)election.query_leader(now, QueryScope::All, out);
     });
@@ -75,7 +75,7 @@ TEST_CASE("Election: a member whose name is longer than a voter's can ask who le
     CHECK(fixture.at(name).confirmed().locks);
 }
 
-TEST_CASE("Election: a LeaderAnswer about nine voters with the longest names fits in a message") {
+TEST_CASE("Election: a LeaderResponse about nine voters with the longest names fits in a message") {
     std::vector<std::string> names;
     for (char letter = 'A'; names.size() < max_voters; ++letter)
         names.emplace_back(max_name, letter);

@@ -104,12 +104,12 @@ TEST_CASE("Election: an Append that arrives after the Release renews no promise 
                       [](const SentMessage& mail) { return mail.to == "B"; });
     give_up(fixture, "A");
     CHECK(fixture.at("B").ballot().promise().until <= fixture.local("B"));
-    fixture.withhold("AppendAnswer");
+    fixture.withhold("AppendResponse");
     fixture.withheld.clear();
     fixture.deliver(append);
     CHECK(fixture.at("B").ballot().promise().until <= fixture.local("B"));
     REQUIRE(fixture.withheld.size() == 1);
-    CHECK(!std::get<AppendAnswer>(fixture.withheld[0].message().body).promised);
+    CHECK(!std::get<AppendResponse>(fixture.withheld[0].message().body).promised);
 }
 
 TEST_CASE("Election: a healthy voter is not replaced when gossip reports it failed (F15)") {
@@ -164,7 +164,7 @@ TEST_CASE("Election: a non-voter trusts only the voters that it queried (F17)") 
     fixture.exchange_tags();
     Message forged;
     forged.header = {ClusterId{77}, VoterId{666}, "B", fixture.at("X").state().id, 99};
-    LeaderAnswer answer;
+    LeaderResponse answer;
     answer.leader = VoterId{666};
     answer.leader_term = 99;
     answer.leader_name = "evil";
@@ -203,7 +203,7 @@ TEST_CASE("Election: only a leader with a valid lease confirms a token as curren
     CHECK(check("A", term) == TokenVerdict::Unknown);
     // A term that was raised without a leader proves nothing.
     fixture.isolate("A");
-    fixture.withhold("VoteAnswer");
+    fixture.withhold("VoteResponse");
     fixture.run({"B"}, 2s);
     REQUIRE(fixture.term("C") > term);
     CHECK(check("C", term) == TokenVerdict::Unknown);
@@ -392,7 +392,7 @@ TEST_CASE("Election: late votes from the old set do not elect a recovery coordin
     while (fixture.withheld.empty())
         fixture.run({"A"}, 1ms);
     fixture.stop_withholding();
-    fixture.withhold("LockAnswer");  // the first is lost
+    fixture.withhold("BootstrapPrepareResponse");  // the first is lost
     fixture.apply_input("A", [](Election& election, TimePoint now, Output& out) {
         REQUIRE(election.recover(now, {"A", "B"}, out).empty());
     });

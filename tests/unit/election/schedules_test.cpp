@@ -116,7 +116,7 @@ TEST_CASE("Election: a majority of only the new set does not commit a change (F3
     const Key before = committed(fixture, "A");
     const VoterId b = fixture.at("B").state().id;
     const Voter d{"D", fixture.at("D").state().id, 100};
-    fixture.withhold("AppendAnswer");
+    fixture.withhold("AppendResponse");
     fixture.apply_input("A", [&](Election& election, TimePoint now, Output& out) {
         CHECK(election.change(now, 1, Change{d, b}, out).empty());
     });
@@ -162,7 +162,7 @@ TEST_CASE("Election: a change does not begin while another is in flight (F3)") {
         fixture.settle();
     };
     // Deliver responses to A one at a time until it reports the change complete.
-    fixture.withhold("AppendAnswer");
+    fixture.withhold("AppendResponse");
     swap(1, "D", "B");
     for (unsigned i = 0; i < 10000 && fixture.host("A").done.empty(); ++i) {
         if (fixture.withheld.empty()) {
@@ -257,7 +257,7 @@ TEST_CASE("Election: acknowledgements of an old record do not count towards a ma
     LeaderLease tenure(4, TimePoint{});
     tenure.begin_round(TimePoint{} + 1s, record);
     tenure.on_sent(VoterId{2}, TimePoint{} + 1s);
-    AppendAnswer answer;
+    AppendResponse answer;
     answer.seq = 1;
     answer.key = record.key;
     answer.promised = true;
@@ -430,7 +430,7 @@ TEST_CASE("Election: a promise counts from when the message was read (F10)") {
 
 TEST_CASE("Election: a lease counts from the request, however late the responses are (F10)") {
     TestCluster fixture = led_by_a();
-    fixture.withhold("AppendAnswer");
+    fixture.withhold("AppendResponse");
     fixture.run({"A"}, 150ms);
     REQUIRE(!fixture.withheld.empty());
     // The responses take 500 ms to reach A, which is isolated from now on.
@@ -480,7 +480,7 @@ TEST_CASE("Election: a voter with a stale record promises for the requested dura
 TEST_CASE("Election: an expired lease is not renewed in the same term (F12)") {
     TestCluster fixture = led_by_a();
     const Term term = fixture.term("A");
-    fixture.withhold("AppendAnswer");
+    fixture.withhold("AppendResponse");
     fixture.run({"A"}, 700ms);
     REQUIRE(fixture.leads("A"));
     std::vector<SentMessage> answers = fixture.withheld;

@@ -101,12 +101,12 @@ TEST_CASE("Standbys: the longest lists fit in a message") {
             standbys.on_waiting(now, Bytes(255, letter));
         standbys.on_held(now, 7, {});
     }
-    AppendAnswer response{.key = {4, 9}, .stranded = standbys.report(now, 7)};
+    AppendResponse response{.key = {4, 9}, .stranded = standbys.report(now, 7)};
     REQUIRE(response.stranded.value().size() == Standbys::max_reported);
     const Result<Message> decoded = decode_message(
         encode(Message{{ClusterId{1}, VoterId{2}, Bytes(max_name, 'n'), VoterId{3}, 7}, response}));
     REQUIRE(decoded);
-    CHECK(std::get<AppendAnswer>(decoded->body).stranded == response.stranded);
+    CHECK(std::get<AppendResponse>(decoded->body).stranded == response.stranded);
     CHECK(Standbys::encode_held(std::vector<Bytes>(16, "web")));
     CHECK_FALSE(Standbys::encode_held(std::vector<Bytes>(17, "web")));
 }

@@ -22,7 +22,7 @@ TEST_CASE("Lock messages: every kind survives a round trip, and no truncation de
         NotLeader{},
         Turn{1, 2},
         TablePage{{}, 2, 0, 1, {}, {{"x", "m", 1, 1, 2000}}},
-        TableAsk{{}, 2, 3}};
+        TableRequest{{}, 2, 3}};
     for (const Body& body : bodies) {
         const Bytes bytes = encode(Message{9, "n", body});
         const Result<Message> decoded = decode_message(bytes);
@@ -73,7 +73,7 @@ TEST_CASE("TableTransfer: pages fit in datagrams, and a lost page is fetched") {
     std::vector<Outgoing> asks;
     receiver.fetch({}, source, {"a"});
     receiver.tick({}, asks);
-    sender.on_ask({"b"}, std::get<TableAsk>(asks.at(0).body), pages);
+    sender.on_ask({"b"}, std::get<TableRequest>(asks.at(0).body), pages);
     deliver();
     CHECK_FALSE(receiver.take({source.cluster, source.term - 1}));
     CHECK(receiver.take(source) == table);

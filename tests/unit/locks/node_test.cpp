@@ -115,7 +115,7 @@ TEST_CASE("Node: a failed lock request says whether the voters or the leader are
     }
     SECTION("a leader without locks") {
         LockCluster nodes(1);
-        // Rewrites the key in each LeaderAnswer, which the recipient then skips.
+        // Rewrites the key in each LeaderResponse, which the recipient then skips.
         nodes.world.filter([&nodes](const sim::SentDatagram& datagram) {
             Bytes packet(datagram.packet);
             const std::size_t key = packet.find("\xa5locks");
