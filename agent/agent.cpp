@@ -80,17 +80,17 @@ struct Agent::Impl {
     Impl(const Impl&) = delete;
     Impl& operator=(const Impl&) = delete;
 
-    std::optional<Error> start();
+    Result<void> start();
     void tick();
     TimePoint next_deadline() const;
     void perform(Effects effects);
     void stop(int code);
 
     // The steps of start().
-    std::optional<Error> create_node();
-    std::optional<Error> start_api();
-    std::optional<Error> start_hooks();
-    std::optional<Error> start_http();
+    Result<void> create_node();
+    Result<void> start_api();
+    Result<void> start_hooks();
+    Result<void> start_http();
     http::Config http_settings();
     void log_startup();
 
@@ -189,21 +189,21 @@ hooks::Dispatcher::Dependencies Agent::Impl::hook_dependencies() {
 
 // ---- Start ----
 
-std::optional<Error> Agent::Impl::start() {
-    if (std::optional<Error> error = transport.bind(config.bind))
-        return error;
-    if (std::optional<Error> error =
-            discovery.open(transport.bound(), config.advertise, config.prefer_ipv4)) {
-        return error;
+Result<void> Agent::Impl::start() {
+    if (auto result = transport.bind(config.bind); !result)
+        return result;
+    if (auto result = discovery.open(transport.bound(), config.advertise, config.prefer_ipv4);
+        !result) {
+        return result;
     }
-    if (std::optional<Error> error = create_node())
-        return error;
-    if (std::optional<Error> error = start_api())
-        return error;
-    if (std::optional<Error> error = start_hooks())
-        return error;
-    if (std::optional<Error> error = start_http())
-        return error;
+    if (auto result = create_node(); !result)
+        return result;
+    if (auto result = start_api(); !result)
+        return result;
+    if (auto result = start_hooks(); !result)
+        return result;
+    if (auto result = start_http(); !result)
+        return result;
     log_startup();
 
     const TimePoint now = loop.now();
@@ -216,11 +216,11 @@ std::optional<Error> Agent::Impl::start() {
     driver.start(now);
     transport.start();
     loop.rearm();
-    return std::nullopt;
+    return {};
 }
 
 // Opens the stored state, and creates the node from it and from the configuration.
-std::optional<Error> Agent::Impl::create_node() {
+Result<void> Agent::Impl::create_node() {
     losses.open(config.data_dir, snapshotter);
     Result<Snapshot> snapshot = snapshotter.open(config.data_dir);
     if (!snapshot)
@@ -229,8 +229,8 @@ std::optional<Error> Agent::Impl::create_node() {
     const bool has_own_keyring =
         seal.has_keys() && config.keyring_file == config.data_dir + "/keyring";
     losses.note_keys(has_own_keyring, config.keyring_was_lost ? config.keyring_file : "");
-    if (std::optional<Error> error = journal.open(snapshotter.directory(), config.retention))
-        return error;
+    if (auto result = journal.open(snapshotter.directory(), config.retention); !result)
+        return result;
     journal.defer_unless([this](const history::Change& change) {
         return dispatcher.awaits(change) || bus.awaits(change);
     });
@@ -253,43 +253,43 @@ std::optional<Error> Agent::Impl::create_node() {
     node.snapshot = *std::move(snapshot);
     node.snapshot.delivered_events = journal.recent_user_events();
     node.saves_snapshots = !config.data_dir.empty();
-    if (std::optional<Error> error = leader.open(snapshotter.directory(), node))
-        return error;
+    if (auto result = leader.open(snapshotter.directory(), node); !result)
+        return result;
     losses.report(leader.lost_state());
     load_saved_checks(node, journal, loop.clock());
     node.services = checks.start(config.services, node);
     driver.create_node(node);
-    return std::nullopt;
+    return {};
 }
 
-std::optional<Error> Agent::Impl::start_api() {
+Result<void> Agent::Impl::start_api() {
     config.api.notice = [this](const Notice& notice) { notices.write(notice); };
     server.emplace(loop.io(), api::make_application(backend), config.api);
-    if (std::optional<Error> error = server->start())
-        return error;
+    if (auto result = server->start(); !result)
+        return result;
     log.set_listener([this](LogLevel level, std::int64_t wall_ns, std::string_view text) {
         bus.publish(
             [&](events::Subscriber& subscriber) { subscriber.on_log(level, wall_ns, text); });
     });
-    return std::nullopt;
+    return {};
 }
 
-std::optional<Error> Agent::Impl::start_hooks() {
-    if (std::optional<Error> error = dispatcher.open(config.hooks))
-        return error;
+Result<void> Agent::Impl::start_hooks() {
+    if (auto result = dispatcher.open(config.hooks); !result)
+        return result;
     loop.watch(dispatcher.descriptor(), [this] {
         dispatcher.on_readable();
         loop.rearm();
         shutdown.maybe_exit(loop.now());
     });
-    return std::nullopt;
+    return {};
 }
 
 // HTTP and DNS share a thread. It is a read-only client of the local API, connected through socket
 // pairs.
-std::optional<Error> Agent::Impl::start_http() {
+Result<void> Agent::Impl::start_http() {
     if (!config.http && !config.dns.enabled())
-        return std::nullopt;
+        return {};
     http::Server::Descriptors descriptors{};
     descriptors.fill(-1);
     for (int& descriptor : std::span(descriptors).first(config.http ? descriptors.size() : 1)) {
@@ -302,9 +302,10 @@ std::optional<Error> Agent::Impl::start_http() {
         descriptor = ends[1];
     }
     config.dns.seed = random_seed();
-    if (std::optional<Error> error =
-            http.start(config.http ? http_settings() : http::Config{}, descriptors, config.dns)) {
-        return error;
+    if (auto result =
+            http.start(config.http ? http_settings() : http::Config{}, descriptors, config.dns);
+        !result) {
+        return result;
     }
     if (config.http) {
         log.info("serving HTTP at http://" + http.bound().to_string() + "/");
@@ -315,7 +316,7 @@ std::optional<Error> Agent::Impl::start_http() {
     }
     if (config.dns.enabled())
         log.info("serving DNS for " + config.dns.domain + " at " + http.dns_bound().to_string());
-    return std::nullopt;
+    return {};
 }
 
 http::Config Agent::Impl::http_settings() {
@@ -490,7 +491,7 @@ Agent::Agent(AgentConfig config, Log& log)
 
 Agent::~Agent() = default;
 
-std::optional<Error> Agent::start() {
+Result<void> Agent::start() {
     return impl_->start();
 }
 

@@ -67,7 +67,7 @@ public:
     ~Agent();
 
     // Binds the sockets, opens the stored state and the API, and starts the node. Call once.
-    std::optional<Error> start();
+    Result<void> start();
     // Calls `on_readable` on the event loop whenever fd is readable. The daemon uses this for
     // signals. REQUIRES: fd stays open until the agent is destroyed.
     void watch(int fd, std::function<void()> on_readable);

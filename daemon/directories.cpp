@@ -14,19 +14,18 @@ std::string parent_of(const std::string& path) {
     return slash == 0 ? "/" : path.substr(0, slash);
 }
 
-std::optional<Error> make_directory(const std::string& path, unsigned mode,
-                                    const std::string& hint) {
+Result<void> make_directory(const std::string& path, unsigned mode, const std::string& hint) {
     struct stat found{};
     if (path.empty() || (stat(path.c_str(), &found) == 0 && S_ISDIR(found.st_mode)))
-        return std::nullopt;
-    if (std::optional<Error> error = make_directory(parent_of(path), 0755, hint))
-        return error;
+        return {};
+    if (auto result = make_directory(parent_of(path), 0755, hint); !result)
+        return result;
     if (mkdir(path.c_str(), mode) == 0)
-        return std::nullopt;
+        return {};
     const std::error_code error(errno, std::generic_category());
     if (error == std::errc::file_exists && stat(path.c_str(), &found) == 0 &&
         S_ISDIR(found.st_mode)) {
-        return std::nullopt;
+        return {};
     }
     return Error{"cannot create directory " + path + ": " + error.message() + " (" + hint + ")"};
 }

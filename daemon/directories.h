@@ -10,8 +10,7 @@ namespace muster {
 
 // Creates `path` with `mode`, and any missing parents with 0755. The umask applies. Does nothing if
 // `path` is empty or already a directory. The error message ends with `hint`.
-std::optional<Error> make_directory(const std::string& path, unsigned mode,
-                                    const std::string& hint);
+Result<void> make_directory(const std::string& path, unsigned mode, const std::string& hint);
 
 // Returns "/run/muster" for "/run/muster/muster.sock", or an empty string if there is no slash.
 std::string parent_of(const std::string& path);

@@ -42,25 +42,27 @@ AgentConfig take_agent_config(Settings& settings) {
     return config;
 }
 
-std::optional<Error> make_directories(const Settings& settings) {
+Result<void> make_directories(const Settings& settings) {
     constexpr unsigned public_mode = 0755;
     constexpr unsigned private_mode = 0700;
-    if (auto error = make_directory(parent_of(settings.agent.api.path), public_mode, "see --api"))
-        return error;
+    if (auto result = make_directory(parent_of(settings.agent.api.path), public_mode, "see --api");
+        !result) {
+        return result;
+    }
     return make_directory(settings.agent.data_dir, private_mode, "see --data-dir and --ephemeral");
 }
 
 // On the first start, saves the credential's keys to the keyring file.
-std::optional<Error> prepare_keys(const Settings& settings, Log& log) {
+Result<void> prepare_keys(const Settings& settings, Log& log) {
     if (!settings.seeds_keyring)
-        return std::nullopt;
-    if (const std::optional<Error> error =
-            store::save_keyring(settings.agent.keyring_file, settings.agent.keyring)) {
-        return Error{"cannot save the keys from the systemd credential: " + error->text};
+        return {};
+    if (auto result = store::save_keyring(settings.agent.keyring_file, settings.agent.keyring);
+        !result) {
+        return Error{"cannot save the keys from the systemd credential: " + result.error().text};
     }
     log.info("keyring " + settings.agent.keyring_file +
              " was created from the systemd credential, and is used from now on");
-    return std::nullopt;
+    return {};
 }
 
 // If stderr is connected to journald, text logs use its native protocol, which carries fields. JSON
@@ -116,7 +118,7 @@ void begin_shutdown(ShutdownMode mode, Agent& agent, Log& log) {
 int run(LoadedConfig& loaded, const std::vector<std::string>& arguments) {
     Settings& settings = loaded.settings;
     // Resolve names before signals are blocked, so that a signal can end a lookup that hangs.
-    std::optional<Error> error = resolve_addresses(settings, this_host_network());
+    Result<void> result = resolve_addresses(settings, this_host_network());
     Signals signals;
     MemoryTrimTimer trim_timer;
     Log log(log_config(settings));
@@ -124,10 +126,10 @@ int run(LoadedConfig& loaded, const std::vector<std::string>& arguments) {
         log.warn(warning);
     for (const std::string& note : settings.notes)
         log.warn(note);
-    if (!error)
-        error = make_directories(settings);
-    if (!error)
-        error = prepare_keys(settings, log);
+    if (result)
+        result = make_directories(settings);
+    if (result)
+        result = prepare_keys(settings, log);
     AgentConfig config = take_agent_config(settings);
     SystemdService service(settings.service, process_environment().variable, log);
     config.entries = loaded.entries;
@@ -136,10 +138,10 @@ int run(LoadedConfig& loaded, const std::vector<std::string>& arguments) {
         return reload_config(arguments, loaded, log);
     };
     Agent agent(std::move(config), log);
-    if (!error)
-        error = agent.start();
-    if (error) {
-        log.error(error->text);
+    if (result)
+        result = agent.start();
+    if (!result) {
+        log.error(result.error().text);
         return exit_failure;
     }
     ShutdownMode mode = ShutdownMode::None;

@@ -164,7 +164,7 @@ std::string to_json(const sim::Report& report, double events_per_second) {
     return out + "\n";
 }
 
-std::optional<Error> validate_rehearsal(const RehearseFlags& flags, std::size_t voters) {
+Result<void> validate_rehearsal(const RehearseFlags& flags, std::size_t voters) {
     if (sim::find_scenario(flags.scenario) == nullptr) {
         return Error{(flags.scenario.empty() ? "--scenario is required"
                                              : "unknown scenario '" + flags.scenario + "'") +
@@ -178,13 +178,13 @@ std::optional<Error> validate_rehearsal(const RehearseFlags& flags, std::size_t 
         return Error{"--nodes: must be at least the number of voters (" + std::to_string(voters) +
                      "), got " + std::to_string(flags.nodes)};
     }
-    return std::nullopt;
+    return {};
 }
 
 int rehearse(const Settings& settings, const RehearseFlags& flags) {
     const std::size_t voters = settings.election().bootstrap_size();
-    if (const auto error = validate_rehearsal(flags, voters)) {
-        std::fprintf(stderr, "musterd: %s\n", error->text.c_str());
+    if (auto result = validate_rehearsal(flags, voters); !result) {
+        std::fprintf(stderr, "musterd: %s\n", result.error().text.c_str());
         return 2;
     }
     sim::Rehearsal rehearsal;

@@ -17,7 +17,7 @@ std::string to_json(const sim::Report& report, double events_per_second);
 
 // Returns an error if the scenario is unknown, or if the number of members is out of range or less
 // than `voters`.
-std::optional<Error> validate_rehearsal(const RehearseFlags& flags, std::size_t voters = 0);
+Result<void> validate_rehearsal(const RehearseFlags& flags, std::size_t voters = 0);
 
 // Runs the rehearsal and returns the exit code: 0 if the members converged, 1 if they did not or an
 // invariant was violated, and 2 for a usage error.

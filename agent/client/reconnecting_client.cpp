@@ -102,8 +102,8 @@ bool ReconnectingClient::await_handshake(Deadline deadline) {
         if (!handshake_deadline_ || Clock::now() < *handshake_deadline_)
             return false;
         record_failure(timeout_error());
-    } else if (const auto error = client_->finish_handshake()) {
-        record_failure(*error);
+    } else if (auto result = client_->finish_handshake(); !result) {
+        record_failure(result.error());
     } else if (!client_->extended()) {
         record_failure({"the agent at " + client_->peer() +
                         " is a Serf agent, but this library requires musterd"});

@@ -42,9 +42,10 @@ void Watch::Parts::record_failure(const muster::Error& error) {
 
 std::optional<News> Watch::Parts::begin(api::Client& agent, api::Deadline deadline, bool& give_up) {
     if (state == State::Idle) {
-        if (const auto error =
-                agent.start_watch({.from = position.from(), .on = on, .limit = batch_size})) {
-            record_failure(*error);
+        if (auto result =
+                agent.start_watch({.from = position.from(), .on = on, .limit = batch_size});
+            !result) {
+            record_failure(result.error());
             return std::nullopt;
         }
         state = State::Requested;

@@ -419,8 +419,8 @@ bool crashes_serf(const Query& query) {
 
 }  // namespace
 
-std::optional<Error> Cluster::user_event(TimePoint now, RequestId request, BytesView name,
-                                         BytesView payload, bool coalesce, Output& out) {
+Result<void> Cluster::user_event(TimePoint now, RequestId request, BytesView name,
+                                 BytesView payload, bool coalesce, Output& out) {
     UserEvent event{coalesce, buffers_.event_time(), name, std::nullopt};
     if (!payload.empty())
         event.payload = payload;
@@ -439,7 +439,7 @@ std::optional<Error> Cluster::user_event(TimePoint now, RequestId request, Bytes
     done.request = request;
     done.ltime = event.ltime;
     out.done.push_back(std::move(done));
-    return std::nullopt;
+    return {};
 }
 
 void Cluster::receive_event(TimePoint now, BytesView message, Output& out) {
@@ -530,18 +530,17 @@ void Cluster::forward_relayed(BytesView message, Output& out) {
 
 // ---- query requests ----
 
-std::optional<Error> Cluster::query(TimePoint now, RequestId request, const QueryRequest& spec,
-                                    Output& out) {
+Result<void> Cluster::query(TimePoint now, RequestId request, const QueryRequest& spec,
+                            Output& out) {
     return queries_.start(now, request, spec, members_, buffers_, out);
 }
 
-std::optional<Error> Cluster::respond(TimePoint now, QueryHandle handle, BytesView payload,
-                                      Output& out) {
+Result<void> Cluster::respond(TimePoint now, QueryHandle handle, BytesView payload, Output& out) {
     return queries_.respond(now, handle, payload, members_, out);
 }
 
-std::optional<Error> Cluster::keys(TimePoint now, RequestId request, KeyAction action,
-                                   BytesView key, Output& out) {
+Result<void> Cluster::keys(TimePoint now, RequestId request, KeyAction action, BytesView key,
+                           Output& out) {
     return queries_.change_keys(now, request, action, key, members_, buffers_, out);
 }
 
@@ -716,7 +715,7 @@ void Cluster::release_held(TimePoint now, Output& out) {
     }
 }
 
-std::optional<Error> Cluster::release_hold(TimePoint now, BytesView name, Output& out) {
+Result<void> Cluster::release_hold(TimePoint now, BytesView name, Output& out) {
     const Member* member = members_.find(name);
     if (member == nullptr)
         return Error{"no member is named " + Bytes(name) + " (see `muster members`)"};
@@ -724,8 +723,8 @@ std::optional<Error> Cluster::release_hold(TimePoint now, BytesView name, Output
         return Error{Bytes(name) + " is not held out: it has " + to_string(member->status) +
                      " (see `muster explain`)"};
     }
-    if (auto error = queries_.send_release(now, name, members_, buffers_, out))
-        return error;
+    if (auto result = queries_.send_release(now, name, members_, buffers_, out); !result)
+        return result;
     // Gossip occasionally misses a member, and push/pull does not repair a query. Direct copies
     // cover that, unless they would be too large a burst.
     constexpr std::size_t max_direct_copies = 1000;
@@ -735,7 +734,7 @@ std::optional<Error> Cluster::release_hold(TimePoint now, BytesView name, Output
                 out.directs.push_back({other.endpoint, out.broadcasts.back().message});
     }
     apply_release(now, name, out);
-    return std::nullopt;
+    return {};
 }
 
 void Cluster::apply_release(TimePoint now, BytesView name, Output& out) {

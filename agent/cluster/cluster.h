@@ -102,21 +102,20 @@ public:
     void leave(TimePoint now, RequestId request, Output& out);
     // Broadcasts a user event and delivers it locally. Returns an error, and has no effect, if the
     // event is too large or the event clock is exhausted.
-    std::optional<Error> user_event(TimePoint now, RequestId request, BytesView name,
-                                    BytesView payload, bool coalesce, Output& out);
+    Result<void> user_event(TimePoint now, RequestId request, BytesView name, BytesView payload,
+                            bool coalesce, Output& out);
     // These start queries and key operations, and respond to incoming ones. See queries/queries.h.
-    std::optional<Error> query(TimePoint now, RequestId request, const QueryRequest& spec,
-                               Output& out);
-    std::optional<Error> respond(TimePoint now, QueryHandle handle, BytesView payload, Output& out);
-    std::optional<Error> keys(TimePoint now, RequestId request, KeyAction action, BytesView key,
-                              Output& out);
+    Result<void> query(TimePoint now, RequestId request, const QueryRequest& spec, Output& out);
+    Result<void> respond(TimePoint now, QueryHandle handle, BytesView payload, Output& out);
+    Result<void> keys(TimePoint now, RequestId request, KeyAction action, BytesView key,
+                      Output& out);
     void respond_to_key_query(TimePoint now, QueryHandle handle, const KeyResult& result,
                               Output& out);
     // Broadcasts a leave intent for another member. With `prune`, all agents also erase the member.
     void force_leave(TimePoint now, RequestId request, BytesView name, bool prune, Output& out);
     // Ends the hold of a live member, which may be the local node, on all agents. Returns an error,
     // and has no effect, if the member is not live or the message cannot be sent.
-    std::optional<Error> release_hold(TimePoint now, BytesView name, Output& out);
+    Result<void> release_hold(TimePoint now, BytesView name, Output& out);
 
     // ---- accessors ----
 

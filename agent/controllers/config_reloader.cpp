@@ -72,8 +72,8 @@ Result<api::ReloadReply> ConfigReloader::apply(const ReloadedConfig& config) {
     }
     reloaded.changed.insert(reloaded.changed.end(), changed->begin(), changed->end());
     configured_tags_ = config.tags;
-    if (const std::optional<Error> error = hooks_.configure(config.hooks))
-        return *error;
+    if (auto result = hooks_.configure(config.hooks); !result)
+        return result.error();
     if (config.log_level != log_.level()) {
         log_.set_level(config.log_level);
         reloaded.changed.push_back(std::string("log_level changed to ") +

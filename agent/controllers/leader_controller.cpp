@@ -10,16 +10,16 @@ LeaderController::LeaderController(EventLoop& loop, NodeDriver& driver, Log& log
     : driver_(driver),
       log_(log),
       notices_(notices),
-      store_(loop.poster(), [this](std::uint64_t ticket, const std::optional<Error>& error) {
-          on_stored(ticket, error);
+      store_(loop.poster(), [this](std::uint64_t ticket, const Result<void>& result) {
+          on_stored(ticket, result);
       }) {}
 
-std::optional<Error> LeaderController::open(const std::string& directory, NodeConfig& config) {
+Result<void> LeaderController::open(const std::string& directory, NodeConfig& config) {
     if (!config.election)
-        return std::nullopt;
+        return {};
     election::Config& settings = config.election->config;
     if (settings.mode == election::Mode::Off || settings.mode == election::Mode::View)
-        return std::nullopt;
+        return {};
     Result<std::optional<election::LoadedState>> opened =
         store_.open(directory, config.swim.name, settings.candidate);
     if (!opened)
@@ -39,7 +39,7 @@ std::optional<Error> LeaderController::open(const std::string& directory, NodeCo
             "voters remove`)"};
     }
     config_ = settings;
-    return std::nullopt;
+    return {};
 }
 
 void LeaderController::log_warnings(bool gossip_is_encrypted) {
@@ -71,12 +71,12 @@ void LeaderController::leader_request(const election::Request& request,
     driver_.leader_request(request, std::move(done));
 }
 
-void LeaderController::on_stored(std::uint64_t ticket, const std::optional<Error>& error) {
+void LeaderController::on_stored(std::uint64_t ticket, const Result<void>& result) {
     if (!driver_.has_node())
         return;
-    if (error)
-        notices_.write({Notice::Level::Error, error->text});
-    driver_.election_state_written(ticket, /*succeeded=*/!error);
+    if (!result)
+        notices_.write({Notice::Level::Error, result.error().text});
+    driver_.election_state_written(ticket, result.has_value());
 }
 
 }  // namespace muster

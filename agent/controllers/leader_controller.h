@@ -20,7 +20,7 @@ public:
 
     // Loads election.state into `config`, before the node is created from it.
     // REQUIRES: `directory` is locked by this process, or empty.
-    std::optional<Error> open(const std::string& directory, NodeConfig& config);
+    Result<void> open(const std::string& directory, NodeConfig& config);
     // Logs what is unsafe or pointless about the election's configuration.
     void log_warnings(bool gossip_is_encrypted);
     // Writes the state, and reports the outcome to the node.
@@ -38,7 +38,7 @@ public:
     void leader_request(const election::Request& request, NodeDriver::LeaderCallback done) override;
 
 private:
-    void on_stored(std::uint64_t ticket, const std::optional<Error>& error);
+    void on_stored(std::uint64_t ticket, const Result<void>& result);
 
     NodeDriver& driver_;
     Log& log_;

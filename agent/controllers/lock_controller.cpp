@@ -58,7 +58,7 @@ void LockController::on_reply(const locks::Request& request, const locks::Reply&
 
 void LockController::on_hold_reply(TimePoint now, const locks::Hold& hold,
                                    const locks::Reply& reply) {
-    const history::LockTracker::Hold granted{hold.name, hold.id, reply.token, reply.slot};
+    const history::LockTracker::Holder granted{hold.name, hold.id, reply.token, reply.slot};
     switch (reply.state) {
         case locks::State::Held:
             return report(now,

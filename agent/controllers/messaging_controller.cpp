@@ -47,28 +47,26 @@ Result<cluster::LamportTime> MessagingController::query(const cluster::QueryRequ
     return driver_.query(request, std::move(on_response));
 }
 
-std::optional<Error> MessagingController::respond(cluster::QueryHandle handle,
-                                                  const Bytes& payload) {
-    std::optional<Error> error = driver_.respond(handle, payload);
+Result<void> MessagingController::respond(cluster::QueryHandle handle, const Bytes& payload) {
+    Result<void> result = driver_.respond(handle, payload);
     // Serf's RPC has this prefix for all queries, not only for key queries.
-    if (error)
-        error->text.insert(0, "failed to respond to key query: ");
-    return error;
+    if (!result)
+        return Error{"failed to respond to key query: " + result.error().text, result.error().code};
+    return result;
 }
 
 void MessagingController::keys(cluster::KeyAction action, const Bytes& key,
                                NodeDriver::KeyCallback done) {
-    if (const std::optional<Error> error = check_key_count(action, key)) {
+    if (auto result = check_key_count(action, key); !result) {
         cluster::KeyReport failure;
-        failure.error = error->text;
+        failure.error = result.error().text;
         return done(failure);
     }
     driver_.keys(action, key, std::move(done));
 }
 
 // Rejects a request that could crash a Serf agent, assuming that it has as many keys as this one.
-std::optional<Error> MessagingController::check_key_count(cluster::KeyAction action,
-                                                          BytesView key) const {
+Result<void> MessagingController::check_key_count(cluster::KeyAction action, BytesView key) const {
     const auto installed = keyring_.ring().keys();
     const bool adds = action == cluster::KeyAction::Install &&
                       std::none_of(installed.begin(), installed.end(),
@@ -76,7 +74,7 @@ std::optional<Error> MessagingController::check_key_count(cluster::KeyAction act
     const bool too_many = (adds || action == cluster::KeyAction::List) &&
                           installed.size() + (adds ? 1 : 0) > max_keys_with_serf;
     if (!too_many || !has_serf_agent(driver_.members()))
-        return std::nullopt;
+        return {};
     return Error{"the keyring has " + std::to_string(installed.size()) +
                  " keys, and a Serf agent may crash when it lists more than " +
                  std::to_string(max_keys_with_serf) +

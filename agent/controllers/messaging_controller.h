@@ -20,11 +20,11 @@ public:
                     std::function<void(const Result<cluster::LamportTime>&)> done) override;
     Result<cluster::LamportTime> query(const cluster::QueryRequest& request,
                                        NodeDriver::QueryCallback on_response) override;
-    std::optional<Error> respond(cluster::QueryHandle handle, const Bytes& payload) override;
+    Result<void> respond(cluster::QueryHandle handle, const Bytes& payload) override;
     void keys(cluster::KeyAction action, const Bytes& key, NodeDriver::KeyCallback done) override;
 
 private:
-    std::optional<Error> check_key_count(cluster::KeyAction action, BytesView key) const;
+    Result<void> check_key_count(cluster::KeyAction action, BytesView key) const;
 
     const EventLoop& loop_;
     NodeDriver& driver_;

@@ -59,7 +59,7 @@ Result<api::ServiceBackend::Detach> ServiceController::attach(
                            weight, std::move(on_revoked));
 }
 
-std::optional<Error> ServiceController::report(const api::ServiceReportRequest& request) {
+Result<void> ServiceController::report(const api::ServiceReportRequest& request) {
     return monitor_.report({request.name, request.id}, {request.up.value_or(false), request.note});
 }
 

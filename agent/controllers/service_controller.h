@@ -19,7 +19,7 @@ public:
     std::uint64_t pick_seed() const override { return seed_; }
     Result<Detach> attach(const api::ServiceAttachRequest& request,
                           std::function<void()> on_revoked) override;
-    std::optional<Error> report(const api::ServiceReportRequest& request) override;
+    Result<void> report(const api::ServiceReportRequest& request) override;
 
     // Returns the stats section `services`. It is empty if this agent has never had an instance.
     api::Stats::mapped_type stats() const;

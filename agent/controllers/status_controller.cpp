@@ -194,8 +194,8 @@ std::vector<std::string> StatusController::key_warnings() const {
             "incoming gossip is accepted even if it is not encrypted: verify_incoming is off");
     }
     if (!agent_.keyring_file.empty()) {
-        if (const std::optional<Error> error = os::can_replace(agent_.keyring_file)) {
-            all.push_back("keys cannot be changed on this agent: " + error->text +
+        if (auto result = os::can_replace(agent_.keyring_file); !result) {
+            all.push_back("keys cannot be changed on this agent: " + result.error().text +
                           " (move the keyring file to the data directory; see --keyring)");
         }
     }

@@ -26,8 +26,7 @@ std::uint64_t median_wall(std::vector<std::uint64_t> walls) {
     return walls.empty() ? 0 : walls[(walls.size() - 1) / 2];
 }
 
-std::optional<Error> add_once_key(const OnceKey& key, std::uint64_t wall,
-                                  std::vector<OnceKey>& table) {
+Result<void> add_once_key(const OnceKey& key, std::uint64_t wall, std::vector<OnceKey>& table) {
     std::erase_if(table, [wall](const OnceKey& each) { return each.expiry < wall; });
     if (std::any_of(table.begin(), table.end(),
                     [&key](const OnceKey& each) { return each.hash == key.hash; })) {
@@ -36,7 +35,7 @@ std::optional<Error> add_once_key(const OnceKey& key, std::uint64_t wall,
     if (table.size() >= max_once)
         return Error{once_table_full_error};
     table.push_back(key);
-    return std::nullopt;
+    return {};
 }
 
 }  // namespace muster::election

@@ -27,7 +27,6 @@ std::uint64_t median_wall(std::vector<std::uint64_t> walls);
 
 // Removes the keys that have expired at `wall`, then adds `key`. If the table has the key already,
 // the error has the code KeyUsed.
-std::optional<Error> add_once_key(const OnceKey& key, std::uint64_t wall,
-                                  std::vector<OnceKey>& table);
+Result<void> add_once_key(const OnceKey& key, std::uint64_t wall, std::vector<OnceKey>& table);
 
 }  // namespace muster::election

@@ -120,18 +120,18 @@ std::optional<Record> Reconfigurator::next_once_record(const LeaderContext& cont
         const std::uint64_t median = median_wall(std::move(walls));
         const std::uint64_t lifetime = key.expiry - std::min(key.expiry, own_wall);
         key.expiry = median + std::min(lifetime, UINT64_MAX - median);
-        std::optional<Error> error = add_once_key(key, wall, next.once);
-        if (!error && !has_room_for_once_key(context.record, next)) {
-            error = Error{
+        Result<void> result = add_once_key(key, wall, next.once);
+        if (result && !has_room_for_once_key(context.record, next)) {
+            result = Error{
                 "the election record would be too large: use fewer --once keys, jobs or kept "
                 "holds, or shorter voter names"};
         }
-        if (!error) {
+        if (result) {
             pending_once_.front().proposed = next.key;
             return next;
         }
-        finish_request(pending_once_.front().request, error->text, out);
-        out.done.back().code = error->code;
+        finish_request(pending_once_.front().request, result.error().text, out);
+        out.done.back().code = result.error().code;
         pending_once_.erase(pending_once_.begin());
     }
     return std::nullopt;

@@ -20,11 +20,11 @@ namespace {
 constexpr std::string_view any_tag = "tag.KEY";
 constexpr std::string_view tag_prefix = "tag.";
 
-std::optional<Error> set_members_at(const Argument& argument, MembersQuery& query) {
+Result<void> set_members_at(const Argument& argument, MembersQuery& query) {
     return set_at(argument, query.at.emplace(api::MembersAtRequest{}));
 }
 
-std::optional<Error> set_status(const Argument& argument, MembersQuery& query) {
+Result<void> set_status(const Argument& argument, MembersQuery& query) {
     static constexpr std::array statuses{"alive", "suspect", "leaving", "left", "failed"};
     query.statuses = format::split_list(format::keyword(argument.value));
     const auto is_known = [](const Bytes& status) {
@@ -35,15 +35,15 @@ std::optional<Error> set_status(const Argument& argument, MembersQuery& query) {
         return Error{"expected alive, suspect, leaving, left or failed, got '" + argument.value +
                      "'"};
     }
-    return std::nullopt;
+    return {};
 }
 
 template <class Query>
-std::optional<Error> add_tag(const Argument& argument, Query& query) {
+Result<void> add_tag(const Argument& argument, Query& query) {
     if (argument.name == tag_prefix)
         return Error{"the tag's key is missing (write tag.KEY=VALUE)"};
     query.tags.emplace_back(argument.name.substr(tag_prefix.size()), argument.value);
-    return std::nullopt;
+    return {};
 }
 
 // A '+' in a parameter's name is either itself or, from a form encoder, a space.
@@ -67,52 +67,52 @@ bool matches_query(const api::MemberInfo& member, const MembersQuery& query) {
 }
 
 template <api::RangeEnd End>
-std::optional<Error> set_range_end(const Argument& argument, HistoryQuery& query) {
+Result<void> set_range_end(const Argument& argument, HistoryQuery& query) {
     const Result<api::TimeSpec> time = api::parse_range_end(argument.value, argument.now_ns, End);
     if (!time)
         return time.error();
     (End == api::RangeEnd::Since ? query.since_ns : query.until_ns) = time->wall_ns;
-    return std::nullopt;
+    return {};
 }
 
 template <class Query>
-std::optional<Error> set_wait(const Argument& argument, Query& query) {
+Result<void> set_wait(const Argument& argument, Query& query) {
     const Result<Duration> wait = format::parse_duration(argument.value);
     if (!wait)
         return wait.error();
     query.wait = std::min(*wait, max_long_poll_wait);
-    return std::nullopt;
+    return {};
 }
 
-std::optional<Error> set_service(const Argument& argument, ServicesQuery& query) {
+Result<void> set_service(const Argument& argument, ServicesQuery& query) {
     query.name = argument.value;
     return cluster::validate_service_name(argument.value);
 }
 
 }  // namespace
 
-std::optional<Error> parse_value(const Argument& argument, Bytes& text) {
+Result<void> parse_value(const Argument& argument, Bytes& text) {
     text = argument.value;
-    return std::nullopt;
+    return {};
 }
 
-std::optional<Error> parse_value(const Argument& argument, std::uint64_t& number) {
+Result<void> parse_value(const Argument& argument, std::uint64_t& number) {
     const std::optional<std::uint64_t> value = format::parse_uint(argument.value);
     if (!value)
         return Error{"expected a non-negative 64-bit integer, got '" + argument.value + "'"};
     number = *value;
-    return std::nullopt;
+    return {};
 }
 
-std::optional<Error> parse_value(const Argument& argument, std::optional<std::uint64_t>& number) {
+Result<void> parse_value(const Argument& argument, std::optional<std::uint64_t>& number) {
     return parse_value(argument, number.emplace());
 }
 
-std::optional<Error> parse_value(const Argument& argument, std::optional<bool>& value) {
+Result<void> parse_value(const Argument& argument, std::optional<bool>& value) {
     value = format::parse_bool(argument.value);
     if (!value.has_value())
         return Error{"expected true or false, got '" + argument.value + "'"};
-    return std::nullopt;
+    return {};
 }
 
 Result<std::size_t> find_param(const std::string& name, const std::vector<std::string>& known) {

@@ -33,16 +33,16 @@ struct Argument {
 template <class Request>
 struct Param {
     std::string_view name;
-    std::function<std::optional<Error>(const Argument&, Request&)> set;
+    std::function<Result<void>(const Argument&, Request&)> set;
     bool required = false;
 };
 template <class Request>
 using Params = std::vector<Param<Request>>;
 
-std::optional<Error> parse_value(const Argument& argument, Bytes& text);
-std::optional<Error> parse_value(const Argument& argument, std::uint64_t& number);
-std::optional<Error> parse_value(const Argument& argument, std::optional<std::uint64_t>& number);
-std::optional<Error> parse_value(const Argument& argument, std::optional<bool>& value);
+Result<void> parse_value(const Argument& argument, Bytes& text);
+Result<void> parse_value(const Argument& argument, std::uint64_t& number);
+Result<void> parse_value(const Argument& argument, std::optional<std::uint64_t>& number);
+Result<void> parse_value(const Argument& argument, std::optional<bool>& value);
 
 // Returns a parameter that sets one field. The field's type selects the overload of parse_value().
 template <class Request, class T>
@@ -55,12 +55,12 @@ Param<Request> param(std::string_view name, T Request::* field, bool required = 
 
 // The `set` of the parameter `at`, which takes a change number, a timestamp or an age.
 template <class Request>
-std::optional<Error> set_at(const Argument& argument, Request& request) {
+Result<void> set_at(const Argument& argument, Request& request) {
     const Result<api::TimeSpec> time = api::parse_time_spec(argument.value, argument.now_ns);
     if (!time)
         return time.error();
     api::set_time(*time, request);
-    return std::nullopt;
+    return {};
 }
 
 // Returns the index of `name` in `known`, or an error that lists the valid names.
@@ -78,8 +78,8 @@ Result<Request> parse_params(const Params<Request>& params, const QueryParams& q
         const Result<std::size_t> index = find_param(name, known);
         if (!index)
             return index.error();
-        if (const auto error = params[*index].set({name, value, now_ns}, request))
-            return Error{"parameter '" + name + "': " + error->text};
+        if (auto set = params[*index].set({name, value, now_ns}, request); !set)
+            return Error{"parameter '" + name + "': " + set.error().text};
     }
     for (const Param<Request>& each : params)
         if (each.required && !query.contains(each.name))

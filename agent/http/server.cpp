@@ -135,7 +135,7 @@ struct Server::Impl {
     bool has_exited = false;
 
     bool open(OwnedDescriptors descriptors);
-    std::optional<Error> open_dns(const dns::Config& dns_config);
+    Result<void> open_dns(const dns::Config& dns_config);
     bool open_http(os::Descriptor socket);
     void run();
     void serve(evhttp_request* request) const;
@@ -170,7 +170,7 @@ bool Server::Impl::open(OwnedDescriptors descriptors) {
                base.get(), nullptr) == 0;
 }
 
-std::optional<Error> Server::Impl::open_dns(const dns::Config& dns_config) {
+Result<void> Server::Impl::open_dns(const dns::Config& dns_config) {
     zone = std::make_unique<ZoneCache>(clock, *api_clients.front());
     dns_server =
         std::make_unique<dns::Server>(dns_config, std::bind_front(&ZoneCache::get, zone.get()));
@@ -373,8 +373,8 @@ Server::~Server() {
     stop();
 }
 
-std::optional<Error> Server::start(const Config& config, const Descriptors& descriptors,
-                                   const dns::Config& dns_config) {
+Result<void> Server::start(const Config& config, const Descriptors& descriptors,
+                           const dns::Config& dns_config) {
     Impl::OwnedDescriptors owned;
     for (std::size_t i = 0; i < owned.size(); ++i)
         owned[i] = os::Descriptor(descriptors[i]);
@@ -383,8 +383,8 @@ std::optional<Error> Server::start(const Config& config, const Descriptors& desc
     if (!impl->open(std::move(owned)))
         return Error{"cannot start the thread for HTTP and DNS: out of memory or file descriptors"};
     if (dns_config.enabled()) {
-        if (std::optional<Error> error = impl->open_dns(dns_config))
-            return error;
+        if (auto result = impl->open_dns(dns_config); !result)
+            return result;
         dns_bound_ = impl->dns_server->bound();
     }
     if (!config.listen.is_unspecified()) {
@@ -399,7 +399,7 @@ std::optional<Error> Server::start(const Config& config, const Descriptors& desc
     }
     impl_ = impl;
     std::thread([impl] { impl->run(); }).detach();
-    return std::nullopt;
+    return {};
 }
 
 void Server::stop() {

@@ -43,8 +43,8 @@ public:
     // only the first is used, and the others may be -1.
     using Descriptors = std::array<int, 7>;
     // Starts listening and starts the HTTP thread. Call at most once.
-    std::optional<Error> start(const Config& config, const Descriptors& descriptors,
-                               const dns::Config& dns_config = {});
+    Result<void> start(const Config& config, const Descriptors& descriptors,
+                       const dns::Config& dns_config = {});
     // Closes all connections. Waits at most a second for the thread, even if a disk hangs.
     void stop();
     // These return a listening address with the actual port. REQUIRES: start() has succeeded.

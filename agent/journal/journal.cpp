@@ -41,8 +41,7 @@ Journal::Journal(os::Clock& clock, Post post, LogFn log, MembersFn get_members,
 
 Journal::~Journal() = default;
 
-std::optional<Error> Journal::open(const std::string& directory,
-                                   const history::Retention& configured) {
+Result<void> Journal::open(const std::string& directory, const history::Retention& configured) {
     history::Retention retention = configured;
     if (directory.empty()) {
         constexpr std::uint64_t in_memory = 1ULL << 20U;
@@ -66,24 +65,24 @@ std::optional<Error> Journal::open(const std::string& directory,
     id_ = db_->id();
     bytes_ = db_->bytes();
     dead_letters_ = db_->dead_letters();
-    worker_ = std::make_unique<os::WorkerThread>(
-        3 * max_pending_reads + 1, [this](std::uint64_t ticket, const std::optional<Error>&) {
-            post_([this, ticket] { on_done(ticket); });
-        });
+    worker_ = std::make_unique<os::WorkerThread>(3 * max_pending_reads + 1,
+                                                 [this](std::uint64_t ticket, const Result<void>&) {
+                                                     post_([this, ticket] { on_done(ticket); });
+                                                 });
     if (opened->failure) {
         last_error_ = opened->failure->text;
         log_(Notice::Level::Error,
              last_error_ + "; membership is unaffected, and the write will be retried");
     }
-    return std::nullopt;
+    return {};
 }
 
 void Journal::assign_new_id() {
-    if (const std::optional<Error> error = db_->assign_new_id()) {
+    if (auto result = db_->assign_new_id(); !result) {
         log_(Notice::Level::Error,
              "the journal id could not be changed after this agent was renamed, so hooks on two "
              "hosts may get the same MUSTER_KEY: " +
-                 error->text + " (delete " + path_ + " while musterd is stopped)");
+                 result.error().text + " (delete " + path_ + " while musterd is stopped)");
     }
     id_ = db_->id();
 }
@@ -205,13 +204,13 @@ std::shared_ptr<Journal::Write> Journal::make_write(TimePoint now) {
 }
 
 bool Journal::submit(std::uint64_t ticket, const std::shared_ptr<Write>& write) {
-    return worker_->submit(ticket, [db = db_, write]() -> std::optional<Error> {
+    return worker_->submit(ticket, [db = db_, write]() -> Result<void> {
         write->outcome.emplace(db->append(write->batch));
         write->id = db->id();
         write->bytes = db->bytes();
         write->dead_letters = db->dead_letters();
         write->losses = db->take_losses();
-        return std::nullopt;  // any error is in write->outcome
+        return {};  // any error is in write->outcome
     });
 }
 
@@ -472,7 +471,7 @@ void Journal::submit_read(Reader reader, Callback<T> done,
     const bool submitted =
         worker_->submit(last_ticket_, [db = db_, found, look_up = std::move(read_fn)] {
             found->emplace(look_up(*db));
-            return std::optional<Error>();
+            return Result<void>();
         });
     if (submitted)
         return;

@@ -63,8 +63,7 @@ public:
     void on_loss(std::function<void(const std::string& text)> lost) { on_loss_ = std::move(lost); }
     // Opens the journal in `directory`, which the caller has locked. If `directory` is empty, the
     // journal is in memory and limited to 1 MiB. An error is fatal to startup. Call once.
-    std::optional<Error> open(const std::string& directory,
-                              const history::Retention& configured = {});
+    Result<void> open(const std::string& directory, const history::Retention& configured = {});
 
     // Gives the journal a new id, so that its idempotency keys differ from the original's. Use it
     // when the agent was renamed or its directory is a copy of another agent's. Blocks on the disk,

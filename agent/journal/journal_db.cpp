@@ -370,7 +370,7 @@ std::string JournalDb::id() const {
     return connection_ ? connection_->counters.id : std::string();
 }
 
-std::optional<Error> JournalDb::assign_new_id() {
+Result<void> JournalDb::assign_new_id() {
     if (!connection_)
         return not_open();
     Counters& counters = connection_->counters;
@@ -379,7 +379,7 @@ std::optional<Error> JournalDb::assign_new_id() {
         return io_error("write", path_, *fault);
     counters.id = std::move(id);
     counters.id_first_seq = counters.next;
-    return std::nullopt;
+    return {};
 }
 
 std::uint64_t JournalDb::bytes() const {

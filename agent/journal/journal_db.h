@@ -77,7 +77,7 @@ public:
     std::string id() const;
     // Gives the journal a new id that covers only later changes (see Page::oldest_under_id). On
     // error, nothing changes.
-    std::optional<Error> assign_new_id();
+    Result<void> assign_new_id();
     // Returns the file's size without the write-ahead log, or 0 if it is not open.
     std::uint64_t bytes() const;
     // Returns a description of each loss of stored changes that append() found since the last call.

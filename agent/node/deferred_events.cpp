@@ -7,8 +7,8 @@
 
 namespace muster {
 
-std::optional<Error> DeferredEvents::send(TimePoint now, RequestId request, BytesView name,
-                                          BytesView payload, bool coalesce, cluster::Output& out) {
+Result<void> DeferredEvents::send(TimePoint now, RequestId request, BytesView name,
+                                  BytesView payload, bool coalesce, cluster::Output& out) {
     if (!deadline_ || (events_.empty() && now >= *deadline_))
         return cluster_.user_event(now, request, name, payload, coalesce, out);
     const cluster::UserEvent event{coalesce, cluster_.event_time(), name,
@@ -22,7 +22,7 @@ std::optional<Error> DeferredEvents::send(TimePoint now, RequestId request, Byte
                      std::to_string(wait) + " ms"};
     }
     events_.push_back({request, Bytes(name), Bytes(payload), coalesce});
-    return std::nullopt;
+    return {};
 }
 
 void DeferredEvents::release(TimePoint now, bool ready, cluster::Output& out) {
@@ -30,11 +30,12 @@ void DeferredEvents::release(TimePoint now, bool ready, cluster::Output& out) {
         return;
     deadline_.reset();
     for (const Deferred& event : std::exchange(events_, {})) {
-        if (std::optional<Error> error = cluster_.user_event(now, event.request, event.name,
-                                                             event.payload, event.coalesce, out)) {
+        if (auto result = cluster_.user_event(now, event.request, event.name, event.payload,
+                                              event.coalesce, out);
+            !result) {
             RequestDone& done = out.done.emplace_back();
             done.request = event.request;
-            done.error = std::move(error->text);
+            done.error = result.error().text;
         }
     }
 }

@@ -27,8 +27,8 @@ public:
     // Starts deferring events. Call at startup if the node has peers to contact.
     void start(TimePoint now) { deadline_ = now + max_wait; }
     // Like Cluster::user_event(), but the request may complete in a later call to release().
-    std::optional<Error> send(TimePoint now, RequestId request, BytesView name, BytesView payload,
-                              bool coalesce, cluster::Output& out);
+    Result<void> send(TimePoint now, RequestId request, BytesView name, BytesView payload,
+                      bool coalesce, cluster::Output& out);
     // Sends the deferred events and stops deferring, if `ready` is true or the wait is over.
     void release(TimePoint now, bool ready, cluster::Output& out);
     TimePoint next_deadline() const { return events_.empty() ? never : deadline_.value_or(never); }

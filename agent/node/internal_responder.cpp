@@ -66,10 +66,11 @@ void InternalResponder::tick(TimePoint now, const ring::Rings& rings,
         const Bytes payload = due.query.name == cluster::trace_query
                                   ? trace_response(now, due)
                                   : ring_response(now, rings, due.query.payload);
-        if (const auto error = cluster_.respond(now, due.query.handle, payload, cluster_out)) {
+        if (auto result = cluster_.respond(now, due.query.handle, payload, cluster_out); !result) {
             cluster_out.notices.push_back(
                 {Notice::Level::Debug, "response to query " + due.query.name + " from " +
-                                           due.query.source + " was not sent: " + error->text});
+                                           due.query.source +
+                                           " was not sent: " + result.error().text});
         }
     }
 }
@@ -77,7 +78,7 @@ void InternalResponder::tick(TimePoint now, const ring::Rings& rings,
 Bytes InternalResponder::ring_response(TimePoint now, const ring::Rings& rings,
                                        BytesView request) const {
     std::vector<Bytes> held;
-    for (const cluster::FlapDamper::Hold& hold : cluster_.flap_damper().list(now))
+    for (const cluster::FlapDamper::HoldOut& hold : cluster_.flap_damper().list(now))
         held.emplace_back(hold.name);
     const std::size_t overhead = response_overhead + swim_.self().name.size();
     return ring::encode_status(

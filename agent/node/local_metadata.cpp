@@ -54,8 +54,8 @@ void LocalMetadata::warn_of_dropped_tags(const Snapshot& snapshot, Effects& effe
     }
 }
 
-std::optional<Error> LocalMetadata::validate(
-    const cluster::Tags& tags, const std::vector<cluster::ServiceTag>& instances) const {
+Result<void> LocalMetadata::validate(const cluster::Tags& tags,
+                                     const std::vector<cluster::ServiceTag>& instances) const {
     if (tags.find(cluster::muster_tag_name) != tags.end())
         return Error{"the tag 'muster' is reserved for musterd: use a different name"};
     return services::check_room(tags, instances, longest_muster_tag_);

@@ -36,8 +36,8 @@ public:
     void warn_of_dropped_tags(const Snapshot& snapshot, Effects& effects) const;
 
     // Returns an error if `tags` leave no room for `instances`, or contain a reserved tag.
-    std::optional<Error> validate(const cluster::Tags& tags,
-                                  const std::vector<cluster::ServiceTag>& instances) const;
+    Result<void> validate(const cluster::Tags& tags,
+                          const std::vector<cluster::ServiceTag>& instances) const;
     // Replaces the tags. REQUIRES: validate() returns no error.
     void set_tags(TimePoint now, RequestId request, const cluster::Tags& tags, Effects& effects);
     // Records the tags of a reloaded configuration. The current tags do not change.

@@ -106,7 +106,7 @@ struct Node::Impl final : swim::Delegate {
     std::optional<swim::Departure> find_departure(BytesView name) const override;
 
     Effects acquire_effects();
-    Result<Effects> finish_request(TimePoint now, std::optional<Error> error);
+    Result<Effects> finish_request(TimePoint now, Result<void> result);
     void run_to_quiescence(TimePoint now, Effects& effects);
 
     void drain_swim_output(TimePoint now, Effects& effects);
@@ -126,7 +126,7 @@ struct Node::Impl final : swim::Delegate {
     SnapshotTracker::Counters snapshot_counters() const;
     SnapshotDelta take_snapshot(bool full);
 
-    std::optional<Error> check_event_backlog() const;
+    Result<void> check_event_backlog() const;
     std::size_t count_absent(std::size_t failed) const;
 
     NodeConfig config;  // `config.tags` is not updated by a reload; use `metadata`
@@ -194,9 +194,9 @@ Effects Node::Impl::acquire_effects() {
 }
 
 // Finishes a request that was passed to the cluster layer. A rejected request has no effects.
-Result<Effects> Node::Impl::finish_request(TimePoint now, std::optional<Error> error) {
-    if (error)
-        return *std::move(error);
+Result<Effects> Node::Impl::finish_request(TimePoint now, Result<void> result) {
+    if (!result)
+        return result.error();
     Effects effects = acquire_effects();
     run_to_quiescence(now, effects);
     return effects;
@@ -556,14 +556,14 @@ SnapshotDelta Node::Impl::take_snapshot(bool full) {
 // half a buffer may be queued here, because an event is queued again at each member that forwards
 // it. Newer events are sent first, so the oldest is also limited to three quarters of a buffer
 // behind. Other members, and all Serf agents, may have only the default buffer size.
-std::optional<Error> Node::Impl::check_event_backlog() const {
+Result<void> Node::Impl::check_event_backlog() const {
     const std::size_t buffer =
         std::min(config.cluster.event_buffer, cluster::Config().event_buffer);
     const std::size_t queued = swim.sender().queued(swim::Tier::Event);
     const bool within_limits =
         queued <= buffer / 2 && swim.sender().backlog(swim::Tier::Event) <= 3 * buffer / 4;
     if (within_limits || swim.table().live() <= 1)
-        return std::nullopt;
+        return {};
     const auto pause =
         std::chrono::ceil<std::chrono::milliseconds>(config.swim.gossip_interval).count();
     return Error{"too many user events: " + std::to_string(queued) +
@@ -739,15 +739,15 @@ Effects Node::force_leave(TimePoint now, RequestId request, BytesView name, bool
 }
 
 Result<Effects> Node::release_hold(TimePoint now, RequestId request, BytesView name) {
-    std::optional<Error> error = impl_->cluster.release_hold(now, name, impl_->cluster_out);
-    if (!error)
+    Result<void> result = impl_->cluster.release_hold(now, name, impl_->cluster_out);
+    if (result)
         cluster::finish(request, "", impl_->cluster_out.done);
-    return impl_->finish_request(now, std::move(error));
+    return impl_->finish_request(now, std::move(result));
 }
 
 Result<Effects> Node::set_tags(TimePoint now, RequestId request, const cluster::Tags& tags) {
-    if (std::optional<Error> error = impl_->metadata.validate(tags, announcer().wanted()))
-        return *std::move(error);
+    if (auto result = impl_->metadata.validate(tags, announcer().wanted()); !result)
+        return result.error();
     Effects effects = impl_->acquire_effects();
     impl_->metadata.set_tags(now, request, tags, effects);
     impl_->run_to_quiescence(now, effects);
@@ -759,36 +759,36 @@ Result<Effects> Node::configure_tags(TimePoint now, RequestId request, const clu
     LocalMetadata& metadata = impl_->metadata;
     if (!instances)
         instances = metadata.announcer().wanted();
-    if (std::optional<Error> error = check_configuration(tags, *instances))
-        return *std::move(error);
+    if (auto result = check_configuration(tags, *instances); !result)
+        return result.error();
     const cluster::Tags next = metadata.tags_after_configuring(tags, *instances);
     metadata.set_configured_tags(tags);
     metadata.set_services(*std::move(instances));
     return set_tags(now, request, next);
 }
 
-std::optional<Error> Node::check_configuration(
-    const cluster::Tags& tags, const std::vector<cluster::ServiceTag>& instances) const {
+Result<void> Node::check_configuration(const cluster::Tags& tags,
+                                       const std::vector<cluster::ServiceTag>& instances) const {
     const LocalMetadata& metadata = impl_->metadata;
     return metadata.validate(metadata.tags_after_configuring(tags, instances), instances);
 }
 
 Effects Node::set_services(TimePoint now, std::vector<cluster::ServiceTag> instances) {
-    MUSTER_ASSERT(!check_services(instances));
+    MUSTER_ASSERT(check_services(instances));
     Effects effects = impl_->acquire_effects();
     impl_->metadata.set_services(std::move(instances));
     impl_->run_to_quiescence(now, effects);
     return effects;
 }
 
-std::optional<Error> Node::check_services(const std::vector<cluster::ServiceTag>& instances) const {
+Result<void> Node::check_services(const std::vector<cluster::ServiceTag>& instances) const {
     return impl_->metadata.validate(tags(), instances);
 }
 
 Result<Effects> Node::user_event(TimePoint now, RequestId request, BytesView name,
                                  BytesView payload, bool coalesce) {
-    if (std::optional<Error> error = impl_->check_event_backlog())
-        return *std::move(error);
+    if (auto result = impl_->check_event_backlog(); !result)
+        return result.error();
     return impl_->finish_request(now, impl_->deferred_events.send(now, request, name, payload,
                                                                   coalesce, impl_->cluster_out));
 }
@@ -1093,7 +1093,7 @@ void Node::check() const {
     impl_->rings.check(impl_->last_input);
     // The flap damper and the member table agree on which members are held out. The next loop
     // checks the other direction.
-    for (const cluster::FlapDamper::Hold& hold :
+    for (const cluster::FlapDamper::HoldOut& hold :
          impl_->cluster.flap_damper().list(impl_->last_input)) {
         const cluster::Member* reported = impl_->cluster.members().find(hold.name);
         MUSTER_ASSERT(reported == nullptr || reported->held);

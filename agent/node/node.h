@@ -187,14 +187,14 @@ public:
     Result<Effects> configure_tags(TimePoint now, RequestId request, const cluster::Tags& tags,
                                    std::optional<std::vector<cluster::ServiceTag>> instances = {});
     // Returns the error that configure_tags() would return.
-    std::optional<Error> check_configuration(
-        const cluster::Tags& tags, const std::vector<cluster::ServiceTag>& instances) const;
+    Result<void> check_configuration(const cluster::Tags& tags,
+                                     const std::vector<cluster::ServiceTag>& instances) const;
     // Replaces this node's service instances. They are announced as agent/services/announcer.h
     // decides, and never saved. REQUIRES: check_services() returns no error.
     Effects set_services(TimePoint now, std::vector<cluster::ServiceTag> instances);
     // Returns an error if the instances do not fit together with this node's tags. A change of
     // health or a removal always fits.
-    std::optional<Error> check_services(const std::vector<cluster::ServiceTag>& instances) const;
+    Result<void> check_services(const std::vector<cluster::ServiceTag>& instances) const;
     // Broadcasts a user event to all members, including this one. The request completes with the
     // event's Lamport time, at once unless the node is starting (see deferred_events.h). Returns an
     // error, and changes nothing, if the event is too large (with Serf's error text) or too many

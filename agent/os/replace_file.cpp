@@ -29,7 +29,7 @@ std::string directory_of(const std::string& path) {
     return slash == 0 ? "/" : path.substr(0, slash);
 }
 
-std::optional<Error> write_new(const std::string& path, BytesView content, mode_t mode) {
+Result<void> write_new(const std::string& path, BytesView content, mode_t mode) {
     ::unlink(path.c_str());  // may be left over from a crash
     const Descriptor file(
         ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, mode));
@@ -37,20 +37,20 @@ std::optional<Error> write_new(const std::string& path, BytesView content, mode_
         return Error{"cannot create " + path + ": " + errno_text(errno)};
     if (!write_all(file.get(), content) || ::fsync(file.get()) != 0)
         return Error{"cannot write " + path + ": " + errno_text(errno)};
-    return std::nullopt;
+    return {};
 }
 
 }  // namespace
 
-std::optional<Error> replace_file(const std::string& path, BytesView content, mode_t mode) {
+Result<void> replace_file(const std::string& path, BytesView content, mode_t mode) {
     const std::string target = real_path(path);
     const std::string temp_path = target + ".new";
-    std::optional<Error> error = write_new(temp_path, content, mode);
-    if (!error && std::rename(temp_path.c_str(), target.c_str()) != 0)
-        error = Error{"cannot replace " + target + ": " + errno_text(errno)};
-    if (error) {
+    Result<void> result = write_new(temp_path, content, mode);
+    if (result && std::rename(temp_path.c_str(), target.c_str()) != 0)
+        result = Error{"cannot replace " + target + ": " + errno_text(errno)};
+    if (!result) {
         ::unlink(temp_path.c_str());
-        return error;
+        return result;
     }
     // Sync the directory, so that the rename survives a crash.
     const Descriptor directory(
@@ -59,14 +59,14 @@ std::optional<Error> replace_file(const std::string& path, BytesView content, mo
         return Error{target +
                      " was replaced, but the change may not survive a crash: " + errno_text(errno)};
     }
-    return std::nullopt;
+    return {};
 }
 
-std::optional<Error> can_replace(const std::string& path) {
+Result<void> can_replace(const std::string& path) {
     const std::string folder = directory_of(real_path(path));
     if (::access(folder.c_str(), W_OK | X_OK) != 0)
         return Error{"cannot write to " + folder + ": " + errno_text(errno)};
-    return std::nullopt;
+    return {};
 }
 
 }  // namespace muster::os

@@ -15,10 +15,10 @@ namespace muster::os {
 // Replaces the file and blocks until it is synced to disk. The new file has the permissions `mode`,
 // less the umask. An error names the file and the step that failed. The old content is then intact,
 // unless the error says that the file was replaced.
-std::optional<Error> replace_file(const std::string& path, BytesView content, mode_t mode);
+Result<void> replace_file(const std::string& path, BytesView content, mode_t mode);
 
 // Returns an error that names the file's directory if replace_file() could not write to it. Writes
 // nothing.
-std::optional<Error> can_replace(const std::string& path);
+Result<void> can_replace(const std::string& path);
 
 }  // namespace muster::os

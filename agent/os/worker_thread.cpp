@@ -35,12 +35,12 @@ struct WorkerThread::Shared {
             jobs.pop_front();
             busy = true;
             lock.unlock();
-            const std::optional<Error> error = item.job();
+            const Result<void> result = item.job();
             item.job = nullptr;
             lock.lock();
             busy = false;
             if (!stopping)
-                done(item.ticket, error);
+                done(item.ticket, result);
             if (idle())
                 drained.notify_all();
         }

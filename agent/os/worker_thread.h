@@ -20,10 +20,10 @@ namespace muster::os {
 
 class WorkerThread {
 public:
-    using Job = std::function<std::optional<Error>()>;  // returns nullopt on success
+    using Job = std::function<Result<void>()>;
     // Called on the worker thread once for each finished job, in order. It must return quickly and
     // must not call the WorkerThread. It is not called once destruction has begun.
-    using Done = std::function<void(std::uint64_t ticket, const std::optional<Error>& error)>;
+    using Done = std::function<void(std::uint64_t ticket, const Result<void>& result)>;
 
     // Holds at most `max_jobs` jobs, including the running one.
     WorkerThread(std::size_t max_jobs, Done done);

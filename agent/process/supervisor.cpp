@@ -251,8 +251,8 @@ SupervisedProcess::~SupervisedProcess() {
     close_if_open(report_);
 }
 
-std::optional<Error> SupervisedProcess::start(const SupervisedCommand& command,
-                                              const KillDeadlines& deadlines) {
+Result<void> SupervisedProcess::start(const SupervisedCommand& command,
+                                      const KillDeadlines& deadlines) {
     Result<Program> program = Program::prepare(command.arguments, environment_of(command), "");
     if (!program)
         return program.error();
@@ -290,7 +290,7 @@ std::optional<Error> SupervisedProcess::start(const SupervisedCommand& command,
     report_ = report[0];
     if (pid_ < 0)
         return Error{"cannot start a process: " + errno_text(error)};
-    return std::nullopt;
+    return {};
 }
 
 // Neither send blocks. A stopped supervisor reads nothing, and the guard must be able to take over.

@@ -64,7 +64,7 @@ public:
 
     // Starts the command with the given deadlines. Returns a human-readable error on failure.
     // REQUIRES: SIGCHLD is not ignored, and the signals that the guard waits for are blocked.
-    std::optional<Error> start(const SupervisedCommand& command, const KillDeadlines& deadlines);
+    Result<void> start(const SupervisedCommand& command, const KillDeadlines& deadlines);
     // Replaces the deadlines. Has no effect once termination has started.
     void set_deadlines(const KillDeadlines& deadlines) const;
     // Sends `signal` to the command and its descendants.

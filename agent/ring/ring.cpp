@@ -15,7 +15,7 @@ bool has_points(const MemberSet& set) {
     return set.placement().algorithm == Algorithm::Vnodes;
 }
 
-std::optional<Error> check_limits(const MemberSet& set) {
+Result<void> check_limits(const MemberSet& set) {
     const std::size_t members = set.members().size();
     if (members > max_members) {
         return Error{"the ring would have " + std::to_string(members) + " members, more than " +
@@ -27,7 +27,7 @@ std::optional<Error> check_limits(const MemberSet& set) {
                      std::to_string(max_points) +
                      ": lower the member weights, or lower vnodes on every host"};
     }
-    return std::nullopt;
+    return {};
 }
 
 }  // namespace
@@ -45,8 +45,8 @@ Ring::Ring(SharedMembers set, Points points) : set_(std::move(set)), points_(std
 }
 
 Result<SharedRing> Ring::build(SharedMembers set) {
-    if (auto error = check_limits(*set))
-        return *std::move(error);
+    if (auto result = check_limits(*set); !result)
+        return result.error();
     Points points = has_points(*set) ? Points(*set) : Points();
     return SharedRing(new Ring(std::move(set), std::move(points)));
 }
@@ -54,8 +54,8 @@ Result<SharedRing> Ring::build(SharedMembers set) {
 Result<SharedRing> Ring::build(SharedMembers set, const Ring& before) {
     if (!has_points(*set) || !has_points(before.set()))
         return build(std::move(set));
-    if (auto error = check_limits(*set))
-        return *std::move(error);
+    if (auto result = check_limits(*set); !result)
+        return result.error();
     Points points = before.points_.updated(before.set(), *set);
     return SharedRing(new Ring(std::move(set), std::move(points)));
 }

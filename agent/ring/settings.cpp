@@ -53,8 +53,8 @@ ParseError parse_filter(const std::vector<std::pair<std::string, std::string>>& 
 }
 
 ParseError parse_service(const std::string& text, Bytes& out) {
-    if (const std::optional<Error> error = cluster::validate_service_name(text))
-        return error->text;
+    if (auto result = cluster::validate_service_name(text); !result)
+        return result.error().text;
     out = text;
     return std::nullopt;
 }

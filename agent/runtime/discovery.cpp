@@ -24,8 +24,8 @@ Discovery::Discovery(EventLoop& loop, NodeDriver& driver, Log& log, NoticeLog& n
                      std::vector<std::string> seeds)
     : loop_(loop), driver_(driver), log_(log), notices_(notices), seeds_(std::move(seeds)) {}
 
-std::optional<Error> Discovery::open(const Endpoint& bound,
-                                     const std::optional<Endpoint>& advertise, bool prefer_ipv4) {
+Result<void> Discovery::open(const Endpoint& bound, const std::optional<Endpoint>& advertise,
+                             bool prefer_ipv4) {
     address_.emplace(bound, advertise, prefer_ipv4);
     resolved_seeds_.resize(seeds_.size());
     // Seeds that are IP addresses show the route before any name server has responded.
@@ -45,7 +45,7 @@ std::optional<Error> Discovery::open(const Endpoint& bound,
         loop_.io(),
         net::AddressFamilies{bound.is_ipv4() || dual_stack, !bound.is_ipv4(), prefer_ipv4},
         bound.port());
-    return std::nullopt;
+    return {};
 }
 
 void Discovery::restore_address(const Endpoint& previous) {

@@ -27,8 +27,8 @@ public:
               std::vector<std::string> seeds);
 
     // Checks the seeds and chooses the address to advertise. Call once, before any other method.
-    std::optional<Error> open(const Endpoint& bound, const std::optional<Endpoint>& advertise,
-                              bool prefer_ipv4);
+    Result<void> open(const Endpoint& bound, const std::optional<Endpoint>& advertise,
+                      bool prefer_ipv4);
     // Prefers the previous run's address from now on.
     void restore_address(const Endpoint& previous);
     // Starts checking the host's addresses periodically, if the advertised one can change.

@@ -39,7 +39,7 @@ GossipTransport::GossipTransport(EventLoop& loop, NodeDriver& driver, NoticeLog&
           [&loop] { loop.rearm(); }),
       streams_(loop.io(), loop.clock(), seal, {.timeout = tcp_timeout}, *this) {}
 
-std::optional<Error> GossipTransport::bind(const Endpoint& address) {
+Result<void> GossipTransport::bind(const Endpoint& address) {
     for (int attempt = 1;; ++attempt) {
         const Result<Endpoint> udp_address = udp_.bind(address);
         if (!udp_address)
@@ -47,7 +47,7 @@ std::optional<Error> GossipTransport::bind(const Endpoint& address) {
         const Result<Endpoint> tcp_address = streams_.listen(*udp_address);
         if (tcp_address) {
             bound_ = *udp_address;
-            return std::nullopt;
+            return {};
         }
         udp_.close();
         if (address.port() != 0 || attempt == max_bind_attempts)

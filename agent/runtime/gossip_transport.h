@@ -25,7 +25,7 @@ public:
                     Duration tcp_timeout, Discovery& discovery);
 
     // Binds UDP and TCP to the same port. Port 0 selects one that is free for both.
-    std::optional<Error> bind(const Endpoint& address);
+    Result<void> bind(const Endpoint& address);
     // Starts receiving. REQUIRES: bound, and the node exists.
     void start();
     void close();

@@ -38,7 +38,7 @@ struct KeyringUpdater::State : std::enable_shared_from_this<State> {
     void begin_next();
     void write(const swim::Keyring& updated, const cluster::KeyResult& response);
     void on_written(const swim::Keyring& updated, const cluster::KeyResult& response,
-                    const std::optional<Error>& error);
+                    const Result<void>& result);
     void finish(const cluster::KeyResult& response);
 
     asio::io_context& loop;
@@ -81,12 +81,12 @@ void KeyringUpdater::State::begin_next() {
 void KeyringUpdater::State::write(const swim::Keyring& updated,
                                   const cluster::KeyResult& response) {
     const auto work = [self = shared_from_this(), updated, response] {
-        const std::optional<Error> error = store::save_keyring(self->file, updated);
-        asio::post(self->loop, [self, updated, response, error] {
+        const Result<void> result = store::save_keyring(self->file, updated);
+        asio::post(self->loop, [self, updated, response, result] {
             if (self->closed)
                 return;
             self->writer.join();
-            self->on_written(updated, response, error);
+            self->on_written(updated, response, result);
         });
     };
     try {
@@ -98,9 +98,9 @@ void KeyringUpdater::State::write(const swim::Keyring& updated,
 
 void KeyringUpdater::State::on_written(const swim::Keyring& updated,
                                        const cluster::KeyResult& response,
-                                       const std::optional<Error>& error) {
-    if (error)
-        return finish({false, "Failed to write keyring file: " + error->text, {}});
+                                       const Result<void>& result) {
+    if (!result)
+        return finish({false, "Failed to write keyring file: " + result.error().text, {}});
     if (updated != ring) {
         ring = updated;
         install_keys();

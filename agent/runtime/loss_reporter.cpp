@@ -43,8 +43,8 @@ void LossReporter::note_keys(bool has_keys, const std::string& recreated_file) {
                " was missing and was created from the systemd credential, which lacks any keys "
                "that were installed later (see `muster keys list`)");
     }
-    if (const auto error = store::set_marker(directory_ + store::encrypted_marker, has_keys))
-        log_.warn(error->text + "; the next start cannot tell whether this run had keys");
+    if (auto result = store::set_marker(directory_ + store::encrypted_marker, has_keys); !result)
+        log_.warn(result.error().text + "; the next start cannot tell whether this run had keys");
 }
 
 void LossReporter::report(const std::string& text) {

@@ -141,14 +141,14 @@ void NodeDriver::apply_request(RequestId request, Result<Effects> effects) {
     loop_.rearm();
 }
 
-std::optional<Error> NodeDriver::configure_tags(const cluster::Tags& tags,
-                                                std::vector<cluster::ServiceTag> instances) {
+Result<void> NodeDriver::configure_tags(const cluster::Tags& tags,
+                                        std::vector<cluster::ServiceTag> instances) {
     Result<Effects> effects =
         node_->configure_tags(loop_.now(), ++last_request_, tags, std::move(instances));
     if (!effects)
         return effects.error();
     apply(*std::move(effects));
-    return std::nullopt;
+    return {};
 }
 
 void NodeDriver::set_services(std::vector<cluster::ServiceTag> instances) {
@@ -186,12 +186,12 @@ Result<cluster::LamportTime> NodeDriver::query(const cluster::QueryRequest& requ
     return apply_broadcast(id, std::move(effects));
 }
 
-std::optional<Error> NodeDriver::respond(cluster::QueryHandle handle, const Bytes& payload) {
+Result<void> NodeDriver::respond(cluster::QueryHandle handle, const Bytes& payload) {
     Result<Effects> effects = node_->respond(loop_.now(), handle, payload);
     if (!effects)
         return effects.error();
     apply(*std::move(effects));
-    return std::nullopt;
+    return {};
 }
 
 void NodeDriver::keys(cluster::KeyAction action, const Bytes& key, KeyCallback done) {

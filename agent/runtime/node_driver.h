@@ -75,15 +75,15 @@ public:
     void release_hold(const Bytes& name, Done done);
     void set_tags(const cluster::Tags& tags, Done done);
     // Replaces the tags that come from the configuration, and the service instances.
-    std::optional<Error> configure_tags(const cluster::Tags& tags,
-                                        std::vector<cluster::ServiceTag> instances);
+    Result<void> configure_tags(const cluster::Tags& tags,
+                                std::vector<cluster::ServiceTag> instances);
     void set_services(std::vector<cluster::ServiceTag> instances);
     // Drains until the given time, or ends the drain if there is none.
     void drain(std::optional<TimePoint> until, Done done);
     void user_event(const Bytes& name, const Bytes& payload, bool coalesce, Done done);
     Result<cluster::LamportTime> query(const cluster::QueryRequest& request,
                                        QueryCallback on_response);
-    std::optional<Error> respond(cluster::QueryHandle handle, const Bytes& payload);
+    Result<void> respond(cluster::QueryHandle handle, const Bytes& payload);
     void keys(cluster::KeyAction action, const Bytes& key, KeyCallback done);
     void leader_request(const election::Request& request, LeaderCallback done);
     RequestId lock_request(const locks::Request& request, LockCallback done);

@@ -17,8 +17,9 @@ namespace {
 // Returns true if `instances` displace none of the tags that the node would start with.
 bool fit_at_start(const std::vector<services::ServiceTag>& instances, const NodeConfig& node) {
     const Bytes muster_tag = ElectionDriver::longest_muster_tag(node.election);
-    return !services::check_room(tags_at_start(node.tags, node.snapshot.live_tags, muster_tag),
-                                 instances, muster_tag);
+    return services::check_room(tags_at_start(node.tags, node.snapshot.live_tags, muster_tag),
+                                instances, muster_tag)
+        .has_value();
 }
 
 }  // namespace
@@ -52,8 +53,8 @@ Result<std::vector<std::string>> ServiceMonitor::configure(const std::vector<ser
                                                            const cluster::Tags& tags) {
     LocalInstances next = instances_;
     std::vector<std::string> changes = next.configure(loop_.now(), specs);
-    if (std::optional<Error> error = driver_.node().check_configuration(tags, next.tags()))
-        return *std::move(error);
+    if (auto result = driver_.node().check_configuration(tags, next.tags()); !result)
+        return result.error();
     // Commit first. The node's effects can resume a client, whose next request may come here.
     instances_ = std::move(next);
     std::erase_if(on_revoked_, [this](const auto& each) {
@@ -63,8 +64,8 @@ Result<std::vector<std::string>> ServiceMonitor::configure(const std::vector<ser
         return is_revoked;
     });
     publish_at_ = loop_.now();  // a damped instance may have become the last one
-    const std::optional<Error> error = driver_.configure_tags(tags, instances_.tags());
-    MUSTER_ASSERT(!error);
+    const Result<void> result = driver_.configure_tags(tags, instances_.tags());
+    MUSTER_ASSERT(result);
     return changes;
 }
 
@@ -76,8 +77,8 @@ Result<std::function<void(bool)>> ServiceMonitor::attach(const services::Instanc
     const Result<LocalInstances::Ticket> ticket = next.attach(loop_.now(), name, port, weight);
     if (!ticket)
         return ticket.error();
-    if (const std::optional<Error> error = driver_.node().check_services(next.tags()))
-        return Error{"cannot add service \"" + name.to_string() + "\": " + error->text};
+    if (auto result = driver_.node().check_services(next.tags()); !result)
+        return Error{"cannot add service \"" + name.to_string() + "\": " + result.error().text};
     instances_ = std::move(next);
     on_revoked_.emplace(*ticket, std::move(on_revoked));
     publish();
@@ -94,14 +95,14 @@ Result<std::function<void(bool)>> ServiceMonitor::attach(const services::Instanc
         });
 }
 
-std::optional<Error> ServiceMonitor::report(const services::InstanceName& name,
-                                            services::CheckResult result) {
-    if (std::optional<Error> error = instances_.report(loop_.now(), name, std::move(result)))
-        return error;
+Result<void> ServiceMonitor::report(const services::InstanceName& name,
+                                    services::CheckResult result) {
+    if (auto outcome = instances_.report(loop_.now(), name, std::move(result)); !outcome)
+        return outcome;
     snapshotter_.mark_dirty(loop_.now());  // the TTL must survive a crash
     publish();
     loop_.rearm();
-    return std::nullopt;
+    return {};
 }
 
 // Starts at most one check, so that gossip gets an iteration of the loop between any two.
@@ -124,10 +125,10 @@ TimePoint ServiceMonitor::next_deadline() const {
                      instances_.next_deadline(), runner_ ? runner_->next_deadline() : never});
 }
 
-std::optional<Error> ServiceMonitor::open_runner() {
+Result<void> ServiceMonitor::open_runner() {
     auto runner = std::make_unique<services::CheckRunner>();
-    if (std::optional<Error> error = runner->open())
-        return error;
+    if (auto result = runner->open(); !result)
+        return result;
     runner_ = std::move(runner);
     for (const int descriptor : runner_->descriptors()) {
         loop_.watch(descriptor, [this] {
@@ -136,7 +137,7 @@ std::optional<Error> ServiceMonitor::open_runner() {
             loop_.rearm();
         });
     }
-    return std::nullopt;
+    return {};
 }
 
 void ServiceMonitor::run(TimePoint now, const LocalInstances::Run& check) {
@@ -145,8 +146,8 @@ void ServiceMonitor::run(TimePoint now, const LocalInstances::Run& check) {
         counters_.passes += result && result->passed ? 1U : 0U;
         instances_.finish(loop_.now(), ticket, std::move(result));
     };
-    if (const std::optional<Error> error = runner_ ? std::nullopt : open_runner())
-        return done(services::CheckResult{false, error->text});
+    if (auto outcome = runner_ ? Result<void>() : open_runner(); !outcome)
+        return done(services::CheckResult{false, outcome.error().text});
     const Endpoint target = check.spec.tag(/*up=*/false).endpoint(driver_.node().advertise());
     runner_->start(now, check.spec, target, done);
 }

@@ -48,7 +48,7 @@ public:
                                                      std::uint16_t port,
                                                      std::optional<std::uint32_t> weight,
                                                      std::function<void()> on_revoked);
-    std::optional<Error> report(const services::InstanceName& name, services::CheckResult result);
+    Result<void> report(const services::InstanceName& name, services::CheckResult result);
 
     void tick(TimePoint now);
     TimePoint next_deadline() const;
@@ -60,7 +60,7 @@ public:
     const Counters& counters() const { return counters_; }
 
 private:
-    std::optional<Error> open_runner();
+    Result<void> open_runner();
     void run(TimePoint now, const services::LocalInstances::Run& check);
     bool can_spare(BytesView service) const;
     void review_damping();

@@ -37,8 +37,8 @@ cluster::Tags reserved_tags(const std::vector<ServiceTag>& instances) {
     return tags;
 }
 
-std::optional<Error> check_room(const cluster::Tags& tags, const std::vector<ServiceTag>& instances,
-                                BytesView muster_tag) {
+Result<void> check_room(const cluster::Tags& tags, const std::vector<ServiceTag>& instances,
+                        BytesView muster_tag) {
     cluster::Tags all = reserved_tags(instances);
     for (const auto& [key, value] : tags) {
         if (!all.emplace(key, value).second) {
@@ -49,7 +49,7 @@ std::optional<Error> check_room(const cluster::Tags& tags, const std::vector<Ser
     }
     const Result<Bytes> longest = cluster::encode_local_meta(all, muster_tag, /*drained=*/false);
     if (longest)
-        return std::nullopt;
+        return {};
     return Error{longest.error().text +
                  (instances.empty() ? "" : " (this includes the tags of this agent's services)")};
 }

@@ -22,8 +22,8 @@ cluster::Tags reserved_tags(const std::vector<ServiceTag>& instances);
 
 // Returns an error if `tags` have the name of a reserved tag, or leave no room for the reserved
 // tags and `muster_tag`.
-std::optional<Error> check_room(const cluster::Tags& tags, const std::vector<ServiceTag>& instances,
-                                BytesView muster_tag);
+Result<void> check_room(const cluster::Tags& tags, const std::vector<ServiceTag>& instances,
+                        BytesView muster_tag);
 
 class Announcer {
 public:

@@ -25,8 +25,8 @@ Error wrong_check_error(const Spec& spec, CheckKind needed) {
 }
 
 // Returns why a client cannot attach to an existing instance.
-std::optional<Error> attach_error(const LocalInstances::Entry& entry, std::uint16_t port,
-                                  std::optional<std::uint32_t> weight) {
+Result<void> attach_error(const LocalInstances::Entry& entry, std::uint16_t port,
+                          std::optional<std::uint32_t> weight) {
     const Spec& spec = entry.check.spec();
     if (spec.check != CheckKind::Attached)
         return wrong_check_error(spec, CheckKind::Attached);
@@ -43,7 +43,7 @@ std::optional<Error> attach_error(const LocalInstances::Entry& entry, std::uint1
         return Error{label_of(spec.name) + " is declared with weight " +
                      std::to_string(spec.weight) + ", not " + std::to_string(*weight)};
     }
-    return std::nullopt;
+    return {};
 }
 
 }  // namespace
@@ -117,8 +117,8 @@ Result<LocalInstances::Ticket> LocalInstances::attach(TimePoint now, const Insta
     auto found = entries_.find(name);
     // An undeclared instance without a process was restored, and its port and weight may change.
     if (found != entries_.end() && (found->second.declared || found->second.ticket != 0)) {
-        if (std::optional<Error> error = attach_error(found->second, port, weight))
-            return *std::move(error);
+        if (auto result = attach_error(found->second, port, weight); !result)
+            return result.error();
     } else if (port == 0) {
         return Error{label_of(name) +
                      " is not declared on this agent: give its port, or add a [[provide]] table"};
@@ -172,8 +172,7 @@ bool LocalInstances::is_attached(Ticket ticket) const {
                        [ticket](const auto& each) { return each.second.ticket == ticket; });
 }
 
-std::optional<Error> LocalInstances::report(TimePoint now, const InstanceName& name,
-                                            CheckResult result) {
+Result<void> LocalInstances::report(TimePoint now, const InstanceName& name, CheckResult result) {
     const auto found = entries_.find(name);
     if (found == entries_.end()) {
         return Error{label_of(name) +
@@ -183,7 +182,7 @@ std::optional<Error> LocalInstances::report(TimePoint now, const InstanceName& n
     if (check.spec().check != CheckKind::Ttl)
         return wrong_check_error(check.spec(), CheckKind::Ttl);
     observe(now, check, [&] { check.report(now, std::move(result)); });
-    return std::nullopt;
+    return {};
 }
 
 std::optional<LocalInstances::Run> LocalInstances::start_next(TimePoint now) {

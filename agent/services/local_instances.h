@@ -55,7 +55,7 @@ public:
     // Returns false once detach() or configure() has ended the attachment.
     bool is_attached(Ticket ticket) const;
     // Records a result for an instance with a TTL check.
-    std::optional<Error> report(TimePoint now, const InstanceName& name, CheckResult result);
+    Result<void> report(TimePoint now, const InstanceName& name, CheckResult result);
 
     // Returns one check that must run now, if any. Call finish() when it has ended.
     std::optional<Run> start_next(TimePoint now);

@@ -98,7 +98,7 @@ ElectionFile::Opened ElectionFile::open(const std::string& path, BytesView node_
     if (error == 0)
         error = reserve(fd, path);
     if (error != 0)
-        out.failure = out.file->fail("cannot open", error);
+        out.failure = out.file->fail("cannot open", error).error();
     return out;
 }
 
@@ -107,19 +107,19 @@ ElectionFile::~ElectionFile() {
         close(fd_);
 }
 
-std::optional<Error> ElectionFile::fail(const std::string& what, int error) {
+Result<void> ElectionFile::fail(const std::string& what, int error) {
     error_ = Error{what + " " + path_ + ": " + std::generic_category().message(error)};
-    return error_;
+    return *error_;
 }
 
-std::optional<Error> ElectionFile::write(std::size_t first, BytesView slot) {
+Result<void> ElectionFile::write(std::size_t first, BytesView slot) {
     MUSTER_ASSERT(first < slots && slot.size() == election::slot_size);
     if (error_)
-        return error_;
+        return *error_;
     for (const std::size_t at : {first, 1 - first})
         if (const int error = write_at(fd_, at * election::slot_size, slot); error != 0)
             return fail("cannot write", error);
-    return std::nullopt;
+    return {};
 }
 
 }  // namespace muster::store

@@ -38,11 +38,11 @@ public:
     // Writes `slot` to position `first` (0 or 1) and then to the other. Returns nullopt once both
     // copies are on disk.
     // REQUIRES: slot.size() == election::slot_size
-    std::optional<Error> write(std::size_t first, BytesView slot);
+    Result<void> write(std::size_t first, BytesView slot);
 
 private:
     ElectionFile(std::string path, int fd) : path_(std::move(path)), fd_(fd) {}
-    std::optional<Error> fail(const std::string& what, int error);
+    Result<void> fail(const std::string& what, int error);
 
     const std::string path_;
     int fd_;

@@ -58,11 +58,11 @@ Result<std::optional<election::LoadedState>> ElectionStore::open(const std::stri
         last_error_ = opened.failure->text;
     file_ = std::move(opened.file);
     worker_ = std::make_unique<os::WorkerThread>(
-        max_election_writes, [this](std::uint64_t ticket, const std::optional<Error>& error) {
-            post_([this, ticket, error] {
-                if (error)
-                    last_error_ = error->text;
-                on_done_(ticket, error);
+        max_election_writes, [this](std::uint64_t ticket, const Result<void>& result) {
+            post_([this, ticket, result] {
+                if (!result)
+                    last_error_ = result.error().text;
+                on_done_(ticket, result);
             });
         });
     return MaybeFound(std::move(opened.found));
@@ -73,10 +73,10 @@ void ElectionStore::write(election::Write&& write) {
     const bool submitted = worker_->submit(
         ticket,
         [file = file_, marker = marker_, first = write.first, slot = std::move(write.slot)] {
-            std::optional<Error> error = file->write(first, slot);
-            if (!error)
+            Result<void> result = file->write(first, slot);
+            if (result)
                 (void)set_marker(marker, true);
-            return error;
+            return result;
         });
     MUSTER_ASSERT(submitted);
 }

@@ -26,7 +26,7 @@ public:
     // Schedules a function on the event loop. Must be callable from any thread.
     using Post = std::function<void(std::function<void()>)>;
     // Receives a write's result on the event loop. The caller passes it on to the Node.
-    using DoneFn = std::function<void(std::uint64_t ticket, const std::optional<Error>& error)>;
+    using DoneFn = std::function<void(std::uint64_t ticket, const Result<void>& result)>;
 
     ElectionStore(Post post, DoneFn on_done);
     ~ElectionStore();

@@ -108,11 +108,11 @@ Result<swim::Keyring> load_credential(const std::string& path) {
     return load_keyring_file(path, 0);
 }
 
-std::optional<Error> save_keyring(const std::string& path, const swim::Keyring& ring) {
+Result<void> save_keyring(const std::string& path, const swim::Keyring& ring) {
     Bytes text = swim::write_keyring(ring);
-    std::optional<Error> error = os::replace_file(path, text, owner_only_mode);
+    Result<void> result = os::replace_file(path, text, owner_only_mode);
     swim::wipe(text);
-    return error;
+    return result;
 }
 
 }  // namespace muster::store

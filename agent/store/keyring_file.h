@@ -21,6 +21,6 @@ Result<swim::Keyring> load_credential(const std::string& path);
 
 // Saves the keyring and blocks until it is on disk. The error has no file name prefix. After an
 // error the old file is intact, unless the message says otherwise.
-std::optional<Error> save_keyring(const std::string& path, const swim::Keyring& ring);
+Result<void> save_keyring(const std::string& path, const swim::Keyring& ring);
 
 }  // namespace muster::store

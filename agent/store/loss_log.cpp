@@ -64,15 +64,15 @@ void LossLog::record(const std::string& text) {
     entries_ = entries();
     add(text);
     if (!worker_) {
-        worker_ = std::make_unique<os::WorkerThread>(
-            max_entries, [](std::uint64_t, const std::optional<Error>&) {});
+        worker_ = std::make_unique<os::WorkerThread>(max_entries,
+                                                     [](std::uint64_t, const Result<void>&) {});
     }
     ++*unsaved_;
     // If the queue is full, the loss stays unsaved.
     (void)worker_->submit(0, [path = path_, text, unsaved = unsaved_] {
         if (append_loss(path, text))
             --*unsaved;
-        return std::optional<Error>();
+        return Result<void>();
     });
 }
 

@@ -14,14 +14,14 @@ bool may_exist(const std::string& path) {
     return ::access(path.c_str(), F_OK) == 0 || errno != ENOENT;
 }
 
-std::optional<Error> set_marker(const std::string& path, bool present) {
+Result<void> set_marker(const std::string& path, bool present) {
     if (may_exist(path) == present)
-        return std::nullopt;
+        return {};
     const bool changed = present ? static_cast<bool>(os::Descriptor(
                                        ::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600)))
                                  : ::unlink(path.c_str()) == 0;
     if (changed && sync_parent(path))
-        return std::nullopt;
+        return {};
     const std::string reason = errno_text(errno);
     return Error{(present ? "cannot create " : "cannot remove ") + path + ": " + reason};
 }

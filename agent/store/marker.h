@@ -19,7 +19,7 @@ inline constexpr char voter_marker[] = "/voter";
 bool may_exist(const std::string& path);
 
 // Creates or removes the marker at `path`. If that changes anything, blocks until it is on disk.
-std::optional<Error> set_marker(const std::string& path, bool present);
+Result<void> set_marker(const std::string& path, bool present);
 
 // Syncs the directory that contains `path`. Returns false and leaves errno set on failure.
 bool sync_parent(const std::string& path);

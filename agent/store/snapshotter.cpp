@@ -39,12 +39,12 @@ Result<Snapshot> Snapshotter::open(const std::string& directory) {
     written_offset_ = wall_offset();
     Result<Store::Opened> opened =
         Store::open(directory, written_offset_,
-                    [this](std::uint64_t ticket, const std::optional<Error>& error, bool is_loss) {
-                        worker_error_ = error;
-                        post_([this, ticket, error, is_loss] {
-                            if (error && is_loss)
-                                lost_(error->text);
-                            on_done(ticket, error);
+                    [this](std::uint64_t ticket, const Result<void>& result, bool is_loss) {
+                        worker_result_ = result;
+                        post_([this, ticket, result, is_loss] {
+                            if (!result && is_loss)
+                                lost_(result.error().text);
+                            on_done(ticket, result);
                         });
                     });
     if (!opened)
@@ -133,14 +133,14 @@ void Snapshotter::write(TimePoint now, Node& node) {
         on_done(last_ticket_, Error{"cannot write " + directory_ + ": earlier writes are stalled"});
 }
 
-void Snapshotter::on_done(std::uint64_t /*ticket*/, const std::optional<Error>& error) {
+void Snapshotter::on_done(std::uint64_t /*ticket*/, const Result<void>& result) {
     write_deadline_ = never;
     const TimePoint now = clock_.now();
-    if (error) {
+    if (!result) {
         ++failures_;
         throttle_.on_failure(now);
-        if (last_error_ != error->text) {
-            last_error_ = error->text;
+        if (last_error_ != result.error().text) {
+            last_error_ = result.error().text;
             log_(Notice::Level::Error,
                  last_error_ + "; membership is unaffected, and the write will be retried");
         }
@@ -153,7 +153,7 @@ void Snapshotter::on_done(std::uint64_t /*ticket*/, const std::optional<Error>& 
         }
     }
     for (const auto& callback : std::exchange(current_callbacks_, {}))
-        callback(error ? error->text : std::string());
+        callback(result ? std::string() : result.error().text);
     on_done_();
 }
 
@@ -167,10 +167,10 @@ void Snapshotter::finish(Node& node) {
     if (!store_->flush(snapshot_flush_timeout)) {
         log_(Notice::Level::Error, "the final snapshot was not written to " + directory_ +
                                        ": the disk is not responding");
-    } else if (worker_error_) {
+    } else if (!worker_result_) {
         log_(Notice::Level::Error,
              "the final snapshot was not saved, so the next start uses the previous one: " +
-                 worker_error_->text);
+                 worker_result_.error().text);
     }
     store_.reset();
 }

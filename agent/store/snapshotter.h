@@ -83,7 +83,7 @@ public:
 
 private:
     void write(TimePoint now, Node& node);
-    void on_done(std::uint64_t ticket, const std::optional<Error>& error);
+    void on_done(std::uint64_t ticket, const Result<void>& result);
     void on_write_timeout();
     // Returns true if the current write has been reported as stalled.
     bool is_stalled() const { return throttle_.in_progress() && write_deadline_ == never; }
@@ -109,7 +109,7 @@ private:
     Callbacks current_callbacks_;  // wait for the write in progress
     // The result of the last completed write. The store's thread sets it, so read it only after a
     // successful flush.
-    std::optional<Error> worker_error_;
+    Result<void> worker_result_;
     // Declared last so that it is destroyed first. Its thread calls into this object.
     std::unique_ptr<Store> store_;
 };

@@ -112,10 +112,10 @@ std::optional<DbFault> StateDb::write(const SnapshotDelta& delta) {
     return fault;
 }
 
-std::optional<Error> StateDb::save(const SnapshotDelta& delta) {
+Result<void> StateDb::save(const SnapshotDelta& delta) {
     const std::optional<DbFault> fault = try_twice([&] { return write(delta); });
     if (!fault)
-        return std::nullopt;
+        return {};
     if (fault->kind == DbFault::Kind::Damaged) {
         was_set_aside_ = true;
         return Error{path_ + " is damaged (" + fault->text + "): moved to " + set_aside(path_) +

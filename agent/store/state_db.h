@@ -39,7 +39,7 @@ public:
 
     // Applies `delta` in one transaction, reopening the file if needed. On error nothing is
     // applied, and only a full delta makes the file complete again.
-    std::optional<Error> save(const SnapshotDelta& delta);
+    Result<void> save(const SnapshotDelta& delta);
     // Returns true if save() has set the file aside since the last call.
     bool take_loss() { return std::exchange(was_set_aside_, false); }
 

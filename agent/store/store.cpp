@@ -18,8 +18,8 @@ Store::Store(DataDir directory, std::unique_ptr<StateDb> state, Done done)
     : directory_(std::make_shared<DataDir>(std::move(directory))),
       state_(std::move(state)),
       worker_(max_snapshot_writes, [state = state_, report = std::move(done)](
-                                       std::uint64_t ticket, const std::optional<Error>& error) {
-          report(ticket, error, state->take_loss());
+                                       std::uint64_t ticket, const Result<void>& result) {
+          report(ticket, result, state->take_loss());
       }) {}
 
 Store::~Store() = default;
@@ -48,8 +48,7 @@ Result<Store::Opened> Store::open(const std::string& directory, std::int64_t wal
 bool Store::save(std::uint64_t ticket, SnapshotDelta delta) {
     return worker_.submit(
         ticket,
-        [directory = directory_, state = state_,
-         change = std::move(delta)]() -> std::optional<Error> {
+        [directory = directory_, state = state_, change = std::move(delta)]() -> Result<void> {
             if (!directory->exists()) {
                 return Error{"the data directory " + directory->path() +
                              " was deleted or moved away while it was in use: restart musterd"};

@@ -32,7 +32,7 @@ public:
     // Receives a write's result. `is_loss` is true if the write found state.db damaged and set it
     // aside.
     using Done =
-        std::function<void(std::uint64_t ticket, const std::optional<Error>& error, bool is_loss)>;
+        std::function<void(std::uint64_t ticket, const Result<void>& result, bool is_loss)>;
 
     // Locks `directory`, which must exist, and reads the snapshot. `done` is called on the store's
     // thread. On error, no stored state has changed.

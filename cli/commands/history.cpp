@@ -214,8 +214,8 @@ struct ShowHistory final : Command {
         const bool has_range = request.since_ns || until_ns || request.from != 0;
         bool is_empty = true;
         for (bool more = true; more || follow;) {
-            if (const std::optional<Error> error = more ? std::nullopt : await_event(*client))
-                return context.fail(*error);
+            if (auto result = more ? Result<void>() : await_event(*client); !result)
+                return context.fail(result.error());
             Result<api::HistoryReply> page = client->call(commands::history, request);
             if (!page)
                 return context.fail(page.error());
@@ -248,13 +248,13 @@ struct ShowHistory final : Command {
 
     // Waits for stream records and discards them, since the next page has their content. The wait
     // is limited, because an event is published before the journal has stored it.
-    static std::optional<Error> await_event(Client& client) {
+    static Result<void> await_event(Client& client) {
         const Clock::time_point deadline = Clock::now() + std::chrono::milliseconds(500);
         do {
             if (const auto record = client.next_record(deadline); !record)
                 return record.error();
         } while (Clock::now() < deadline && client.has_record());
-        return std::nullopt;
+        return {};
     }
 };
 

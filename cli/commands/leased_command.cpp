@@ -50,8 +50,8 @@ std::optional<RunExit> check_program(const std::vector<std::string>& command,
 }
 
 Result<RunExit> LeasedCommand::run(const process::SupervisedCommand& command, Lease& lease) {
-    if (const auto error = process_.start(command, deadlines_of(lease)))
-        return *error;
+    if (auto result = process_.start(command, deadlines_of(lease)); !result)
+        return result.error();
     TimePoint next_renewal = lease.next_renewal(clock_.now());
     next_permission_check_ = clock_.now() + first_permission_check;
     bool was_killed = false;

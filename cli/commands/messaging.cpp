@@ -16,19 +16,19 @@ using format::printable;
 constexpr char payload_help[] = "the payload; - reads it from standard input";
 
 // Replaces a payload of "-" with standard input.
-std::optional<Error> read_payload(const Context& context, Bytes& payload) {
+Result<void> read_payload(const Context& context, Bytes& payload) {
     // More than any event or query can carry. The agent reports its own limit.
     constexpr std::size_t max_size = std::size_t{64} * 1024;
     const Result<std::string> input = payload == "-" ? context.terminal().in(max_size) : payload;
     if (!input)
         return input.error();
     payload = *input;
-    return std::nullopt;
+    return {};
 }
 
 // Sends a query and passes each record to `on_record`, until that returns false or the query ends.
-std::optional<Error> stream_query(Client& client, const api::QueryRequest& request,
-                                  const std::function<bool(const api::QueryResponse&)>& on_record) {
+Result<void> stream_query(Client& client, const api::QueryRequest& request,
+                          const std::function<bool(const api::QueryResponse&)>& on_record) {
     constexpr Duration max_default_timeout = std::chrono::minutes(1);
     constexpr Duration grace = std::chrono::seconds(10);
     if (const auto reply = client.subscribe(commands::query, request); !reply)
@@ -50,7 +50,7 @@ std::optional<Error> stream_query(Client& client, const api::QueryRequest& reque
         if (!is_last && record->from.empty())
             continue;
         if (!on_record(*record) || is_last)
-            return std::nullopt;
+            return {};
     }
 }
 
@@ -85,8 +85,8 @@ struct SendEvent final : Command {
     }
 
     ExitStatus run(const Context& context) override {
-        if (const auto error = read_payload(context, request.payload))
-            return context.fail(*error);
+        if (auto result = read_payload(context, request.payload); !result)
+            return context.fail(result.error());
         return context.show(context.request(commands::event, request), [&](const auto& reply) {
             return sent_event_text(request.name, reply);
         });
@@ -121,22 +121,23 @@ struct SendQuery final : Command {
     }
 
     ExitStatus run(const Context& context) override {
-        if (const auto error = read_payload(context, request.payload))
-            return context.fail(*error);
+        if (auto result = read_payload(context, request.payload); !result)
+            return context.fail(result.error());
         Result<Client> client = context.connect();
         if (!client)
             return context.fail(client.error());
         request.wants_acks = !no_ack;
         QueryCounts counts;
         ExitStatus status = ExitStatus::Done;
-        const auto error = stream_query(*client, request, [&](const api::QueryResponse& record) {
-            counts.acks += record.type == "ack" ? 1U : 0U;
-            counts.responses += record.type == "response" ? 1U : 0U;
-            status = context.print(context.json() ? query_record_json(record, counts)
-                                                  : query_record_text(record, counts, !no_ack));
-            return status == ExitStatus::Done;
-        });
-        return error ? context.fail(*error) : status;
+        const Result<void> result =
+            stream_query(*client, request, [&](const api::QueryResponse& record) {
+                counts.acks += record.type == "ack" ? 1U : 0U;
+                counts.responses += record.type == "response" ? 1U : 0U;
+                status = context.print(context.json() ? query_record_json(record, counts)
+                                                      : query_record_text(record, counts, !no_ack));
+                return status == ExitStatus::Done;
+            });
+        return !result ? context.fail(result.error()) : status;
     }
 };
 
@@ -163,9 +164,10 @@ struct CheckReachability final : Command {
                 pending.erase(result.acks.emplace_back(record.from));
             return !passed();
         };
-        if (const auto error =
-                stream_query(*client, {.name = "_serf_ping", .wants_acks = true}, on_record)) {
-            return context.fail(*error);
+        if (auto outcome =
+                stream_query(*client, {.name = "_serf_ping", .wants_acks = true}, on_record);
+            !outcome) {
+            return context.fail(outcome.error());
         }
         return context.print(context.json() ? reachability_json(result) : reachability_text(result),
                              passed() ? ExitStatus::Done : ExitStatus::No);

@@ -125,7 +125,7 @@ struct WaitForCluster final : Command {
     }
 
     // Checks the conditions until they hold or the deadline passes, and at least once.
-    std::optional<Error> wait_until(Client& client, Clock::time_point deadline) {
+    Result<void> wait_until(Client& client, Clock::time_point deadline) {
         // Subscribe before the first check, so that no change is missed in between.
         if (const auto stream = client.subscribe(commands::stream, {.type = "*"}); !stream)
             return stream.error();
@@ -156,7 +156,7 @@ struct WaitForCluster final : Command {
             if (const auto changed = wait_for_change(client, std::min(next, deadline)); !changed)
                 return changed.error();
         } while (Clock::now() < deadline);
-        return std::nullopt;
+        return {};
     }
 
     ExitStatus run(const Context& context) override {
@@ -167,14 +167,13 @@ struct WaitForCluster final : Command {
         Target target = context.target();
         target.overall_deadline = std::max(deadline, start + std::chrono::seconds(1));
         Result<Client> client = connect_by({target, context.terminal(), context.json()}, deadline);
-        if (const std::optional<Error> error =
-                client ? wait_until(*client, deadline) : client.error()) {
+        if (auto result = client ? wait_until(*client, deadline) : client.error(); !result) {
             // An agent that is absent or hangs until the deadline is a timeout, not an error.
-            if (error->code != ErrorCode::NoAgent &&
-                (error->code != ErrorCode::AgentSilent || Clock::now() < deadline)) {
-                return context.fail(*error);
+            if (result.error().code != ErrorCode::NoAgent &&
+                (result.error().code != ErrorCode::AgentSilent || Clock::now() < deadline)) {
+                return context.fail(result.error());
             }
-            missing = missing.empty() ? error->text : missing;
+            missing = missing.empty() ? result.error().text : missing;
         }
         return context.print(
             (context.json() ? wait_json : wait_text)(Clock::now() - start, missing),

@@ -15,45 +15,45 @@ public:
     AddressResolver(Settings& settings, const HostNetwork& host)
         : settings_(settings), agent_(settings.agent), names_(settings.names), host_(host) {}
 
-    std::optional<Error> run() {
-        std::optional<Error> error = resolve_bind();
-        if (!error && !names_.advertise.empty())
-            error = resolve_advertise();
-        if (!error && agent_.api.rpc)
-            error = resolve_listener("rpc_addr", names_.rpc, *agent_.api.rpc);
-        if (!error && settings_.serves_http)
-            error = resolve_listener("http_addr", names_.http, settings_.http.listen);
-        if (!error && settings_.serves_dns)
-            error = resolve_listener("dns_addr", names_.dns, agent_.dns.listen);
+    Result<void> run() {
+        Result<void> result = resolve_bind();
+        if (result && !names_.advertise.empty())
+            result = resolve_advertise();
+        if (result && agent_.api.rpc)
+            result = resolve_listener("rpc_addr", names_.rpc, *agent_.api.rpc);
+        if (result && settings_.serves_http)
+            result = resolve_listener("http_addr", names_.http, settings_.http.listen);
+        if (result && settings_.serves_dns)
+            result = resolve_listener("dns_addr", names_.dns, agent_.dns.listen);
         // Clients will send this name in their Host header.
         if (!names_.http.empty())
             settings_.http.names.push_back(names_.http);
-        return error;
+        return result;
     }
 
 private:
-    std::optional<Error> resolve_bind() {
+    Result<void> resolve_bind() {
         const bool only_port = agent_.bind.is_unspecified() && names_.bind.empty();
         const std::optional<Endpoint>& advertise = agent_.advertise;
         const bool advertises_ip = advertise && !advertise->is_unspecified();
         const bool wants_ipv4 = advertises_ip
                                     ? advertise->is_ipv4()
                                     : agent_.bind.is_unspecified() || agent_.bind.is_ipv4();
-        std::optional<Error> error;
+        Result<void> result;
         if (!names_.bind.empty())
-            error = resolve_name("bind", names_.bind, wants_ipv4, agent_.bind);
+            result = resolve_name("bind", names_.bind, wants_ipv4, agent_.bind);
         else if (only_port)
             agent_.bind = wildcard(agent_.bind.port());
-        if (!error && !names_.interface.empty())
-            error = apply_interface(wants_ipv4);
-        if (error)
-            return error;
+        if (result && !names_.interface.empty())
+            result = apply_interface(wants_ipv4);
+        if (!result)
+            return result;
         agent_.prefer_ipv4 = only_port && wants_ipv4;
         warn_if_loopback("bind", names_.bind, agent_.bind);
-        return advertises_ip ? check_families() : std::nullopt;
+        return advertises_ip ? check_families() : Result<void>();
     }
 
-    std::optional<Error> apply_interface(bool wants_ipv4) {
+    Result<void> apply_interface(bool wants_ipv4) {
         const std::string& name = names_.interface;
         std::vector<net::HostAddress> candidates = addresses_of(name);
         if (candidates.empty()) {
@@ -62,7 +62,7 @@ private:
         }
         if (!agent_.bind.is_wildcard()) {
             if (net::find_address(candidates, agent_.bind) != nullptr)
-                return std::nullopt;
+                return {};
             return Error{"interface: '" + name + "' does not have the bind address " +
                          agent_.bind.ip_text() + " (set only one of interface and bind)"};
         }
@@ -70,30 +70,33 @@ private:
             candidates.begin(), candidates.end(),
             [&](const auto& a, const auto& b) { return net::is_better(a, b, wants_ipv4); });
         agent_.bind = best->ip.with_port(agent_.bind.port());
-        return std::nullopt;
+        return {};
     }
 
-    std::optional<Error> resolve_advertise() {
+    Result<void> resolve_advertise() {
         const bool wants_ipv4 = agent_.bind.is_ipv4() || agent_.prefer_ipv4;
-        if (auto error = resolve_name("advertise", names_.advertise, wants_ipv4, *agent_.advertise))
-            return error;
+        if (auto result =
+                resolve_name("advertise", names_.advertise, wants_ipv4, *agent_.advertise);
+            !result) {
+            return result;
+        }
         warn_if_loopback("advertise", names_.advertise, *agent_.advertise);
         return check_families();
     }
 
-    std::optional<Error> resolve_listener(const std::string& key, const std::string& name,
-                                          Endpoint& address) const {
+    Result<void> resolve_listener(const std::string& key, const std::string& name,
+                                  Endpoint& address) const {
         if (!name.empty())
             return resolve_name(key, name, /*wants_ipv4=*/true, address);
         if (address.is_unspecified())
             address = wildcard(address.port());
-        return std::nullopt;
+        return {};
     }
 
     // Sets the IP of `address` to the best one of `name`. The order of the DNS records does not
     // matter, so that a restart gives the same result.
-    std::optional<Error> resolve_name(const std::string& key, const std::string& name,
-                                      bool wants_ipv4, Endpoint& address) const {
+    Result<void> resolve_name(const std::string& key, const std::string& name, bool wants_ipv4,
+                              Endpoint& address) const {
         const Result<std::vector<Endpoint>> found = host_.look_up(name);
         if (!found) {
             return Error{key + ": cannot resolve '" + name + "': " +
@@ -114,15 +117,15 @@ private:
                          best.ip_text()};
         }
         address = best.with_port(address.port());
-        return std::nullopt;
+        return {};
     }
 
     // REQUIRES: both addresses are resolved.
-    std::optional<Error> check_families() const {
+    Result<void> check_families() const {
         const Endpoint& bind = agent_.bind;
         if (agent_.advertise->is_ipv4() == bind.is_ipv4() ||
             (bind.is_wildcard() && !bind.is_ipv4())) {
-            return std::nullopt;
+            return {};
         }
         return Error{"the advertise address " + agent_.advertise->ip_text() +
                      " and the bind address " + bind.ip_text() +
@@ -164,7 +167,7 @@ HostNetwork this_host_network() {
     return {net::host_addresses(), net::has_ipv6(), net::look_up_host};
 }
 
-std::optional<Error> resolve_addresses(Settings& settings, const HostNetwork& host) {
+Result<void> resolve_addresses(Settings& settings, const HostNetwork& host) {
     return AddressResolver(settings, host).run();
 }
 

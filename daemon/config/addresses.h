@@ -25,6 +25,6 @@ HostNetwork this_host_network();
 
 // Fills in the addresses that `settings` only names, and appends warnings to settings.notes. May
 // block. An error may be transient: the name server or the interface may not be up yet.
-std::optional<Error> resolve_addresses(Settings& settings, const HostNetwork& host);
+Result<void> resolve_addresses(Settings& settings, const HostNetwork& host);
 
 }  // namespace muster

@@ -61,14 +61,14 @@ std::string key_fingerprint(const swim::Key& key) {
 }
 
 // Names the file for changes to encrypt_key, and loads it if an earlier run has written it.
-std::optional<Error> find_rotated_keys(Settings& settings, const Environment& environment) {
+Result<void> find_rotated_keys(Settings& settings, const Environment& environment) {
     AgentConfig& agent = settings.agent;
     if (agent.data_dir.empty())
-        return std::nullopt;
+        return {};
     const swim::Key configured = agent.keyring.keys().front();
     agent.keyring_file = agent.data_dir + file_name + "-" + key_fingerprint(configured);
     if (!file_exists(environment, agent.keyring_file))
-        return std::nullopt;
+        return {};
     Result<swim::Keyring> keyring = environment.read_keyring(agent.keyring_file);
     if (!keyring)
         return keyring.error();
@@ -79,16 +79,16 @@ std::optional<Error> find_rotated_keys(Settings& settings, const Environment& en
                                  " are used (set encrypt_key to the first key in that file once "
                                  "the rotation is complete)");
     }
-    return std::nullopt;
+    return {};
 }
 
 }  // namespace
 
-std::optional<Error> find_keys(Settings& settings, const Environment& environment) {
+Result<void> find_keys(Settings& settings, const Environment& environment) {
     const std::string credential = credential_path(environment);
     if (!settings.agent.keyring.empty()) {
         if (!settings.agent.keyring_file.empty())
-            return std::nullopt;  // validation reports the conflict
+            return {};  // validation reports the conflict
         settings.uses_encrypt_key = true;
         if (!credential.empty()) {
             settings.notes.emplace_back(
@@ -110,19 +110,19 @@ std::optional<Error> find_keys(Settings& settings, const Environment& environmen
         settings.agent.keyring = *std::move(keyring);
         settings.agent.keyring_file = file;
         if (credential.empty())
-            return std::nullopt;
+            return {};
         std::string note = unused_credential_warning(settings.agent.keyring, file,
                                                      environment.read_credential(credential));
         if (!note.empty())
             settings.notes.push_back(std::move(note));
-        return std::nullopt;
+        return {};
     }
     const std::string& data_dir = settings.agent.data_dir;
     const bool had_keys =
         !data_dir.empty() && file_exists(environment, data_dir + store::encrypted_marker);
     if (credential.empty()) {
         if (!had_keys || settings.allow_unencrypted)
-            return std::nullopt;
+            return {};
         return Error{"the last run in " + data_dir +
                      " encrypted its gossip, but no key is configured and " + file +
                      " is missing (copy the keyring from another member, or set allow_unencrypted "
@@ -135,7 +135,7 @@ std::optional<Error> find_keys(Settings& settings, const Environment& environmen
     settings.agent.keyring_file = file;
     settings.agent.keyring_was_lost = had_keys;
     settings.seeds_keyring = !file.empty();
-    return std::nullopt;
+    return {};
 }
 
 }  // namespace muster

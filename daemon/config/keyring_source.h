@@ -26,6 +26,6 @@ namespace muster {
 // Sets agent.keyring, agent.keyring_file, agent.keyring_was_lost, uses_encrypt_key, seeds_keyring
 // and notes in `settings`.
 // REQUIRES: agent.data_dir has its final value.
-std::optional<Error> find_keys(Settings& settings, const Environment& environment);
+Result<void> find_keys(Settings& settings, const Environment& environment);
 
 }  // namespace muster

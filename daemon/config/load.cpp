@@ -74,10 +74,10 @@ public:
         add_hooks();
         add_services();
         resolve_storage();
-        if (std::optional<Error> error = find_keys(out_.settings, environment_)) {
+        if (auto result = find_keys(out_.settings, environment_); !result) {
             out_.only_keyring_failed =
                 out_.errors.empty() && !out_.settings.agent.keyring_file.empty();
-            out_.errors.push_back(std::move(error->text));
+            out_.errors.push_back(result.error().text);
         }
         if (out_.errors.empty())
             out_.errors = validate_settings(out_.settings, origins_, options_);

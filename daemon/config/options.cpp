@@ -128,8 +128,8 @@ ParseError parse_encrypt_key(const std::string& text, swim::Keyring& out) {
     if (!key)
         return key.error().text;
     swim::Keyring keyring;
-    if (const std::optional<Error> error = keyring.install(*key))
-        return error->text;
+    if (auto result = keyring.install(*key); !result)
+        return result.error().text;
     out = std::move(keyring);
     return std::nullopt;
 }

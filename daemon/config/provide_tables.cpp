@@ -40,12 +40,12 @@ private:
             spec_.name.service = name->front();
         if (find("name") == nullptr)
             fail("name", "is required");
-        else if (const auto error = cluster::validate_service_name(spec_.name.service))
-            fail("name", error->text);
+        else if (auto result = cluster::validate_service_name(spec_.name.service); !result)
+            fail("name", result.error().text);
         if (const Values* const id = find("id")) {
             spec_.name.id = id->front();
-            if (const auto error = cluster::validate_service_name(spec_.name.id, "instance ID"))
-                fail("id", error->text);
+            if (auto result = cluster::validate_service_name(spec_.name.id, "instance ID"); !result)
+                fail("id", result.error().text);
         }
         if (find("port") == nullptr)
             fail("port", "is required");
@@ -159,7 +159,7 @@ std::vector<services::Spec> parse_provide_tables(const std::vector<ConfigTable>&
     const cluster::Tags& tags = settings.agent.node.tags;
     const Bytes muster_tag = election::longest_candidate_tag(settings.election().candidate);
     // If the tags alone do not fit, validate_settings() reports that.
-    const bool tags_fit = !services::check_room(tags, {}, muster_tag);
+    const bool tags_fit = services::check_room(tags, {}, muster_tag).has_value();
     std::vector<services::Spec> specs;
     std::vector<const ConfigTable*> accepted;
     for (const ConfigTable& table : tables) {
@@ -170,18 +170,18 @@ std::vector<services::Spec> parse_provide_tables(const std::vector<ConfigTable>&
             });
             std::vector<services::ServiceTag> instances = services::initial_tags(specs);
             instances.push_back(spec->tag(/*up=*/false));
-            const std::optional<Error> no_room = services::check_room(tags, instances, muster_tag);
+            const Result<void> result = services::check_room(tags, instances, muster_tag);
             if (other != specs.end()) {
                 const ConfigTable& first =
                     *accepted[static_cast<std::size_t>(other - specs.begin())];
                 reader.fail("name", "duplicate instance (first declared at " +
                                         first.origin.relative_to(table.origin) +
                                         "; give each a different id)");
-            } else if (!no_room) {
+            } else if (result) {
                 specs.push_back(*spec);
                 accepted.push_back(&table);
             } else if (tags_fit) {
-                reader.fail("name", no_room->text);
+                reader.fail("name", result.error().text);
             }
         }
         reader.append_errors(errors);

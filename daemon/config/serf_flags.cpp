@@ -114,17 +114,17 @@ private:
         const auto flag = table_.find(name);
         if (flag == table_.end())
             return fail_unknown(name);
-        std::optional<Error> error;
+        Result<void> result;
         if (equals != std::string::npos)
-            error = store(flag->second, argument.substr(equals + 1));
+            result = store(flag->second, argument.substr(equals + 1));
         else if (flag->second.kind == SerfKind::Switch)
-            error = store(flag->second, "true");
+            result = store(flag->second, "true");
         else if (next_ != end_)
-            error = store(flag->second, *next_++);
+            result = store(flag->second, *next_++);
         else
-            error = Error{"requires a value"};
-        if (error)
-            out_.config.errors.push_back("-" + name + ": " + error->text);
+            result = Error{"requires a value"};
+        if (!result)
+            out_.config.errors.push_back("-" + name + ": " + result.error().text);
     }
 
     void fail_unknown(const std::string& name) {
@@ -139,7 +139,7 @@ private:
     }
 
     // A repeated flag adds to a list or to the tags, and replaces any other value.
-    std::optional<Error> store(const SerfFlag& flag, const std::string& text) {
+    Result<void> store(const SerfFlag& flag, const std::string& text) {
         const std::string key = flag.key;
         switch (flag.kind) {
             case SerfKind::Number:
@@ -151,7 +151,7 @@ private:
             case SerfKind::List:
                 (key.empty() ? out_.paths : value_of<std::vector<std::string>>(key))
                     .push_back(text);
-                return std::nullopt;
+                return {};
             case SerfKind::Tags:
                 return add_tag(text);
             case SerfKind::Text:
@@ -161,20 +161,20 @@ private:
         return replace<std::string>(key, text);
     }
 
-    std::optional<Error> add_tag(const std::string& text) {
+    Result<void> add_tag(const std::string& text) {
         const std::size_t equals = text.find('=');
         if (equals == std::string::npos || equals == 0)
             return Error{"must be KEY=VALUE, got '" + text + "'"};
         value_of<cluster::Tags>("tags")[text.substr(0, equals)] = text.substr(equals + 1);
-        return std::nullopt;
+        return {};
     }
 
     template <class T>
-    std::optional<Error> replace(const std::string& key, const Result<T>& value) {
+    Result<void> replace(const std::string& key, const Result<T>& value) {
         if (!value)
             return value.error();
         out_.config.values[key] = *value;
-        return std::nullopt;
+        return {};
     }
 
     template <class T>

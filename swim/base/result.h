@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 #include <variant>
@@ -61,6 +62,23 @@ public:
 
 private:
     std::variant<T, Error> state_;
+};
+
+// The result of an operation that has no value. `return {};` reports success.
+template <>
+class [[nodiscard]] Result<void> {
+public:
+    Result() = default;
+    Result(Error error) : error_(std::move(error)) {}  // NOLINT: implicit
+
+    bool has_value() const { return !error_; }
+    explicit operator bool() const { return has_value(); }
+
+    // REQUIRES: !has_value()
+    const Error& error() const { return error_.value(); }
+
+private:
+    std::optional<Error> error_;
 };
 
 }  // namespace muster

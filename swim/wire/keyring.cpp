@@ -76,11 +76,11 @@ Result<Keyring> read_bare_keys(std::string_view text) {
     for (std::size_t number = 1; begin != std::string_view::npos; ++number) {
         const std::size_t end = text.find_first_of(space, begin);
         const Result<Key> key = Key::from_base64(text.substr(begin, end - begin));
-        const std::optional<Error> error = key ? ring.install(*key) : key.error();
-        if (error && number == 1)
+        const Result<void> result = key ? ring.install(*key) : key.error();
+        if (!result && number == 1)
             break;
-        if (error)
-            return Error{"the keyring: key " + std::to_string(number) + ": " + error->text};
+        if (!result)
+            return Error{"the keyring: key " + std::to_string(number) + ": " + result.error().text};
         begin = text.find_first_not_of(space, end);
     }
     if (ring.empty()) {
@@ -161,33 +161,33 @@ std::vector<std::string> Keyring::base64() const {
     return texts;
 }
 
-std::optional<Error> Keyring::install(const Key& key) {
+Result<void> Keyring::install(const Key& key) {
     if (std::find(keys_.begin(), keys_.end(), key) != keys_.end())
-        return std::nullopt;
+        return {};
     if (keys_.size() == max_keys) {
         return Error{"the keyring is full: it holds " + std::to_string(max_keys) +
                      " keys (remove unused keys)"};
     }
     keys_.push_back(key);
-    return std::nullopt;
+    return {};
 }
 
-std::optional<Error> Keyring::use(const Key& key) {
+Result<void> Keyring::use(const Key& key) {
     const auto found = std::find(keys_.begin(), keys_.end(), key);
     if (found == keys_.end())
         return Error{"Requested key is not in the keyring"};
     std::rotate(keys_.begin(), found, found + 1);
-    return std::nullopt;
+    return {};
 }
 
-std::optional<Error> Keyring::remove(const Key& key) {
+Result<void> Keyring::remove(const Key& key) {
     const auto found = std::find(keys_.begin(), keys_.end(), key);
     if (found == keys_.end())
-        return std::nullopt;
+        return {};
     if (found == keys_.begin())
         return Error{"Removing the primary key is not allowed"};
     keys_.erase(found);
-    return std::nullopt;
+    return {};
 }
 
 Result<Keyring> read_keyring(std::string_view text) {
@@ -217,8 +217,8 @@ Result<Keyring> read_keyring(std::string_view text) {
         const Result<Key> key = Key::from_base64(item);
         if (!key)
             return fail(prefix + key.error().text);
-        if (const std::optional<Error> error = ring.install(*key))
-            return fail(prefix + error->text);
+        if (auto result = ring.install(*key); !result)
+            return fail(prefix + result.error().text);
     }
     wipe(item);
     if (!in.at_end())

@@ -68,11 +68,11 @@ public:
 
     // Appends `key` unless it is already installed. The first key installed becomes the primary.
     // Fails if the keyring is full.
-    std::optional<Error> install(const Key& key);
+    Result<void> install(const Key& key);
     // Makes `key` the primary. Fails if it is not installed.
-    std::optional<Error> use(const Key& key);
+    Result<void> use(const Key& key);
     // Removes `key` if it is installed. Fails if it is the primary.
-    std::optional<Error> remove(const Key& key);
+    Result<void> remove(const Key& key);
 
 private:
     std::vector<Key> keys_;

@@ -152,7 +152,7 @@ Work opening(Bytes packet) {
 
 std::shared_ptr<swim::Seal> seal() {
     swim::Keyring ring;
-    if (ring.install(*swim::Key::from_bytes(Bytes(32, 'k'))))
+    if (!ring.install(*swim::Key::from_bytes(Bytes(32, 'k'))))
         std::abort();
     auto made = std::make_shared<swim::Seal>();
     made->set_keys(ring);

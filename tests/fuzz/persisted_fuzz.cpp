@@ -50,7 +50,7 @@ void keyring(BytesView content) {
         MUSTER_ASSERT(!read.error().text.empty());
         return;
     }
-    MUSTER_ASSERT(!store::save_keyring(path, *read));
+    MUSTER_ASSERT(store::save_keyring(path, *read));
     const Result<swim::Keyring> again = store::load_keyring(path);
     MUSTER_ASSERT(again && again->keys().size() == read->keys().size());
 }
@@ -74,8 +74,8 @@ void state(BytesView content) {
         other.endpoint = *Endpoint::from_bytes({"\x0a\x00\x00\x02", 4}, 7946);
         other.status = cluster::Status::Failed;
         // The save may fail on corruption that SQLite detects late, but it must give a reason.
-        if (const auto error = opened->db->save(change)) {
-            MUSTER_ASSERT(!error->text.empty());
+        if (auto result = opened->db->save(change); !result) {
+            MUSTER_ASSERT(!result.error().text.empty());
             return;
         }
     }

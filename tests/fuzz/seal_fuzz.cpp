@@ -22,8 +22,8 @@ namespace {
 Keyring ring_for(unsigned choice) {
     Keyring ring = ring_of(choice % 2 == 0 ? "" : "xy");
     if (choice % 4 == 3) {
-        MUSTER_ASSERT(!ring.install(*Key::from_bytes("0123456789abcdef")));
-        MUSTER_ASSERT(!ring.install(*Key::from_bytes("0123456789abcdef0123456789ABCDEF")));
+        MUSTER_ASSERT(ring.install(*Key::from_bytes("0123456789abcdef")));
+        MUSTER_ASSERT(ring.install(*Key::from_bytes("0123456789abcdef0123456789ABCDEF")));
     }
     return ring;
 }

@@ -16,7 +16,7 @@ inline swim::Key key_of(char fill, std::size_t size = 16) {
 inline swim::Keyring ring_of(std::string_view fills) {
     swim::Keyring ring;
     for (const char fill : fills)
-        MUSTER_ASSERT(!ring.install(key_of(fill)));
+        MUSTER_ASSERT(ring.install(key_of(fill)));
     return ring;
 }
 

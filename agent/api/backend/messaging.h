@@ -24,7 +24,7 @@ public:
         const cluster::QueryRequest& request,
         std::function<void(const cluster::QueryReply&)> on_response) = 0;
     // Responds to an incoming query. An error has the text that Serf uses.
-    virtual std::optional<Error> respond(cluster::QueryHandle handle, const Bytes& payload) = 0;
+    virtual Result<void> respond(cluster::QueryHandle handle, const Bytes& payload) = 0;
     // Lists or changes the keys of all members. `key` is raw bytes, not base64.
     virtual void keys(cluster::KeyAction action, const Bytes& key,
                       std::function<void(const cluster::KeyReport&)> done) = 0;

@@ -33,7 +33,7 @@ public:
     // iteration of the event loop.
     virtual Result<Detach> attach(const ServiceAttachRequest& request,
                                   std::function<void()> on_revoked) = 0;
-    virtual std::optional<Error> report(const ServiceReportRequest& request) = 0;
+    virtual Result<void> report(const ServiceReportRequest& request) = 0;
 };
 
 }  // namespace muster::api

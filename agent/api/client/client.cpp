@@ -43,8 +43,8 @@ Result<Client> Client::connect(const Target& target) {
     Result<Client> client = start_handshake(target);
     if (!client)
         return client;
-    if (auto error = client->finish_handshake())
-        return *error;
+    if (auto result = client->finish_handshake(); !result)
+        return result.error();
     // Clients of the Unix socket need no token.
     if (target.rpc_addr.empty() || target.rpc_auth.empty())
         return client;
@@ -62,20 +62,21 @@ Result<Client> Client::start_handshake(const Target& target) {
         return connection.error();
     Client client(*std::move(connection), target.overall_deadline);
     const HandshakeRequest request{.version = 1, .extended = true, .error_codes = true};
-    if (auto error = client.send(commands::handshake, encode(request),
-                                 {.deadline = client.deadline_after(read_timeout)})) {
-        return *error;
+    if (auto result = client.send(commands::handshake, encode(request),
+                                  {.deadline = client.deadline_after(read_timeout)});
+        !result) {
+        return result.error();
     }
     return client;
 }
 
-std::optional<Error> Client::finish_handshake() {
+Result<void> Client::finish_handshake() {
     const Result<Message> reply = await_reply(commands::handshake, deadline_after(read_timeout));
     if (!reply)
         return reply.error();
     if (reply->error)
         return Error{"the agent rejected the handshake: " + reply->error->text};
-    return std::nullopt;
+    return {};
 }
 
 Deadline Client::deadline_after(Clock::duration time) const {
@@ -88,13 +89,13 @@ Result<Client::Message> Client::round_trip(const CommandInfo& command, const std
     const bool is_slow = command.permission == Permission::Write || command.is(CommandInfo::Slow);
     if (!options.deadline)
         options.deadline = deadline_after(is_slow ? change_timeout : read_timeout);
-    if (auto error = send(command, body, options))
-        return *error;
+    if (auto result = send(command, body, options); !result)
+        return result.error();
     return await_reply(command, *options.deadline);
 }
 
-std::optional<Error> Client::send(const CommandInfo& command, const std::string& body,
-                                  const CallOptions& options) {
+Result<void> Client::send(const CommandInfo& command, const std::string& body,
+                          const CallOptions& options) {
     const RequestHeader header{.command = Bytes(command.name),
                                .seq = ++seq_,
                                .min_index = options.min_index,
@@ -161,14 +162,14 @@ Result<MembersReply> Client::members(FilterRequest filter) {
 }
 
 Result<WatchReply> Client::watch(const WatchRequest& request) {
-    if (auto error = start_watch(request)) {
+    if (auto result = start_watch(request); !result) {
         watch_rejected_ = false;
-        return *error;
+        return result.error();
     }
     return finish_watch();
 }
 
-std::optional<Error> Client::start_watch(const WatchRequest& request) {
+Result<void> Client::start_watch(const WatchRequest& request) {
     return send(commands::watch, encode(request), {.deadline = deadline_after(read_timeout)});
 }
 

@@ -56,7 +56,7 @@ public:
     // authenticate. descriptor() becomes readable when the reply arrives, and finish_handshake()
     // reads it. Make no request in between.
     static Result<Client> start_handshake(const Target& target);
-    std::optional<Error> finish_handshake();
+    Result<void> finish_handshake();
 
     bool extended() const { return extended_; }
 
@@ -97,7 +97,7 @@ public:
     // Starts a watch. It replaces the previous watch, which must have ended.
     Result<WatchReply> watch(const WatchRequest& request);
     // watch() in two steps, like the handshake. Make no other request in between.
-    std::optional<Error> start_watch(const WatchRequest& request);
+    Result<void> start_watch(const WatchRequest& request);
     Result<WatchReply> finish_watch();
     // Returns true if the agent itself rejected the last watch, so that retrying is pointless.
     bool watch_rejected() const { return watch_rejected_; }
@@ -135,8 +135,8 @@ private:
     Deadline deadline_after(Clock::duration time) const;
     Result<Message> round_trip(const CommandInfo& command, const std::string& body,
                                CallOptions options);
-    std::optional<Error> send(const CommandInfo& command, const std::string& body,
-                              const CallOptions& options);
+    Result<void> send(const CommandInfo& command, const std::string& body,
+                      const CallOptions& options);
     Result<Message> await_reply(const CommandInfo& command, Deadline deadline);
     Result<Value> receive(Deadline deadline);
 

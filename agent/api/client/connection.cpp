@@ -169,7 +169,7 @@ Result<Connection> Connection::open_tcp(const std::string& address, Deadline dea
     return Error{"cannot connect to " + address + ": " + errno_text(errno)};
 }
 
-std::optional<Error> Connection::send(BytesView bytes, Deadline deadline) {
+Result<void> Connection::send(BytesView bytes, Deadline deadline) {
     while (!bytes.empty()) {
         const ssize_t size =
             ::send(descriptor_, bytes.data(), bytes.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
@@ -180,7 +180,7 @@ std::optional<Error> Connection::send(BytesView bytes, Deadline deadline) {
         else if (errno != EAGAIN && errno != EINTR)
             return closed_error();
     }
-    return std::nullopt;
+    return {};
 }
 
 // An agent at its client limit closes the connection without sending anything.

@@ -35,7 +35,7 @@ public:
     Connection& operator=(Connection&&) = delete;
     ~Connection();
 
-    std::optional<Error> send(BytesView bytes, Deadline deadline);
+    Result<void> send(BytesView bytes, Deadline deadline);
     // Returns the next object, or nullopt if the deadline passes.
     Result<std::optional<Value>> receive(Deadline deadline);
     // Returns true if at least part of an object can be read without blocking.

@@ -44,12 +44,12 @@ void send_attempt(MessagingBackend& messaging, const std::shared_ptr<RunningBroa
 
 }  // namespace
 
-std::optional<Error> BroadcastQueries::check(Duration timeout, bool may_write) const {
+Result<void> BroadcastQueries::check(Duration timeout, bool may_write) const {
     if (timeout < Duration::zero() || timeout > max_timeout)
         return Error{"the timeout must be from 0 to " + format::duration_to_string(max_timeout)};
     if (slot_.use_count() > (may_write ? max_running : max_running_for_readers))
         return Error{"too many ring-status and trace requests are running; retry in a minute"};
-    return std::nullopt;
+    return {};
 }
 
 void BroadcastQueries::start(BroadcastQuery query) {

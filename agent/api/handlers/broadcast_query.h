@@ -41,7 +41,7 @@ public:
     explicit BroadcastQueries(Backend& backend) : backend_(&backend) {}
 
     // Returns why a query with this timeout cannot start now, if so.
-    std::optional<Error> check(Duration timeout, bool may_write) const;
+    Result<void> check(Duration timeout, bool may_write) const;
     void start(BroadcastQuery query);
 
     struct AliveMembers {

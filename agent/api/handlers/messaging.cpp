@@ -75,7 +75,7 @@ void send_event(MessagingBackend& messaging, const EventRequest& request,
         call.then([call](const Result<cluster::LamportTime>& ltime) { reply_ltime(call, ltime); }));
 }
 
-std::optional<Error> check_query(const QueryRequest& request, bool extended) {
+Result<void> check_query(const QueryRequest& request, bool extended) {
     if (request.name.starts_with("_serf_") &&
         (request.name != "_serf_ping" || !request.payload.empty())) {
         return Error{std::string(errors::internal_query)};
@@ -86,16 +86,16 @@ std::optional<Error> check_query(const QueryRequest& request, bool extended) {
     }
     // Serf sends a query with an invalid regex, to which no member responds.
     if (!extended)
-        return std::nullopt;
+        return {};
     const Result<MemberFilter> filter =
         MemberFilter::compile({.tags = request.filter_tags}, MemberFilter::Matching::Full);
-    return filter ? std::nullopt : std::optional(filter.error());
+    return filter ? Result<void>() : filter.error();
 }
 
 void send_query(MessagingBackend& messaging, const QueryRequest& request,
                 const Call<LtimeReply>& call) {
-    if (const std::optional<Error> error = check_query(request, call.caller().extended()))
-        return call.fail(*error);
+    if (auto result = check_query(request, call.caller().extended()); !result)
+        return call.fail(result.error());
     const auto running = call.caller().state<RunningQueries>(call.caller());
     if (running->is_full())
         return call.fail("Too many queries on this connection");
@@ -123,16 +123,17 @@ void respond_to_query(MessagingBackend& messaging, const RespondRequest& request
     const std::optional<cluster::QueryHandle> handle = pending.find(request.id);
     if (!handle)
         return call.fail(errors::no_pending_query);
-    const std::optional<Error> error = messaging.respond(*handle, request.payload);
-    if (!error) {
+    const Result<void> result = messaging.respond(*handle, request.payload);
+    if (result) {
         pending.note_answered(request.id);
         return call.reply();
     }
-    const bool is_late = error->code == ErrorCode::PastDeadline;
+    const bool is_late = result.error().code == ErrorCode::PastDeadline;
     if (is_late)
         pending.forget(request.id);
     // Serf forgets a query's id at its deadline.
-    is_late && !call.caller().extended() ? call.fail(errors::no_pending_query) : call.fail(*error);
+    is_late && !call.caller().extended() ? call.fail(errors::no_pending_query)
+                                         : call.fail(result.error());
 }
 
 KeysReply keys_reply(const cluster::KeyReport& report, bool is_list) {

@@ -340,8 +340,8 @@ void check_agreement(Backend& backend, BroadcastQueries& queries, const RingStat
     const ring::Tracker* tracker = find_ring(backend, request.ring, call);
     if (tracker == nullptr)
         return;
-    if (const auto error = queries.check(request.timeout, call.caller().may_write()))
-        return call.fail(*error);
+    if (auto result = queries.check(request.timeout, call.caller().may_write()); !result)
+        return call.fail(result.error());
     const Bytes name = tracker->settings().name;
     const auto count =
         std::make_shared<ring::AgreementCount>(name, queries.alive_members().musterds);

@@ -79,8 +79,10 @@ public:
     }
 
     void report(const ServiceReportRequest& request, const Call<NoBody>& call) {
-        if (authorize({request.name, request.id}, call))
-            call.reply({}, backend_.services.report(request).value_or(Error{}));
+        if (!authorize({request.name, request.id}, call))
+            return;
+        const Result<void> reported = backend_.services.report(request);
+        call.reply({}, reported ? Error{} : reported.error());
     }
 
 private:

@@ -32,8 +32,8 @@ private:
 };
 
 void TraceHandlers::trace(const TraceRequest& request, const Call<TraceReply>& call) {
-    if (const auto error = queries_->check(request.timeout, call.caller().may_write()))
-        return call.fail(*error);
+    if (auto result = queries_->check(request.timeout, call.caller().may_write()); !result)
+        return call.fail(result.error());
     const StatusBackend& clock = backend_->status;
     BroadcastQueries::AliveMembers alive = queries_->alive_members();
     const auto trace = std::make_shared<cluster::Trace>(

@@ -6,11 +6,12 @@ namespace {
 
 // Returns what is wrong with the name or the optional ID of an instance, or an empty string.
 std::string instance_name_error(const Bytes& name, const Bytes& id) {
-    if (const auto error = cluster::validate_service_name(name))
-        return error->text;
+    if (auto result = cluster::validate_service_name(name); !result)
+        return result.error().text;
     if (id.empty())
         return {};
-    return cluster::validate_service_name(id, "instance ID").value_or(Error{}).text;
+    const Result<void> valid = cluster::validate_service_name(id, "instance ID");
+    return valid ? "" : valid.error().text;
 }
 
 std::string tag_filter_error(const format::TextMap& tags) {

@@ -48,10 +48,10 @@ const sockaddr* generic(const Address& address) {
 }
 
 // Removes a stale socket file at `path`. Returns an error if the path is in use or cannot be freed.
-std::optional<Error> remove_stale_socket(const std::string& path) {
+Result<void> remove_stale_socket(const std::string& path) {
     struct stat found{};
     if (::lstat(path.c_str(), &found) != 0)
-        return std::nullopt;  // the path is free, or bind() will report the error
+        return {};  // the path is free, or bind() will report the error
     if (!S_ISSOCK(found.st_mode)) {
         return Error{"cannot listen on " + path +
                      ": the file exists and is not a socket (move it, or change --api)"};
@@ -64,7 +64,7 @@ std::optional<Error> remove_stale_socket(const std::string& path) {
                      ": another musterd is listening there (stop it, or change --api)"};
     }
     if (errno == ECONNREFUSED && ::unlink(path.c_str()) == 0)
-        return std::nullopt;
+        return {};
     return Error{"cannot replace the old socket " + path + ": " + errno_text(errno) +
                  " (remove it, or change --api)"};
 }
@@ -94,8 +94,8 @@ Result<UnixListener> listen_unix(const std::string& path, unsigned mode) {
         return Error{"cannot listen on " + path + ": the path has " + std::to_string(path.size()) +
                      " bytes, and the limit for a socket is 107 (see --api)"};
     }
-    if (auto error = remove_stale_socket(path))
-        return *error;
+    if (auto result = remove_stale_socket(path); !result)
+        return result.error();
     Descriptor socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     const sockaddr_un address = unix_address(path);
     struct stat created{};

@@ -18,7 +18,7 @@ namespace muster::api {
 struct Route {
     const CommandInfo* command = nullptr;
     // Decodes the body and calls the handler. Returns an error if the body is malformed.
-    std::function<std::optional<Error>(const Value& body, const UntypedCall& call)> handle = {};
+    std::function<Result<void>(const Value& body, const UntypedCall& call)> handle = {};
     // Encodes the body of a failed call. Serf's clients read a body after an error, too.
     std::function<std::string(format::Encoding encoding)> error_body = {};
 };
@@ -30,14 +30,13 @@ public:
     // REQUIRES: `command` and `context` outlive the router.
     template <class Request, class Reply, class Handler, class Context>
     Route& add(const Command<Request, Reply>& command, Handler handler, Context& context) {
-        const auto handle = [handler, &context, &command](
-                                const Value& body,
-                                const UntypedCall& call) -> std::optional<Error> {
+        const auto handle = [handler, &context, &command](const Value& body,
+                                                          const UntypedCall& call) -> Result<void> {
             Result<Request> request = decode<Request>(body, command.name);
             if (!request)
                 return request.error();
             std::invoke(handler, context, *std::move(request), Call<Reply>(call));
-            return std::nullopt;
+            return {};
         };
         return routes_.emplace_back(Route{&command, handle, error_body_of(NoBody{})});
     }

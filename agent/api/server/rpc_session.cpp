@@ -324,13 +324,13 @@ void RpcSession::on_timer() {
 }
 
 void RpcSession::dispatch(const Value& body) {
-    const std::optional<Error> malformed = route_->handle(body, {shared_from_this(), header_});
-    if (!malformed)
+    const Result<void> result = route_->handle(body, {shared_from_this(), header_});
+    if (result)
         return;
     if (!extended())
-        return reject_input("undecodable", malformed->text);  // as Serf does
+        return reject_input("undecodable", result.error().text);  // as Serf does
     count("undecodable");
-    answer(*malformed, nullptr);
+    answer(result.error(), nullptr);
 }
 
 std::string RpcSession::encode_header(std::uint64_t seq, const Error& error,

@@ -88,7 +88,7 @@ Server::~Server() {
     stop();
 }
 
-std::optional<Error> Server::start() {
+Result<void> Server::start() {
     Impl& impl = *impl_;
     if (!impl.config.path.empty()) {
         Result<UnixListener> listener = listen_unix(impl.config.path, impl.config.mode);
@@ -112,7 +112,7 @@ std::optional<Error> Server::start() {
         impl.accept(impl.tcp_acceptor, impl.tcp_pause);
     impl.application.events->subscribe(impl);
     impl.subscribed = true;
-    return std::nullopt;
+    return {};
 }
 
 void Server::stop() {

@@ -30,7 +30,7 @@ public:
 
     // Starts listening. Replaces the socket file of a daemon that has exited, but fails if a daemon
     // still answers on it. Call it once.
-    std::optional<Error> start();
+    Result<void> start();
     // Closes all connections after a last attempt to write their output, and removes the socket
     // file.
     void stop();

@@ -35,7 +35,7 @@ void HoldNotifier::tick(TimePoint now, BytesView self, const Members& members,
         return true;
     };
     std::set<BytesView> current;
-    for (const FlapDamper::Hold& hold : damper.list(now)) {
+    for (const FlapDamper::HoldOut& hold : damper.list(now)) {
         if (is_watcher(members, hold.name, self) &&
             send(hold.name, *damper.reason(hold.name), hold.remaining)) {
             current.insert(hold.name);

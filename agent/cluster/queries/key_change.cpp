@@ -13,18 +13,18 @@ KeyResult change_keys(swim::Keyring& ring, const KeyRequest& request) {
     const Result<swim::Key> key = swim::Key::from_bytes(request.key);
     if (!key)
         return {false, key.error().text, {}};
-    std::optional<Error> error;
+    Result<void> result;
     switch (request.action) {
         case KeyAction::Install:
-            error = ring.install(*key);
+            result = ring.install(*key);
             break;
         case KeyAction::Use:
-            error = ring.use(*key);
+            result = ring.use(*key);
             break;
         default:
-            error = ring.remove(*key);
+            result = ring.remove(*key);
     }
-    return {!error, error ? error->text : std::string(), {}};
+    return {result.has_value(), result ? std::string() : result.error().text, {}};
 }
 
 }  // namespace muster::cluster

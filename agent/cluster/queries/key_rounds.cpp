@@ -53,12 +53,12 @@ std::optional<KeyAction> key_action(BytesView query_name) {
     return found != query_names.end() ? std::optional(found->first) : std::nullopt;
 }
 
-std::optional<Error> validate_key(KeyAction action, BytesView key) {
+Result<void> validate_key(KeyAction action, BytesView key) {
     const bool good = action == KeyAction::List
                           ? key.empty()
                           : key.size() == 16 || key.size() == 24 || key.size() == 32;
     if (good)
-        return std::nullopt;
+        return {};
     return Error{action == KeyAction::List ? "listing keys does not take a key"
                                            : "key size must be 16, 24 or 32 bytes"};
 }

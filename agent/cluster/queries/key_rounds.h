@@ -25,7 +25,7 @@ std::optional<KeyAction> key_action(BytesView query_name);  // nullopt if not a 
 
 // Returns an error if `key` is invalid for `action`. The error for a wrong size uses Serf's
 // wording.
-std::optional<Error> validate_key(KeyAction action, BytesView key);
+Result<void> validate_key(KeyAction action, BytesView key);
 
 class KeyRounds {
 public:

@@ -36,16 +36,15 @@ Duration default_query_timeout(Duration gossip_interval, unsigned mult, std::siz
 
 // ---- starting queries ----
 
-std::optional<Error> Queries::start(TimePoint now, RequestId request, const QueryRequest& spec,
-                                    const Members& members, EventBuffers& buffers, Output& out) {
+Result<void> Queries::start(TimePoint now, RequestId request, const QueryRequest& spec,
+                            const Members& members, EventBuffers& buffers, Output& out) {
     return publish(now, Purpose::Client, request, spec, members, buffers, out);
 }
 
-std::optional<Error> Queries::change_keys(TimePoint now, RequestId request, KeyAction action,
-                                          BytesView key, const Members& members,
-                                          EventBuffers& buffers, Output& out) {
-    if (auto error = validate_key(action, key))
-        return error;
+Result<void> Queries::change_keys(TimePoint now, RequestId request, KeyAction action, BytesView key,
+                                  const Members& members, EventBuffers& buffers, Output& out) {
+    if (auto result = validate_key(action, key); !result)
+        return result;
     QueryRequest spec;
     spec.name = query_name(action);
     encode_key_request(key, spec.payload);
@@ -63,10 +62,10 @@ void Queries::start_conflict_vote(TimePoint now, const Endpoint& other, const Me
     QueryRequest spec;
     spec.name = conflict_query;
     spec.payload = name_;
-    if (const auto error = publish(now, Purpose::Conflict, 0, spec, members, buffers, out)) {
+    if (auto result = publish(now, Purpose::Conflict, 0, spec, members, buffers, out); !result) {
         vote_.reset();
         out.notices.push_back(
-            {Notice::Level::Warning, "name conflict query failed: " + error->text});
+            {Notice::Level::Warning, "name conflict query failed: " + result.error().text});
         return;
     }
     out.attempt = ReconnectAttempt{name_, other};
@@ -87,8 +86,8 @@ void Queries::send_beacon(TimePoint now, Duration interval, const Members& membe
     (void)publish(now, Purpose::Beacon, 0, spec, members, buffers, out);
 }
 
-std::optional<Error> Queries::send_release(TimePoint now, BytesView name, const Members& members,
-                                           EventBuffers& buffers, Output& out) {
+Result<void> Queries::send_release(TimePoint now, BytesView name, const Members& members,
+                                   EventBuffers& buffers, Output& out) {
     QueryRequest spec;
     spec.name = release_query;
     spec.payload = name;
@@ -96,8 +95,7 @@ std::optional<Error> Queries::send_release(TimePoint now, BytesView name, const 
     return publish(now, Purpose::Release, 0, spec, members, buffers, out);
 }
 
-std::optional<Error> Queries::validate(const QueryRequest& spec,
-                                       const EventBuffers& buffers) const {
+Result<void> Queries::validate(const QueryRequest& spec, const EventBuffers& buffers) const {
     if (outgoing_.full()) {
         return Error{"cannot send the query: this agent has reached its limit of " +
                      std::to_string(config_.max_queries) + " open queries (see max_queries)"};
@@ -106,14 +104,14 @@ std::optional<Error> Queries::validate(const QueryRequest& spec,
         return Error{"cannot send the query: the cluster's query clock has reached its maximum"};
     if (spec.timeout < Duration::zero() || spec.timeout > max_query_timeout)
         return Error{"query timeout must be between 0 and 24 hours"};
-    return std::nullopt;
+    return {};
 }
 
-std::optional<Error> Queries::publish(TimePoint now, Purpose purpose, RequestId request,
-                                      const QueryRequest& spec, const Members& members,
-                                      EventBuffers& buffers, Output& out) {
-    if (auto error = validate(spec, buffers))
-        return error;
+Result<void> Queries::publish(TimePoint now, Purpose purpose, RequestId request,
+                              const QueryRequest& spec, const Members& members,
+                              EventBuffers& buffers, Output& out) {
+    if (auto result = validate(spec, buffers); !result)
+        return result;
     const Member* self = members.find(name_);
     const Result<std::vector<Bytes>> filters = encode_filters(spec);
     if (self == nullptr || !filters) {
@@ -155,7 +153,7 @@ std::optional<Error> Queries::publish(TimePoint now, Purpose purpose, RequestId 
     buffers.receive(query);
     receive(now, Endpoint(), query, members, out);
     out.broadcasts.push_back(std::move(broadcast));
-    return std::nullopt;
+    return {};
 }
 
 // ---- collecting responses ----
@@ -342,9 +340,10 @@ void Queries::respond_to_conflict_query(TimePoint now, const Query& query, const
     }
     Bytes payload;
     encode_conflict_response(record, payload);
-    if (const auto error = send(now, querier, response_to(querier, 0, payload), members, out)) {
+    if (auto result = send(now, querier, response_to(querier, 0, payload), members, out); !result) {
         out.notices.push_back({Notice::Level::Debug, "response to the name conflict query for " +
-                                                         Bytes(name) + " was not sent: " + *error});
+                                                         Bytes(name) +
+                                                         " was not sent: " + result.error().text});
     }
 }
 
@@ -382,23 +381,25 @@ void Queries::send_key_response(TimePoint now, const Querier& querier, KeyAction
         return message.size() <= limit;
     };
     const Bytes payload = fit_key_response(result, action == KeyAction::List, limit, fits);
-    if (const auto error = send(now, querier, response_to(querier, 0, payload), members, out)) {
-        out.notices.push_back({Notice::Level::Warning, "key query response to " + querier.name +
-                                                           " was not sent: " + *error});
+    if (auto outcome = send(now, querier, response_to(querier, 0, payload), members, out);
+        !outcome) {
+        out.notices.push_back(
+            {Notice::Level::Warning,
+             "key query response to " + querier.name + " was not sent: " + outcome.error().text});
     }
 }
 
-std::optional<Error> Queries::respond(TimePoint now, QueryHandle handle, BytesView payload,
-                                      const Members& members, Output& out) {
+Result<void> Queries::respond(TimePoint now, QueryHandle handle, BytesView payload,
+                              const Members& members, Output& out) {
     IncomingQueryState* query = incoming_.find(handle);
     if (query == nullptr || query->key_action || now >= query->deadline)
         return Error{"response is past the deadline", ErrorCode::PastDeadline};
     if (query->responded)
         return Error{"response already sent"};
-    const auto error =
+    const Result<void> result =
         send(now, query->querier, response_to(query->querier, 0, payload), members, out);
-    query->responded = !error;
-    return error ? std::optional(Error{*error}) : std::nullopt;
+    query->responded = result.has_value();
+    return result;
 }
 
 QueryResponse Queries::response_to(const Querier& querier, std::uint32_t flags,
@@ -408,17 +409,16 @@ QueryResponse Queries::response_to(const Querier& querier, std::uint32_t flags,
 
 // If only the relayed copies are too large, this logs a warning and succeeds. Serf returns an error
 // in that case, although it has sent the direct response.
-std::optional<std::string> Queries::send(TimePoint now, const Querier& querier,
-                                         const QueryResponse& response, const Members& members,
-                                         Output& out) {
+Result<void> Queries::send(TimePoint now, const Querier& querier, const QueryResponse& response,
+                           const Members& members, Output& out) {
     const std::size_t limit = config_.query_response_size_limit;
     Bytes message;
     encode(response, message);
     if (message.size() > limit)
-        return limit_text("response", limit);
+        return Error{limit_text("response", limit)};
     if (querier.is_local) {
         receive_response(now, response, out);
-        return std::nullopt;
+        return {};
     }
     const auto relays = choose_relays(members, name_, querier.relay_factor, random_);
     Bytes relayed;
@@ -431,11 +431,11 @@ std::optional<std::string> Queries::send(TimePoint now, const Querier& querier,
         out.notices.push_back({Notice::Level::Warning, "query response to " + querier.name +
                                                            " was sent but not relayed: " +
                                                            limit_text("relayed response", limit)});
-        return std::nullopt;
+        return {};
     }
     for (const Endpoint& relay : relays)
         out.directs.push_back({relay, relayed});
-    return std::nullopt;
+    return {};
 }
 
 }  // namespace muster::cluster

@@ -52,12 +52,11 @@ public:
 
     // Starts a client's query. The request completes immediately in Output::done, with the query's
     // Lamport time. Responses follow in Output::replies.
-    std::optional<Error> start(TimePoint now, RequestId request, const QueryRequest& spec,
-                               const Members& members, EventBuffers& buffers, Output& out);
+    Result<void> start(TimePoint now, RequestId request, const QueryRequest& spec,
+                       const Members& members, EventBuffers& buffers, Output& out);
     // Starts a cluster-wide key operation. Its result appears in Output::key_reports.
-    std::optional<Error> change_keys(TimePoint now, RequestId request, KeyAction action,
-                                     BytesView key, const Members& members, EventBuffers& buffers,
-                                     Output& out);
+    Result<void> change_keys(TimePoint now, RequestId request, KeyAction action, BytesView key,
+                             const Members& members, EventBuffers& buffers, Output& out);
     // Starts a vote on the local name, which `other` also claims. Does nothing if a vote is in
     // progress.
     void start_conflict_vote(TimePoint now, const Endpoint& other, const Members& members,
@@ -69,8 +68,8 @@ public:
                      EventBuffers& buffers, Output& out);
     // Broadcasts a release of the held-out member `name`. On success, the message is the last entry
     // of Output::broadcasts.
-    std::optional<Error> send_release(TimePoint now, BytesView name, const Members& members,
-                                      EventBuffers& buffers, Output& out);
+    Result<void> send_release(TimePoint now, BytesView name, const Members& members,
+                              EventBuffers& buffers, Output& out);
     // Handles an ack or a response to an outgoing query.
     void receive_response(TimePoint now, const QueryResponse& response, Output& out);
 
@@ -80,8 +79,8 @@ public:
     // then either responds (internal queries) or delivers it.
     void receive(TimePoint now, const Endpoint& from, const Query& query, const Members& members,
                  Output& out);
-    std::optional<Error> respond(TimePoint now, QueryHandle handle, BytesView payload,
-                                 const Members& members, Output& out);
+    Result<void> respond(TimePoint now, QueryHandle handle, BytesView payload,
+                         const Members& members, Output& out);
     void respond_to_key_query(TimePoint now, QueryHandle handle, const KeyResult& result,
                               const Members& members, Output& out);
 
@@ -91,10 +90,10 @@ public:
     TimePoint next_deadline() const;
 
 private:
-    std::optional<Error> publish(TimePoint now, Purpose purpose, RequestId request,
-                                 const QueryRequest& spec, const Members& members,
-                                 EventBuffers& buffers, Output& out);
-    std::optional<Error> validate(const QueryRequest& spec, const EventBuffers& buffers) const;
+    Result<void> publish(TimePoint now, Purpose purpose, RequestId request,
+                         const QueryRequest& spec, const Members& members, EventBuffers& buffers,
+                         Output& out);
+    Result<void> validate(const QueryRequest& spec, const EventBuffers& buffers) const;
     bool matches_filters(TimePoint now, const Query& query, BytesView meta, Output& out);
     void receive_internal(TimePoint now, const Query& query, const Querier& querier,
                           const Members& members, Output& out);
@@ -103,9 +102,8 @@ private:
     void respond_to_conflict_query(TimePoint now, const Query& query, const Querier& querier,
                                    const Members& members, Output& out);
     // Sends a response or an ack to the querier. Returns Serf's error text if it was not sent.
-    std::optional<std::string> send(TimePoint now, const Querier& querier,
-                                    const QueryResponse& response, const Members& members,
-                                    Output& out);
+    Result<void> send(TimePoint now, const Querier& querier, const QueryResponse& response,
+                      const Members& members, Output& out);
     void send_key_response(TimePoint now, const Querier& querier, KeyAction action,
                            const KeyResult& result, const Members& members, Output& out);
     QueryResponse response_to(const Querier& querier, std::uint32_t flags, Payload payload) const;

@@ -39,9 +39,9 @@ bool is_service_name(BytesView text) {
            text.back() != '-' && std::all_of(text.begin(), text.end(), is_allowed);
 }
 
-std::optional<Error> validate_service_name(BytesView text, std::string_view what) {
+Result<void> validate_service_name(BytesView text, std::string_view what) {
     if (is_service_name(text))
-        return std::nullopt;
+        return {};
     return Error{"invalid " + std::string(what) + " '" + format::printable(text.substr(0, 64)) +
                  "': use 1 to 32 characters of a-z, 0-9 and '-', with no '-' at either end"};
 }
@@ -49,13 +49,13 @@ std::optional<Error> validate_service_name(BytesView text, std::string_view what
 Result<InstanceName> InstanceName::parse(BytesView text) {
     const std::size_t dot = text.find('.');
     InstanceName name{.service = Bytes(text.substr(0, dot))};
-    if (auto error = validate_service_name(name.service))
-        return *error;
+    if (auto result = validate_service_name(name.service); !result)
+        return result.error();
     if (dot == BytesView::npos)
         return name;
     name.id = text.substr(dot + 1);
-    if (auto error = validate_service_name(name.id, "instance ID"))
-        return *error;
+    if (auto result = validate_service_name(name.id, "instance ID"); !result)
+        return result.error();
     return name;
 }
 

@@ -25,7 +25,7 @@ inline constexpr BytesView service_counter_tag_name = "muster.svc";
 bool is_service_name(BytesView text);
 // Returns nullopt for a valid name. Otherwise the error quotes `text` and states the form. `what`
 // is "service name" or "instance ID".
-std::optional<Error> validate_service_name(BytesView text, std::string_view what = "service name");
+Result<void> validate_service_name(BytesView text, std::string_view what = "service name");
 
 // Identifies an instance among those of one member.
 struct InstanceName {

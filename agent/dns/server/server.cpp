@@ -38,7 +38,7 @@ Server::Server(const Config& config, ZoneSource zone_source)
       zone_source_(std::move(zone_source)),
       responder_(config.domain, config.seed) {}
 
-std::optional<Error> Server::start(event_base* base) {
+Result<void> Server::start(event_base* base) {
     Result<Sockets> sockets = open_sockets(address_);
     if (!sockets)
         return sockets.error();
@@ -47,7 +47,7 @@ std::optional<Error> Server::start(event_base* base) {
     tcp_.emplace(std::move(sockets->tcp), std::bind_front(&Server::handle, this));
     if (!udp_->start(base) || !tcp_->start(base))
         return Error{"cannot serve DNS on " + address_.to_string() + ": out of memory"};
-    return std::nullopt;
+    return {};
 }
 
 void Server::handle(Bytes query, Transport transport, Reply reply) {

@@ -29,7 +29,7 @@ public:
     Server& operator=(const Server&) = delete;
 
     // Binds the sockets. Call once. REQUIRES: `base` outlives this object.
-    std::optional<Error> start(event_base* base);
+    Result<void> start(event_base* base);
 
     // Returns the listening address with the actual port. REQUIRES: start() has succeeded.
     const Endpoint& bound() const { return address_; }

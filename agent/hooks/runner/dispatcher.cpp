@@ -55,14 +55,14 @@ Scheduler::Timestamp Dispatcher::timestamp() const {
 
 // ---- configuration and loading ----
 
-std::optional<Error> Dispatcher::open(const std::vector<Spec>& specs) {
-    if (std::optional<Error> error = processes_.open())
-        return error;
-    if (std::optional<Error> error = configure(specs))
-        return error;
+Result<void> Dispatcher::open(const std::vector<Spec>& specs) {
+    if (auto result = processes_.open(); !result)
+        return result;
+    if (auto result = configure(specs); !result)
+        return result;
     journal_.on_put([this](const history::AppendResult& written) { on_journal_write(written); });
     load();
-    return std::nullopt;
+    return {};
 }
 
 Result<std::vector<Filter>> Dispatcher::compile_filters(const std::vector<Spec>& specs) const {
@@ -77,7 +77,7 @@ Result<std::vector<Filter>> Dispatcher::compile_filters(const std::vector<Spec>&
     return filters;
 }
 
-std::optional<Error> Dispatcher::configure(const std::vector<Spec>& specs) {
+Result<void> Dispatcher::configure(const std::vector<Spec>& specs) {
     const Result<std::vector<Filter>> filters = compile_filters(specs);
     if (!filters)
         return filters.error();
@@ -98,7 +98,7 @@ std::optional<Error> Dispatcher::configure(const std::vector<Spec>& specs) {
     scheduler_.configure(specs);
     journal_.set_routes(std::move(routes));
     journal_.flush(clock_.now());
-    return std::nullopt;
+    return {};
 }
 
 std::vector<std::string> Dispatcher::describe_changes(const std::vector<Spec>& specs) const {
@@ -326,13 +326,13 @@ void Dispatcher::invoke(const Scheduler::Start& start, Call call) {
     call.attempt = start.attempt;
     call.journal_id = journal_.journal_id();
     const Duration timeout = start.spec->timeout;
-    const std::optional<Error> error =
+    const Result<void> outcome =
         run(*start.spec, make_invocation(call, *start.spec, deps_.caller()), timeout,
             [this, run = start.run, timeout](const ProcessPool::Completion& result) {
                 on_run_finished(run, to_run_result(result, timeout));
             });
-    if (error)
-        on_start_failed(start, "cannot be started: " + error->text);
+    if (!outcome)
+        on_start_failed(start, "cannot be started: " + outcome.error().text);
     deps_.on_deadline_changed();
 }
 
@@ -351,8 +351,8 @@ void Dispatcher::on_run_finished(Scheduler::RunId run, const RunResult& result) 
     tick(clock_.now());
 }
 
-std::optional<Error> Dispatcher::run(const Spec& spec, Invocation invocation, Duration timeout,
-                                     ProcessPool::Done done) {
+Result<void> Dispatcher::run(const Spec& spec, Invocation invocation, Duration timeout,
+                             ProcessPool::Done done) {
     const auto log_output = [this, name = spec.name,
                              done = std::move(done)](const ProcessPool::Completion& completion) {
         if (!completion.end.output.empty()) {
@@ -410,7 +410,7 @@ void Dispatcher::handle_query(const cluster::IncomingQuery& query) {
         }
         const QueryCall call{query.name, query.payload, query.source, query.ltime, time_left};
         const Duration timeout = std::min(time_left, hook.spec->timeout);
-        const std::optional<Error> error =
+        const Result<void> result =
             run(*hook.spec, make_invocation(call, *hook.spec, deps_.caller()), timeout,
                 [this, hook_name = name, handle = query.handle, query_name = query.name,
                  timeout](const ProcessPool::Completion& completion) {
@@ -419,8 +419,8 @@ void Dispatcher::handle_query(const cluster::IncomingQuery& query) {
                         --found->second.running_queries;
                     std::string why = failure_reason(completion, timeout);
                     if (why.empty() && !completion.end.output.empty()) {
-                        if (const auto send_error = deps_.respond(handle, completion.end.output))
-                            why = send_error->text;
+                        if (auto sent = deps_.respond(handle, completion.end.output); !sent)
+                            why = sent.error().text;
                     }
                     if (!why.empty()) {
                         std::string text = "hook ";
@@ -429,9 +429,9 @@ void Dispatcher::handle_query(const cluster::IncomingQuery& query) {
                         deps_.log(Notice::Level::Warning, text, hook_name);
                     }
                 });
-        if (error) {
-            deps_.log(Notice::Level::Warning, "hook " + name + " cannot be started: " + error->text,
-                      name);
+        if (!result) {
+            deps_.log(Notice::Level::Warning,
+                      "hook " + name + " cannot be started: " + result.error().text, name);
         } else {
             ++hook.running_queries;
         }
@@ -497,8 +497,8 @@ void Dispatcher::test(const std::string& name,
     const auto on_done = [done, timeout](const ProcessPool::Completion& result) {
         done(HookTest{result.end.status, failure_reason(result, timeout), result.end.output});
     };
-    if (const auto error = run(spec, make_test_invocation(spec, caller), timeout, on_done))
-        done(Error{"hook " + name + " cannot be started: " + error->text});
+    if (auto outcome = run(spec, make_test_invocation(spec, caller), timeout, on_done); !outcome)
+        done(Error{"hook " + name + " cannot be started: " + outcome.error().text});
     deps_.on_deadline_changed();
 }
 

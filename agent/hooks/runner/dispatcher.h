@@ -37,7 +37,7 @@ public:
         std::function<Caller()> caller;
         std::function<Conditions()> conditions;
         std::function<history::MemberSnapshot()> members;
-        std::function<std::optional<Error>(cluster::QueryHandle, const Bytes&)> respond;
+        std::function<Result<void>(cluster::QueryHandle, const Bytes&)> respond;
         LogFn log;
         std::function<void()> on_deadline_changed;  // next_deadline() may have changed
     };
@@ -46,10 +46,10 @@ public:
 
     // Configures the hooks and loads their pending deliveries. An error is fatal to startup. Call
     // once, after the journal is open.
-    std::optional<Error> open(const std::vector<Spec>& specs);
+    Result<void> open(const std::vector<Spec>& specs);
     // Replaces the set of hooks. Nothing is run again, and the pending deliveries of removed hooks
     // are discarded. If a regex is invalid, returns an error and changes nothing.
-    std::optional<Error> configure(const std::vector<Spec>& specs);
+    Result<void> configure(const std::vector<Spec>& specs);
     // Returns each hook's filter, or the error that configure() would return. Changes nothing.
     Result<std::vector<Filter>> compile_filters(const std::vector<Spec>& specs) const;
     // Returns a human-readable description of each change that configure() would make.
@@ -102,8 +102,8 @@ private:
     void on_start_failed(const Scheduler::Start& start, const std::string& why);
     void on_run_finished(Scheduler::RunId run, const RunResult& result);
     Invocation make_test_invocation(const Spec& spec, const Caller& caller) const;
-    std::optional<Error> run(const Spec& spec, Invocation invocation, Duration timeout,
-                             ProcessPool::Done done);
+    Result<void> run(const Spec& spec, Invocation invocation, Duration timeout,
+                     ProcessPool::Done done);
     Scheduler::Timestamp timestamp() const;
 
     os::Clock& clock_;

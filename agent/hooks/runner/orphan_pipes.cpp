@@ -19,11 +19,11 @@ constexpr Duration read_interval = std::chrono::milliseconds(100);
 
 }  // namespace
 
-std::optional<Error> OrphanPipes::open() {
+Result<void> OrphanPipes::open() {
     epoll_ = os::Descriptor(epoll_create1(EPOLL_CLOEXEC));
     if (!epoll_)
         return Error{"cannot create an epoll instance for hook output: " + errno_text(errno)};
-    return std::nullopt;
+    return {};
 }
 
 void OrphanPipes::watch(const Output& output, bool watched) const {

@@ -18,7 +18,7 @@ namespace muster::hooks {
 class OrphanPipes {
 public:
     // Call once, before any other method.
-    std::optional<Error> open();
+    Result<void> open();
     // Call on_readable() when this descriptor is readable.
     int descriptor() const { return epoll_.get(); }
 

@@ -30,17 +30,17 @@ ProcessPool::~ProcessPool() {
         close(epoll_);
 }
 
-std::optional<Error> ProcessPool::open() {
+Result<void> ProcessPool::open() {
     epoll_ = epoll_create1(EPOLL_CLOEXEC);
     if (epoll_ < 0)
         return Error{"cannot create an epoll instance for hooks: " + errno_text(errno)};
-    if (std::optional<Error> error = orphan_pipes_.open())
-        return error;
+    if (auto result = orphan_pipes_.open(); !result)
+        return result;
     epoll_event event{};
     event.events = EPOLLIN;
     event.data.u64 = orphan_pipes_id;
     (void)epoll_ctl(epoll_, EPOLL_CTL_ADD, orphan_pipes_.descriptor(), &event);
-    return std::nullopt;
+    return {};
 }
 
 void ProcessPool::watch(std::uint64_t id, const Run& run) const {
@@ -57,8 +57,8 @@ void ProcessPool::unwatch(const Run& run) const {
         (void)epoll_ctl(epoll_, EPOLL_CTL_DEL, fd, nullptr);
 }
 
-std::optional<Error> ProcessPool::start(const process::Command& command, TimePoint now,
-                                        Duration timeout, Done done) {
+Result<void> ProcessPool::start(const process::Command& command, TimePoint now, Duration timeout,
+                                Done done) {
     Result<process::Child> child = process::Child::start(command);
     if (!child)
         return child.error();
@@ -68,7 +68,7 @@ std::optional<Error> ProcessPool::start(const process::Command& command, TimePoi
                                           /*timed_out=*/false})
                          .first->second;
     watch(id, run);
-    return std::nullopt;
+    return {};
 }
 
 void ProcessPool::on_readable(TimePoint now) {

@@ -33,13 +33,12 @@ public:
     ProcessPool& operator=(const ProcessPool&) = delete;
 
     // Call once, before start().
-    std::optional<Error> open();
+    Result<void> open();
     int descriptor() const { return epoll_; }
 
     // Starts a process. Unless this returns an error, `done` is called once, from on_readable() or
     // tick().
-    std::optional<Error> start(const process::Command& command, TimePoint now, Duration timeout,
-                               Done done);
+    Result<void> start(const process::Command& command, TimePoint now, Duration timeout, Done done);
     void on_readable(TimePoint now);
     // Sends SIGTERM to each process group that has timed out, and SIGKILL after the grace period.
     // The whole group gets the grace period, even if its leader exits at once.

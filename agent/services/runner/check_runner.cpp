@@ -22,27 +22,27 @@ CheckResult result_of(const process::ExitResult& end) {
 
 }  // namespace
 
-std::optional<Error> CheckRunner::open() {
-    if (std::optional<Error> error = sockets_.open())
-        return error;
+Result<void> CheckRunner::open() {
+    if (auto result = sockets_.open(); !result)
+        return result;
     return pool_.open();
 }
 
 void CheckRunner::start(TimePoint now, const Spec& spec, const Endpoint& target,
                         const CheckDone& done) {
-    std::optional<Error> error;
+    Result<void> result;
     if (spec.check == CheckKind::Command) {
-        error = start_command(now, spec, target, done);
+        result = start_command(now, spec, target, done);
     } else {
         std::string request = spec.check == CheckKind::Http ? http_request(target, spec.path) : "";
-        error = sockets_.start(target, std::move(request), now + spec.timeout, done);
+        result = sockets_.start(target, std::move(request), now + spec.timeout, done);
     }
-    if (error)
-        done(CheckResult{false, error->text});
+    if (!result)
+        done(CheckResult{false, result.error().text});
 }
 
-std::optional<Error> CheckRunner::start_command(TimePoint now, const Spec& spec,
-                                                const Endpoint& target, const CheckDone& done) {
+Result<void> CheckRunner::start_command(TimePoint now, const Spec& spec, const Endpoint& target,
+                                        const CheckDone& done) {
     hooks::Spec program;
     program.arguments = spec.arguments;
     hooks::Invocation invocation;

@@ -15,7 +15,7 @@ namespace muster::services {
 class CheckRunner {
 public:
     // Call once, before any other method.
-    std::optional<Error> open();
+    Result<void> open();
     // Call poll() when one of these is readable.
     std::array<int, 2> descriptors() const { return {sockets_.descriptor(), pool_.descriptor()}; }
 
@@ -29,8 +29,8 @@ public:
     TimePoint next_deadline() const;
 
 private:
-    std::optional<Error> start_command(TimePoint now, const Spec& spec, const Endpoint& target,
-                                       const CheckDone& done);
+    Result<void> start_command(TimePoint now, const Spec& spec, const Endpoint& target,
+                               const CheckDone& done);
 
     SocketChecks sockets_;
     hooks::ProcessPool pool_;

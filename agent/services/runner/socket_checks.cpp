@@ -72,11 +72,11 @@ std::string failure_text(const char* action, const Endpoint& target, int error) 
 
 }  // namespace
 
-std::optional<Error> SocketChecks::open() {
+Result<void> SocketChecks::open() {
     epoll_ = os::Descriptor(epoll_create1(EPOLL_CLOEXEC));
     if (!epoll_)
         return Error{"cannot create an epoll instance for checks: " + errno_text(errno)};
-    return std::nullopt;
+    return {};
 }
 
 bool SocketChecks::watch(int operation, int socket, std::uint32_t events) const {
@@ -86,8 +86,8 @@ bool SocketChecks::watch(int operation, int socket, std::uint32_t events) const 
     return epoll_ctl(epoll_.get(), operation, socket, &event) == 0;
 }
 
-std::optional<Error> SocketChecks::start(const Endpoint& target, std::string request,
-                                         TimePoint deadline, CheckDone done) {
+Result<void> SocketChecks::start(const Endpoint& target, std::string request, TimePoint deadline,
+                                 CheckDone done) {
     SocketAddress address = socket_address_of(target);
     os::Descriptor socket(
         ::socket(address.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
@@ -98,7 +98,7 @@ std::optional<Error> SocketChecks::start(const Endpoint& target, std::string req
     }
     runs_.emplace(fd,
                   Run{std::move(socket), target, std::move(request), deadline, std::move(done)});
-    return std::nullopt;
+    return {};
 }
 
 void SocketChecks::on_readable() {

@@ -22,13 +22,13 @@ using CheckDone = std::function<void(std::optional<CheckResult>)>;
 class SocketChecks {
 public:
     // Call once, before start().
-    std::optional<Error> open();
+    Result<void> open();
     int descriptor() const { return epoll_.get(); }
 
     // Connects to `target`. If `request` is not empty, sends it and judges the HTTP response.
     // Unless this returns an error, `done` is called once, from on_readable() or tick().
-    std::optional<Error> start(const Endpoint& target, std::string request, TimePoint deadline,
-                               CheckDone done);
+    Result<void> start(const Endpoint& target, std::string request, TimePoint deadline,
+                       CheckDone done);
     void on_readable();
     // Closes the connections that have timed out.
     void tick(TimePoint now);

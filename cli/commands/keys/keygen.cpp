@@ -29,8 +29,8 @@ struct GenerateKey final : Command {
         format::append_base64(random_key(), key);
         if (path.empty())
             return context.print(context.json() ? R"({"key":")" + key + "\"}\n" : key + "\n");
-        if (const auto error = write_new_keyring(path, key))
-            return context.fail(*error);
+        if (auto result = write_new_keyring(path, key); !result)
+            return context.fail(result.error());
         if (!context.json())
             return context.print("wrote new key " + fingerprint(key) + " to " + path + "\n");
         return context.print(api::json_object([&](format::JsonEncoder& json) {
@@ -50,13 +50,13 @@ Bytes random_key() {
     return key;
 }
 
-std::optional<Error> write_new_keyring(const std::string& path, const std::string& key) {
+Result<void> write_new_keyring(const std::string& path, const std::string& key) {
     const Result<swim::Key> decoded = swim::Key::from_base64(key);
     if (!decoded)
         return decoded.error();
     swim::Keyring ring;
-    if (auto error = ring.install(*decoded))
-        return error;
+    if (auto result = ring.install(*decoded); !result)
+        return result;
     const int file =
         ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (file < 0) {
@@ -70,7 +70,7 @@ std::optional<Error> write_new_keyring(const std::string& path, const std::strin
     swim::wipe(text);
     ::close(file);
     if (written)
-        return std::nullopt;
+        return {};
     ::unlink(path.c_str());
     return Error{"cannot write the keyring file " + path + ": " + errno_text(error)};
 }

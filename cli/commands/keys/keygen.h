@@ -14,6 +14,6 @@ void add_keygen_command(CommandTable& table);
 Bytes random_key();
 // Creates a keyring file with mode 0600 that holds the base64 `key`, and syncs it to disk. Fails if
 // `path` exists, and leaves that file unchanged.
-std::optional<Error> write_new_keyring(const std::string& path, const std::string& key);
+Result<void> write_new_keyring(const std::string& path, const std::string& key);
 
 }  // namespace muster::cli

@@ -43,7 +43,7 @@ private:
     }
 
     Result<ExitStatus> rotate(const Context& context, Client& client);
-    std::optional<Error> perform(const Context& context, Client& client, Kind step);
+    Result<void> perform(const Context& context, Client& client, Kind step);
     std::string done_text(std::span<const Bytes> skipped, std::span<const Bytes> absent) const;
     std::string stopped_text(const NextStep& step) const;
     // Prints `text`, or a line of JSON. A failed write does not interrupt the rotation.
@@ -106,12 +106,12 @@ Result<ExitStatus> RotateKeys::rotate(const Context& context, Client& client) {
         }
         if (step.kind == Kind::Wait)
             continue;
-        if (const auto error = perform(context, client, step.kind))
-            return *error;
+        if (auto result = perform(context, client, step.kind); !result)
+            return result.error();
     }
 }
 
-std::optional<Error> RotateKeys::perform(const Context& context, Client& client, Kind step) {
+Result<void> RotateKeys::perform(const Context& context, Client& client, Kind step) {
     const KeyCommand& command = step == Kind::Install ? commands::install_key
                                 : step == Kind::Use   ? commands::use_key
                                                       : commands::remove_key;
@@ -128,7 +128,7 @@ std::optional<Error> RotateKeys::perform(const Context& context, Client& client,
         for (const auto& [name, message] : reply.messages)
             text += "  " + format::printable(name) + ": " + format::printable(message) + "\n";
     report(context, text, to_string(step), reply.silent.value_or(std::vector<Bytes>()));
-    return std::nullopt;
+    return {};
 }
 
 std::string RotateKeys::done_text(std::span<const Bytes> skipped,

@@ -38,15 +38,15 @@ Result<std::optional<api::InstanceInfo>> find_declared(Client& client,
 }
 
 // Returns an error if the command line does not fit the declaration, or the lack of one.
-std::optional<Error> declaration_conflict(const api::ServiceAttachRequest& request,
-                                          const std::optional<api::InstanceInfo>& declared) {
+Result<void> declaration_conflict(const api::ServiceAttachRequest& request,
+                                  const std::optional<api::InstanceInfo>& declared) {
     const std::string label = label_of(request);
     if (!declared && request.port == 0) {
         return Error{label + " is not declared: pass --port, or add a [[provide]] table with " +
                      "check = \"attached\""};
     }
     if (!declared)
-        return std::nullopt;
+        return {};
     if (declared->check->kind != "attached") {
         return Error{label + " is declared with check = \"" + declared->check->kind +
                      R"(": change it to "attached", or use another ID)"};
@@ -59,7 +59,7 @@ std::optional<Error> declaration_conflict(const api::ServiceAttachRequest& reque
         return Error{label + " is declared with weight " + std::to_string(declared->weight) +
                      ": omit --weight, or use another ID"};
     }
-    return std::nullopt;
+    return {};
 }
 
 // Returns the address and port at which other hosts will look for the instance.
@@ -67,8 +67,8 @@ Result<Endpoint> announced_endpoint(Client& client, const api::ServiceAttachRequ
     const auto declared = find_declared(client, request);
     if (!declared)
         return declared.error();
-    if (auto conflict = declaration_conflict(request, *declared))
-        return *conflict;
+    if (auto result = declaration_conflict(request, *declared); !result)
+        return result.error();
     if (*declared)
         return (*declared)->endpoint();
     const Result<api::MemberInfo> self = fetch_own_member(client);
@@ -92,16 +92,16 @@ void Attacher::run_until_cancelled() {
                 disconnect();
             continue;
         }
-        const std::optional<Error> error = try_attach();
-        if (error) {
+        const Result<void> result = try_attach();
+        if (!result) {
             disconnect();
             if (!is_cancelled()) {
                 log_.failed("cannot attach " + label_of(request_) + ": " +
-                            service_error_text(*error) + "; retrying");
+                            service_error_text(result.error()) + "; retrying");
             }
         }
         // An agent that is exiting or starting causes a few errors of any kind.
-        failures_ = error && error->code != ErrorCode::NoAgent ? failures_ + 1 : 0;
+        failures_ = !result && result.error().code != ErrorCode::NoAgent ? failures_ + 1 : 0;
         if (!attached_) {
             wait_for_input(-1,
                            failures_ > quick_retries ? refused_interval_ms : attach_interval_ms);
@@ -110,7 +110,7 @@ void Attacher::run_until_cancelled() {
 }
 
 // Returns nullopt if the instance is attached or its port is not open yet.
-std::optional<Error> Attacher::try_attach() {
+Result<void> Attacher::try_attach() {
     if (!client_) {
         Result<Client> client = Client::connect(target_);
         if (!client)
@@ -127,13 +127,13 @@ std::optional<Error> Attacher::try_attach() {
             log_.failed("waiting for " + address + " to accept connections before attaching " +
                         label_of(request_));
         }
-        return std::nullopt;
+        return {};
     }
     if (const auto reply = client_->call(commands::service_attach, request_); !reply)
         return reply.error();
     attached_ = was_attached_ = true;
     log_.succeeded("attached " + label_of(request_));
-    return std::nullopt;
+    return {};
 }
 
 void Attacher::announce_stop() {
@@ -159,15 +159,14 @@ bool Attacher::is_cancelled() const {
     return wait_for_input(target_.cancel_fd, 0);
 }
 
-std::optional<Error> check_attachable(const Context& context,
-                                      const api::ServiceAttachRequest& request) {
+Result<void> check_attachable(const Context& context, const api::ServiceAttachRequest& request) {
     Target target = context.target();
     target.overall_deadline = Clock::now() + std::chrono::seconds(2);
     Result<Client> client = Client::connect(target);
     const auto declared = client ? find_declared(*client, request) : client.error();
     if (declared)
         return declaration_conflict(request, *declared);
-    return is_setup_error(declared.error()) ? std::optional(declared.error()) : std::nullopt;
+    return is_setup_error(declared.error()) ? declared.error() : Result<void>();
 }
 
 }  // namespace muster::cli

@@ -25,7 +25,7 @@ public:
     bool was_attached() const { return was_attached_; }
 
 private:
-    std::optional<Error> try_attach();
+    Result<void> try_attach();
     void disconnect();
     // Returns true if `descriptor` (-1 for none) is readable, and false on timeout or cancellation.
     bool wait_for_input(int descriptor, int timeout_ms) const;
@@ -44,7 +44,6 @@ private:
 
 // Returns an error if `request` can never be attached, so that the command should not be started.
 // An agent that is not running is not an error, because the service must not depend on it.
-std::optional<Error> check_attachable(const Context& context,
-                                      const api::ServiceAttachRequest& request);
+Result<void> check_attachable(const Context& context, const api::ServiceAttachRequest& request);
 
 }  // namespace muster::cli

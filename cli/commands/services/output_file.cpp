@@ -18,7 +18,7 @@ bool file_has_content(const std::string& path, const std::string& content) {
     return start == content;
 }
 
-std::optional<Error> check_output_file(const std::string& path) {
+Result<void> check_output_file(const std::string& path) {
     struct stat status{};
     if (::stat(path.c_str(), &status) == 0 && !S_ISREG(status.st_mode))
         return Error{"cannot replace " + path + ": it is not a regular file"};
@@ -30,10 +30,12 @@ Result<bool> update_output_file(const std::string& path, const std::string& cont
     const bool exists = ::stat(path.c_str(), &status) == 0;
     if (exists && S_ISREG(status.st_mode) && file_has_content(path, content))
         return false;
-    if (auto error = check_output_file(path))
-        return *error;
-    if (auto error = os::replace_file(path, content, exists ? status.st_mode & 0777U : 0644U))
-        return *error;
+    if (auto result = check_output_file(path); !result)
+        return result.error();
+    if (auto result = os::replace_file(path, content, exists ? status.st_mode & 0777U : 0644U);
+        !result) {
+        return result.error();
+    }
     return true;
 }
 

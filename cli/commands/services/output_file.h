@@ -9,7 +9,7 @@
 namespace muster::cli {
 
 // Returns an error if `path` is not a regular file or could not be replaced. It may be missing.
-std::optional<Error> check_output_file(const std::string& path);
+Result<void> check_output_file(const std::string& path);
 
 // Returns false if the file has other content or cannot be read.
 bool file_has_content(const std::string& path, const std::string& content);

@@ -35,7 +35,7 @@ private:
         return signal == SIGTERM || signal == SIGINT || signal == SIGQUIT;
     }
 
-    std::optional<Error> watch_events();
+    Result<void> watch_events();
     int take_stop_signal();
     bool wait_for(int descriptor, Deadline deadline) const;
     bool has_exited() const { return wait_for(process_.exit_descriptor(), Clock::now()); }
@@ -50,10 +50,10 @@ private:
 ExitStatus ServiceGuard::run(const api::ServiceAttachRequest& request,
                              const std::vector<std::string>& command, Duration linger) {
     // Start before connecting. The supervisor is a fork, and would keep the connection open.
-    if (const auto error = process_.start({command, {}, orphan_grace}, {never, never}))
-        return context_.fail(*error);
-    if (const auto error = watch_events())
-        return context_.fail(*error);
+    if (auto result = process_.start({command, {}, orphan_grace}, {never, never}); !result)
+        return context_.fail(result.error());
+    if (auto result = watch_events(); !result)
+        return context_.fail(result.error());
 
     int stop_signal = 0;
     bool was_attached = false;
@@ -77,14 +77,14 @@ ExitStatus ServiceGuard::run(const api::ServiceAttachRequest& request,
     return wait_for_exit();
 }
 
-std::optional<Error> ServiceGuard::watch_events() {
+Result<void> ServiceGuard::watch_events() {
     events_ = os::Descriptor(epoll_create1(EPOLL_CLOEXEC));
     for (const int descriptor : {signals_.descriptor(), process_.exit_descriptor()}) {
         epoll_event event{.events = EPOLLIN, .data = {}};
         if (!events_ || epoll_ctl(events_.get(), EPOLL_CTL_ADD, descriptor, &event) != 0)
             return Error{"cannot watch the command: " + errno_text(errno)};
     }
-    return std::nullopt;
+    return {};
 }
 
 // Returns a pending signal that asks the command to stop, or 0. Passes the other signals on.
@@ -123,8 +123,8 @@ ExitStatus ServiceGuard::wait_for_exit() {
 
 ExitStatus run_service(const Context& context, const api::ServiceAttachRequest& request,
                        const std::vector<std::string>& command, Duration linger) {
-    if (const std::optional<Error> error = check_attachable(context, request))
-        return context.fail(service_error_text(*error));
+    if (auto result = check_attachable(context, request); !result)
+        return context.fail(service_error_text(result.error()));
     return ServiceGuard(context).run(request, command, linger);
 }
 

@@ -16,7 +16,8 @@ namespace muster::cli {
 namespace {
 
 std::string check_service_name(const std::string& text) {
-    return cluster::validate_service_name(text).value_or(Error{}).text;
+    const Result<void> valid = cluster::validate_service_name(text);
+    return valid ? "" : valid.error().text;
 }
 
 void declare_member_tags(FlagSet& flags, format::TextMap& tags) {
@@ -116,8 +117,8 @@ struct ListServices final : Command {
     }
 
     ExitStatus run(const Context& context) override {
-        if (const auto error = file.empty() ? std::nullopt : check_output_file(file))
-            return context.fail(*error);
+        if (auto result = file.empty() ? Result<void>() : check_output_file(file); !result)
+            return context.fail(result.error());
         if (watch) {
             // A blank line separates the lists on standard output.
             const char* const end = file.empty() && output_format != "json" ? "\n" : "";

@@ -23,17 +23,17 @@ constexpr auto poll_interval = std::chrono::milliseconds(1000);
 // Sends a request and stores its reply, or nullopt if the agent replies with an error. Returns an
 // error if the connection fails or the reply is malformed.
 template <class Request, class Reply>
-std::optional<Error> poll_reply(Client& client, const api::Command<Request, Reply>& command,
-                                std::optional<Reply>& reply, const Request& request = {},
-                                std::chrono::seconds timeout = poll_request_timeout) {
+Result<void> poll_reply(Client& client, const api::Command<Request, Reply>& command,
+                        std::optional<Reply>& reply, const Request& request = {},
+                        std::chrono::seconds timeout = poll_request_timeout) {
     auto outcome = client.exchange(command, request, {.deadline = Clock::now() + timeout});
     if (!outcome)
         return outcome.error();
     reply = outcome->error ? std::nullopt : std::optional(std::move(outcome->reply));
-    return std::nullopt;
+    return {};
 }
 
-std::optional<Error> update_history(Client& client, RecentChanges& history) {
+Result<void> update_history(Client& client, RecentChanges& history) {
     api::HistoryRequest request;
     if (history.changes().empty())
         request.limit = 1;  // only to learn the newest sequence number
@@ -41,8 +41,8 @@ std::optional<Error> update_history(Client& client, RecentChanges& history) {
         request.from = history.changes().back().seq + 1;
     for (bool more = true; more;) {
         std::optional<api::HistoryReply> page;
-        if (auto error = poll_reply(client, commands::history, page, request); error || !page)
-            return error;
+        if (auto result = poll_reply(client, commands::history, page, request); !result || !page)
+            return result;
         if (std::exchange(request.limit, 0) == 1) {
             request.from = page->newest -
                            std::min<std::uint64_t>(page->newest, RecentChanges::max_changes) + 1;
@@ -53,11 +53,11 @@ std::optional<Error> update_history(Client& client, RecentChanges& history) {
         request.from = page->next;
         more = page->more;
     }
-    return std::nullopt;
+    return {};
 }
 
-std::optional<Error> update_explanation(Client& client, const Bytes& member,
-                                        MemberExplanation& explanation) {
+Result<void> update_explanation(Client& client, const Bytes& member,
+                                MemberExplanation& explanation) {
     if (member.empty()) {
         explanation = {};
     } else if (!client.extended()) {
@@ -70,32 +70,34 @@ std::optional<Error> update_explanation(Client& client, const Bytes& member,
         explanation = {member, std::move(outcome->reply.sentences),
                        outcome->error ? outcome->error->text : ""};
     }
-    return std::nullopt;
+    return {};
 }
 
 }  // namespace
 
-std::optional<Error> update(Client& client, Model& model) {
+Result<void> update(Client& client, Model& model) {
     Result<api::MembersReply> members =
         client.call(commands::members, {}, {.deadline = Clock::now() + poll_request_timeout});
     if (!members)
         return members.error();
     model.members = *std::move(members);
     if (client.extended()) {
-        if (auto error = poll_reply(client, commands::leader, model.leader))
-            return error;
+        if (auto result = poll_reply(client, commands::leader, model.leader); !result)
+            return result;
         std::optional<api::CoordinatesReply> coordinates;
-        if (auto error = poll_reply(client, commands::coordinates, coordinates))
-            return error;
+        if (auto result = poll_reply(client, commands::coordinates, coordinates); !result)
+            return result;
         model.coordinates = std::move(coordinates).value_or(api::CoordinatesReply());
-        if (auto error = poll_reply(client, commands::ring, model.ring, {}, poll_ring_timeout))
-            return error;
-        if (auto error = update_history(client, model.history))
-            return error;
+        if (auto result = poll_reply(client, commands::ring, model.ring, {}, poll_ring_timeout);
+            !result) {
+            return result;
+        }
+        if (auto result = update_history(client, model.history); !result)
+            return result;
     }
     model.last_reply_ns = wall_now();
     model.last_error.clear();
-    return std::nullopt;
+    return {};
 }
 
 Poller::Poller(Target target, Model initial)
@@ -130,9 +132,9 @@ void Poller::explain(BytesView member) {
     explained_ = member;
 }
 
-std::optional<Error> Poller::poll_once(Client& client, Model& model) {
-    if (auto error = update(client, model))
-        return error;
+Result<void> Poller::poll_once(Client& client, Model& model) {
+    if (auto result = update(client, model); !result)
+        return result;
     std::unique_lock lock(mutex_);
     const Bytes member = explained_;
     lock.unlock();
@@ -159,19 +161,19 @@ bool Poller::sleep_unless_stopped(std::chrono::milliseconds time) const {
 void Poller::poll_loop(Model model) {
     do {
         Result<Client> client = Client::connect(target_);
-        std::optional<Error> error;
+        Result<void> result;
         if (client)
             model.history.clear();  // a restarted agent may have a different journal
         else
-            error = client.error();
-        while (!error) {
-            error = poll_once(*client, model);
-            if (!error)
+            result = client.error();
+        while (result) {
+            result = poll_once(*client, model);
+            if (result)
                 publish(model);
-            if (!error && !sleep_unless_stopped(poll_interval))
+            if (result && !sleep_unless_stopped(poll_interval))
                 return;
         }
-        model.last_error = error->text;
+        model.last_error = result.error().text;
         publish(model);
     } while (sleep_unless_stopped(poll_interval));
 }

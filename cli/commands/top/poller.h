@@ -12,7 +12,7 @@
 namespace muster::cli {
 
 // Fetches all data once and stores it in `model`. On an error, `model` may be partly updated.
-std::optional<Error> update(Client& client, Model& model);
+Result<void> update(Client& client, Model& model);
 
 // Poller calls update() in a loop and reconnects after errors. It runs on its own thread, so that a
 // hung agent cannot block keyboard input.
@@ -37,7 +37,7 @@ public:
 
 private:
     void poll_loop(Model model);
-    std::optional<Error> poll_once(Client& client, Model& model);
+    Result<void> poll_once(Client& client, Model& model);
     void publish(const Model& model);
     // Sleeps for `time`, or until explain() gets a new name. Returns false if the poller is being
     // stopped.

@@ -174,8 +174,8 @@ struct ShowTop final : Command {
         Model model;
         {
             Result<Client> client = context.connect();
-            if (const auto error = client ? update(*client, model) : client.error())
-                return context.fail(*error);
+            if (auto result = client ? update(*client, model) : client.error(); !result)
+                return context.fail(result.error());
         }
         const bool is_terminal = context.terminal().is_interactive();
         if (once) {

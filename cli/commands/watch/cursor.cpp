@@ -50,14 +50,14 @@ Result<std::optional<Cursor>> read_cursor(const std::string& path) {
     return Error{path + " is not a cursor file (choose another path, or remove it to start over)"};
 }
 
-std::optional<Error> write_cursor(const std::string& path, const Cursor& cursor) {
+Result<void> write_cursor(const std::string& path, const Cursor& cursor) {
     std::string text;
     format::JsonEncoder json(text);
     api::write_value({json}, CursorFile{cursor.journal, cursor.seq});
-    std::optional<Error> error = os::replace_file(path, text + '\n', 0644);
-    if (error)
-        error->text.insert(0, "cannot write the cursor " + path + ": ");
-    return error;
+    Result<void> result = os::replace_file(path, text + '\n', 0644);
+    if (!result)
+        return Error{"cannot write the cursor " + path + ": " + result.error().text};
+    return result;
 }
 
 }  // namespace muster::cli

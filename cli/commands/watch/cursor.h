@@ -24,6 +24,6 @@ struct Cursor {
 // Returns nullopt if the file does not exist. Fails if it is unreadable or is not a cursor file.
 Result<std::optional<Cursor>> read_cursor(const std::string& path);
 // If `path` is a symbolic link, replaces its target.
-std::optional<Error> write_cursor(const std::string& path, const Cursor& cursor);
+Result<void> write_cursor(const std::string& path, const Cursor& cursor);
 
 }  // namespace muster::cli

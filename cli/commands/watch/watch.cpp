@@ -119,14 +119,14 @@ private:
     }
 
     // These return errors that a new connection may fix. Fatal errors are printed and set exit_.
-    std::optional<Error> follow();
-    std::optional<Error> start_page(Client& client);
-    std::optional<Error> switch_journal(Client& client, const api::WatchReply& reply);
-    std::optional<Error> handle(Client& client, const api::WatchRecord& record);
-    std::optional<Error> handle_change(Client& client, const history::ChangeRecord& change);
-    std::optional<Error> handle_gap(Client& client, std::uint64_t from,
-                                    std::optional<std::uint64_t> to, std::uint64_t last);
-    std::optional<Error> deliver(Client& client, history::Change change);
+    Result<void> follow();
+    Result<void> start_page(Client& client);
+    Result<void> switch_journal(Client& client, const api::WatchReply& reply);
+    Result<void> handle(Client& client, const api::WatchRecord& record);
+    Result<void> handle_change(Client& client, const history::ChangeRecord& change);
+    Result<void> handle_gap(Client& client, std::uint64_t from, std::optional<std::uint64_t> to,
+                            std::uint64_t last);
+    Result<void> deliver(Client& client, history::Change change);
 
     Result<std::optional<api::Value>> next_record(Client& client);
     bool attempt(hooks::Call& call, const hooks::Caller& caller, unsigned& failures);
@@ -167,8 +167,10 @@ void Watcher::save() {
     dirty_ = false;
     if (options_.cursor.empty())
         return;
-    if (const auto error = write_cursor(options_.cursor, {.journal = journal_, .seq = *next_ - 1}))
-        exit_ = context_.fail(*error);
+    if (auto result = write_cursor(options_.cursor, {.journal = journal_, .seq = *next_ - 1});
+        !result) {
+        exit_ = context_.fail(result.error());
+    }
 }
 
 void Watcher::pause(Clock::duration duration) {
@@ -192,20 +194,20 @@ ExitStatus Watcher::run() {
     Clock::duration backoff = min_backoff;
     for (;;) {
         started_ = must_reconnect_ = false;
-        const std::optional<Error> error = follow();
+        const Result<void> result = follow();
         if (dirty_)
             save();
         if (exit_ || (command_ && command_->stop_requested()))
             return exit_.value_or(ExitStatus::Done);
         ever_started = ever_started || started_;
-        if (!error)
+        if (result)
             continue;
         if (!ever_started)
-            return context_.fail(*error);
+            return context_.fail(result.error());
         if (started_)
             backoff = min_backoff;
         if (!std::exchange(interrupted_, true))
-            context_.warn(error->text + "; retrying");
+            context_.warn(result.error().text + "; retrying");
         pause(backoff);
         backoff = std::min<Clock::duration>(2 * backoff, max_backoff);
     }
@@ -213,28 +215,28 @@ ExitStatus Watcher::run() {
 
 // Follows the journal on one connection. Returns nullopt if the caller should exit or reconnect at
 // once.
-std::optional<Error> Watcher::follow() {
+Result<void> Watcher::follow() {
     Result<Client> client = context_.connect_to_musterd();
     if (!client)
         return client.error();
     for (;;) {
-        if (auto error = start_page(*client))
-            return error;
+        if (auto result = start_page(*client); !result)
+            return result;
         for (bool done = false; !done;) {
             if (exit_ || must_reconnect_)
-                return std::nullopt;
+                return {};
             if (dirty_ && !client->has_record())
                 save();
             const auto value = next_record(*client);
             if (!value)
                 return value.error();
             if (!*value)
-                return std::nullopt;
+                return {};
             const auto record = api::decode<api::WatchRecord>(**value, "watch record");
             if (!record)
                 return record.error();
-            if (auto error = handle(*client, *record))
-                return error;
+            if (auto result = handle(*client, *record); !result)
+                return result;
             done = record->is_done();
         }
     }
@@ -257,7 +259,7 @@ Result<std::optional<api::Value>> Watcher::next_record(Client& client) {
     return std::optional<api::Value>();
 }
 
-std::optional<Error> Watcher::start_page(Client& client) {
+Result<void> Watcher::start_page(Client& client) {
     const auto reply = client.watch({.from = next_, .on = options_.on, .limit = page_size});
     if (!reply)
         return reply.error();
@@ -281,10 +283,10 @@ std::optional<Error> Watcher::start_page(Client& client) {
         save();
     if (std::exchange(interrupted_, false))
         context_.warn("resuming at change " + std::to_string(*next_));
-    return std::nullopt;
+    return {};
 }
 
-std::optional<Error> Watcher::switch_journal(Client& client, const api::WatchReply& reply) {
+Result<void> Watcher::switch_journal(Client& client, const api::WatchReply& reply) {
     const std::string previous = std::exchange(journal_, reply.journal);
     context_.warn(
         "the agent has a new journal (was it renamed, or its data directory emptied?), so any "
@@ -292,44 +294,45 @@ std::optional<Error> Watcher::switch_journal(Client& client, const api::WatchRep
         std::to_string(next_.value_or(1) - 1) + " of the old one are lost; starting at change " +
         std::to_string(reply.oldest) + " of the new one");
     interrupted_ = false;
-    if (auto error = handle_gap(client, next_.value_or(1), std::nullopt, reply.oldest - 1)) {
+    if (auto result = handle_gap(client, next_.value_or(1), std::nullopt, reply.oldest - 1);
+        !result) {
         journal_ = previous;
-        return error;
+        return result;
     }
     must_reconnect_ = true;  // the watch was requested with a position in the old journal
-    return std::nullopt;
+    return {};
 }
 
-std::optional<Error> Watcher::handle(Client& client, const api::WatchRecord& record) {
+Result<void> Watcher::handle(Client& client, const api::WatchRecord& record) {
     if (record.gap)
         return handle_gap(client, record.gap->from, record.gap->to, record.gap->to);
     if (record.change)
-        return record.change->seq < *next_ ? std::nullopt : handle_change(client, *record.change);
+        return record.change->seq < *next_ ? Result<void>() : handle_change(client, *record.change);
     if (record.next > *next_)
         advance(record.next);
-    return std::nullopt;
+    return {};
 }
 
-std::optional<Error> Watcher::handle_change(Client& client, const history::ChangeRecord& change) {
+Result<void> Watcher::handle_change(Client& client, const history::ChangeRecord& change) {
     if (!command_) {
         print(context_.json() ? history::to_json(change) + '\n' : change_text(change),
               change.seq + 1);
-        return std::nullopt;
+        return {};
     }
     if (std::optional<history::Change> event = history::change_from(change))
         return deliver(client, *std::move(event));
     context_.warn("skipping change " + std::to_string(change.seq) +
                   ": this version of muster does not know the event '" + change.event + "'");
     advance(change.seq + 1);
-    return std::nullopt;
+    return {};
 }
 
 // The watch continues after change `last`.
-std::optional<Error> Watcher::handle_gap(Client& client, std::uint64_t from,
-                                         std::optional<std::uint64_t> to, std::uint64_t last) {
+Result<void> Watcher::handle_gap(Client& client, std::uint64_t from,
+                                 std::optional<std::uint64_t> to, std::uint64_t last) {
     if (!command_) {
         print((context_.json() ? api::gap_json : gap_text)(from, to), last + 1);
-        return std::nullopt;
+        return {};
     }
     if (to) {
         context_.warn("changes " + std::to_string(from) + " to " + std::to_string(*to) +
@@ -345,7 +348,7 @@ std::optional<Error> Watcher::handle_gap(Client& client, std::uint64_t from,
 }
 
 // Runs the command for one change until it succeeds, is skipped, or the watch must exit.
-std::optional<Error> Watcher::deliver(Client& client, history::Change change) {
+Result<void> Watcher::deliver(Client& client, history::Change change) {
     const std::uint64_t seq = change.seq;
     Result<hooks::Caller> caller = fetch_caller(client);
     if (!caller)
@@ -364,10 +367,10 @@ std::optional<Error> Watcher::deliver(Client& client, history::Change change) {
     unsigned failures = 0;
     while (!attempt(call, *caller, failures))
         if (exit_ || command_->stop_requested())
-            return std::nullopt;
+            return {};
     advance(seq + 1);
     save();
-    return std::nullopt;
+    return {};
 }
 
 // Runs the command once. Returns true if it succeeded or the event is skipped. Otherwise waits for

@@ -46,9 +46,9 @@ struct Fixture {
 
     void start() {
         agent.emplace(config, log);
-        const std::optional<Error> error = agent->start();
-        INFO((error ? error->text : ""));
-        REQUIRE_FALSE(error);
+        const Result<void> result = agent->start();
+        INFO((result ? "" : result.error().text));
+        REQUIRE(result);
     }
 
     // Runs `step` on the loop and returns the agent's exit code. The step must make it exit.
@@ -141,11 +141,12 @@ TEST_CASE("Agent: binds a free port, and fails to start on an address in use") {
     Fixture two;
     two.config.bind = one.agent->bound();
     two.agent.emplace(two.config, two.log);
-    const std::optional<Error> error = two.agent->start();
-    REQUIRE(error);
-    CHECK(error->text == "cannot bind " + one.agent->bound().to_string() +
-                             ": address already in use (is another musterd or serf running? see "
-                             "--bind)");
+    const Result<void> result = two.agent->start();
+    REQUIRE(!result);
+    CHECK(result.error().text ==
+          "cannot bind " + one.agent->bound().to_string() +
+              ": address already in use (is another musterd or serf running? see "
+              "--bind)");
     CHECK(one.agent->bound().port() != 0);
     one.run([&] { one.agent->stop(0); });
 }
@@ -391,12 +392,12 @@ TEST_CASE("Agent: a reload with an invalid hook does not change the tags") {
 TEST_CASE("Agent: a late query response fails with Serf's text and a code") {
     Fixture f;
     f.start();
-    std::optional<Error> error;
+    Result<void> result;
     f.run([&] {
-        error = f.agent->backend().messaging.respond(4711, "x");
+        result = f.agent->backend().messaging.respond(4711, "x");
         f.agent->stop(0);
     });
-    REQUIRE(error);
-    CHECK(error->text == "failed to respond to key query: response is past the deadline");
-    CHECK(error->code == ErrorCode::PastDeadline);
+    REQUIRE(!result);
+    CHECK(result.error().text == "failed to respond to key query: response is past the deadline");
+    CHECK(result.error().code == ErrorCode::PastDeadline);
 }

@@ -32,7 +32,7 @@ struct Fixture {
 
     void start(bool with_file) {
         if (with_file)
-            REQUIRE_FALSE(store::save_keyring(file, ring));
+            REQUIRE(store::save_keyring(file, ring));
         keys.emplace(loop.io, seal, ring, with_file ? file : "");
     }
 

@@ -190,7 +190,7 @@ Result<cluster::LamportTime> FakeBackend::query(
     return ltime;
 }
 
-std::optional<Error> FakeBackend::respond(cluster::QueryHandle handle, const Bytes& payload) {
+Result<void> FakeBackend::respond(cluster::QueryHandle handle, const Bytes& payload) {
     calls.push_back("respond " + std::to_string(handle) + " " + payload);
     return refusal;
 }

@@ -58,7 +58,7 @@ public:
     JoinOutcome join_outcome;
     std::string error;               // returned by the other requests
     cluster::LamportTime ltime = 1;  // of the next event or query
-    std::optional<Error> refusal;    // returned by respond()
+    Result<void> refusal;            // returned by respond()
     std::string force_leave_error;   // returned by force_leave_refusal()
     Bytes held_out;                  // the member that is held out
     cluster::KeyReport key_report;
@@ -141,7 +141,7 @@ public:
     Result<cluster::LamportTime> query(
         const cluster::QueryRequest& wanted,
         std::function<void(const cluster::QueryReply&)> answered) override;
-    std::optional<Error> respond(cluster::QueryHandle handle, const Bytes& payload) override;
+    Result<void> respond(cluster::QueryHandle handle, const Bytes& payload) override;
     void keys(cluster::KeyAction action, const Bytes& key,
               std::function<void(const cluster::KeyReport&)> done) override;
     std::optional<cluster::Coordinate> coordinate(const Bytes& member) const override;

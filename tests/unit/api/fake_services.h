@@ -36,9 +36,9 @@ public:
             log->push_back((planned ? "stop " : "detach ") + name);
         });
     }
-    std::optional<Error> report(const ServiceReportRequest& request) override {
+    Result<void> report(const ServiceReportRequest& request) override {
         calls->push_back((request.up == true ? "pass " : "fail ") + request.name);
-        return std::nullopt;
+        return {};
     }
 };
 

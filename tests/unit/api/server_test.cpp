@@ -49,10 +49,11 @@ TEST_CASE("Server: fails to start on a running daemon's socket, and leaves it in
     ServerConfig config;
     config.path = world.config.path;
     Server second(world.loop, make_application(world.backend.interfaces), config);
-    const auto error = second.start();
-    REQUIRE(error);
-    CHECK(error->text == "cannot listen on " + config.path +
-                             ": another musterd is listening there (stop it, or change --api)");
+    const Result<void> result = second.start();
+    REQUIRE(!result);
+    CHECK(result.error().text ==
+          "cannot listen on " + config.path +
+              ": another musterd is listening there (stop it, or change --api)");
     second.stop();
     Peer peer(world.config.path);
     CHECK(world.ask(peer, stop_line) == stop_reply);
@@ -330,7 +331,7 @@ TEST_CASE("Server: rejects a public TCP address without a token, and an address 
     ServerConfig config;
     config.rpc = world.server->rpc_endpoint();
     Server second(world.loop, make_application(world.backend.interfaces), config);
-    CHECK(second.start()->text == "cannot serve the RPC on " + config.rpc->to_string() +
-                                      ": Address already in use (is another musterd or serf "
-                                      "running? see --rpc-addr)");
+    CHECK(second.start().error().text == "cannot serve the RPC on " + config.rpc->to_string() +
+                                             ": Address already in use (is another musterd or serf "
+                                             "running? see --rpc-addr)");
 }

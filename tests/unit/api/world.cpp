@@ -87,15 +87,15 @@ World::World(Limits limits) {
 
 void World::start() {
     server = std::make_unique<Server>(loop, api::make_application(backend.interfaces), config);
-    const auto error = server->start();
-    REQUIRE_FALSE(error);
+    const Result<void> result = server->start();
+    REQUIRE(result);
 }
 
 std::string World::start_error() {
     server = std::make_unique<Server>(loop, api::make_application(backend.interfaces), config);
-    const auto error = server->start();
-    REQUIRE(error);
-    return error->text;
+    const Result<void> result = server->start();
+    REQUIRE(!result);
+    return result.error().text;
 }
 
 void World::until(const std::function<bool()>& condition) {

@@ -57,8 +57,8 @@ Agent::~Agent() {
 void Agent::start() {
     server_ =
         std::make_unique<api::Server>(loop, api::make_application(backend.interfaces), config);
-    const auto error = server_->start();
-    REQUIRE_FALSE(error);
+    const Result<void> result = server_->start();
+    REQUIRE(result);
     thread_ = std::thread([this] { loop.run(); });
 }
 
@@ -74,7 +74,7 @@ void Agent::restart() {
     server_->stop();
     server_ =
         std::make_unique<api::Server>(loop, api::make_application(backend.interfaces), config);
-    if (server_->start())
+    if (!server_->start())
         std::abort();
 }
 

@@ -49,12 +49,12 @@ TEST_CASE("Cursor: is read back as written, and leaves no other file") {
     REQUIRE(none);
     CHECK_FALSE(*none);
     for (const std::uint64_t seq : {0ULL, 17ULL, 18446744073709551614ULL}) {
-        REQUIRE_FALSE(write_cursor(path, {.journal = "5f0c", .seq = seq}));
+        REQUIRE(write_cursor(path, {.journal = "5f0c", .seq = seq}));
         const auto read = read_cursor(path);
         REQUIRE(read);
         CHECK(**read == Cursor{.journal = "5f0c", .seq = seq});
     }
-    REQUIRE_FALSE(write_cursor(path, {.journal = "5f0c", .seq = 17}));
+    REQUIRE(write_cursor(path, {.journal = "5f0c", .seq = 17}));
     CHECK(content(path) == "{\"journal\":\"5f0c\",\"seq\":17}\n");
     CHECK(folder.files() == 1);
 }
@@ -64,7 +64,7 @@ TEST_CASE("Cursor: a temporary file left by a crash is harmless") {
     fill(folder / "cursor", R"({"journal":"a","seq":1})");
     fill(folder / "cursor.new", "{\"jour");
     CHECK((*read_cursor(folder / "cursor"))->seq == 1);
-    REQUIRE_FALSE(write_cursor(folder / "cursor", {.journal = "a", .seq = 2}));
+    REQUIRE(write_cursor(folder / "cursor", {.journal = "a", .seq = 2}));
     CHECK((*read_cursor(folder / "cursor"))->seq == 2);
     CHECK(folder.files() == 1);
 }
@@ -73,7 +73,7 @@ TEST_CASE("Cursor: writing through a symbolic link keeps the link") {
     const Folder folder;
     fill(folder / "real", R"({"journal":"a","seq":1})");
     REQUIRE(::symlink("real", (folder / "link").c_str()) == 0);
-    REQUIRE_FALSE(write_cursor(folder / "link", {.journal = "a", .seq = 2}));
+    REQUIRE(write_cursor(folder / "link", {.journal = "a", .seq = 2}));
     CHECK(std::filesystem::is_symlink(folder / "link"));
     CHECK((*read_cursor(folder / "real"))->seq == 2);
 }
@@ -105,9 +105,9 @@ TEST_CASE("Cursor: system errors name the file") {
     const Folder folder;
     const std::string nowhere = folder / "no/cursor";
     const auto written = write_cursor(nowhere, {.journal = "a", .seq = 2});
-    REQUIRE(written);
-    CHECK(written->text == "cannot write the cursor " + nowhere + ": cannot create " + nowhere +
-                               ".new: No such file or directory");
+    REQUIRE_FALSE(written);
+    CHECK(written.error().text == "cannot write the cursor " + nowhere + ": cannot create " +
+                                      nowhere + ".new: No such file or directory");
     const auto read = read_cursor(folder.path);
     REQUIRE_FALSE(read);
     CHECK_THAT(read.error().text, StartsWith("cannot read the cursor "));

@@ -46,7 +46,7 @@ TEST_CASE("random_key: returns 32 bytes that differ each time") {
 TEST_CASE("write_new_keyring: uses mode 0600 and Serf's format") {
     Directory directory;
     const std::string path = directory.path + "/keyring";
-    REQUIRE_FALSE(write_new_keyring(path, key));
+    REQUIRE(write_new_keyring(path, key));
     CHECK(content(path) == "[\n  \"" + std::string(key) + "\"\n]");
     struct stat found{};
     REQUIRE(::stat(path.c_str(), &found) == 0);
@@ -57,22 +57,22 @@ TEST_CASE("write_new_keyring: never overwrites a file or follows a symlink") {
     Directory directory;
     const std::string path = directory.path + "/keyring";
     std::ofstream(path) << "precious";
-    const auto error = write_new_keyring(path, key);
-    REQUIRE(error);
-    CHECK_THAT(error->text, StartsWith("cannot create the keyring file " + path) &&
-                                Contains("a keyring is never overwritten"));
+    const Result<void> result = write_new_keyring(path, key);
+    REQUIRE(!result);
+    CHECK_THAT(result.error().text, StartsWith("cannot create the keyring file " + path) &&
+                                        Contains("a keyring is never overwritten"));
     CHECK(content(path) == "precious");
     const std::string link = directory.path + "/link";
     REQUIRE(::symlink((directory.path + "/elsewhere").c_str(), link.c_str()) == 0);
-    CHECK(write_new_keyring(link, key));
+    CHECK_FALSE(write_new_keyring(link, key));
     CHECK_FALSE(std::filesystem::exists(directory.path + "/elsewhere"));
 }
 
 TEST_CASE("write_new_keyring: the error names the path and the cause") {
-    const auto error = write_new_keyring("/nowhere/keyring", key);
-    REQUIRE(error);
-    CHECK_THAT(error->text, Contains("/nowhere/keyring") && Contains("No such file"));
-    CHECK(write_new_keyring("/nowhere/keyring", "no key")->text.find("/nowhere") ==
+    const Result<void> result = write_new_keyring("/nowhere/keyring", key);
+    REQUIRE(!result);
+    CHECK_THAT(result.error().text, Contains("/nowhere/keyring") && Contains("No such file"));
+    CHECK(write_new_keyring("/nowhere/keyring", "no key").error().text.find("/nowhere") ==
           std::string::npos);
 }
 

@@ -90,17 +90,17 @@ private:
             return;
         }
         const swim::Key key = *swim::Key::from_bytes(raw);
-        std::optional<Error> error;
+        Result<void> result;
         if (read_only.contains(name))
-            error = Error{"Failed to write keyring file: read-only file system"};
+            result = Error{"Failed to write keyring file: read-only file system"};
         else if (action == cluster::KeyAction::Install)
-            error = ring.install(key);
+            result = ring.install(key);
         else
-            error = action == cluster::KeyAction::Use ? ring.use(key) : ring.remove(key);
-        if (!error)
+            result = action == cluster::KeyAction::Use ? ring.use(key) : ring.remove(key);
+        if (result)
             return;
         ++report.errors;
-        report.messages[name] = error->text;
+        report.messages[name] = result.error().text;
     }
 
     Agent* agent_;

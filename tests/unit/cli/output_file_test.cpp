@@ -26,6 +26,6 @@ TEST_CASE("output file: only a regular file that differs is replaced, and it kee
     REQUIRE(::mkfifo(fifo.c_str(), 0600) == 0);
     CHECK_FALSE(update_output_file(fifo, "one"));
     CHECK(fs::is_fifo(fifo));
-    CHECK(check_output_file(std::string(folder) + "/missing/web.conf"));
+    CHECK_FALSE(check_output_file(std::string(folder) + "/missing/web.conf"));
     fs::remove_all(folder);
 }

@@ -207,7 +207,7 @@ TEST_CASE("watch: a cursor from another journal gives a gap, then the oldest cha
     journal.newest = 3;
     agent.start();
     const Folder folder;
-    REQUIRE_FALSE(write_cursor(folder / "c", {.journal = "j1", .seq = 2}));
+    REQUIRE(write_cursor(folder / "c", {.journal = "j1", .seq = 2}));
     const Outcome watched =
         until_write(agent, 3, {"watch", "--format=json", "--cursor", folder / "c"});
     CHECK_THAT(watched.output, StartsWith("{\"gap\":{\"from\":3,\"to\":null}}\n{\"seq\":2,") &&
@@ -222,7 +222,7 @@ TEST_CASE("watch: a cursor beyond the journal's end gives a warning and starts a
     journal.newest = 5;
     agent.start();
     const Folder folder;
-    REQUIRE_FALSE(write_cursor(folder / "c", {.journal = "j1", .seq = 8}));
+    REQUIRE(write_cursor(folder / "c", {.journal = "j1", .seq = 8}));
     journal.on_read = [&](const history::Query&) {
         agent.later([&] { agent.backend.publish_written(journal.newest = 6); });
     };

@@ -371,7 +371,7 @@ TEST_CASE("FlapDamper: invariants hold under random operations") {
         damper.check();
         for (const Bytes& each : released)
             CHECK_FALSE(damper.held(each));
-        for (const FlapDamper::Hold& hold : damper.list(at(now))) {
+        for (const FlapDamper::HoldOut& hold : damper.list(at(now))) {
             CHECK(hold.remaining <= max_hold_time);
             CHECK(hold.remaining > Duration::zero());
         }

@@ -33,13 +33,13 @@ TEST_CASE("key_action: maps exactly the key query names to their actions") {
 
 TEST_CASE("validate_key: rejects a key of the wrong size") {
     for (const std::size_t size : {16U, 24U, 32U})
-        CHECK_FALSE(validate_key(KeyAction::Install, Bytes(size, 'k')));
+        CHECK(validate_key(KeyAction::Install, Bytes(size, 'k')));
     for (const std::size_t size : {0U, 15U, 17U, 33U}) {
-        CHECK(validate_key(KeyAction::Use, Bytes(size, 'k'))->text ==
+        CHECK(validate_key(KeyAction::Use, Bytes(size, 'k')).error().text ==
               "key size must be 16, 24 or 32 bytes");
     }
-    CHECK_FALSE(validate_key(KeyAction::List, ""));
-    CHECK(validate_key(KeyAction::List, "k"));
+    CHECK(validate_key(KeyAction::List, ""));
+    CHECK_FALSE(validate_key(KeyAction::List, "k"));
 }
 
 TEST_CASE("KeyRounds: a round completes when all initially live members have responded") {

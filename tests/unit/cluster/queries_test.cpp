@@ -52,8 +52,8 @@ QueryRequest request(const Bytes& name, bool acks = false) {
 Query send_query(Agent& agent, const QueryRequest& wanted, RequestId id = 7) {
     static swim::Scratch scratch;
     agent.out.clear();
-    const auto refused = agent.cluster.query(agent.now, id, wanted, agent.out);
-    REQUIRE_FALSE(refused);
+    const Result<void> result = agent.cluster.query(agent.now, id, wanted, agent.out);
+    REQUIRE(result);
     REQUIRE(agent.out.broadcasts.size() == 1);
     return *decode_query(agent.out.broadcasts[0].message, scratch);
 }
@@ -159,7 +159,7 @@ TEST_CASE("Queries: reports each member's response once, and completion once") {
     agent.out.clear();
     for (const Bytes& message : {ack, ack, yes, yes, wrong, unknown})
         agent.cluster.user_message(agent.now, agent.from, message, agent.out);
-    CHECK_FALSE(agent.cluster.respond(agent.now, own, "mine", agent.out));
+    CHECK(agent.cluster.respond(agent.now, own, "mine", agent.out));
     CHECK(agent.out.directs.empty());
     CHECK(replies_of(agent.out) == Strings{"ack n2", "response n2 yes", "response self mine"});
     agent.pass(3200ms - 1ns);
@@ -200,12 +200,12 @@ TEST_CASE("Queries: a query that exceeds a limit is rejected without side effect
     Agent agent = with_others(3, config);
     const auto refusal = [&](const QueryRequest& wanted) {
         agent.out.clear();
-        const auto refused = agent.cluster.query(agent.now, 7, wanted, agent.out);
-        REQUIRE(refused);
+        const Result<void> result = agent.cluster.query(agent.now, 7, wanted, agent.out);
+        REQUIRE(!result);
         CHECK(agent.out.broadcasts.empty());
         CHECK(agent.out.done.empty());
         CHECK(agent.out.queries.empty());
-        return refused->text;
+        return result.error().text;
     };
     QueryRequest large = request("load");
     large.payload = Bytes(1024, 'x');
@@ -240,7 +240,7 @@ TEST_CASE("Queries: a query exactly at the size limit is sent") {
     send_query(agent, wanted);
     CHECK(agent.out.broadcasts[0].message.size() == 1024);
     wanted.payload.push_back('x');
-    CHECK(agent.cluster.query(agent.now, 7, wanted, agent.out));
+    CHECK_FALSE(agent.cluster.query(agent.now, 7, wanted, agent.out));
 }
 
 // ---- responding ----
@@ -261,22 +261,23 @@ TEST_CASE("Queries: a peer's query is acked, delivered, and takes one response b
     CHECK(heard.deadline == agent.now + 5s);
 
     agent.out.clear();
-    CHECK(agent.cluster.respond(agent.now, heard.handle, Bytes(1024, 'x'), agent.out)->text ==
-          "response exceeds limit of 1024 bytes");
+    CHECK(
+        agent.cluster.respond(agent.now, heard.handle, Bytes(1024, 'x'), agent.out).error().text ==
+        "response exceeds limit of 1024 bytes");
     CHECK(agent.out.directs.empty());
-    REQUIRE_FALSE(agent.cluster.respond(agent.now, heard.handle, "0.3", agent.out));
+    REQUIRE(agent.cluster.respond(agent.now, heard.handle, "0.3", agent.out));
     REQUIRE(agent.out.directs.size() == 1);
     CHECK(agent.out.directs[0].message == encoded(QueryResponse{0, "self", 90, 9, "0.3"}));
-    CHECK(agent.cluster.respond(agent.now, heard.handle, "0.4", agent.out)->text ==
+    CHECK(agent.cluster.respond(agent.now, heard.handle, "0.4", agent.out).error().text ==
           "response already sent");
-    CHECK(agent.cluster.respond(agent.now, heard.handle, "0.4", agent.out)->code ==
+    CHECK(agent.cluster.respond(agent.now, heard.handle, "0.4", agent.out).error().code ==
           ErrorCode::Other);
     agent.now += 5s;
-    CHECK(agent.cluster.respond(agent.now, heard.handle, "0.4", agent.out)->text ==
+    CHECK(agent.cluster.respond(agent.now, heard.handle, "0.4", agent.out).error().text ==
           "response is past the deadline");
-    CHECK(agent.cluster.respond(agent.now, heard.handle, "0.4", agent.out)->code ==
+    CHECK(agent.cluster.respond(agent.now, heard.handle, "0.4", agent.out).error().code ==
           ErrorCode::PastDeadline);
-    CHECK(agent.cluster.respond(agent.now, 4711, "0.4", agent.out)->text ==
+    CHECK(agent.cluster.respond(agent.now, 4711, "0.4", agent.out).error().text ==
           "response is past the deadline");
 }
 
@@ -328,7 +329,7 @@ TEST_CASE("Queries: a response that is too large to relay is still sent directly
     agent.receive(query);
     const QueryHandle handle = agent.out.queries.at(0).handle;
     agent.out.clear();
-    CHECK_FALSE(agent.cluster.respond(agent.now, handle, Bytes(960, 'x'), agent.out));
+    CHECK(agent.cluster.respond(agent.now, handle, Bytes(960, 'x'), agent.out));
     CHECK(agent.out.directs.size() == 1);
     REQUIRE(agent.out.notices.size() == 1);
     CHECK(
@@ -425,7 +426,7 @@ TEST_CASE("Queries: a key query produces a key request, whose result is sent as 
     CHECK(wanted.key == Bytes(32, 'k'));
     agent.out.clear();
     // A client cannot respond to a key query.
-    CHECK(agent.cluster.respond(agent.now, wanted.handle, "x", agent.out));
+    CHECK_FALSE(agent.cluster.respond(agent.now, wanted.handle, "x", agent.out));
     for (int i = 0; i < 2; ++i)
         agent.cluster.respond_to_key_query(agent.now, wanted.handle, {true, "", {}}, agent.out);
     REQUIRE(agent.out.directs.size() == 1);
@@ -482,7 +483,7 @@ TEST_CASE("Queries: a filter that cannot be evaluated is counted and logged") {
 TEST_CASE("Queries: a key operation completes when all members, including this one, respond") {
     Agent agent = with_others(2);
     agent.out.clear();
-    REQUIRE_FALSE(agent.cluster.keys(agent.now, 7, KeyAction::Install, Bytes(16, 'k'), agent.out));
+    REQUIRE(agent.cluster.keys(agent.now, 7, KeyAction::Install, Bytes(16, 'k'), agent.out));
     CHECK(agent.out.done.empty());
     REQUIRE(agent.out.broadcasts.size() == 1);
     swim::Scratch scratch;
@@ -509,7 +510,7 @@ TEST_CASE("Queries: a key operation completes when all members, including this o
 TEST_CASE("Queries: a key operation times out if a member does not respond") {
     Agent agent = with_others(3);
     agent.out.clear();
-    REQUIRE_FALSE(agent.cluster.keys(agent.now, 7, KeyAction::List, "", agent.out));
+    REQUIRE(agent.cluster.keys(agent.now, 7, KeyAction::List, "", agent.out));
     const QueryHandle own = agent.out.key_requests.at(0).handle;
     agent.cluster.respond_to_key_query(agent.now, own, {true, "", {"K1"}}, agent.out);
     CHECK(agent.out.key_reports.empty());
@@ -517,7 +518,7 @@ TEST_CASE("Queries: a key operation times out if a member does not respond") {
     REQUIRE(agent.out.key_reports.size() == 1);
     CHECK(agent.out.key_reports[0].error == "1/3 nodes reported success");
     CHECK(agent.out.key_reports[0].silent == std::vector<Bytes>{"n2", "n3"});
-    CHECK(agent.cluster.keys(agent.now, 8, KeyAction::Use, "short", agent.out)->text ==
+    CHECK(agent.cluster.keys(agent.now, 8, KeyAction::Use, "short", agent.out).error().text ==
           "key size must be 16, 24 or 32 bytes");
 }
 

@@ -109,7 +109,7 @@ TEST_CASE("User events: a local event is timestamped, delivered locally and broa
     Agent agent(at_once());
     agent.receive(UserEvent{false, 41, "before", {}});
     agent.out.clear();
-    REQUIRE_FALSE(agent.cluster.user_event(agent.now, 9, "deploy", "v1", true, agent.out));
+    REQUIRE(agent.cluster.user_event(agent.now, 9, "deploy", "v1", true, agent.out));
     CHECK(delivered_events(agent.out) == Strings{"user:deploy:42"});
     REQUIRE(agent.out.broadcasts.size() == 1);
     CHECK(agent.out.broadcasts[0].message == encoded(UserEvent{true, 42, "deploy", "v1"}));
@@ -127,10 +127,11 @@ TEST_CASE("User events: a local event is timestamped, delivered locally and broa
 TEST_CASE("User events: an oversized local event is rejected without side effects") {
     Agent agent(at_once());
     agent.out.clear();
-    const auto refused =
+    const Result<void> result =
         agent.cluster.user_event(agent.now, 9, "deploy", Bytes(600, 'x'), false, agent.out);
-    REQUIRE(refused);
-    CHECK(refused->text == "user event exceeds configured limit of 512 bytes before encoding");
+    REQUIRE(!result);
+    CHECK(result.error().text ==
+          "user event exceeds configured limit of 512 bytes before encoding");
     CHECK(agent.out.broadcasts.empty());
     CHECK(agent.out.done.empty());
     CHECK(agent.cluster.event_time() == 1);
@@ -142,9 +143,10 @@ TEST_CASE("User events: sending fails once the clock reaches its maximum") {
     state.event_ltime = max_lamport_time - 1;
     agent.merge(state, /*join_of_ours=*/true);
     agent.receive(UserEvent{false, max_lamport_time - 1, "far", {}});
-    const auto refused = agent.cluster.user_event(agent.now, 9, "deploy", "", false, agent.out);
-    REQUIRE(refused);
-    CHECK(refused->text ==
+    const Result<void> result =
+        agent.cluster.user_event(agent.now, 9, "deploy", "", false, agent.out);
+    REQUIRE(!result);
+    CHECK(result.error().text ==
           "cannot send the user event: the cluster's event clock has reached its maximum");
 }
 

@@ -43,8 +43,8 @@ Result<Settings> resolved(const Arguments& arguments, const HostNetwork& host = 
     LoadedConfig loaded = load_flags(arguments);
     if (!loaded.errors.empty())
         return Error{loaded.errors.front()};
-    if (const std::optional<Error> error = resolve_addresses(loaded.settings, host))
-        return *error;
+    if (auto result = resolve_addresses(loaded.settings, host); !result)
+        return result.error();
     return loaded.settings;
 }
 

@@ -31,22 +31,23 @@ unsigned mode(const std::string& path) {
 TEST_CASE("make_directory: creates missing parents and accepts an existing directory") {
     Scratch scratch;
     const std::string path = scratch.root + "/a/b/c";
-    CHECK_FALSE(make_directory(path, 0700, "hint"));
+    CHECK(make_directory(path, 0700, "hint"));
     CHECK(std::filesystem::is_directory(path));
     CHECK(mode(path) == 0700);
-    CHECK_FALSE(make_directory(path, 0755, "hint"));
+    CHECK(make_directory(path, 0755, "hint"));
     CHECK(mode(path) == 0700);
-    CHECK_FALSE(make_directory("", 0755, "hint"));
+    CHECK(make_directory("", 0755, "hint"));
 }
 
 TEST_CASE("make_directory: fails with a hint if the path is a file") {
     Scratch scratch;
     const std::string path = scratch.root + "/file";
     std::ofstream(path) << "x";
-    const auto error = make_directory(path, 0700, "see --data-dir");
-    REQUIRE(error);
-    CHECK(error->text == "cannot create directory " + path + ": File exists (see --data-dir)");
-    CHECK(make_directory(path + "/below", 0700, "see --data-dir"));
+    const Result<void> result = make_directory(path, 0700, "see --data-dir");
+    REQUIRE(!result);
+    CHECK(result.error().text ==
+          "cannot create directory " + path + ": File exists (see --data-dir)");
+    CHECK_FALSE(make_directory(path + "/below", 0700, "see --data-dir"));
 }
 
 TEST_CASE("parent_of: returns the parent directory") {

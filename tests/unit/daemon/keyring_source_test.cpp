@@ -16,7 +16,7 @@ swim::Key key(char fill) {
 swim::Keyring ring_of(std::string_view fills) {
     swim::Keyring out;
     for (const char fill : fills)
-        REQUIRE_FALSE(out.install(key(fill)));
+        REQUIRE(out.install(key(fill)));
     return out;
 }
 
@@ -53,7 +53,7 @@ Settings kept_in(const std::string& data_dir) {
 TEST_CASE("find_keys: finds no keys without a file or credential") {
     const Files none{{}, nullptr};
     Settings settings = kept_in("/state");
-    CHECK_FALSE(find_keys(settings, none.environment()));
+    CHECK(find_keys(settings, none.environment()));
     CHECK(settings.agent.keyring.empty());
     CHECK(settings.agent.keyring_file.empty());
     CHECK_FALSE(settings.seeds_keyring);
@@ -63,7 +63,7 @@ TEST_CASE("find_keys: uses the stored keyring, with no warning if the credential
     const Files files{{{"/state/keyring", "ab"}, {"/given/keyring", "b"}},
                       GENERATE(static_cast<const char*>(nullptr), "/given", "/empty")};
     Settings settings = kept_in("/state");
-    CHECK_FALSE(find_keys(settings, files.environment()));
+    CHECK(find_keys(settings, files.environment()));
     CHECK(settings.agent.keyring == ring_of("ab"));
     CHECK(settings.agent.keyring_file == "/state/keyring");
     CHECK_FALSE(settings.seeds_keyring);
@@ -73,7 +73,7 @@ TEST_CASE("find_keys: uses the stored keyring, with no warning if the credential
 TEST_CASE("find_keys: a credential seeds the keyring at the first start") {
     const Files files{{{"/given/keyring", "a"}}, "/given"};
     Settings settings = kept_in("/state");
-    CHECK_FALSE(find_keys(settings, files.environment()));
+    CHECK(find_keys(settings, files.environment()));
     CHECK(settings.agent.keyring == ring_of("a"));
     CHECK(settings.agent.keyring_file == "/state/keyring");
     CHECK(settings.seeds_keyring);
@@ -84,7 +84,7 @@ TEST_CASE("find_keys: seeds a configured keyring file that is missing") {
     const Files files{{{"/given/keyring", "a"}}, "/given"};
     Settings settings = kept_in("/state");
     settings.agent.keyring_file = "/elsewhere/keys";
-    CHECK_FALSE(find_keys(settings, files.environment()));
+    CHECK(find_keys(settings, files.environment()));
     CHECK(settings.agent.keyring_file == "/elsewhere/keys");
     CHECK(settings.seeds_keyring);
 }
@@ -92,7 +92,7 @@ TEST_CASE("find_keys: seeds a configured keyring file that is missing") {
 TEST_CASE("find_keys: an ephemeral agent always uses the credential") {
     const Files files{{{"/given/keyring", "a"}}, "/given"};
     Settings settings = kept_in("");
-    CHECK_FALSE(find_keys(settings, files.environment()));
+    CHECK(find_keys(settings, files.environment()));
     CHECK(settings.agent.keyring == ring_of("a"));
     CHECK(settings.agent.keyring_file.empty());
     CHECK_FALSE(settings.seeds_keyring);
@@ -101,7 +101,7 @@ TEST_CASE("find_keys: an ephemeral agent always uses the credential") {
 TEST_CASE("find_keys: warns about and ignores a credential key that was rotated out") {
     const Files files{{{"/state/keyring", "cd"}, {"/given/keyring", "abc"}}, "/given"};
     Settings settings = kept_in("/state");
-    CHECK_FALSE(find_keys(settings, files.environment()));
+    CHECK(find_keys(settings, files.environment()));
     CHECK(settings.agent.keyring == ring_of("cd"));
     CHECK_FALSE(settings.seeds_keyring);
     REQUIRE(settings.notes.size() == 1);
@@ -113,10 +113,10 @@ TEST_CASE("find_keys: warns about and ignores a credential key that was rotated 
 TEST_CASE("find_keys: an unreadable credential is an error only if it is needed") {
     const Files needed{{{"/given/keyring", "!"}}, "/given"};
     Settings settings = kept_in("/state");
-    CHECK(find_keys(settings, needed.environment()));
+    CHECK_FALSE(find_keys(settings, needed.environment()));
     const Files beside{{{"/state/keyring", "a"}, {"/given/keyring", "!"}}, "/given"};
     settings = kept_in("/state");
-    CHECK_FALSE(find_keys(settings, beside.environment()));
+    CHECK(find_keys(settings, beside.environment()));
     CHECK(settings.agent.keyring == ring_of("a"));
     REQUIRE(settings.notes.size() == 1);
     CHECK_THAT(settings.notes[0], Contains("the systemd credential is ignored"));
@@ -126,7 +126,7 @@ TEST_CASE("find_keys: an unreadable keyring is an error even with a credential")
     const Files files{{{"/state/keyring", "!"}, {"/given/keyring", "a"}},
                       GENERATE(static_cast<const char*>(nullptr), "/given")};
     Settings settings = kept_in("/state");
-    CHECK(find_keys(settings, files.environment()));
+    CHECK_FALSE(find_keys(settings, files.environment()));
     CHECK(settings.agent.keyring.empty());
 }
 
@@ -134,7 +134,7 @@ TEST_CASE("find_keys: a configured key overrides the keyring and the credential"
     const Files files{{{"/state/keyring", "b"}, {"/given/keyring", "c"}}, "/given"};
     Settings settings = kept_in("/state");
     settings.agent.keyring = ring_of("a");
-    CHECK_FALSE(find_keys(settings, files.environment()));
+    CHECK(find_keys(settings, files.environment()));
     CHECK(settings.agent.keyring == ring_of("a"));
     CHECK(settings.agent.keyring_file == "/state/keyring-3ba3f5f4");
     CHECK_FALSE(settings.seeds_keyring);
@@ -147,30 +147,31 @@ TEST_CASE("find_keys: rotated keys replace only the encrypt_key that they were r
     Settings same = kept_in("/state");
     same.agent.keyring = ring_of("a");
     Settings damaged = same;
-    CHECK_FALSE(find_keys(same, files.environment()));
+    CHECK(find_keys(same, files.environment()));
     CHECK(same.agent.keyring == ring_of("bc"));
     REQUIRE(same.notes.size() == 1);
     CHECK_THAT(same.notes[0], Contains("encrypt_key has been rotated"));
 
     Settings changed = kept_in("/state");
     changed.agent.keyring = ring_of("d");
-    CHECK_FALSE(find_keys(changed, files.environment()));
+    CHECK(find_keys(changed, files.environment()));
     CHECK(changed.agent.keyring == ring_of("d"));
     CHECK(changed.notes.empty());
 
     // Falling back to encrypt_key would bring back a key that was removed.
     files.files["/state/keyring-3ba3f5f4"] = "!";
-    CHECK(find_keys(damaged, files.environment()));
+    CHECK_FALSE(find_keys(damaged, files.environment()));
 }
 
 TEST_CASE("find_keys: a directory that had keys starts without them only if that is allowed") {
     const Files files{{{"/state/encrypted", ""}}, nullptr};
     Settings settings = kept_in("/state");
-    const std::optional<Error> error = find_keys(settings, files.environment());
-    REQUIRE(error);
-    CHECK_THAT(error->text, Contains("/state/keyring is missing") && Contains("allow_unencrypted"));
+    const Result<void> result = find_keys(settings, files.environment());
+    REQUIRE(!result);
+    CHECK_THAT(result.error().text,
+               Contains("/state/keyring is missing") && Contains("allow_unencrypted"));
     settings.allow_unencrypted = true;
-    CHECK_FALSE(find_keys(settings, files.environment()));
+    CHECK(find_keys(settings, files.environment()));
     CHECK(settings.agent.keyring.empty());
 }
 
@@ -180,7 +181,7 @@ TEST_CASE("find_keys: seeding the keyring of a directory that had keys counts as
     if (had_keys)
         files.files["/state/encrypted"] = "";
     Settings settings = kept_in("/state");
-    CHECK_FALSE(find_keys(settings, files.environment()));
+    CHECK(find_keys(settings, files.environment()));
     CHECK(settings.seeds_keyring);
     CHECK(settings.agent.keyring_was_lost == had_keys);
 }

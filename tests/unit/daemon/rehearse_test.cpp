@@ -59,23 +59,25 @@ TEST_CASE("rehearse: rejects invalid flags") {
 }
 
 TEST_CASE("rehearse: rejects an unknown scenario and lists the valid ones") {
-    const auto error = validate_rehearsal({.scenario = "earthquake"});
-    REQUIRE(error);
-    CHECK(error->text.starts_with("unknown scenario 'earthquake'; choose one of:\n  rol"));
+    const Result<void> result = validate_rehearsal({.scenario = "earthquake"});
+    REQUIRE(!result);
+    CHECK(result.error().text.starts_with("unknown scenario 'earthquake'; choose one of:\n  rol"));
     for (const sim::Scenario& scenario : sim::scenarios()) {
-        CHECK(error->text.find("\n  " + std::string(scenario.name) + ": ") != std::string::npos);
-        CHECK_FALSE(validate_rehearsal({.scenario = std::string(scenario.name)}));
+        CHECK(result.error().text.find("\n  " + std::string(scenario.name) + ": ") !=
+              std::string::npos);
+        CHECK(validate_rehearsal({.scenario = std::string(scenario.name)}));
     }
-    CHECK(validate_rehearsal({})->text.starts_with("--scenario is required; choose one of:"));
+    CHECK(
+        validate_rehearsal({}).error().text.starts_with("--scenario is required; choose one of:"));
 }
 
 TEST_CASE("rehearse: rejects too few or too many members") {
-    CHECK(validate_rehearsal({.scenario = "lossy", .nodes = 2})->text ==
+    CHECK(validate_rehearsal({.scenario = "lossy", .nodes = 2}).error().text ==
           "--nodes: must be from 3 to 2000, got 2");
-    CHECK(validate_rehearsal({.scenario = "lossy", .nodes = 2001}));
-    CHECK_FALSE(validate_rehearsal({.scenario = "lossy", .nodes = 2000}));
-    CHECK_FALSE(validate_rehearsal({.scenario = "lossy", .nodes = 5}, 5));
-    CHECK(validate_rehearsal({.scenario = "lossy", .nodes = 4}, 5)->text ==
+    CHECK_FALSE(validate_rehearsal({.scenario = "lossy", .nodes = 2001}));
+    CHECK(validate_rehearsal({.scenario = "lossy", .nodes = 2000}));
+    CHECK(validate_rehearsal({.scenario = "lossy", .nodes = 5}, 5));
+    CHECK(validate_rehearsal({.scenario = "lossy", .nodes = 4}, 5).error().text ==
           "--nodes: must be at least the number of voters (5), got 4");
 }
 

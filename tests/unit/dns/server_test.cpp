@@ -30,7 +30,7 @@ public:
         server.emplace(Config{.listen = *Endpoint::parse(address, 0)}, [this](Server::UseZone use) {
             is_stalled ? waiting.push_back(std::move(use)) : use(&zone_);
         });
-        REQUIRE_FALSE(server->start(base()));
+        REQUIRE(server->start(base()));
     }
     event_base* base() { return base_.get(); }
 
@@ -178,7 +178,8 @@ TEST_CASE_METHOD(ServerFixture, "dns::Server: a client may disconnect while its 
 TEST_CASE_METHOD(ServerFixture, "dns::Server: names the address that it cannot bind") {
     start();
     Server second({.listen = server->bound()}, {});
-    const std::optional<Error> error = second.start(base());
-    REQUIRE(error);
-    CHECK_THAT(error->text, Catch::Matchers::Contains("DNS on " + server->bound().to_string()));
+    const Result<void> result = second.start(base());
+    REQUIRE(!result);
+    CHECK_THAT(result.error().text,
+               Catch::Matchers::Contains("DNS on " + server->bound().to_string()));
 }

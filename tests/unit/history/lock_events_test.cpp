@@ -11,7 +11,7 @@ using namespace std::chrono_literals;
 namespace {
 
 const TimePoint lock_epoch = TimePoint() + 1h;
-const LockTracker::Hold backup_hold{.name = "backup", .id = 7, .token = 41, .slot = 2};
+const LockTracker::Holder backup_hold{.name = "backup", .id = 7, .token = 41, .slot = 2};
 
 // Returns a text such as "lock-lost expired", or "none".
 std::string lock_event_text(const std::optional<LockEvent>& event) {

@@ -77,7 +77,7 @@ struct HookWorld : World {
                                             .respond =
                                                 [this](cluster::QueryHandle, const Bytes& payload) {
                                                     answers.push_back(payload);
-                                                    return std::optional<Error>();
+                                                    return Result<void>();
                                                 },
                                             .log =
                                                 [this](const Notice& notice) {
@@ -86,7 +86,7 @@ struct HookWorld : World {
                                                 },
                                             .on_deadline_changed = [] {}},
             1);
-        REQUIRE_FALSE(dispatcher->open(specs));
+        REQUIRE(dispatcher->open(specs));
         until([this] { return journaling->is_idle(); });
     }
 
@@ -370,7 +370,7 @@ TEST_CASE("Dispatcher: a reload reruns nothing and forgets removed hooks") {
     const std::vector<Spec> specs{shell_hook("new", "user", "echo new >> " + out), stays};
     CHECK(world.dispatcher->describe_changes(specs) ==
           std::vector<std::string>{"hook \"new\" added", "hook \"goes\" removed"});
-    REQUIRE_FALSE(world.dispatcher->configure(specs));
+    REQUIRE(world.dispatcher->configure(specs));
     world.pass(10s);
     world.rest();
     CHECK(lines_of(out) == std::vector<std::string>{"stays"});
@@ -388,7 +388,7 @@ TEST_CASE("Dispatcher: skips queued events that no longer match after a reload")
     world.until([&] { return world.status().failed == 2; });
     world.notes.clear();
     const Spec narrower = shell_hook("h", "user:b", "echo $MUSTER_USER_EVENT >> " + out);
-    REQUIRE_FALSE(world.dispatcher->configure({narrower}));
+    REQUIRE(world.dispatcher->configure({narrower}));
     world.pass(10s);
     world.until([&] { return world.status().waiting == 0; });
     CHECK(lines_of(out) == std::vector<std::string>{"b"});

@@ -30,9 +30,9 @@ public:
             descriptor = ends[0];
             ::close(ends[1]);
         }
-        const auto error = server.start(
+        const Result<void> result = server.start(
             {.listen = *Endpoint::parse("127.0.0.1", 0), .names = {}, .files = files}, descriptors);
-        REQUIRE_FALSE(error);
+        REQUIRE(result);
     }
 
     // Connects and sends the request. Returns the socket, or -1 on failure.
@@ -137,10 +137,11 @@ TEST_CASE("Server: a failed start closes the API connections") {
         REQUIRE(descriptor >= 0);
     }
     Server second;
-    const auto error =
+    const Result<void> result =
         second.start({.listen = first.server.bound(), .names = {}, .files = {}}, descriptors);
-    REQUIRE(error);
-    CHECK_THAT(error->text, Catch::Matchers::Contains("cannot listen for HTTP on 127.0.0.1:"));
+    REQUIRE(!result);
+    CHECK_THAT(result.error().text,
+               Catch::Matchers::Contains("cannot listen for HTTP on 127.0.0.1:"));
     for (const int descriptor : descriptors)
         CHECK(::fcntl(descriptor, F_GETFD) == -1);
 }

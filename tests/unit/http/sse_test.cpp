@@ -41,7 +41,7 @@ public:
             descriptors[i] = ends[0];
             agent_[i] = os::Descriptor(ends[1]);
         }
-        REQUIRE_FALSE(server_.start(
+        REQUIRE(server_.start(
             {.listen = *Endpoint::parse("127.0.0.1", 0), .names = {}, .files = {}}, descriptors));
         reply(past, "handshake", {}, "");
         reply(changes, "handshake", {}, "");

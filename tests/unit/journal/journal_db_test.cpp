@@ -67,7 +67,7 @@ TEST_CASE("JournalDb: a new id restarts watchers' positions and keeps the histor
         append_changes(*db, {member_join("n1", 10), member_join("n2", 11)});
         CHECK(page(*db, {}).oldest_under_id == 1);
         const std::string before = db->id();
-        REQUIRE_FALSE(db->assign_new_id());
+        REQUIRE(db->assign_new_id());
         CHECK(db->id() != before);
         CHECK(page(*db, {}).oldest_under_id == 3);
         append_changes(*db, {fail("n1", 20)});

@@ -81,7 +81,7 @@ struct World {
             },
             [this] { ++writes; });
     }
-    void open() { REQUIRE_FALSE(journaling->open(directory)); }
+    void open() { REQUIRE(journaling->open(directory)); }
     void record(Change change) { journaling->record(std::move(change)); }
     // Flushes the recorded changes and waits for the write to complete.
     void write() {

@@ -34,12 +34,12 @@ private:
 
 TEST_CASE("WorkerThread: each job completes once and in order, with its result") {
     Ended ended;
-    WorkerThread worker(8, [&](std::uint64_t ticket, const std::optional<Error>& error) {
-        ended.emplace_back(ticket, error ? error->text : "");
+    WorkerThread worker(8, [&](std::uint64_t ticket, const Result<void>& result) {
+        ended.emplace_back(ticket, result ? "" : result.error().text);
     });
-    REQUIRE(worker.submit(7, [] { return std::nullopt; }));
+    REQUIRE(worker.submit(7, [] { return Result<void>(); }));
     REQUIRE(worker.submit(8, [] { return Error{"the disk is full"}; }));
-    REQUIRE(worker.submit(9, [] { return std::nullopt; }));
+    REQUIRE(worker.submit(9, [] { return Result<void>(); }));
     REQUIRE(worker.flush(10s));
     CHECK(ended == Ended{{7, ""}, {8, "the disk is full"}, {9, ""}});
 }
@@ -47,10 +47,10 @@ TEST_CASE("WorkerThread: each job completes once and in order, with its result")
 TEST_CASE("WorkerThread: while a job hangs, the queue is bounded and flush times out") {
     Gate gate;
     std::size_t ended = 0;
-    WorkerThread worker(2, [&](std::uint64_t, const std::optional<Error>&) { ++ended; });
-    const auto hang = [&gate]() -> std::optional<Error> {
+    WorkerThread worker(2, [&](std::uint64_t, const Result<void>&) { ++ended; });
+    const auto hang = [&gate]() -> Result<void> {
         gate.pass();
-        return std::nullopt;
+        return {};
     };
     REQUIRE(worker.submit(1, hang));
     REQUIRE(worker.submit(2, hang));
@@ -67,12 +67,12 @@ TEST_CASE("WorkerThread: calls no callback after it is destroyed") {
     const auto gate = std::make_shared<Gate>();
     const auto told = std::make_shared<std::size_t>(0);
     {
-        WorkerThread worker(4, [told](std::uint64_t, const std::optional<Error>&) { ++*told; });
-        REQUIRE(worker.submit(1, [gate]() -> std::optional<Error> {
+        WorkerThread worker(4, [told](std::uint64_t, const Result<void>&) { ++*told; });
+        REQUIRE(worker.submit(1, [gate]() -> Result<void> {
             gate->pass();
-            return std::nullopt;
+            return {};
         }));
-        REQUIRE(worker.submit(2, [] { return std::nullopt; }));
+        REQUIRE(worker.submit(2, [] { return Result<void>(); }));
     }
     CHECK(*told == 0);
     gate->open();
@@ -82,7 +82,7 @@ TEST_CASE("WorkerThread: the destructor releases the callback's captures") {
     for (int i = 0; i < 200; ++i) {
         const auto held = std::make_shared<int>();
         {
-            const WorkerThread worker(1, [held](std::uint64_t, const std::optional<Error>&) {});
+            const WorkerThread worker(1, [held](std::uint64_t, const Result<void>&) {});
         }
         REQUIRE(held.use_count() == 1);
     }

@@ -88,7 +88,7 @@ TEST_CASE("Supervisor: the command's exit is signalled while its descendants are
     SupervisedCommand script =
         shell("trap '' TERM; sleep 60 & echo $$" + ready.out() + "; exec sleep 60");
     script.grace = 60s;
-    REQUIRE_FALSE(command.start(script, {never, never}));
+    REQUIRE(command.start(script, {never, never}));
     const pid_t main_pid = std::stoi(ready.line());
     pollfd exited{command.exit_descriptor(), POLLIN, 0};
     CHECK(poll(&exited, 1, 0) == 0);
@@ -125,8 +125,7 @@ TEST_CASE("own_cgroup: finds the cgroup under a mount of the cgroup v2 root") {
 TEST_CASE("Supervisor: passes the term to the command and returns its exit status") {
     const Pipe pipe;
     SupervisedProcess command;
-    REQUIRE_FALSE(
-        command.start(shell("echo term $MUSTER_TERM" + pipe.out() + "; exit 3"), under(10s)));
+    REQUIRE(command.start(shell("echo term $MUSTER_TERM" + pipe.out() + "; exit 3"), under(10s)));
     CHECK(pipe.line() == "term 7");
     const CommandExit end = wait(command);
     CHECK(end.status == 3);
@@ -136,17 +135,17 @@ TEST_CASE("Supervisor: passes the term to the command and returns its exit statu
 
 TEST_CASE("Supervisor: an exec failure gives the shell's exit code") {
     SupervisedProcess missing;
-    REQUIRE_FALSE(missing.start({{"/nonexistent/muster"}, {}, grace}, under(10s)));
+    REQUIRE(missing.start({{"/nonexistent/muster"}, {}, grace}, under(10s)));
     CHECK(wait(missing).status == 127);
     SupervisedProcess directory;
-    REQUIRE_FALSE(directory.start({{"/"}, {}, grace}, under(10s)));
+    REQUIRE(directory.start({{"/"}, {}, grace}, under(10s)));
     CHECK(wait(directory).status == 126);
 }
 
 TEST_CASE("Supervisor: sends SIGTERM when the lease renewal is overdue") {
     SupervisedProcess command;
     const Pipe pipe;
-    REQUIRE_FALSE(command.start(
+    REQUIRE(command.start(
         shell("trap 'echo asked" + pipe.out() + "; exit 0' TERM; while :; do sleep 1 & wait; done"),
         under(200ms)));
     CHECK(pipe.line() == "asked");
@@ -161,7 +160,7 @@ TEST_CASE("Supervisor: kills processes that ignore SIGTERM, fork or call setsid"
         "setsid sh -c \"trap '' TERM; while :; do sleep 1; done\" & sleep 1000",
         "setsid setsid sh -c 'sleep 1000 & sleep 1000' & disown 2>/dev/null; sleep 1000");
     SupervisedProcess command;
-    REQUIRE_FALSE(command.start(shell(script), under(200ms)));
+    REQUIRE(command.start(shell(script), under(200ms)));
     const CommandExit end = wait(command);
     CHECK(end.lost);
     CHECK(nothing_left());
@@ -169,7 +168,7 @@ TEST_CASE("Supervisor: kills processes that ignore SIGTERM, fork or call setsid"
 
 TEST_CASE("Supervisor: kills remaining descendants when the command exits") {
     SupervisedProcess command;
-    REQUIRE_FALSE(command.start(shell("setsid sleep 1000 & exit 5"), under(10s)));
+    REQUIRE(command.start(shell("setsid sleep 1000 & exit 5"), under(10s)));
     const CommandExit end = wait(command);
     CHECK(end.status == 5);
     CHECK_FALSE(end.lost);
@@ -183,7 +182,7 @@ TEST_CASE("Supervisor: does not kill the guard's earlier children") {
         _exit(0);
     }
     SupervisedProcess command;
-    REQUIRE_FALSE(command.start(shell("setsid sleep 1000 & exit 5"), under(10s)));
+    REQUIRE(command.start(shell("setsid sleep 1000 & exit 5"), under(10s)));
     CHECK(wait(command).status == 5);
     CHECK(descendants_of(getpid()) == std::vector<pid_t>{earlier});
     kill(earlier, SIGKILL);
@@ -193,7 +192,7 @@ TEST_CASE("Supervisor: does not kill the guard's earlier children") {
 
 TEST_CASE("Supervisor: renewing the lease keeps the command running") {
     SupervisedProcess command;
-    REQUIRE_FALSE(command.start(shell("sleep 1000"), under(1500ms)));
+    REQUIRE(command.start(shell("sleep 1000"), under(1500ms)));
     command.set_deadlines(under(10s));
     pollfd report{command.descriptor(), POLLIN, 0};
     CHECK(poll(&report, 1, 1700) == 0);  // outlasts the first lease
@@ -205,7 +204,7 @@ TEST_CASE("Supervisor: renewing the lease keeps the command running") {
 
 TEST_CASE("Supervisor: renewing the lease or signalling after exit has no effect") {
     SupervisedProcess command;
-    REQUIRE_FALSE(command.start(shell("exit 0"), under(10s)));
+    REQUIRE(command.start(shell("exit 0"), under(10s)));
     CHECK(wait(command).status == 0);  // it has exited and was reaped
     command.set_deadlines(under(10s));
     command.send_signal(SIGTERM);
@@ -214,7 +213,7 @@ TEST_CASE("Supervisor: renewing the lease or signalling after exit has no effect
 
 TEST_CASE("Supervisor: renewing the lease does not block if the supervisor is stopped") {
     SupervisedProcess command;
-    REQUIRE_FALSE(command.start(shell("sleep 1000"), under(10s)));
+    REQUIRE(command.start(shell("sleep 1000"), under(10s)));
     kill(own_child(), SIGSTOP);
     for (int i = 0; i < 10'000; ++i)
         command.set_deadlines(under(10s));
@@ -227,7 +226,7 @@ TEST_CASE("Supervisor: renewing the lease does not block if the supervisor is st
 TEST_CASE("Supervisor: forwards a signal to the command") {
     SupervisedProcess command;
     const Pipe pipe;
-    REQUIRE_FALSE(command.start(
+    REQUIRE(command.start(
         shell("trap 'exit 9' INT; echo ready" + pipe.out() + "; while :; do sleep 1 & wait; done"),
         under(10s)));
     CHECK(pipe.line() == "ready");
@@ -240,7 +239,7 @@ TEST_CASE("Supervisor: the command dies if the supervisor is killed or stopped")
     const int signal = GENERATE(SIGKILL, SIGSTOP);
     SupervisedProcess command;
     const Pipe pipe;
-    REQUIRE_FALSE(command.start(
+    REQUIRE(command.start(
         shell("trap '' TERM; echo ready" + pipe.out() + "; while :; do sleep 1; done"),
         under(10s)));
     CHECK(pipe.line() == "ready");
@@ -264,7 +263,7 @@ TEST_CASE("Supervisor: the command and its children die if both watchers are kil
         if (own_group)
             tree.arguments.insert(tree.arguments.begin(), "setsid");
         SupervisedProcess command;
-        if (!command.start(tree, under(30s)))
+        if (command.start(tree, under(30s)))
             pause();
         _exit(1);
     }
@@ -287,7 +286,7 @@ TEST_CASE("Supervisor: the command dies if the guard is killed or stopped") {
     const pid_t guard = fork();
     if (guard == 0) {
         SupervisedProcess command;
-        if (command.start(
+        if (!command.start(
                 shell("trap '' TERM; echo ready" + pipe.out() + "; while :; do sleep 1; done"),
                 under(300ms))) {
             _exit(1);

@@ -62,7 +62,7 @@ TEST_CASE("Announcer: only a down interrupts the quiet period after a join") {
 
 TEST_CASE("check_room: a tag cannot take the name of a managed tag") {
     for (const char* key : {"svc.web", "muster.svc"}) {
-        CHECK(check_room({{key, "x"}}, {web_tag(true)}, "1"));
-        CHECK_FALSE(check_room({{key, "x"}}, {}, "1"));
+        CHECK_FALSE(check_room({{key, "x"}}, {web_tag(true)}, "1"));
+        CHECK(check_room({{key, "x"}}, {}, "1"));
     }
 }

@@ -40,11 +40,11 @@ TEST_CASE("LocalInstances: attach and report must match the declaration") {
     CHECK_FALSE(instances.attach(now, {"app"}, 9, {}));
     CHECK_FALSE(instances.attach(now, {"app"}, 1, 9));
     for (const char* name : {"app", "web", "unknown"})
-        CHECK(instances.report(now, {name}, {true}));
+        CHECK_FALSE(instances.report(now, {name}, {true}));
     CHECK(summary_of(instances) == "app=1/down job=2/down web=3/down");
 
     const auto ticket = instances.attach(now, {"app"}, 0, {});
-    CHECK_FALSE(instances.report(now, {"job"}, {true}));
+    CHECK(instances.report(now, {"job"}, {true}));
     CHECK(summary_of(instances) == "app=1/up job=2/up web=3/down");
     instances.detach(now, *ticket);
     instances.expire(now + 1s);

@@ -16,7 +16,7 @@ struct RestartFixture {
         if (is_polled(kind))
             poll(true);
         else if (kind == CheckKind::Ttl)
-            REQUIRE_FALSE(instances.report(now, {"web"}, {true}));
+            REQUIRE(instances.report(now, {"web"}, {true}));
         else
             REQUIRE(instances.attach(now, {"web"}, 0, {}));
     }

@@ -25,7 +25,7 @@ void leave_crashed_state(const Directory& directory) {
     delta.full = true;
     delta.state.name = "n1";
     delta.state.advertise = *Endpoint::parse("10.0.0.1:7946", 0);
-    REQUIRE_FALSE(opened->db->save(delta));
+    REQUIRE(opened->db->save(delta));
     for (const char* name : {"state.db", "state.db-wal"})
         std::filesystem::copy_file(running.file(name), directory.file(name));
 }

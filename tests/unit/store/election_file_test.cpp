@@ -84,7 +84,7 @@ TEST_CASE("ElectionFile: writes are synchronous") {
 
 TEST_CASE("ElectionFile: both slots hold the written state after a restart") {
     const Directory directory;
-    REQUIRE_FALSE(open_election_file(directory).file->write(1, election::encode_slot(state(4), 9)));
+    REQUIRE(open_election_file(directory).file->write(1, election::encode_slot(state(4), 9)));
     const auto again = open_election_file(directory);
     REQUIRE(again.found.slot);
     CHECK(again.found.in_both_slots);
@@ -96,7 +96,7 @@ TEST_CASE("ElectionFile: survives and reports one torn or corrupt slot (F22)") {
     const std::size_t bad = GENERATE(0U, 1U);
     const std::size_t where = GENERATE(0U, 20U, 100U, 4095U);
     const Directory directory;
-    REQUIRE_FALSE(open_election_file(directory).file->write(0, election::encode_slot(state(4), 9)));
+    REQUIRE(open_election_file(directory).file->write(0, election::encode_slot(state(4), 9)));
     damage(directory, bad * slot_size + where, 1);
     const auto again = open_election_file(directory);
     REQUIRE(again.found.slot);
@@ -109,7 +109,7 @@ TEST_CASE("ElectionFile: survives and reports one torn or corrupt slot (F22)") {
 TEST_CASE("ElectionFile: uses the other slot if one is unreadable") {
     const std::size_t bad = GENERATE(0U, 1U);
     const Directory directory;
-    REQUIRE_FALSE(open_election_file(directory).file->write(0, election::encode_slot(state(4), 9)));
+    REQUIRE(open_election_file(directory).file->write(0, election::encode_slot(state(4), 9)));
     for (int starts = 0; starts < 2; ++starts) {
         unreadable_at = static_cast<off_t>(bad * slot_size);
         const auto again = open_election_file(directory);
@@ -123,7 +123,7 @@ TEST_CASE("ElectionFile: uses the other slot if one is unreadable") {
 
 TEST_CASE("ElectionFile: two corrupt slots are reported and reset the voter") {
     const Directory directory;
-    REQUIRE_FALSE(open_election_file(directory).file->write(0, election::encode_slot(state(4), 9)));
+    REQUIRE(open_election_file(directory).file->write(0, election::encode_slot(state(4), 9)));
     damage(directory, 50, 1);
     damage(directory, slot_size + 50, 1);
     const auto again = open_election_file(directory);
@@ -134,7 +134,7 @@ TEST_CASE("ElectionFile: two corrupt slots are reported and reset the voter") {
 
 TEST_CASE("ElectionFile: ignores state that belongs to another node") {
     const Directory directory;
-    REQUIRE_FALSE(open_election_file(directory).file->write(0, election::encode_slot(state(4), 9)));
+    REQUIRE(open_election_file(directory).file->write(0, election::encode_slot(state(4), 9)));
     const auto again = open_election_file(directory, "n2");
     CHECK_FALSE(again.found.slot);
     CHECK(again.found.problem.find("belongs to node \"n1\"") != std::string::npos);
@@ -146,7 +146,7 @@ TEST_CASE("ElectionFile: a torn write leaves the old or the new state") {
     const std::size_t first = GENERATE(0U, 1U);
     const std::size_t written = GENERATE(0U, 1U, 30U, 4095U, 4096U, 4097U, 4130U, 8191U, 8192U);
     const Directory directory;
-    REQUIRE_FALSE(open_election_file(directory).file->write(0, election::encode_slot(state(4), 9)));
+    REQUIRE(open_election_file(directory).file->write(0, election::encode_slot(state(4), 9)));
     const Bytes next = election::encode_slot(state(5), 10);
     {
         std::fstream file(directory.file("election.state"),
@@ -169,14 +169,14 @@ TEST_CASE("ElectionFile: a torn write leaves the old or the new state") {
 
 TEST_CASE("ElectionFile: SIGKILL during a write loses no acknowledged state") {
     const Directory directory;
-    REQUIRE_FALSE(open_election_file(directory).file->write(0, election::encode_slot(state(1), 1)));
+    REQUIRE(open_election_file(directory).file->write(0, election::encode_slot(state(1), 1)));
     int progress[2];
     REQUIRE(pipe(progress) == 0);
     const pid_t child = fork();
     if (child == 0) {
         auto opened = open_election_file(directory);
         for (unsigned char term = 2;; ++term) {
-            if (opened.file->write(0, election::encode_slot(state(term), term)))
+            if (!opened.file->write(0, election::encode_slot(state(term), term)))
                 _exit(1);
             (void)!write(progress[1], &term, 1);
             if (term == 250)
@@ -201,7 +201,7 @@ TEST_CASE("ElectionFile: preallocation lets writes succeed on a full disk") {
     const Directory directory;
     const auto opened = open_election_file(directory);
     const FullDisk full(2 * slot_size);
-    CHECK_FALSE(opened.file->write(0, election::encode_slot(state(4), 9)));
+    CHECK(opened.file->write(0, election::encode_slot(state(4), 9)));
     const auto again = open_election_file(directory);
     CHECK_FALSE(again.failure);
     REQUIRE(again.found.slot);
@@ -211,14 +211,15 @@ TEST_CASE("ElectionFile: preallocation lets writes succeed on a full disk") {
 TEST_CASE("ElectionFile: rejects all writes after one has failed") {
     const Directory directory;
     const auto opened = open_election_file(directory);
-    REQUIRE_FALSE(opened.file->write(0, election::encode_slot(state(4), 9)));
+    REQUIRE(opened.file->write(0, election::encode_slot(state(4), 9)));
     {
         const FullDisk full(slot_size);  // the second slot is past the limit
-        const auto error = opened.file->write(0, election::encode_slot(state(5), 10));
-        REQUIRE(error);
-        CHECK(error->text.starts_with("cannot write " + directory.file("election.state") + ": "));
+        const Result<void> result = opened.file->write(0, election::encode_slot(state(5), 10));
+        REQUIRE(!result);
+        CHECK(result.error().text.starts_with("cannot write " + directory.file("election.state") +
+                                              ": "));
     }
-    CHECK(opened.file->write(0, election::encode_slot(state(6), 11)));
+    CHECK_FALSE(opened.file->write(0, election::encode_slot(state(6), 11)));
     const auto again = open_election_file(directory);
     REQUIRE(again.found.slot);
     CHECK(again.found.slot->state == state(5));  // unacknowledged, but kept in one slot
@@ -231,7 +232,7 @@ TEST_CASE("ElectionFile: writes fail if the file cannot be created") {
     REQUIRE(opened.failure);
     CHECK(opened.failure->text ==
           "cannot open /nonexistent/muster/election.state: No such file or directory");
-    CHECK(opened.file->write(0, election::encode_slot(state(4), 9)));
+    CHECK_FALSE(opened.file->write(0, election::encode_slot(state(4), 9)));
 }
 
 TEST_CASE("ElectionFile: extends a partially created file") {
@@ -241,7 +242,7 @@ TEST_CASE("ElectionFile: extends a partially created file") {
     CHECK_FALSE(opened.failure);
     CHECK(opened.found.problem.empty());
     const FullDisk full(2 * slot_size);
-    CHECK_FALSE(opened.file->write(0, election::encode_slot(state(4), 9)));
+    CHECK(opened.file->write(0, election::encode_slot(state(4), 9)));
 }
 
 }  // namespace

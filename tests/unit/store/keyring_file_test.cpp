@@ -142,7 +142,7 @@ TEST_CASE("save_keyring: writes a private file in Serf's format and leaves no te
     // Simulate a temporary file left by a crash, and a permissive umask.
     dir.put("ring.new", "half of a keyr", 0644);
     const mode_t before = umask(0);
-    CHECK_FALSE(store::save_keyring(path, ring_of("ab")));
+    CHECK(store::save_keyring(path, ring_of("ab")));
     umask(before);
     CHECK(content_of(path) == two_keys);
     CHECK(mode_of(path) == 0600);
@@ -157,7 +157,7 @@ TEST_CASE("save_keyring: writes to the target of a symlink") {
     const std::string path = dir.put("real", "[]");
     const std::string link = dir.name + "/link";
     std::filesystem::create_symlink(path, link);
-    CHECK_FALSE(store::save_keyring(link, ring_of("ab")));
+    CHECK(store::save_keyring(link, ring_of("ab")));
     CHECK(std::filesystem::is_symlink(link));
     CHECK(content_of(path) == two_keys);
 }
@@ -167,7 +167,7 @@ TEST_CASE("save_keyring: does not follow a symlink at the temporary path") {
     const std::string path = dir.put("ring", "[]");
     const std::string victim = dir.put("victim", "of others", 0644);
     std::filesystem::create_symlink(victim, path + ".new");
-    CHECK_FALSE(store::save_keyring(path, ring_of("ab")));
+    CHECK(store::save_keyring(path, ring_of("ab")));
     CHECK(content_of(victim) == "of others");
     CHECK(content_of(path) == two_keys);
 }
@@ -175,15 +175,15 @@ TEST_CASE("save_keyring: does not follow a symlink at the temporary path") {
 TEST_CASE("save_keyring: a failure keeps the old file and reports the cause") {
     Directory dir;
     const std::string nowhere = dir.name + "/absent/ring";
-    const std::optional<Error> error = store::save_keyring(nowhere, ring_of("ab"));
-    REQUIRE(error);
-    CHECK(error->text == "cannot create " + nowhere + ".new: No such file or directory");
+    const Result<void> result = store::save_keyring(nowhere, ring_of("ab"));
+    REQUIRE(!result);
+    CHECK(result.error().text == "cannot create " + nowhere + ".new: No such file or directory");
 
     // A directory at the temporary path makes the write fail even for root.
     const std::string path = dir.put("ring", "before");
     std::filesystem::create_directory(path + ".new");
-    const std::optional<Error> blocked = store::save_keyring(path, ring_of("ab"));
-    REQUIRE(blocked);
-    CHECK(blocked->text == "cannot create " + path + ".new: File exists");
+    const Result<void> blocked = store::save_keyring(path, ring_of("ab"));
+    REQUIRE(!blocked);
+    CHECK(blocked.error().text == "cannot create " + path + ".new: File exists");
     CHECK(content_of(path) == "before");
 }

@@ -55,9 +55,9 @@ StateDb::Opened open(const Directory& directory) {
 }
 
 void save(StateDb& db, const SnapshotDelta& change) {
-    const std::optional<Error> error = db.save(change);
-    INFO((error ? error->text : ""));
-    REQUIRE_FALSE(error);
+    const Result<void> result = db.save(change);
+    INFO((result ? "" : result.error().text));
+    REQUIRE(result);
 }
 
 void check_same(Snapshot read, Snapshot written) {
@@ -322,11 +322,11 @@ TEST_CASE("StateDb: a full disk keeps earlier state, and the write can be retrie
         change.state.members.push_back(member("m" + std::to_string(i), Status::Alive, 6));
     {
         const FullDisk full(50'000);
-        const std::optional<Error> error = opened.db->save(change);
-        REQUIRE(error);
-        CHECK(error->text.find("cannot write " + directory.file("state.db") + ": ") == 0);
+        const Result<void> result = opened.db->save(change);
+        REQUIRE(!result);
+        CHECK(result.error().text.find("cannot write " + directory.file("state.db") + ": ") == 0);
         CHECK(directory.count("state.db.damaged-") == 0);
-        CHECK(opened.db->save(change));
+        CHECK_FALSE(opened.db->save(change));
     }
     save(*opened.db, change);
     opened.db.reset();
@@ -340,14 +340,14 @@ TEST_CASE("StateDb: sets aside a file that is corrupt when reopened") {
     save(*opened.db, everything());
     {
         const FullDisk full(0);
-        REQUIRE(opened.db->save(everything()));
+        REQUIRE_FALSE(opened.db->save(everything()));
     }
     for (const char* log : {"state.db-wal", "state.db-shm"})
         std::filesystem::remove(directory.file(log));
     std::ofstream(path, std::ios::binary) << "This is no database.";
-    const std::optional<Error> error = opened.db->save(everything());
-    REQUIRE(error);
-    CHECK(error->text.find(path + " is damaged (") == 0);
+    const Result<void> result = opened.db->save(everything());
+    REQUIRE(!result);
+    CHECK(result.error().text.find(path + " is damaged (") == 0);
     CHECK(directory.count("state.db.damaged-") == 1);
     save(*opened.db, everything());
     opened.db.reset();

@@ -15,8 +15,8 @@ using muster::test::ring_of;
 
 namespace {
 
-std::string error_text(const std::optional<Error>& error) {
-    return error ? error->text : "";
+std::string error_text(const Result<void>& result) {
+    return result ? "" : result.error().text;
 }
 
 }  // namespace
@@ -85,7 +85,7 @@ TEST_CASE("Keyring: the first key is the primary, and installing a duplicate has
 }
 
 TEST_CASE("Keyring: use promotes an installed key, and remove protects the primary") {
-    using Change = std::optional<Error> (Keyring::*)(const Key&);
+    using Change = Result<void> (Keyring::*)(const Key&);
     const auto [change, fill, error, after] =
         GENERATE(table<Change, char, std::string, std::string>({
             {&Keyring::use, 'a', "", "abc"},

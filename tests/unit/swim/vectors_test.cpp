@@ -97,7 +97,7 @@ Seal seal_of(const json& means) {
     Seal seal(means.value("label", ""));
     if (means.contains("encrypt")) {
         Keyring ring;
-        REQUIRE_FALSE(ring.install(*Key::from_bytes(bytes_of(means.at("encrypt").at("key")))));
+        REQUIRE(ring.install(*Key::from_bytes(bytes_of(means.at("encrypt").at("key")))));
         seal.set_keys(ring);
     }
     return seal;
