@@ -113,8 +113,7 @@ struct Agent::Impl {
     GossipTransport transport{loop, driver, notices, seal, config.node.swim.tcp_timeout, discovery};
 
     store::Snapshotter snapshotter{loop.clock(), loop.poster(), notices.writer(),
-                                   [this] { return journal.earliest_unwritten_ltime(); },
-                                   [this] { loop.rearm(); }};
+                                   [this] { return journal.earliest_unwritten_ltime(); }};
     journal::Journal journal{loop.clock(), loop.poster(), notices.writer(),
                              [this] { return driver.member_snapshot(); },
                              [this] { on_journal_written(); }};
@@ -132,15 +131,11 @@ struct Agent::Impl {
     LockController lock_relay{loop, driver, recorder};
     HistoryController history{loop.clock(), driver, journal, transport.decrypt_failures(),
                               config.node.cluster.forget_after};
-    HookController hooks{loop, dispatcher, journal};
+    HookController hooks{dispatcher, journal};
     ServiceController instances{loop, driver, checks, random_seed()};
-    ConfigReloader reloader{loop,
-                            checks,
-                            dispatcher,
-                            log,
-                            std::move(config.reload),
-                            std::move(config.entries),
-                            config.node.tags};
+    ConfigReloader reloader{
+        checks,          dispatcher, log, std::move(config.reload), std::move(config.entries),
+        config.node.tags};
     StatusController status{{loop,
                              driver,
                              seal,
@@ -181,10 +176,11 @@ hooks::Dispatcher::Dependencies Agent::Impl::hook_dependencies() {
         .caller = [this] { return hook_caller(driver, config.node.swim.name, config.api.path); },
         .conditions = [this] { return hook_conditions(driver, leader.is_candidate()); },
         .members = [this] { return driver.member_snapshot(); },
-        .respond = [this](cluster::QueryHandle handle,
-                          const Bytes& payload) { return driver.respond(handle, payload); },
-        .log = notices.writer(),
-        .on_deadline_changed = [this] { loop.rearm(); }};
+        .respond =
+            [this](cluster::QueryHandle handle, const Bytes& payload) {
+                return driver.input(loop.now(), &Node::respond, handle, payload);
+            },
+        .log = notices.writer()};
 }
 
 // ---- Start ----
@@ -213,9 +209,8 @@ Result<void> Agent::Impl::start() {
     journal.reconcile_at(now + settling_time);
     losses.start();
     health.start(now + settling_time);
-    driver.start(now);
+    driver.input(now, &Node::start);
     transport.start();
-    loop.rearm();
     return {};
 }
 
@@ -279,7 +274,6 @@ Result<void> Agent::Impl::start_hooks() {
         return result;
     loop.watch(dispatcher.descriptor(), [this] {
         dispatcher.on_readable();
-        loop.rearm();
         shutdown.maybe_exit(loop.now());
     });
     return {};
@@ -378,10 +372,8 @@ void Agent::Impl::tick() {
     journal.tick(now);
     dispatcher.tick(now);
     checks.tick(now);
-    if (shutdown.exit_if_overdue(now))
-        return;
-    loop.rearm();
-    shutdown.maybe_exit(now);
+    if (!shutdown.exit_if_overdue(now))
+        shutdown.maybe_exit(now);
 }
 
 TimePoint Agent::Impl::next_deadline() const {
@@ -445,7 +437,7 @@ void Agent::Impl::perform(Effects effects) {
     driver.recycle(std::move(effects));
     for (const cluster::KeyRequest& request : key_requests) {
         keyring.perform(request, [this, handle = request.handle](const cluster::KeyResult& result) {
-            driver.keyring_updated(handle, result);
+            driver.input(loop.now(), &Node::respond_to_key_query, handle, result);
         });
     }
     if (needs_seeds)
@@ -461,7 +453,6 @@ void Agent::Impl::perform(Effects effects) {
 }
 
 void Agent::Impl::on_journal_written() {
-    loop.rearm();
     bus.publish(
         [this](events::Subscriber& subscriber) { subscriber.on_written(journal.newest()); });
     shutdown.maybe_exit_later();

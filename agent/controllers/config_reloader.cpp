@@ -30,11 +30,10 @@ void describe_tag_changes(const cluster::Tags& before, const cluster::Tags& afte
 
 }  // namespace
 
-ConfigReloader::ConfigReloader(EventLoop& loop, ServiceMonitor& monitor, hooks::Dispatcher& hooks,
-                               Log& log, std::function<Result<ReloadedConfig>()> read,
+ConfigReloader::ConfigReloader(ServiceMonitor& monitor, hooks::Dispatcher& hooks, Log& log,
+                               std::function<Result<ReloadedConfig>()> read,
                                std::vector<api::ConfigEntry> entries, cluster::Tags tags)
-    : loop_(loop),
-      monitor_(monitor),
+    : monitor_(monitor),
       hooks_(hooks),
       log_(log),
       read_(std::move(read)),
@@ -51,7 +50,6 @@ Result<api::ReloadReply> ConfigReloader::reload() {
         return reloaded;
     }
     log_changes(*reloaded);
-    loop_.rearm();
     return reloaded;
 }
 

@@ -9,7 +9,6 @@
 #include "agent/controllers/reloaded_config.h"
 #include "agent/hooks/runner/dispatcher.h"
 #include "agent/log/log.h"
-#include "agent/runtime/event_loop.h"
 #include "agent/runtime/service_monitor.h"
 
 namespace muster {
@@ -18,7 +17,7 @@ class ConfigReloader final : public api::ConfigBackend {
 public:
     // `read` reads the configuration again; it may be null. `entries` and `tags` are what the agent
     // started with.
-    ConfigReloader(EventLoop& loop, ServiceMonitor& monitor, hooks::Dispatcher& hooks, Log& log,
+    ConfigReloader(ServiceMonitor& monitor, hooks::Dispatcher& hooks, Log& log,
                    std::function<Result<ReloadedConfig>()> read,
                    std::vector<api::ConfigEntry> entries, cluster::Tags tags);
 
@@ -30,7 +29,6 @@ private:
     Result<api::ReloadReply> apply(const ReloadedConfig& config);
     void log_changes(const api::ReloadReply& reloaded);
 
-    EventLoop& loop_;
     ServiceMonitor& monitor_;
     hooks::Dispatcher& hooks_;
     Log& log_;

@@ -6,14 +6,13 @@
 #include "agent/api/backend/hooks.h"
 #include "agent/hooks/runner/dispatcher.h"
 #include "agent/journal/journal.h"
-#include "agent/runtime/event_loop.h"
 
 namespace muster {
 
 class HookController final : public api::HookBackend {
 public:
-    HookController(EventLoop& loop, hooks::Dispatcher& dispatcher, journal::Journal& journal)
-        : loop_(loop), dispatcher_(dispatcher), journal_(journal) {}
+    HookController(hooks::Dispatcher& dispatcher, journal::Journal& journal)
+        : dispatcher_(dispatcher), journal_(journal) {}
 
     const std::vector<hooks::Spec>& hook_specs() const override { return dispatcher_.specs(); }
     std::vector<hooks::HookStatus> hook_status() const override { return dispatcher_.status(); }
@@ -30,9 +29,8 @@ public:
     void drop_delivery(const std::string& hook, std::uint64_t seq) override {
         dispatcher_.drop(hook, seq);
     }
-    void when_stored(std::function<void(const std::string& error)> done) override {
+    void when_stored(std::function<void(const Result<void>&)> done) override {
         journal_.when_written(std::move(done));
-        loop_.rearm();
     }
     void test_hook(const std::string& hook,
                    std::function<void(const Result<hooks::HookTest>&)> done) override {
@@ -40,7 +38,6 @@ public:
     }
 
 private:
-    EventLoop& loop_;
     hooks::Dispatcher& dispatcher_;
     journal::Journal& journal_;
 };

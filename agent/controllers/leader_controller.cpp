@@ -7,7 +7,8 @@ namespace muster {
 
 LeaderController::LeaderController(EventLoop& loop, NodeDriver& driver, Log& log,
                                    NoticeLog& notices)
-    : driver_(driver),
+    : loop_(loop),
+      driver_(driver),
       log_(log),
       notices_(notices),
       store_(loop.poster(), [this](std::uint64_t ticket, const Result<void>& result) {
@@ -67,8 +68,8 @@ void LeaderController::log_warnings(bool gossip_is_encrypted) {
 }
 
 void LeaderController::leader_request(const election::Request& request,
-                                      NodeDriver::LeaderCallback done) {
-    driver_.leader_request(request, std::move(done));
+                                      NodeDriver::Callback<election::Reply> done) {
+    driver_.submit<election::Reply>(std::move(done), &Node::leader_request, request);
 }
 
 void LeaderController::on_stored(std::uint64_t ticket, const Result<void>& result) {
@@ -76,7 +77,7 @@ void LeaderController::on_stored(std::uint64_t ticket, const Result<void>& resul
         return;
     if (!result)
         notices_.write({Notice::Level::Error, result.error().text});
-    driver_.election_state_written(ticket, result.has_value());
+    driver_.input(loop_.now(), result ? &Node::stored : &Node::store_failed, ticket);
 }
 
 }  // namespace muster

@@ -35,11 +35,13 @@ public:
     const std::string& lost_state() const { return store_.loss(); }
 
     election::LeaderStatus leader() const override { return driver_.leader(); }
-    void leader_request(const election::Request& request, NodeDriver::LeaderCallback done) override;
+    void leader_request(const election::Request& request,
+                        NodeDriver::Callback<election::Reply> done) override;
 
 private:
     void on_stored(std::uint64_t ticket, const Result<void>& result);
 
+    const EventLoop& loop_;
     NodeDriver& driver_;
     Log& log_;
     NoticeLog& notices_;

@@ -19,18 +19,21 @@ std::function<void()> LockController::lock_request(const locks::Request& request
     const auto pending = hold != nullptr
                              ? pending_holds_.emplace(std::pair(hold->name, hold->id), false)
                              : pending_holds_.end();
-    const RequestId id = driver_.lock_request(
-        request, [this, request, pending, callback = std::move(done)](const locks::Reply& reply) {
-            const bool was_released =
-                pending != pending_holds_.end() && pending_holds_.extract(pending).mapped();
-            if (!was_released)
-                on_reply(request, reply);
-            callback(reply);
-        });
+    auto on_done = [this, request, pending, callback = std::move(done)](const locks::Reply& reply) {
+        const bool was_released =
+            pending != pending_holds_.end() && pending_holds_.extract(pending).mapped();
+        if (!was_released)
+            on_reply(request, reply);
+        callback(reply);
+    };
+    const RequestId id =
+        driver_.submit<locks::Reply>(std::move(on_done), &Node::lock_request, request);
     // A connection may close while the node's effects are being performed, so cancel later.
     return [this, id, alive = std::weak_ptr(alive_)] {
-        if (!alive.expired())
-            loop_.post([this, id] { driver_.cancel_lock_request(id); });
+        if (!alive.expired() && driver_.is_pending(id)) {
+            loop_.post(
+                [this, id] { driver_.submit(nullptr, &Node::lock_request, locks::Cancel{id}); });
+        }
     };
 }
 

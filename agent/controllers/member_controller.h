@@ -24,15 +24,14 @@ public:
     const Bytes& self() const override { return node().name(); }
     const cluster::Tags& tags() const override { return node().tags(); }
     bool is_held_out(const Bytes& name) const override;
-    std::string force_leave_refusal(const Bytes& name) const override;
+    Result<void> check_force_leave(const Bytes& name) const override;
     std::optional<cluster::Coordinate> coordinate(const Bytes& name) const override;
     std::vector<cluster::NamedCoordinate> coordinates() const override;
 
     void join(std::vector<std::string> seeds, bool replay,
               std::function<void(api::JoinOutcome)> done) override;
     void leave(bool for_good, Done done) override;
-    void force_leave(const Bytes& name, bool prune, Done done) override;
-    void release_hold(const Bytes& name, Done done) override;
+    void member_request(const MemberRequest& request, Done done) override;
     void set_tags(const cluster::Tags& tags, Done done) override;
 
 private:

@@ -34,21 +34,22 @@ void MessagingController::user_event(
                   std::to_string(std::chrono::ceil<std::chrono::milliseconds>(*wait).count()) +
                   " ms or raise event_rate"});
     }
-    driver_.user_event(name, payload, coalesce, [reply = std::move(done)](const RequestDone& sent) {
+    const auto on_sent = [reply = std::move(done)](const RequestDone& sent) {
         if (sent.error.empty())
             reply(sent.ltime);
         else
             reply(Error{sent.error});
-    });
+    };
+    driver_.submit(on_sent, &Node::user_event, name, payload, coalesce);
 }
 
-Result<cluster::LamportTime> MessagingController::query(const cluster::QueryRequest& request,
-                                                        NodeDriver::QueryCallback on_response) {
+Result<cluster::LamportTime> MessagingController::query(
+    const cluster::QueryRequest& request, NodeDriver::Callback<cluster::QueryReply> on_response) {
     return driver_.query(request, std::move(on_response));
 }
 
 Result<void> MessagingController::respond(cluster::QueryHandle handle, const Bytes& payload) {
-    Result<void> result = driver_.respond(handle, payload);
+    Result<void> result = driver_.input(loop_.now(), &Node::respond, handle, payload);
     // Serf's RPC has this prefix for all queries, not only for key queries.
     if (!result)
         return Error{"failed to respond to key query: " + result.error().text, result.error().code};
@@ -56,13 +57,13 @@ Result<void> MessagingController::respond(cluster::QueryHandle handle, const Byt
 }
 
 void MessagingController::keys(cluster::KeyAction action, const Bytes& key,
-                               NodeDriver::KeyCallback done) {
+                               NodeDriver::Callback<cluster::KeyReport> done) {
     if (auto result = check_key_count(action, key); !result) {
         cluster::KeyReport failure;
         failure.error = result.error().text;
         return done(failure);
     }
-    driver_.keys(action, key, std::move(done));
+    driver_.submit<cluster::KeyReport>(std::move(done), &Node::keys, action, key);
 }
 
 // Rejects a request that could crash a Serf agent, assuming that it has as many keys as this one.

@@ -18,10 +18,12 @@ public:
 
     void user_event(const Bytes& name, const Bytes& payload, bool coalesce,
                     std::function<void(const Result<cluster::LamportTime>&)> done) override;
-    Result<cluster::LamportTime> query(const cluster::QueryRequest& request,
-                                       NodeDriver::QueryCallback on_response) override;
+    Result<cluster::LamportTime> query(
+        const cluster::QueryRequest& request,
+        NodeDriver::Callback<cluster::QueryReply> on_response) override;
     Result<void> respond(cluster::QueryHandle handle, const Bytes& payload) override;
-    void keys(cluster::KeyAction action, const Bytes& key, NodeDriver::KeyCallback done) override;
+    void keys(cluster::KeyAction action, const Bytes& key,
+              NodeDriver::Callback<cluster::KeyReport> done) override;
 
 private:
     Result<void> check_key_count(cluster::KeyAction action, BytesView key) const;

@@ -9,7 +9,7 @@ struct RingCache::RunningJob {
     api::RingJob job;
     ring::SharedRing base;                // the ring to build incrementally from; may be null
     std::vector<ring::SharedRing> built;  // one for each of job.sets
-    std::string error;
+    Result<void> outcome;
     std::thread thread;
 
     // Runs on the job's thread.
@@ -20,7 +20,7 @@ struct RingCache::RunningJob {
                 Result<ring::SharedRing> result =
                     last ? ring::Ring::build(set, *last) : ring::Ring::build(set);
                 if (!result) {
-                    error = result.error().text;
+                    outcome = result.error();
                     return;
                 }
                 last = *std::move(result);
@@ -73,8 +73,8 @@ void RingCache::start_next() {
             notify_finished();
         });
     } catch (const std::system_error& failure) {
-        running_->error = std::string("cannot start a thread for ring computation: ") +
-                          failure.what() + " (check the thread limit)";
+        running_->outcome = Error{std::string("cannot start a thread for ring computation: ") +
+                                  failure.what() + " (check the thread limit)"};
         notify_finished();
     }
 }
@@ -89,7 +89,7 @@ void RingCache::on_job_finished() {
             entry->second.ring = completed->built.at(job.cached_index);
     }
     start_next();
-    job.done(completed->error);
+    job.done(completed->outcome);
 }
 
 void RingCache::on_ring_changed(const Bytes& ring, TimePoint now) {

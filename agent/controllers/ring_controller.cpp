@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "agent/controllers/completions.h"
 #include "agent/format/duration.h"
 #include "agent/ring/diff.h"
 #include "agent/ring/rings.h"
@@ -50,10 +51,10 @@ void RingController::publish(const ring::Change& change) {
         event->moved = static_cast<double>(ring::moved_share(*built[0], *built[1])) /
                        static_cast<double>(ring::circle_size);
     };
-    job.done = [this, event](const std::string& error) {
-        if (!error.empty()) {
+    job.done = [this, event](const Result<void>& outcome) {
+        if (!outcome) {
             return log_.warn("ring " + event->ring +
-                             ": cannot publish the ring-changed event: " + error);
+                             ": cannot publish the ring-changed event: " + outcome.error().text);
         }
         log_.info("ring " + event->ring + ": " + percent(*event->moved) + " of the keys moved");
         bus_.publish_event(*event);
@@ -70,7 +71,7 @@ api::DrainState RingController::drain_state() const {
 }
 
 void RingController::drain(bool on, std::optional<Duration> time,
-                           std::function<void(std::string error)> done) {
+                           std::function<void(const Result<void>&)> done) {
     std::optional<TimePoint> until;
     if (on)
         until = time ? loop_.now() + *time : never;
@@ -78,17 +79,7 @@ void RingController::drain(bool on, std::optional<Duration> time,
                        (time ? " for " + format::duration_to_string(*time) : std::string()) +
                        ": it gives up its ring keys and avoids leadership"
                  : "this agent is no longer drained");
-    driver_.drain(until, [this, done = std::move(done)](const RequestDone& result) {
-        if (!result.error.empty())
-            return done(result.error);
-        snapshotter_.when_stored(loop_.now(), [done](const std::string& error) {
-            done(error.empty()
-                     ? ""
-                     : error +
-                           ": the change took effect, but would be lost if this agent restarted");
-        });
-        loop_.rearm();
-    });
+    driver_.submit(reply_when_stored(loop_, snapshotter_, std::move(done)), &Node::drain, until);
 }
 
 }  // namespace muster

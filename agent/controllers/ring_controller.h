@@ -23,7 +23,7 @@ public:
     void submit(api::RingJob job) override;
     api::DrainState drain_state() const override;
     void drain(bool on, std::optional<Duration> time,
-               std::function<void(std::string error)> done) override;
+               std::function<void(const Result<void>&)> done) override;
 
 private:
     void publish(const ring::Change& change);

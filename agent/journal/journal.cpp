@@ -283,11 +283,11 @@ void Journal::on_write_timeout() {
     fail_waiters();
 }
 
-void Journal::when_written(std::function<void(const std::string& error)> callback) {
+void Journal::when_written(std::function<void(const Result<void>&)> callback) {
     if (!worker_)
-        return callback("this agent is shutting down");
+        return callback(Error{"this agent is shutting down"});
     if (!last_error_.empty())
-        return callback(last_error_);
+        return callback(Error{last_error_});
     next_waiters_.push_back(std::move(callback));
     flush(clock_.now());
 }
@@ -295,7 +295,7 @@ void Journal::when_written(std::function<void(const std::string& error)> callbac
 void Journal::fail_waiters() {
     for (Waiters* all : {&current_waiters_, &next_waiters_})
         for (const auto& callback : std::exchange(*all, {}))
-            callback(last_error_);
+            callback(Error{last_error_});
 }
 
 void Journal::on_done(std::uint64_t ticket) {

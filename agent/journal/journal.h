@@ -131,7 +131,7 @@ public:
     void resync_after_loss(const std::string& hook) { forced_resync_.insert(hook); }
     // Calls `callback` once all work queued so far is written, or with an error if a write fails or
     // stalls first.
-    void when_written(std::function<void(const std::string& error)> callback);
+    void when_written(std::function<void(const Result<void>&)> callback);
     // Starts writing the queued outcomes without waiting for `batch_interval`. If it returns true,
     // any later read completes after that write. Otherwise call it again from on_put().
     [[nodiscard]] bool flush_outcomes(TimePoint now);
@@ -209,7 +209,7 @@ private:
     std::vector<std::string> resync_;
     std::set<std::string> forced_resync_;
     std::function<void(const std::string&)> on_loss_ = [](const std::string&) {};
-    using Waiters = std::vector<std::function<void(const std::string& error)>>;
+    using Waiters = std::vector<std::function<void(const Result<void>&)>>;
     Waiters next_waiters_;     // wait for the next batch
     Waiters current_waiters_;  // wait for the batch in write_
     std::vector<history::Change> pending_changes_;

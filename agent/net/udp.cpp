@@ -30,11 +30,11 @@ constexpr int socket_buffer = 2 * 1024 * 1024;
 }  // namespace
 
 struct Udp::Impl : std::enable_shared_from_this<Impl> {
-    Impl(asio::io_context& loop, os::Clock& a_clock, Receive on_receive, BatchEnd on_batch_end)
+    Impl(asio::io_context& loop, os::Clock& a_clock, Receive on_receive)
         : socket(loop),
           clock(a_clock),
           receive(std::move(on_receive)),
-          batch_end(std::move(on_batch_end)),
+
           buffer(std::make_unique_for_overwrite<char[]>(buffer_size)) {}
 
     void wait() {
@@ -54,8 +54,7 @@ struct Udp::Impl : std::enable_shared_from_this<Impl> {
     }
 
     void receive_batch(std::size_t max_datagrams) {
-        std::size_t count = 0;
-        for (; count < max_datagrams && socket.is_open(); ++count) {
+        for (std::size_t count = 0; count < max_datagrams && socket.is_open(); ++count) {
             udp::endpoint from;
             asio::error_code error;
             const std::size_t size =
@@ -72,14 +71,11 @@ struct Udp::Impl : std::enable_shared_from_this<Impl> {
             receive(now, from_socket(from), BytesView(buffer.get(), size));
             last_received = now;
         }
-        if (count > 0)
-            batch_end();
     }
 
     udp::socket socket;
     os::Clock& clock;
     Receive receive;
-    BatchEnd batch_end;
     // Not zeroed, so its pages are not resident until a datagram needs them.
     std::unique_ptr<char[]> buffer;
     UdpCounters counters;
@@ -87,8 +83,8 @@ struct Udp::Impl : std::enable_shared_from_this<Impl> {
     bool ipv6 = false;
 };
 
-Udp::Udp(asio::io_context& loop, os::Clock& clock, Receive receive, BatchEnd batch_end)
-    : impl_(std::make_shared<Impl>(loop, clock, std::move(receive), std::move(batch_end))) {}
+Udp::Udp(asio::io_context& loop, os::Clock& clock, Receive receive)
+    : impl_(std::make_shared<Impl>(loop, clock, std::move(receive))) {}
 
 Udp::~Udp() {
     close();

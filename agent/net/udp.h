@@ -44,10 +44,8 @@ public:
     // shortest form. The bytes are valid only during the call. The callback may send, but must not
     // destroy this object.
     using Receive = std::function<void(TimePoint now, const Endpoint& from, BytesView datagram)>;
-    // Called once after each batch of Receive calls.
-    using BatchEnd = std::function<void()>;
 
-    Udp(asio::io_context& loop, os::Clock& clock, Receive receive, BatchEnd batch_end);
+    Udp(asio::io_context& loop, os::Clock& clock, Receive receive);
     ~Udp();
 
     // Binds `address` and returns the bound address. Port 0 selects a free port. An IPv6 wildcard

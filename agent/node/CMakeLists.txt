@@ -14,10 +14,12 @@ add_library(muster_node STATIC
     missing_members.cpp
     node.cpp
     node_rename.cpp
+    node_stats.cpp
     reconnects.cpp
     rejoin.cpp
     repaired_events.cpp
     ring_updater.cpp
     snapshot.cpp
+    snapshot_builder.cpp
     snapshot_tracker.cpp)
 target_link_libraries(muster_node PUBLIC muster_cluster muster_election muster_locks muster_ring muster_services muster_swim)

@@ -17,8 +17,8 @@
 #include "agent/node/missing_members.h"
 #include "agent/node/repaired_events.h"
 #include "agent/node/ring_updater.h"
+#include "agent/node/snapshot_builder.h"
 #include "agent/node/snapshot_tracker.h"
-#include "agent/ring/hash.h"
 #include "swim/base/assert.h"
 #include "swim/swim.h"
 
@@ -93,8 +93,7 @@ bool is_tag_change(const MemberEvent& event) {
 
 // Owns the layers and moves the output of each one to the others.
 //
-// Every input of Node has the same three steps: acquire_effects(), a call into one layer, and
-// run_to_quiescence().
+// Every input of Node calls into one layer and then goes through run().
 struct Node::Impl final : swim::Delegate {
     explicit Impl(NodeConfig initial);
 
@@ -105,8 +104,9 @@ struct Node::Impl final : swim::Delegate {
     void append_ack_payload(Bytes& out) const override { coordinates.append_payload(out); }
     std::optional<swim::Departure> find_departure(BytesView name) const override;
 
-    Effects acquire_effects();
-    Result<Effects> finish_request(TimePoint now, Result<void> result);
+    template <class Step>
+    Effects run(TimePoint now, const Step& step);
+    Result<Effects> finish_request(TimePoint now, const Result<void>& result);
     void run_to_quiescence(TimePoint now, Effects& effects);
 
     void drain_swim_output(TimePoint now, Effects& effects);
@@ -124,7 +124,9 @@ struct Node::Impl final : swim::Delegate {
 
     void restore_snapshot(TimePoint now, Effects& effects);
     SnapshotTracker::Counters snapshot_counters() const;
-    SnapshotDelta take_snapshot(bool full);
+
+    Result<void> submit(TimePoint now, RequestId request, const ForceLeave& action);
+    Result<void> submit(TimePoint now, RequestId request, const ReleaseHold& action);
 
     Result<void> check_event_backlog() const;
     std::size_t count_absent(std::size_t failed) const;
@@ -184,22 +186,22 @@ Node::Impl::Impl(NodeConfig initial)
 
 // ---- running an input ----
 
-// Returns empty Effects, with recycled buffers if there are any.
-Effects Node::Impl::acquire_effects() {
-    if (spare_effects.empty())
-        return {};
-    Effects effects = std::move(spare_effects.back());
-    spare_effects.pop_back();
+// Runs one input. `step` gets empty Effects, with recycled buffers if there are any.
+template <class Step>
+Effects Node::Impl::run(TimePoint now, const Step& step) {
+    Effects effects = spare_effects.empty() ? Effects() : std::move(spare_effects.back());
+    if (!spare_effects.empty())
+        spare_effects.pop_back();
+    step(effects);
+    run_to_quiescence(now, effects);
     return effects;
 }
 
 // Finishes a request that was passed to the cluster layer. A rejected request has no effects.
-Result<Effects> Node::Impl::finish_request(TimePoint now, Result<void> result) {
+Result<Effects> Node::Impl::finish_request(TimePoint now, const Result<void>& result) {
     if (!result)
         return result.error();
-    Effects effects = acquire_effects();
-    run_to_quiescence(now, effects);
-    return effects;
+    return run(now, [](Effects&) {});
 }
 
 // Moves output between the layers until none is left, then updates the rings and the snapshot.
@@ -498,56 +500,6 @@ SnapshotTracker::Counters Node::Impl::snapshot_counters() const {
             cluster.missed_events(), cluster.min_event_time()};
 }
 
-SnapshotDelta Node::Impl::take_snapshot(bool full) {
-    const SnapshotTracker::Counters counters = snapshot_counters();
-    const std::vector<cluster::SavedMember>& left_behind = joins.left_behind();
-    SnapshotDelta delta;
-    delta.full = full;
-    Snapshot& saved = delta.state;
-    saved.name = config.swim.name;
-    saved.advertise = swim.self().endpoint;
-    saved.incarnation = counters.incarnation;
-    saved.left = has_left || !left_behind.empty();
-    saved.clocks = counters.clocks;
-    saved.coordinate = coordinates.find(config.swim.name);
-    saved.live_tags = live_tags(metadata.configured_tags(), metadata.tags());
-    saved.drained_until = metadata.drained_until();
-    saved.service_counter = metadata.announcer().counter();
-    saved.failures_settled_before = missing.settled_before();
-    saved.events = cluster.saved_events();
-    const auto& table = cluster.members().table();
-    const auto save = [&](const Bytes& name, const cluster::Member& member) {
-        saved.members.push_back({name, member.endpoint, member.meta, member.versions, member.status,
-                                 member.status_ltime, member.incarnation, member.since});
-    };
-    const auto changed = snapshot_tracker.take(counters);
-    if (full) {
-        for (const auto& [name, member] : table)
-            if (name != config.swim.name)
-                save(name, member);
-        // Failed members stay on the reconnect list after they are reaped from the table.
-        cluster.reconnect_list().for_each(
-            [&](const Bytes& name, const Endpoint& endpoint, TimePoint failed) {
-                if (table.find(name) == table.end()) {
-                    saved.members.push_back(
-                        {name, endpoint, {}, {}, cluster::Status::Failed, 0, 0, failed});
-                }
-            });
-        saved.members.insert(saved.members.end(), left_behind.begin(), left_behind.end());
-        return delta;
-    }
-    for (const Bytes& name : changed) {
-        if (name == config.swim.name)
-            continue;
-        const auto position = table.find(name);
-        if (position != table.end())
-            save(name, position->second);
-        else if (!cluster.reconnect_list().contains(name))
-            delta.forgotten.push_back(name);
-    }
-    return delta;
-}
-
 // ---- limits and counts ----
 
 // Returns an error if one more user event could cause a queued event to be lost.
@@ -594,10 +546,8 @@ Node& Node::operator=(Node&&) noexcept = default;
 // ---- network input ----
 
 Effects Node::receive(TimePoint now, const Endpoint& from, BytesView packet) {
-    Effects effects = impl_->acquire_effects();
-    impl_->swim.receive(now, from, packet, effects.wire);
-    impl_->run_to_quiescence(now, effects);
-    return effects;
+    return impl_->run(
+        now, [&](Effects& effects) { impl_->swim.receive(now, from, packet, effects.wire); });
 }
 
 void Node::count_rejected(swim::RejectReason reason) {
@@ -606,68 +556,62 @@ void Node::count_rejected(swim::RejectReason reason) {
 
 Effects Node::receive_stream(TimePoint now, swim::StreamId id, const Endpoint& from,
                              const swim::StreamMessage& message) {
-    Effects effects = impl_->acquire_effects();
-    impl_->swim.receive_stream(now, id, from, message, effects.wire);
-    impl_->run_to_quiescence(now, effects);
-    return effects;
+    return impl_->run(now, [&](Effects& effects) {
+        impl_->swim.receive_stream(now, id, from, message, effects.wire);
+    });
 }
 
 Effects Node::stream_failed(TimePoint now, swim::StreamId id, const std::string& error) {
-    Effects effects = impl_->acquire_effects();
-    impl_->swim.stream_failed(now, id, error, effects.wire);
-    impl_->run_to_quiescence(now, effects);
-    return effects;
+    return impl_->run(
+        now, [&](Effects& effects) { impl_->swim.stream_failed(now, id, error, effects.wire); });
 }
 
 Effects Node::stream_rejected(TimePoint now, swim::StreamId id, const swim::StreamError& error) {
-    Effects effects = impl_->acquire_effects();
-    if (id.inbound) {
-        impl_->swim.stream_rejected(id, error, effects.wire);
-    } else {
-        impl_->swim.count_rejected(error.reason);
-        impl_->swim.stream_failed(now, id, "invalid response: " + error.detail, effects.wire);
-    }
-    impl_->run_to_quiescence(now, effects);
-    return effects;
+    return impl_->run(now, [&](Effects& effects) {
+        if (id.inbound) {
+            impl_->swim.stream_rejected(id, error, effects.wire);
+        } else {
+            impl_->swim.count_rejected(error.reason);
+            impl_->swim.stream_failed(now, id, "invalid response: " + error.detail, effects.wire);
+        }
+    });
 }
 
 // ---- time ----
 
 Effects Node::start(TimePoint now) {
-    Effects effects = impl_->acquire_effects();
-    const Bytes meta = impl_->metadata.start(now, impl_->election.muster_tag());
-    impl_->swim.start(now, meta, effects.wire);
-    impl_->joins.start(now);
-    impl_->restore_snapshot(now, effects);
-    impl_->rings.start(now, impl_->config.rings, impl_->joins.has_join_targets());
-    impl_->cluster.start(now, impl_->cluster_out);
-    if (impl_->joins.has_join_targets())
-        impl_->deferred_events.start(now);
-    impl_->election.start(now, effects);
-    impl_->election.set_draining(now, impl_->metadata.draining(), effects);
-    if (!impl_->config.has_seeds)
-        impl_->election.on_joined(now, effects);
-    impl_->run_to_quiescence(now, effects);
-    return effects;
+    return impl_->run(now, [&](Effects& effects) {
+        const Bytes meta = impl_->metadata.start(now, impl_->election.muster_tag());
+        impl_->swim.start(now, meta, effects.wire);
+        impl_->joins.start(now);
+        impl_->restore_snapshot(now, effects);
+        impl_->rings.start(now, impl_->config.rings, impl_->joins.has_join_targets());
+        impl_->cluster.start(now, impl_->cluster_out);
+        if (impl_->joins.has_join_targets())
+            impl_->deferred_events.start(now);
+        impl_->election.start(now, effects);
+        impl_->election.set_draining(now, impl_->metadata.draining(), effects);
+        if (!impl_->config.has_seeds)
+            impl_->election.on_joined(now, effects);
+    });
 }
 
 Effects Node::tick(TimePoint now) {
-    Effects effects = impl_->acquire_effects();
-    impl_->swim.tick(now, effects.wire);
-    impl_->cluster.tick(now, impl_->cluster_out);
-    impl_->joins.tick(now, effects);
-    if (impl_->missing.tick(now))
-        impl_->snapshot_tracker.mark_self_dirty();
-    impl_->responder.tick(now, impl_->rings.rings(), impl_->cluster_out);
-    if (impl_->metadata.expire_drain(now, effects)) {
-        impl_->election.set_draining(now, /*draining=*/false, effects);
-        effects.notices.push_back(
-            {Notice::Level::Info, "this agent is no longer drained: the drain expired"});
-    }
-    impl_->election.tick(now, effects);
-    impl_->metadata.expire_updates(now, effects);
-    impl_->run_to_quiescence(now, effects);
-    return effects;
+    return impl_->run(now, [&](Effects& effects) {
+        impl_->swim.tick(now, effects.wire);
+        impl_->cluster.tick(now, impl_->cluster_out);
+        impl_->joins.tick(now, effects);
+        if (impl_->missing.tick(now))
+            impl_->snapshot_tracker.mark_self_dirty();
+        impl_->responder.tick(now, impl_->rings.rings(), impl_->cluster_out);
+        if (impl_->metadata.expire_drain(now, effects)) {
+            impl_->election.set_draining(now, /*draining=*/false, effects);
+            effects.notices.push_back(
+                {Notice::Level::Info, "this agent is no longer drained: the drain expired"});
+        }
+        impl_->election.tick(now, effects);
+        impl_->metadata.expire_updates(now, effects);
+    });
 }
 
 TimePoint Node::next_deadline() const {
@@ -685,73 +629,72 @@ TimePoint Node::next_deadline() const {
 // ---- requests ----
 
 Effects Node::join(TimePoint now, RequestId request, std::span<const Endpoint> peers, bool replay) {
-    Effects effects = impl_->acquire_effects();
-    impl_->joins.join(now, request, peers, replay, effects);
-    impl_->run_to_quiescence(now, effects);
-    return effects;
+    return impl_->run(
+        now, [&](Effects& effects) { impl_->joins.join(now, request, peers, replay, effects); });
 }
 
 Effects Node::seeds_resolved(TimePoint now, std::span<const Endpoint> seeds, bool unresolved) {
-    Effects effects = impl_->acquire_effects();
-    impl_->joins.join_seeds(now, seeds, unresolved, effects);
-    // The seeds resolved to no address, so there is no join to wait for.
-    if (seeds.empty() && !unresolved)
-        impl_->election.on_joined(now, effects);
-    impl_->run_to_quiescence(now, effects);
-    return effects;
+    return impl_->run(now, [&](Effects& effects) {
+        impl_->joins.join_seeds(now, seeds, unresolved, effects);
+        // The seeds resolved to no address, so there is no join to wait for.
+        if (seeds.empty() && !unresolved)
+            impl_->election.on_joined(now, effects);
+    });
 }
 
 Effects Node::leave(TimePoint now, RequestId request, bool for_good) {
-    Effects effects = impl_->acquire_effects();
-    const bool repeated = std::exchange(impl_->has_left, true);
-    impl_->metadata.stop_announcing();
-    impl_->snapshot_tracker.mark_self_dirty();
-    if (impl_->leave_request) {
-        cluster::finish(request, cluster::leave_in_progress, effects.done);
-    } else if (repeated) {
-        impl_->cluster.leave(now, request, impl_->cluster_out);
-    } else {
-        impl_->election.prepare_leave(now, for_good, effects);
-        impl_->leave_request = request;
-    }
-    impl_->run_to_quiescence(now, effects);
-    return effects;
+    return impl_->run(now, [&](Effects& effects) {
+        const bool repeated = std::exchange(impl_->has_left, true);
+        impl_->metadata.stop_announcing();
+        impl_->snapshot_tracker.mark_self_dirty();
+        if (impl_->leave_request) {
+            cluster::finish(request, cluster::leave_in_progress, effects.done);
+        } else if (repeated) {
+            impl_->cluster.leave(now, request, impl_->cluster_out);
+        } else {
+            impl_->election.prepare_leave(now, for_good, effects);
+            impl_->leave_request = request;
+        }
+    });
 }
 
-std::string Node::force_leave_error(BytesView name) const {
+Result<void> Node::check_force_leave(BytesView name) const {
     const cluster::Cluster& cluster = impl_->cluster;
     const std::optional<MemberView> known = member(name);
     if (known && known->self)
-        return "";  // force_leave() returns its own error for this
+        return {};  // ForceLeave has its own error for this
     if (!known && !cluster.reconnect_list().contains(name))
-        return "no member is named " + Bytes(name) + " (see `muster members`)";
+        return Error{"no member is named " + Bytes(name) + " (see `muster members`)"};
     if (!known || (known->status != cluster::Status::Alive && !known->held_until))
-        return "";
-    return Bytes(name) + (known->held_until ? " is held out but responding" : " is alive") +
-           ": run `muster leave` there (if its host just crashed, wait until it is marked failed)";
+        return {};
+    return Error{
+        Bytes(name) + (known->held_until ? " is held out but responding" : " is alive") +
+        ": run `muster leave` there (if its host just crashed, wait until it is marked failed)"};
 }
 
-Effects Node::force_leave(TimePoint now, RequestId request, BytesView name, bool prune) {
-    Effects effects = impl_->acquire_effects();
-    impl_->cluster.force_leave(now, request, name, prune, impl_->cluster_out);
-    impl_->run_to_quiescence(now, effects);
-    return effects;
+Result<void> Node::Impl::submit(TimePoint now, RequestId request, const ForceLeave& action) {
+    cluster.force_leave(now, request, action.name, action.prune, cluster_out);
+    return {};
 }
 
-Result<Effects> Node::release_hold(TimePoint now, RequestId request, BytesView name) {
-    Result<void> result = impl_->cluster.release_hold(now, name, impl_->cluster_out);
+Result<void> Node::Impl::submit(TimePoint now, RequestId request, const ReleaseHold& action) {
+    Result<void> result = cluster.release_hold(now, action.name, cluster_out);
     if (result)
-        cluster::finish(request, "", impl_->cluster_out.done);
-    return impl_->finish_request(now, std::move(result));
+        cluster::finish(request, "", cluster_out.done);
+    return result;
+}
+
+Result<Effects> Node::member_request(TimePoint now, RequestId request,
+                                     const MemberRequest& action) {
+    const auto submit = [&](const auto& each) { return impl_->submit(now, request, each); };
+    return impl_->finish_request(now, std::visit(submit, action));
 }
 
 Result<Effects> Node::set_tags(TimePoint now, RequestId request, const cluster::Tags& tags) {
     if (auto result = impl_->metadata.validate(tags, announcer().wanted()); !result)
         return result.error();
-    Effects effects = impl_->acquire_effects();
-    impl_->metadata.set_tags(now, request, tags, effects);
-    impl_->run_to_quiescence(now, effects);
-    return effects;
+    return impl_->run(
+        now, [&](Effects& effects) { impl_->metadata.set_tags(now, request, tags, effects); });
 }
 
 Result<Effects> Node::configure_tags(TimePoint now, RequestId request, const cluster::Tags& tags,
@@ -775,10 +718,7 @@ Result<void> Node::check_configuration(const cluster::Tags& tags,
 
 Effects Node::set_services(TimePoint now, std::vector<cluster::ServiceTag> instances) {
     MUSTER_ASSERT(check_services(instances));
-    Effects effects = impl_->acquire_effects();
-    impl_->metadata.set_services(std::move(instances));
-    impl_->run_to_quiescence(now, effects);
-    return effects;
+    return impl_->run(now, [&](Effects&) { impl_->metadata.set_services(std::move(instances)); });
 }
 
 Result<void> Node::check_services(const std::vector<cluster::ServiceTag>& instances) const {
@@ -812,37 +752,32 @@ Result<Effects> Node::keys(TimePoint now, RequestId request, cluster::KeyAction 
 
 Effects Node::respond_to_key_query(TimePoint now, cluster::QueryHandle handle,
                                    const cluster::KeyResult& result) {
-    Effects effects = impl_->acquire_effects();
-    impl_->cluster.respond_to_key_query(now, handle, result, impl_->cluster_out);
-    impl_->run_to_quiescence(now, effects);
-    return effects;
+    return impl_->run(now, [&](Effects&) {
+        impl_->cluster.respond_to_key_query(now, handle, result, impl_->cluster_out);
+    });
 }
 
 Effects Node::drain(TimePoint now, RequestId request, std::optional<TimePoint> until) {
-    Effects effects = impl_->acquire_effects();
-    if (impl_->metadata.set_drain(now, request, until, effects))
-        impl_->election.set_draining(now, impl_->metadata.draining(), effects);
-    impl_->run_to_quiescence(now, effects);
-    return effects;
+    return impl_->run(now, [&](Effects& effects) {
+        if (impl_->metadata.set_drain(now, request, until, effects))
+            impl_->election.set_draining(now, impl_->metadata.draining(), effects);
+    });
 }
 
 Effects Node::set_advertise(TimePoint now, const Endpoint& advertise) {
-    Effects effects = impl_->acquire_effects();
-    impl_->swim.move(now, advertise, impl_->cluster.reconnect_list().size() > 0, effects.wire);
-    // Failed members may only have been unreachable from the old address.
-    impl_->cluster.expedite_reconnects(now);
-    impl_->snapshot_tracker.mark_self_dirty();
-    impl_->run_to_quiescence(now, effects);
-    return effects;
+    return impl_->run(now, [&](Effects& effects) {
+        impl_->swim.move(now, advertise, impl_->cluster.reconnect_list().size() > 0, effects.wire);
+        // Failed members may only have been unreachable from the old address.
+        impl_->cluster.expedite_reconnects(now);
+        impl_->snapshot_tracker.mark_self_dirty();
+    });
 }
 
 // ---- leadership ----
 
 Effects Node::leader_request(TimePoint now, RequestId request, const election::Request& action) {
-    Effects effects = impl_->acquire_effects();
-    impl_->election.submit(now, request, action, effects);
-    impl_->run_to_quiescence(now, effects);
-    return effects;
+    return impl_->run(
+        now, [&](Effects& effects) { impl_->election.submit(now, request, action, effects); });
 }
 
 void Node::set_wall(TimePoint now, Duration wall) {
@@ -854,10 +789,9 @@ void Node::set_wall(TimePoint now, Duration wall) {
 // ---- locks ----
 
 Effects Node::lock_request(TimePoint now, RequestId request, const locks::Request& action) {
-    Effects effects = impl_->acquire_effects();
-    impl_->lock_driver.submit(now, request, action, impl_->joins.has_joined());
-    impl_->run_to_quiescence(now, effects);
-    return effects;
+    return impl_->run(now, [&](Effects&) {
+        impl_->lock_driver.submit(now, request, action, impl_->joins.has_joined());
+    });
 }
 
 locks::Stats Node::lock_stats(TimePoint now) const {
@@ -867,21 +801,22 @@ locks::Stats Node::lock_stats(TimePoint now) const {
 // ---- durable state ----
 
 SnapshotDelta Node::take_snapshot(TimePoint /*now*/, bool full) {
-    return impl_->take_snapshot(full);
+    const auto changed = impl_->snapshot_tracker.take(impl_->snapshot_counters());
+    return build_snapshot({impl_->swim.self(), impl_->cluster, impl_->coordinates, impl_->metadata,
+                           impl_->missing, impl_->joins.left_behind(), impl_->has_left},
+                          changed, full);
 }
 
 Effects Node::stored(TimePoint now, std::uint64_t ticket) {
-    Effects effects = impl_->acquire_effects();
-    impl_->election.on_write_done(now, ticket, /*succeeded=*/true, effects);
-    impl_->run_to_quiescence(now, effects);
-    return effects;
+    return impl_->run(now, [&](Effects& effects) {
+        impl_->election.on_write_done(now, ticket, /*succeeded=*/true, effects);
+    });
 }
 
 Effects Node::store_failed(TimePoint now, std::uint64_t ticket) {
-    Effects effects = impl_->acquire_effects();
-    impl_->election.on_write_done(now, ticket, /*succeeded=*/false, effects);
-    impl_->run_to_quiescence(now, effects);
-    return effects;
+    return impl_->run(now, [&](Effects& effects) {
+        impl_->election.on_write_done(now, ticket, /*succeeded=*/false, effects);
+    });
 }
 
 // ---- accessors ----
@@ -984,22 +919,7 @@ std::optional<swim::LastHeard> Node::last_heard(BytesView name) const {
 }
 
 ProbePaths Node::probe_paths(TimePoint now) const {
-    constexpr Duration recent = std::chrono::minutes(10);
-    constexpr Duration direct_gap = std::chrono::minutes(1);
-    ProbePaths paths;
-    for (const auto& member : impl_->swim.table().entries()) {
-        const swim::LastHeard& acks = member->last_heard;
-        const auto last = std::max({acks.direct(), acks.relayed(), acks.streamed()});
-        if (!member->is_live() || member->name == impl_->config.swim.name)
-            continue;
-        ++paths.others;
-        if (!last || now - *last > recent)
-            continue;
-        ++paths.responded;
-        if (!acks.direct() || *last - *acks.direct() >= direct_gap)
-            ++(last == acks.streamed() ? paths.streamed : paths.relayed);
-    }
-    return paths;
+    return count_probe_paths(now, impl_->swim);
 }
 
 const std::vector<RequestDone::Failure>& Node::unreachable_seeds() const {
@@ -1011,75 +931,21 @@ bool Node::rejoin_skipped() const {
 }
 
 NodeStats Node::stats() const {
-    const auto& members = impl_->cluster.members();
-    const auto& sender = impl_->swim.sender();
-    NodeStats stats;
-    stats.members = members.table().size();
-    stats.alive = members.count_reported(cluster::Status::Alive);
-    stats.leaving = members.count_reported(cluster::Status::Leaving);
-    stats.left = members.count_reported(cluster::Status::Left);
-    stats.failed = members.count_reported(cluster::Status::Failed);
-    // A held-out member is already counted as failed, so it does not count as a suspect.
-    const auto& suspects = impl_->swim.table().suspects();
-    stats.suspect = static_cast<std::size_t>(
-        std::count_if(suspects.begin(), suspects.end(), [&](const swim::Member* suspect) {
-            const cluster::Member* member = members.find(suspect->name);
-            return member != nullptr && !member->held;
-        }));
-    stats.health = impl_->swim.health();
-    stats.member_time = impl_->cluster.member_time();
-    stats.event_time = impl_->cluster.event_time();
-    stats.query_time = impl_->cluster.query_time();
-    stats.member_queue = sender.queued();
-    stats.intent_queue = sender.queued(swim::Tier::Intent);
-    stats.query_queue = sender.queued(swim::Tier::Query);
-    stats.event_queue = sender.queued(swim::Tier::Event);
-    for (std::size_t i = 0; i < swim::reject_reason_count; ++i) {
-        stats.rejected[i] =
-            impl_->swim.rejected(static_cast<swim::RejectReason>(i)) + impl_->rejected_messages[i];
-    }
-    stats.stalls = impl_->swim.stalls();
-    stats.packets_in = impl_->swim.packets_in();
-    stats.bytes_in = impl_->swim.bytes_in();
-    stats.packets_out = sender.packets();
-    stats.bytes_out = sender.bytes();
-    stats.probes = impl_->swim.prober().counts();
-    stats.repair = impl_->swim.repair_status(impl_->last_input);
-    stats.may_be_isolated = impl_->swim.prober().may_be_isolated();
-    stats.messages_in = impl_->swim.messages_in();
-    stats.messages_out = sender.counts();
+    NodeStats stats = membership_stats(impl_->last_input, impl_->swim, impl_->cluster);
+    for (std::size_t i = 0; i < swim::reject_reason_count; ++i)
+        stats.rejected[i] += impl_->rejected_messages[i];
     std::copy(impl_->churn.changes().begin(), impl_->churn.changes().end(), stats.changes);
     stats.returned = impl_->churn.returned();
     stats.flapped = impl_->churn.flapped();
     stats.push_pulls = impl_->joins.push_pulls();
     stats.push_pulls_failed = impl_->joins.push_pulls_failed();
-    stats.failures_refuted = impl_->cluster.flap_damper().recoveries();
-    stats.refutations = impl_->swim.refutations();
     stats.coordinate_resets = impl_->coordinates.resets();
-    stats.missed_events = impl_->cluster.missed_events();
-    stats.beacon_due = impl_->cluster.beacon_due();
     stats.absent = std::min(impl_->count_absent(stats.failed), impl_->missing.count());
     return stats;
 }
 
-// The members' hashes are summed, so that the order of iteration does not matter.
 std::uint64_t Node::view_fingerprint() const {
-    std::uint64_t sum = 0;
-    Bytes record;
-    for (const auto& [name, member] : impl_->cluster.members().table()) {
-        if (cluster::reported_status(member) != cluster::Status::Alive)
-            continue;
-        record.clear();
-        for (const BytesView part :
-             {BytesView(name), member.endpoint.ip(), BytesView(member.meta)}) {
-            ring::append_u32(part.size(), record);
-            record += part;
-        }
-        ring::append_u16(member.endpoint.port(), record);
-        ring::append_u32(member.incarnation, record);
-        sum += ring::xxh3_64(record);
-    }
-    return sum;
+    return hash_alive_members(impl_->cluster);
 }
 
 unsigned Node::health() const {

@@ -18,6 +18,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <variant>
 #include <vector>
 
 #include "agent/cluster/config.h"
@@ -30,14 +31,12 @@
 #include "agent/election/request.h"
 #include "agent/election/setup.h"
 #include "agent/node/effects.h"
+#include "agent/node/node_stats.h"
 #include "agent/node/snapshot.h"
 #include "agent/ring/settings.h"
 #include "swim/base/result.h"
 #include "swim/config.h"
 #include "swim/last_heard.h"
-#include "swim/probe_counts.h"
-#include "swim/repair_status.h"
-#include "swim/wire/message_counts.h"
 #include "swim/wire/packet.h"
 #include "swim/wire/stream.h"
 
@@ -86,44 +85,17 @@ struct MemberView {
     std::optional<cluster::HoldReason> hold_reason = {};  // set together with `held_until`
 };
 
-struct NodeStats {
-    std::size_t members = 0, alive = 0, suspect = 0, leaving = 0, left = 0, failed = 0;
-    unsigned health = 0;  // Lifeguard awareness score; 0 is healthy
-    std::uint64_t member_time = 0, event_time = 0, query_time = 0;
-    std::size_t intent_queue = 0, event_queue = 0, query_queue = 0, member_queue = 0;
-    std::uint64_t rejected[swim::reject_reason_count] = {};
-    std::uint64_t stalls = 0, packets_in = 0, packets_out = 0, bytes_in = 0, bytes_out = 0;
-    swim::ProbeCounts probes;
-    swim::RepairStatus repair;
-    bool may_be_isolated = false;  // see swim::Prober::may_be_isolated()
-    swim::MessageCounts messages_in, messages_out;
-    // The push/pull counts exclude joins, rejoins and reconnects.
-    std::uint64_t refutations = 0, push_pulls = 0, push_pulls_failed = 0;
-    // The number of member events, indexed by MemberEvent::Kind.
-    std::uint64_t changes[member_event_kinds] = {};
-    // `returned` counts joins of members that had failed. `flapped` counts those within 15 minutes
-    // of the member's previous return. `failures_refuted` counts failed members that came back
-    // without a restart and stayed.
-    std::uint64_t returned = 0, flapped = 0, failures_refuted = 0;
-    // `missed_events` counts user events that arrived too late to be delivered.
-    std::uint64_t coordinate_resets = 0, missed_events = 0;
-    // When the next beacon is expected (agent/cluster/queries/beacon.h). It is nullopt if no beacon
-    // has been received yet or there is no other member.
-    std::optional<TimePoint> beacon_due;
-    // The number of known members that are missing (see MissingMembers). It is at most the larger
-    // of `failed` and the most members on the reconnect list that failed within one day.
-    std::size_t absent = 0;
+// Makes a member leave on all agents. With `prune`, they also forget it.
+struct ForceLeave {
+    Bytes name;
+    bool prune = false;
 };
-
-// Counts the paths by which members have acked this node's probes in the last ten minutes.
-struct ProbePaths {
-    std::size_t others = 0;  // other members that SWIM considers live
-    std::size_t responded = 0;
-    // Of the members that responded, those with no direct UDP ack in the minute before their last
-    // ack. That ack came through another member (`relayed`) or over TCP (`streamed`).
-    std::size_t relayed = 0;
-    std::size_t streamed = 0;
+// Ends the hold of a member, which may be this node, on all agents. It completes at once, and is
+// rejected if the member is unknown, failed or left.
+struct ReleaseHold {
+    Bytes name;
 };
+using MemberRequest = std::variant<ForceLeave, ReleaseHold>;
 
 class Node {
 public:
@@ -171,14 +143,11 @@ public:
     // leave_propagate_delay. A leader first resigns, which can take as long as its lease. With
     // `for_good`, a voter also asks to be replaced and waits up to 5 s for that.
     Effects leave(TimePoint now, RequestId request, bool for_good = false);
-    // Returns why the operator should not force `name` to leave, and what to do instead. For
-    // example, a live member would refute the leave. Returns an empty string if there is no
-    // objection.
-    std::string force_leave_error(BytesView name) const;
-    Effects force_leave(TimePoint now, RequestId request, BytesView name, bool prune);
-    // Ends the hold of a member, which may be this node, on all agents. The request completes at
-    // once. Returns an error, and changes nothing, if the member is unknown, failed or left.
-    Result<Effects> release_hold(TimePoint now, RequestId request, BytesView name);
+    // Returns an error if the operator should not force `name` to leave, which says what to do
+    // instead. For example, a live member would refute the leave.
+    Result<void> check_force_leave(BytesView name) const;
+    // Starts a request about one member. Returns an error, and changes nothing, if it is rejected.
+    Result<Effects> member_request(TimePoint now, RequestId request, const MemberRequest& action);
     // Replaces this node's tags. Returns an error, and changes nothing, if they are too large or
     // contain the muster tag or a tag of this node's services.
     Result<Effects> set_tags(TimePoint now, RequestId request, const cluster::Tags& tags);

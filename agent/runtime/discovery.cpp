@@ -111,12 +111,10 @@ void Discovery::on_seed_resolved(std::size_t position, net::Resolved seed, bool 
         if (!each.error.empty())
             unresolved_seeds_.push_back(each.seed + ": " + each.error);
     join_due_ = join_due_ || has_addresses;
-    if (resolving_.empty() && join_due_) {
+    if (resolving_.empty() && join_due_)
         join_seeds();
-    } else if (has_addresses) {
+    else if (has_addresses)
         partial_join_at_ = std::min(partial_join_at_, loop_.now() + slow_lookup);
-        loop_.rearm();
-    }
 }
 
 void Discovery::join_seeds() {
@@ -137,7 +135,7 @@ void Discovery::join_seeds() {
         peers.insert(peers.end(), others.begin(), others.end());
     }
     all_seeds_are_self_ = all_resolved && !endpoints.empty() && peers.empty();
-    driver_.seeds_resolved(peers, !all_resolved);
+    driver_.input(loop_.now(), &Node::seeds_resolved, peers, !all_resolved);
 }
 
 bool Discovery::is_unknown_to_others() const {
@@ -171,7 +169,7 @@ void Discovery::check_address() {
               choice->endpoint.plain().to_string() + " (" + net::to_string(choice->reason) + ")");
     if (!choice->warning.empty())
         log_.warn(choice->warning);
-    driver_.set_advertise(choice->endpoint);
+    driver_.input(loop_.now(), &Node::set_advertise, choice->endpoint);
 }
 
 std::vector<std::string> Discovery::silent_seeds(bool alone) const {

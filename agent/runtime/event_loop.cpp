@@ -29,12 +29,19 @@ struct EventLoop::Watch : std::enable_shared_from_this<Watch> {
 EventLoop::EventLoop(std::function<TimePoint()> next_deadline, Task on_timer)
     : next_deadline_(std::move(next_deadline)),
       io_(std::make_unique<asio::io_context>(/*concurrency_hint=*/1)),
-      timer_(*io_, clock_, std::move(on_timer)) {}
+      timer_(*io_, clock_, [this, fired = std::move(on_timer)] {
+          fired();
+          if (!stopped())
+              rearm();  // saves the timer a read of its descriptor
+      }) {}
 
 EventLoop::~EventLoop() = default;
 
 void EventLoop::run() {
-    io_->run();
+    while (!stopped()) {
+        rearm();
+        io_->run_one();
+    }
 }
 
 void EventLoop::stop() {
@@ -65,16 +72,19 @@ void EventLoop::release_watches() {
 }
 
 void EventLoop::rearm() {
+    const TimePoint current = now();
+    if (!std::exchange(has_ticked_, false) && armed_for_ <= current)
+        return;  // a tick is already due
     const TimePoint next = next_deadline_();
     // A deadline can move into the past, as a suspicion's does when it is confirmed. That does not
     // make the loop late, so lag is counted only from when the timer was already due.
-    const TimePoint current = now();
     armed_for_ = next < current ? std::clamp(armed_for_, next, current) : next;
     timer_.arm(armed_for_);
 }
 
 void EventLoop::begin_tick() {
     const TimePoint began = now();
+    has_ticked_ = true;
     lag_.record(began, std::exchange(armed_for_, began));
 }
 

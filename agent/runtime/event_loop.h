@@ -1,7 +1,6 @@
 // EventLoop is the agent's one Asio loop, with its clock and its single timer.
 //
-// The timer is always armed for the earliest deadline of any part of the agent. A part that may
-// have changed its deadline calls rearm().
+// After each handler, the timer is armed for the earliest deadline of any part of the agent.
 //
 // Thread safety: post() may be called from any thread. Call everything else on the loop's thread.
 #pragma once
@@ -41,7 +40,6 @@ public:
     void watch(int fd, Task on_readable);
     void release_watches();
 
-    void rearm();
     // Records how late the timer is. Call at the start of each tick.
     void begin_tick();
     // Returns how long ago the timer should have fired, or zero.
@@ -55,11 +53,14 @@ public:
 private:
     struct Watch;
 
+    void rearm();
+
     const std::function<TimePoint()> next_deadline_;
     const std::unique_ptr<asio::io_context> io_;
     mutable os::Clock clock_;
     net::Timer timer_;
     TimePoint armed_for_ = never;
+    bool has_ticked_ = false;  // since the timer was last armed
     diagnostics::LoopLag lag_;
     std::vector<std::shared_ptr<Watch>> watches_;
 };

@@ -31,12 +31,10 @@ GossipTransport::GossipTransport(EventLoop& loop, NodeDriver& driver, NoticeLog&
       notices_(notices),
       seal_(seal),
       discovery_(discovery),
-      udp_(
-          loop.io(), loop.clock(),
-          [this](TimePoint now, const Endpoint& from, BytesView datagram) {
-              on_datagram(now, from, datagram);
-          },
-          [&loop] { loop.rearm(); }),
+      udp_(loop.io(), loop.clock(),
+           [this](TimePoint now, const Endpoint& from, BytesView datagram) {
+               on_datagram(now, from, datagram);
+           }),
       streams_(loop.io(), loop.clock(), seal, {.timeout = tcp_timeout}, *this) {}
 
 Result<void> GossipTransport::bind(const Endpoint& address) {
@@ -86,7 +84,7 @@ void GossipTransport::on_datagram(TimePoint now, const Endpoint& from, BytesView
         return reject_datagram(now, from, *opened.reject_reason);
     if (!decrypt_failures_.empty())
         decrypt_failures_.record_success(from);
-    driver_.receive(now, from, opened.content);
+    driver_.input(now, &Node::receive, from, opened.content);
 }
 
 void GossipTransport::reject_datagram(TimePoint now, const Endpoint& from,
@@ -109,12 +107,12 @@ void GossipTransport::stream_message(TimePoint now, swim::StreamId id, const End
         discovery_.on_peer_reached(from);
     else if (state != nullptr && state->join && lists_family_of(*state, from))
         discovery_.on_joined_by(from, streams_.local_address(id));
-    driver_.receive_stream(now, id, from, message);
+    driver_.input(now, &Node::receive_stream, id, from, message);
 }
 
 void GossipTransport::stream_failed(TimePoint now, swim::StreamId id, const Endpoint& /*to*/,
                                     const std::string& error) {
-    driver_.stream_failed(now, id, error);
+    driver_.input(now, &Node::stream_failed, id, error);
 }
 
 void GossipTransport::stream_rejected(TimePoint now, swim::StreamId id, const Endpoint& from,
@@ -128,7 +126,7 @@ void GossipTransport::stream_rejected(TimePoint now, swim::StreamId id, const En
     notices_.write({Notice::Level::Warning,
                     "stream from " + from.to_string() + " was rejected: " + error.detail,
                     to_string(error.reason)});
-    driver_.stream_rejected(now, id, error);
+    driver_.input(now, &Node::stream_rejected, id, error);
 }
 
 void GossipTransport::stream_mislabelled(const Endpoint& from, swim::RejectReason reason) {

@@ -50,7 +50,7 @@ void HealthMonitor::sample(TimePoint now) {
     // A non-voter's list of voters may be stale or still empty. Looking the leader up refreshes it.
     const bool leader_unknown = status.mode == election::Mode::Quorum && !status.leader;
     if (leader_unknown || !can_elect(status))
-        driver_.leader_request(election::QueryLeader{}, [](const election::Reply& /*reply*/) {});
+        driver_.submit(nullptr, &Node::leader_request, election::QueryLeader{});
     window_.sample(now, loop_.clock().wall(now), counters());
 }
 

@@ -1,7 +1,7 @@
 // NodeDriver owns the node and is the only way to give it input.
 //
-// Each input reads the clock, calls the node, passes the effects to one sink and re-arms the timer.
-// The driver also matches the replies in those effects to the requests that caused them.
+// An input names a method of Node. The driver calls it, passes the effects to one sink, and matches
+// the replies in those effects to the requests that caused them.
 //
 // Thread safety: call all methods on the event loop's thread.
 #pragma once
@@ -9,7 +9,9 @@
 #include <functional>
 #include <map>
 #include <optional>
-#include <string>
+#include <type_traits>
+#include <utility>
+#include <variant>
 #include <vector>
 
 #include "agent/events/reachability.h"
@@ -22,11 +24,9 @@ namespace muster {
 
 class NodeDriver {
 public:
-    using Done = std::function<void(const RequestDone&)>;
-    using QueryCallback = std::function<void(const cluster::QueryReply&)>;
-    using KeyCallback = std::function<void(const cluster::KeyReport&)>;
-    using LeaderCallback = std::function<void(const election::Reply&)>;
-    using LockCallback = std::function<void(const locks::Reply&)>;
+    template <class Reply>
+    using Callback = std::function<void(const Reply&)>;
+    using Done = Callback<RequestDone>;
 
     // `sink` performs the effects. It must call deliver_replies() and then recycle().
     NodeDriver(EventLoop& loop, std::function<void(Effects)> sink);
@@ -45,50 +45,40 @@ public:
     events::Reachability reachability() const;
     election::LeaderStatus leader() const { return node_->leader(loop_.now()); }
 
-    // ---- Inputs that do not re-arm the timer ----
-    //
-    // The caller re-arms it once, after a whole batch of datagrams or a whole tick.
+    // ---- Inputs ----
 
-    void start(TimePoint now);
     void tick(TimePoint now);
-    void receive(TimePoint now, const Endpoint& from, BytesView datagram);
-    void set_advertise(const Endpoint& endpoint);
     void count_rejected(swim::RejectReason reason) { node_->count_rejected(reason); }
 
-    // ---- Results of I/O ----
+    // Calls `method(now, arguments...)`. Returns a Result<void> if the method can fail.
+    template <class Method, class... Arguments>
+    auto input(TimePoint now, Method method, Arguments&&... arguments) {
+        return apply(std::invoke(method, *node_, now, std::forward<Arguments>(arguments)...));
+    }
 
-    void receive_stream(TimePoint now, swim::StreamId id, const Endpoint& from,
-                        const swim::StreamMessage& message);
-    void stream_failed(TimePoint now, swim::StreamId id, const std::string& error);
-    void stream_rejected(TimePoint now, swim::StreamId id, const swim::StreamError& error);
-    void seeds_resolved(const std::vector<Endpoint>& seeds, bool some_unresolved);
-    void keyring_updated(cluster::QueryHandle handle, const cluster::KeyResult& result);
-    void election_state_written(std::uint64_t ticket, bool succeeded);
+    // Calls `method(now, id, arguments...)` with a new request ID, and returns that ID. `done` gets
+    // the reply, or the error of a rejected request. It may be null, and may run during this call.
+    template <class Reply = RequestDone, class Method, class... Arguments>
+    RequestId submit(std::type_identity_t<Callback<Reply>> done, Method method,
+                     Arguments&&... arguments) {
+        const RequestId id = ++last_request_;
+        if (done)
+            pending_.emplace(id, std::move(done));
+        Result<Effects> effects =
+            std::invoke(method, *node_, loop_.now(), id, std::forward<Arguments>(arguments)...);
+        if (const Result<void> result = apply(std::move(effects)); !result) {
+            Reply failure;
+            failure.request = id;
+            failure.error = result.error().text;
+            complete(failure);
+        }
+        return id;
+    }
+    bool is_pending(RequestId request) const { return pending_.contains(request); }
 
-    // ---- Requests ----
-    //
-    // A callback may run during the call, except for that of query().
-
-    void join(const std::vector<Endpoint>& peers, bool replay, Done done);
-    void leave(bool for_good, Done done);
-    void force_leave(const Bytes& name, bool prune, Done done);
-    void release_hold(const Bytes& name, Done done);
-    void set_tags(const cluster::Tags& tags, Done done);
-    // Replaces the tags that come from the configuration, and the service instances.
-    Result<void> configure_tags(const cluster::Tags& tags,
-                                std::vector<cluster::ServiceTag> instances);
-    void set_services(std::vector<cluster::ServiceTag> instances);
-    // Drains until the given time, or ends the drain if there is none.
-    void drain(std::optional<TimePoint> until, Done done);
-    void user_event(const Bytes& name, const Bytes& payload, bool coalesce, Done done);
+    // Starts a query, which has many replies. `on_response` never runs during this call.
     Result<cluster::LamportTime> query(const cluster::QueryRequest& request,
-                                       QueryCallback on_response);
-    Result<void> respond(cluster::QueryHandle handle, const Bytes& payload);
-    void keys(cluster::KeyAction action, const Bytes& key, KeyCallback done);
-    void leader_request(const election::Request& request, LeaderCallback done);
-    RequestId lock_request(const locks::Request& request, LockCallback done);
-    // Completes a lock request at once as unavailable. Does nothing if it has completed.
-    void cancel_lock_request(RequestId request);
+                                       Callback<cluster::QueryReply> on_response);
 
     // ---- For the sink ----
 
@@ -97,23 +87,31 @@ public:
     void recycle(Effects effects) { node_->recycle(std::move(effects)); }
 
 private:
-    void apply(Effects effects);
-    RequestId add_request(Done done);
-    // Applies a request's effects, or completes the request with the error.
-    void apply_request(RequestId request, Result<Effects> effects);
-    Result<cluster::LamportTime> apply_broadcast(RequestId request, Result<Effects> effects);
-    void deliver_response(const cluster::QueryReply& response);
+    using AnyCallback =
+        std::variant<Done, Callback<cluster::QueryReply>, Callback<cluster::KeyReport>,
+                     Callback<election::Reply>, Callback<locks::Reply>>;
+
+    void apply(Effects&& effects) { sink_(std::move(effects)); }
+    Result<void> apply(Result<Effects>&& effects);
+
+    // Calls the callback that waits for this reply, if there is one. The callback may make new
+    // requests, so it is taken out of the map first.
+    template <class Reply>
+    void complete(const Reply& reply, bool is_last = true) {
+        const auto found = pending_.find(reply.request);
+        if (found == pending_.end() || !std::holds_alternative<Callback<Reply>>(found->second))
+            return;
+        const AnyCallback callback =
+            is_last ? std::move(pending_.extract(found).mapped()) : found->second;
+        std::get<Callback<Reply>>(callback)(reply);
+    }
 
     EventLoop& loop_;
     const std::function<void(Effects)> sink_;
     std::optional<Node> node_;
 
     RequestId last_request_ = 0;
-    std::map<RequestId, Done> requests_;
-    std::map<RequestId, QueryCallback> queries_;
-    std::map<RequestId, KeyCallback> key_requests_;
-    std::map<RequestId, LeaderCallback> leader_requests_;
-    std::map<RequestId, LockCallback> lock_requests_;
+    std::map<RequestId, AnyCallback> pending_;
 };
 
 }  // namespace muster

@@ -64,8 +64,8 @@ Result<std::vector<std::string>> ServiceMonitor::configure(const std::vector<ser
         return is_revoked;
     });
     publish_at_ = loop_.now();  // a damped instance may have become the last one
-    const Result<void> result = driver_.configure_tags(tags, instances_.tags());
-    MUSTER_ASSERT(result);
+    driver_.submit([](const RequestDone& done) { MUSTER_ASSERT(done.error.empty()); },
+                   &Node::configure_tags, tags, instances_.tags());
     return changes;
 }
 
@@ -82,7 +82,6 @@ Result<std::function<void(bool)>> ServiceMonitor::attach(const services::Instanc
     instances_ = std::move(next);
     on_revoked_.emplace(*ticket, std::move(on_revoked));
     publish();
-    loop_.rearm();
     return std::function<void(bool)>(
         [weak = std::weak_ptr(self_), attachment = *ticket](bool planned) {
             if (const auto alive = weak.lock()) {
@@ -90,7 +89,6 @@ Result<std::function<void(bool)>> ServiceMonitor::attach(const services::Instanc
                 self.on_revoked_.erase(attachment);
                 self.instances_.detach(self.loop_.now(), attachment, planned);
                 self.publish_at_ = self.loop_.now();
-                self.loop_.rearm();
             }
         });
 }
@@ -101,7 +99,6 @@ Result<void> ServiceMonitor::report(const services::InstanceName& name,
         return outcome;
     snapshotter_.mark_dirty(loop_.now());  // the TTL must survive a crash
     publish();
-    loop_.rearm();
     return {};
 }
 
@@ -134,7 +131,6 @@ Result<void> ServiceMonitor::open_runner() {
         loop_.watch(descriptor, [this] {
             runner_->poll(loop_.now());
             publish();
-            loop_.rearm();
         });
     }
     return {};
@@ -199,7 +195,7 @@ void ServiceMonitor::publish() {
     if (tags == driver_.node().announcer().wanted())
         return;
     snapshotter_.expedite(loop_.now());  // a crash must not bring back an instance that failed
-    driver_.set_services(std::move(tags));
+    driver_.input(loop_.now(), &Node::set_services, std::move(tags));
 }
 
 void ServiceMonitor::log_changes() {

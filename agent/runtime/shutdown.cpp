@@ -41,7 +41,7 @@ void Shutdown::leave(const char* reason, bool for_good, NodeDriver::Done done) {
         leave_deadline_ =
             loop_.now() + longest_leave() + (for_good ? for_good_grace : Duration::zero());
     }
-    driver_.leave(for_good, std::move(done));
+    driver_.submit(std::move(done), &Node::leave, for_good);
 }
 
 // A leader that simply exited would leave the cluster leaderless for a whole lease. Membership
@@ -54,13 +54,14 @@ void Shutdown::stop_for_restart() {
     log_.info("stopping for a restart, without leaving the cluster");
     leave_deadline_ = loop_.now() + lease() + leave_grace;
     // A release clears this agent's restarts at its peers, so planned ones never form a crash loop.
-    driver_.release_hold(driver_.node().name(), [](const RequestDone&) {});
-    driver_.leader_request(election::Resign{}, [this](const election::Reply& reply) {
+    driver_.submit(nullptr, &Node::member_request, ReleaseHold{driver_.node().name()});
+    const auto on_resigned = [this](const election::Reply& reply) {
         if (reply.error.empty())
             log_.info("this agent resigned as leader (term " + std::to_string(reply.term) + ")");
         if (!leaving_)
             wait_for_hooks();
-    });
+    };
+    driver_.submit<election::Reply>(on_resigned, &Node::leader_request, election::Resign{});
 }
 
 void Shutdown::on_left() {
@@ -86,12 +87,8 @@ bool Shutdown::exit_if_overdue(TimePoint now) {
 }
 
 void Shutdown::maybe_exit(TimePoint now) {
-    if (hook_deadline_ == never)
+    if (hook_deadline_ == never || (hooks_.is_busy() && now < hook_deadline_))
         return;
-    if (hooks_.is_busy() && now < hook_deadline_) {
-        loop_.rearm();
-        return;
-    }
     hook_deadline_ = never;
     on_exit_();
 }

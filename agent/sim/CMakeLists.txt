@@ -4,7 +4,6 @@ add_library(muster_sim STATIC
     convergence.cpp
     disk.cpp
     event_checker.cpp
-    guarantees.cpp
     host.cpp
     invariants.cpp
     leadership.cpp

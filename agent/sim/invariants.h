@@ -3,7 +3,7 @@
 // After each input to a node, it compares the node's current view with its previous view and the
 // events in between. agent/sim/event_checker.h lists the rules. It only observes the world.
 // Violations are recorded as text, except that a node's broken internal invariant aborts in
-// Node::check(). For properties that hold only under conditions, see agent/sim/guarantees.h.
+// Node::check(). For properties that hold only under conditions, see tests/sim/guarantees.h.
 #pragma once
 
 #include <cstdint>

@@ -212,6 +212,26 @@ void World::set_seeds(HostId id, const Hosts& seeds) {
 
 // ---- requests ----
 
+// Calls a request method of Node. Returns nullopt if the node rejects the request.
+template <class Method, class... Arguments>
+std::optional<RequestId> World::submit(HostId id, std::string_view description, Method method,
+                                       const Arguments&... arguments) {
+    const RequestId number = ++last_request_;
+    requests_[number];
+    bool accepted = false;
+    transcript_.line(now_, id, description);
+    input(at(id), [&](Node& node, TimePoint now) {
+        Result<Effects> result = (node.*method)(now, number, arguments...);
+        accepted = result.has_value();
+        return accepted ? *std::move(result) : Effects{};
+    });
+    if (!accepted) {
+        requests_.erase(number);
+        return std::nullopt;
+    }
+    return number;
+}
+
 RequestId World::join(HostId id, const Hosts& peers) {
     std::vector<Endpoint> endpoints;
     for (const HostId peer : peers)
@@ -220,34 +240,20 @@ RequestId World::join(HostId id, const Hosts& peers) {
 }
 
 RequestId World::join_endpoints(HostId id, const std::vector<Endpoint>& peers) {
-    const RequestId request = ++last_request_;
-    requests_[request];
-    transcript_.line(now_, id, "is told to join");
-    input(at(id), [&](Node& node, TimePoint now) { return node.join(now, request, peers); });
-    return request;
+    return *submit(id, "is told to join", &Node::join, peers, /*replay=*/false);
 }
 
 RequestId World::leave(HostId id) {
-    const RequestId request = ++last_request_;
-    requests_[request];
-    transcript_.line(now_, id, "is told to leave");
-    input(at(id), [&](Node& node, TimePoint now) { return node.leave(now, request); });
-    return request;
+    return *submit(id, "is told to leave", &Node::leave, /*for_good=*/false);
 }
 
-std::optional<RequestId> World::release_hold(HostId id, BytesView name) {
-    return submit(id, "is told to end a hold", [&](Node& node, TimePoint now, RequestId request) {
-        return node.release_hold(now, request, name);
-    });
+std::optional<RequestId> World::member_request(HostId id, const MemberRequest& request) {
+    return submit(id, "gets a member request", &Node::member_request, request);
 }
 
 RequestId World::force_leave(HostId id, BytesView name, bool prune) {
-    const RequestId request = ++last_request_;
-    requests_[request];
-    transcript_.line(now_, id, "is told to remove " + Bytes(name));
-    input(at(id),
-          [&](Node& node, TimePoint now) { return node.force_leave(now, request, name, prune); });
-    return request;
+    return *submit(id, "is told to remove " + Bytes(name), &Node::member_request,
+                   ForceLeave{Bytes(name), prune});
 }
 
 void World::set_advertise(HostId id, const Endpoint& endpoint) {
@@ -592,27 +598,8 @@ void World::flip(const std::function<void(bool shut)>& set, Flip flip, TimePoint
 
 // ---- requests that a node can reject ----
 
-std::optional<RequestId> World::submit(HostId id, const char* description, const Request& call) {
-    const RequestId number = ++last_request_;
-    requests_[number];
-    bool accepted = false;
-    transcript_.line(now_, id, description);
-    input(at(id), [&](Node& node, TimePoint now) {
-        Result<Effects> result = call(node, now, number);
-        accepted = result.has_value();
-        return accepted ? *std::move(result) : Effects{};
-    });
-    if (!accepted) {
-        requests_.erase(number);
-        return std::nullopt;
-    }
-    return number;
-}
-
 std::optional<RequestId> World::set_tags(HostId host, const cluster::Tags& tags) {
-    return submit(host, "is given tags", [&](Node& node, TimePoint now, RequestId number) {
-        return node.set_tags(now, number, tags);
-    });
+    return submit(host, "is given tags", &Node::set_tags, tags);
 }
 
 void World::set_services(HostId host, const std::vector<cluster::ServiceTag>& instances) {
@@ -620,32 +607,23 @@ void World::set_services(HostId host, const std::vector<cluster::ServiceTag>& in
 }
 
 void World::drain(HostId host, std::optional<Duration> time) {
-    submit(host, time ? "is drained" : "is drained no longer",
-           [time](Node& node, TimePoint now, RequestId number) -> Result<Effects> {
-               std::optional<TimePoint> until;
-               if (time)
-                   until = *time == Duration::max() ? never : now + *time;
-               return node.drain(now, number, until);
-           });
+    std::optional<TimePoint> until;
+    if (time)
+        until = *time == Duration::max() ? never : local_time(host) + *time;
+    submit(host, time ? "is drained" : "is drained no longer", &Node::drain, until);
 }
 
 std::optional<RequestId> World::user_event(HostId host, BytesView name, BytesView payload,
                                            bool coalesce) {
-    return submit(host, "sends an event", [&](Node& node, TimePoint now, RequestId number) {
-        return node.user_event(now, number, name, payload, coalesce);
-    });
+    return submit(host, "sends an event", &Node::user_event, name, payload, coalesce);
 }
 
 std::optional<RequestId> World::query(HostId host, const cluster::QueryRequest& request) {
-    return submit(host, "asks a query", [&](Node& node, TimePoint now, RequestId number) {
-        return node.query(now, number, request);
-    });
+    return submit(host, "asks a query", &Node::query, request);
 }
 
 std::optional<RequestId> World::change_keys(HostId host, cluster::KeyAction action, BytesView key) {
-    return submit(host, "changes keys", [&](Node& node, TimePoint now, RequestId number) {
-        return node.keys(now, number, action, key);
-    });
+    return submit(host, "changes keys", &Node::keys, action, key);
 }
 
 // Schedules `call` as a separate input. Skips it if the process has exited or is paused by then.

@@ -93,7 +93,7 @@ public:
     RequestId leave(HostId id);
     RequestId force_leave(HostId id, BytesView name, bool prune);
     // Returns nullopt if the node rejects the request.
-    std::optional<RequestId> release_hold(HostId id, BytesView name);
+    std::optional<RequestId> member_request(HostId id, const MemberRequest& request);
     // Returns nullopt if the node rejects the tags.
     std::optional<RequestId> set_tags(HostId host, const cluster::Tags& tags);
     void set_services(HostId host, const std::vector<cluster::ServiceTag>& instances);
@@ -224,8 +224,9 @@ private:
     void reseal(Host& host) const;
     void perform(const Host& receiver, const cluster::KeyRequest& request);
     void perform(const Host& receiver, const cluster::IncomingQuery& query);
-    using Request = std::function<Result<Effects>(Node&, TimePoint, RequestId)>;
-    std::optional<RequestId> submit(HostId id, const char* description, const Request& call);
+    template <class Method, class... Arguments>
+    std::optional<RequestId> submit(HostId id, std::string_view description, Method method,
+                                    const Arguments&... arguments);
     void schedule_input(const Host& host, Duration delay,
                         std::function<Effects(Host&, TimePoint)> call);
     std::optional<BytesView> open_datagram(Host& host, BytesView datagram);

@@ -18,12 +18,11 @@ constexpr std::int64_t max_clock_drift_ns = 1'000'000'000;
 }  // namespace
 
 Snapshotter::Snapshotter(os::Clock& clock, Post post, LogFn log,
-                         UnwrittenLtimeFn earliest_unwritten, std::function<void()> on_done)
+                         UnwrittenLtimeFn earliest_unwritten)
     : clock_(clock),
       post_(std::move(post)),
       log_(std::move(log)),
-      earliest_unwritten_(std::move(earliest_unwritten)),
-      on_done_(std::move(on_done)) {}
+      earliest_unwritten_(std::move(earliest_unwritten)) {}
 
 Snapshotter::~Snapshotter() = default;
 
@@ -82,13 +81,12 @@ void Snapshotter::expedite(TimePoint now) {
         mark_dirty(now);
 }
 
-void Snapshotter::when_stored(TimePoint now,
-                              std::function<void(const std::string& error)> callback) {
+void Snapshotter::when_stored(TimePoint now, std::function<void(const Result<void>&)> callback) {
     if (!store_)
         return callback({});
     throttle_.expedite(now);
     if (is_stalled())
-        return callback(last_error_);
+        return callback(Error{last_error_});
     next_callbacks_.push_back(std::move(callback));
 }
 
@@ -106,7 +104,7 @@ void Snapshotter::on_write_timeout() {
     log_(Notice::Level::Error, last_error_ + "; membership is unaffected");
     for (Callbacks* all : {&current_callbacks_, &next_callbacks_})
         for (const auto& callback : std::exchange(*all, {}))
-            callback(last_error_);
+            callback(Error{last_error_});
 }
 
 void Snapshotter::write(TimePoint now, Node& node) {
@@ -153,8 +151,7 @@ void Snapshotter::on_done(std::uint64_t /*ticket*/, const Result<void>& result) 
         }
     }
     for (const auto& callback : std::exchange(current_callbacks_, {}))
-        callback(result ? std::string() : result.error().text);
-    on_done_();
+        callback(result);
 }
 
 void Snapshotter::finish(Node& node) {

@@ -41,10 +41,7 @@ public:
     // could lose such events, so the saved event clock stays below this time.
     using UnwrittenLtimeFn = std::function<cluster::LamportTime()>;
 
-    // `on_done` is called on the event loop after each write, since next_deadline() may have
-    // changed.
-    Snapshotter(os::Clock& clock, Post post, LogFn log, UnwrittenLtimeFn earliest_unwritten,
-                std::function<void()> on_done);
+    Snapshotter(os::Clock& clock, Post post, LogFn log, UnwrittenLtimeFn earliest_unwritten);
     ~Snapshotter();
 
     // Sets the callback that receives each loss of stored state, which is also logged. Call it
@@ -68,7 +65,7 @@ public:
     // Calls `callback` once the node's current state is saved, or with an error if that write
     // fails. That write is not throttled. Calls it at once if nothing is persisted or a write has
     // stalled.
-    void when_stored(TimePoint now, std::function<void(const std::string& error)> callback);
+    void when_stored(TimePoint now, std::function<void(const Result<void>&)> callback);
     // Writes the final state at shutdown, and waits for it with a timeout.
     void finish(Node& node);
 
@@ -93,7 +90,6 @@ private:
     const Post post_;
     const LogFn log_;
     const UnwrittenLtimeFn earliest_unwritten_;
-    const std::function<void()> on_done_;
     std::function<void(const std::string&)> lost_ = [](const std::string&) {};
     std::function<void(Snapshot&)> complete_ = [](Snapshot&) {};
     std::string directory_;
@@ -104,7 +100,7 @@ private:
     std::uint64_t writes_ = 0;
     std::uint64_t failures_ = 0;
     std::string last_error_;
-    using Callbacks = std::vector<std::function<void(const std::string& error)>>;
+    using Callbacks = std::vector<std::function<void(const Result<void>&)>>;
     Callbacks next_callbacks_;     // wait for the next write
     Callbacks current_callbacks_;  // wait for the write in progress
     // The result of the last completed write. The store's thread sets it, so read it only after a

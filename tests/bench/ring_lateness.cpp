@@ -73,7 +73,7 @@ int main(int argc, char** argv) {
         job.ring = "default";
         job.sets = {set};
         job.work = [](const std::vector<ring::SharedRing>&) {};
-        job.done = [&built](const std::string&) { ++built; };
+        job.done = [&built](const Result<void>&) { ++built; };
         desk.submit(std::move(job), TimePoint());
     };
     build(sets.front());

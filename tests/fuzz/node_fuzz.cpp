@@ -79,8 +79,8 @@ public:
                 return perform(node_.join(now_, ++request_, peers));
             }
             case 11:
-                return perform(
-                    node_.force_leave(now_, ++request_, script.name(), script.byte() % 2 == 0));
+                return perform(*node_.member_request(
+                    now_, ++request_, ForceLeave{Bytes(script.name()), script.byte() % 2 == 0}));
             case 12:
                 return perform(node_.set_tags(now_, ++request_, {{Bytes(script.text()), "v"}}));
             default:

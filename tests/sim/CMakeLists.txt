@@ -8,7 +8,7 @@ muster_test(sim_parts_tests
     LIBS muster_sim)
 
 # Whole nodes in the simulated world. MUSTER_SIM_SEEDS=N runs more seeds of each scenario.
-add_library(muster_storm STATIC recovery_checker.cpp leaders.cpp storm.cpp storm_run.cpp)
+add_library(muster_storm STATIC guarantees.cpp recovery_checker.cpp leaders.cpp storm.cpp storm_run.cpp)
 target_link_libraries(muster_storm PUBLIC muster_sim)
 set_target_properties(muster_storm PROPERTIES UNITY_BUILD ${MUSTER_UNITY})
 add_library(muster_sim_vocabulary STATIC sim.cpp)

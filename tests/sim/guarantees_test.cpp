@@ -1,5 +1,5 @@
 // The cluster's guarantees hold in normal runs, and each deliberate violation is detected.
-#include "agent/sim/guarantees.h"
+#include "tests/sim/guarantees.h"
 
 #include "agent/sim/bounds.h"
 #include "agent/sim/invariants.h"

@@ -187,7 +187,7 @@ TEST_CASE("Holds: a release on any agent ends the hold on all") {
     sim.run_for(10s);
     REQUIRE(sim.all_see(7, Status::Failed));
     REQUIRE(sim.node(7).own_hold());
-    REQUIRE(sim.release_hold(operator_host, sim.name(7)));
+    REQUIRE(sim.member_request(operator_host, ReleaseHold{sim.name(7)}));
     sim.run_for(1s);
     CHECK(sim.all_see(7, Status::Alive));
     CHECK_FALSE(sim.node(7).own_hold());
@@ -195,10 +195,10 @@ TEST_CASE("Holds: a release on any agent ends the hold on all") {
     CHECK(sim.all_see(7, Status::Alive));
     CHECK_FALSE(sim.node(7).own_hold());
 
-    CHECK_FALSE(sim.release_hold(0, "unknown"));
+    CHECK_FALSE(sim.member_request(0, ReleaseHold{"unknown"}));
     sim.kill(7);
     REQUIRE(sim.run_until([&] { return sim.all_see(7, Status::Failed); }, 1min));
-    CHECK_FALSE(sim.release_hold(0, sim.name(7)));
+    CHECK_FALSE(sim.member_request(0, ReleaseHold{sim.name(7)}));
 }
 
 }  // namespace

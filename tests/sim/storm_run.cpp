@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "agent/sim/guarantees.h"
 #include "agent/sim/invariants.h"
+#include "tests/sim/guarantees.h"
 #include "tests/sim/leaders.h"
 #include "tests/sim/recovery_checker.h"
 #include "tests/sim/storm.h"

@@ -35,7 +35,7 @@ public:
     virtual void drop_delivery(const std::string& hook, std::uint64_t seq) = 0;
     // Calls `done` once the replays and drops so far are stored, or with the reason why they are
     // not.
-    virtual void when_stored(std::function<void(const std::string& error)> done) = 0;
+    virtual void when_stored(std::function<void(const Result<void>&)> done) = 0;
     // Runs the hook once, now, with a synthetic event.
     virtual void test_hook(const std::string& hook,
                            std::function<void(const Result<hooks::HookTest>&)> done) = 0;

@@ -25,8 +25,7 @@ struct JoinOutcome {
 
 class MemberBackend {
 public:
-    // Receives an empty string on success.
-    using Done = std::function<void(std::string error)>;
+    using Done = std::function<void(const Result<void>&)>;
 
     virtual ~MemberBackend() = default;
 
@@ -40,8 +39,8 @@ public:
     // Returns whether the member is reachable but still reported as failed
     // (docs/internals/detection.md, "Held out").
     virtual bool is_held_out(const Bytes& name) const = 0;
-    // Returns why the member should not be forced to leave, or an empty string.
-    virtual std::string force_leave_refusal(const Bytes& name) const = 0;
+    // Returns an error if the member should not be forced to leave.
+    virtual Result<void> check_force_leave(const Bytes& name) const = 0;
     virtual std::optional<cluster::Coordinate> coordinate(const Bytes& name) const = 0;
     // Returns all known coordinates, including this agent's, sorted by name.
     virtual std::vector<cluster::NamedCoordinate> coordinates() const = 0;
@@ -53,9 +52,7 @@ public:
     // Leaves gracefully. The daemon exits after `done`. With `for_good`, a voter asks to be
     // replaced.
     virtual void leave(bool for_good, Done done) = 0;
-    virtual void force_leave(const Bytes& name, bool prune, Done done) = 0;
-    // Ends the member's hold on all agents. The member may be this agent.
-    virtual void release_hold(const Bytes& name, Done done) = 0;
+    virtual void member_request(const MemberRequest& request, Done done) = 0;
     virtual void set_tags(const cluster::Tags& tags, Done done) = 0;
 };
 

@@ -10,6 +10,7 @@
 
 #include "agent/ring/change.h"
 #include "swim/base/bytes.h"
+#include "swim/base/result.h"
 #include "swim/base/time.h"
 
 namespace muster::ring {
@@ -32,7 +33,7 @@ struct RingJob {
     // Must not touch the event loop's state.
     std::function<void(const std::vector<ring::SharedRing>& rings)> work = {};
     // Called on the event loop after `work`. If there is an error, `work` did not run.
-    std::function<void(const std::string& error)> done = {};
+    std::function<void(const Result<void>&)> done = {};
 };
 
 struct DrainState {
@@ -52,7 +53,7 @@ public:
     // Starts a drain, for `time` or indefinitely, or ends it. Completes once the change has been
     // broadcast and stored. An error may mean that the change is in effect but was not stored.
     virtual void drain(bool on, std::optional<Duration> time,
-                       std::function<void(std::string error)> done) = 0;
+                       std::function<void(const Result<void>&)> done) = 0;
 };
 
 }  // namespace muster::api

@@ -39,7 +39,7 @@ void send_attempt(MessagingBackend& messaging, const std::shared_ptr<RunningBroa
     };
     const Result<cluster::LamportTime> ltime = messaging.query(running->query, on_reply);
     if (!ltime)
-        std::exchange(running->done, nullptr)(attempt == 1 ? ltime.error().text : Bytes());
+        std::exchange(running->done, nullptr)(attempt == 1 ? ltime.error() : Result<void>());
 }
 
 }  // namespace

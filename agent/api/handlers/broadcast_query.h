@@ -23,7 +23,7 @@ struct BroadcastQuery {
     std::function<void(const cluster::QueryReply&)> on_response = {};
     std::function<const NameSet&()> silent = {};  // returns the members that have not responded
     // Called once. That happens within start() if there is nobody to ask or the query fails.
-    std::function<void(std::string error)> done = {};
+    std::function<void(const Result<void>&)> done = {};
     std::weak_ptr<const void> client = {};  // once it expires, there is no second attempt
 };
 

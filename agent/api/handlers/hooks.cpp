@@ -99,33 +99,34 @@ void change_letters(HookBackend& backend, const ChangeLettersRequest& request,
                     const Call<ChangeLettersReply>& call) {
     if (!require_hook(backend, request.hook, call))
         return;
-    backend.dead_letters(request.hook, call.then([&backend, call,
-                                                  request](const DeadLetters& letters) {
-        if (const auto error = letters ? backend.outbox_error() : letters.error().text;
-            !error.empty()) {
-            return call.fail(error);
-        }
-        std::set<std::uint64_t> dead;
-        for (const history::DeadLetter& letter : *letters)
-            dead.insert(letter.delivery.seq);
-        const std::set<std::uint64_t> named(request.seqs.begin(), request.seqs.end());
-        ChangeLettersReply reply;
-        for (const std::uint64_t seq : request.all ? dead : named) {
-            if (dead.contains(seq))
-                ++reply.count;
-            else
-                reply.not_dead.push_back(seq);
-            if (Action == LetterAction::Drop)
-                backend.drop_delivery(request.hook, seq);  // also drops a waiting delivery
-            else if (dead.contains(seq))
-                backend.replay_delivery(request.hook, seq);
-        }
-        backend.when_stored(call.then([call, reply](const std::string& error) {
-            if (error.empty())
-                return call.reply(reply);
-            call.fail(error + ": the change is queued, but would be lost if this agent restarted");
+    backend.dead_letters(
+        request.hook, call.then([&backend, call, request](const DeadLetters& letters) {
+            if (const auto error = letters ? backend.outbox_error() : letters.error().text;
+                !error.empty()) {
+                return call.fail(error);
+            }
+            std::set<std::uint64_t> dead;
+            for (const history::DeadLetter& letter : *letters)
+                dead.insert(letter.delivery.seq);
+            const std::set<std::uint64_t> named(request.seqs.begin(), request.seqs.end());
+            ChangeLettersReply reply;
+            for (const std::uint64_t seq : request.all ? dead : named) {
+                if (dead.contains(seq))
+                    ++reply.count;
+                else
+                    reply.not_dead.push_back(seq);
+                if (Action == LetterAction::Drop)
+                    backend.drop_delivery(request.hook, seq);  // also drops a waiting delivery
+                else if (dead.contains(seq))
+                    backend.replay_delivery(request.hook, seq);
+            }
+            backend.when_stored(call.then([call, reply](const Result<void>& outcome) {
+                if (outcome)
+                    return call.reply(reply);
+                call.fail(outcome.error().text +
+                          ": the change is queued, but would be lost if this agent restarted");
+            }));
         }));
-    }));
 }
 
 void test_hook(HookBackend& backend, const HookTestRequest& request,

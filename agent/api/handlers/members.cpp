@@ -42,7 +42,7 @@ void filter_members(MemberListCache& cache, const FilterRequest& request,
 }
 
 // Returns the error of a join that reached no member. Serf's clients get Serf's text.
-Error join_error(const JoinOutcome& outcome, bool extended) {
+Result<void> join_error(const JoinOutcome& outcome, bool extended) {
     if (outcome.joined > 0 || outcome.failed.empty())
         return {};
     if (extended) {
@@ -51,13 +51,13 @@ Error join_error(const JoinOutcome& outcome, bool extended) {
             text += (&failure == &outcome.failed.front() ? "" : "; ") + failure.seed + ": " +
                     failure.error;
         }
-        return {text};
+        return Error{text};
     }
     std::string text = std::to_string(outcome.failed.size()) +
                        (outcome.failed.size() == 1 ? " error occurred:\n" : " errors occurred:\n");
     for (const JoinFailure& failure : outcome.failed)
         text += "\t* Failed to join " + failure.seed + ": " + failure.error + "\n";
-    return {text + "\n"};
+    return Error{text + "\n"};
 }
 
 JoinReply join_reply(const JoinOutcome& outcome) {
@@ -78,10 +78,16 @@ void join_cluster(MemberBackend& members, const JoinRequest& request, const Call
 }
 
 void leave_cluster(MemberBackend& members, NoBody, const Call<NoBody>& call) {
-    members.leave(call.header().for_good, call.then([call](const std::string& error) {
-        call.reply({}, {error});
+    members.leave(call.header().for_good, call.then([call](const Result<void>& outcome) {
+        call.reply({}, outcome);
         call.caller().end();
     }));
+}
+
+void submit_member_request(MemberBackend& members, const MemberRequest& request,
+                           const Call<NoBody>& call) {
+    members.member_request(
+        request, call.then([call](const Result<void>& outcome) { call.reply({}, outcome); }));
 }
 
 void force_leave(MemberBackend& members, const ForceLeaveRequest& request,
@@ -89,17 +95,16 @@ void force_leave(MemberBackend& members, const ForceLeaveRequest& request,
     // Serf's clients expect no refusal, so they get one only for a member that is held out. It is
     // listed as failed but responds, and Serf agents would erase it once they believe it has left.
     if (call.caller().extended() || members.is_held_out(request.node)) {
-        if (const std::string refusal = members.force_leave_refusal(request.node); !refusal.empty())
-            return call.fail(refusal);
+        if (auto result = members.check_force_leave(request.node); !result)
+            return call.fail(result.error());
     }
-    members.force_leave(request.node, request.prune,
-                        call.then([call](const std::string& error) { call.reply({}, {error}); }));
+    submit_member_request(members, ForceLeave{request.node, request.prune}, call);
 }
 
 void release_hold(MemberBackend& members, const ReleaseHoldRequest& request,
                   const Call<NoBody>& call) {
-    members.release_hold(request.node.empty() ? members.self() : request.node,
-                         call.then([call](const std::string& error) { call.reply({}, {error}); }));
+    submit_member_request(members,
+                          ReleaseHold{request.node.empty() ? members.self() : request.node}, call);
 }
 
 TagsReply current_tags(const MemberBackend& members) {
@@ -116,8 +121,8 @@ void set_tags(MemberBackend& members, const TagsRequest& request, const Call<Tag
         return call.caller().extended() ? call.fail(encoded.error())
                                         : call.fail(errors::tags_too_large);
     }
-    members.set_tags(tags, call.then([&members, call](const std::string& error) {
-        call.reply(current_tags(members), {error});
+    members.set_tags(tags, call.then([&members, call](const Result<void>& outcome) {
+        call.reply(current_tags(members), outcome);
     }));
 }
 

@@ -48,8 +48,8 @@ void submit_job(Backend& backend, RingJob job, const UntypedCall& call, RingWork
     auto body = std::make_shared<std::string>();
     job.work = [body, encoding = call.caller().encoding(),
                 work = std::move(work)](const BuiltRings& rings) { *body = work(rings, encoding); };
-    job.done = call.then([call, body](const std::string& error) {
-        error.empty() ? call.reply_encoded(body) : call.fail(error);
+    job.done = call.then([call, body](const Result<void>& outcome) {
+        outcome ? call.reply_encoded(body) : call.fail(outcome.error());
     });
     job.client = call.client();
     backend.ring.submit(std::move(job));
@@ -354,10 +354,12 @@ void check_agreement(Backend& backend, BroadcastQueries& queries, const RingStat
         count->add_response(response.from, response.payload);
     };
     broadcast.silent = [count]() -> const NameSet& { return count->silent(); };
-    broadcast.done = call.then([&backend, call, name, count](const std::string& error) {
+    broadcast.done = call.then([&backend, call, name, count](const Result<void>& outcome) {
         const ring::Tracker* current = backend.ring.rings().find(name);
-        if (!error.empty() || current == nullptr)
-            return call.fail(error.empty() ? "the ring was removed from the configuration" : error);
+        if (!outcome || current == nullptr) {
+            return call.fail(outcome ? "the ring was removed from the configuration"
+                                     : outcome.error().text);
+        }
         call.reply(status_reply(backend, *current, *count));
     });
     queries.start(std::move(broadcast));
@@ -372,8 +374,8 @@ DrainReply drain_reply(const Backend& backend) {
 
 void set_drain(Backend& backend, const DrainRequest& request, const Call<DrainReply>& call) {
     const auto time = request.time > Duration::zero() ? std::optional(request.time) : std::nullopt;
-    backend.ring.drain(*request.on, time, call.then([&backend, call](const std::string& error) {
-        call.reply(drain_reply(backend), {error});
+    backend.ring.drain(*request.on, time, call.then([&backend, call](const Result<void>& outcome) {
+        call.reply(drain_reply(backend), outcome);
     }));
 }
 

@@ -49,9 +49,9 @@ void TraceHandlers::trace(const TraceRequest& request, const Call<TraceReply>& c
         trace->add_response(clock.now(), response.from, response.payload);
     };
     broadcast.silent = [trace]() -> const NameSet& { return trace->silent(); };
-    broadcast.done = call.then([this, call, trace, started_ns](const std::string& error) {
-        if (!error.empty())
-            return call.fail(error);
+    broadcast.done = call.then([this, call, trace, started_ns](const Result<void>& outcome) {
+        if (!outcome)
+            return call.fail(outcome.error());
         remember(started_ns, trace->tree());
         call.reply(recent_.traces.front());
     });

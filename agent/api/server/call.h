@@ -131,6 +131,9 @@ public:
     void reply(const Reply& reply = {}, const Error& error = {}) const {
         caller().answer(error, std::make_shared<std::string>(encode(reply, caller().encoding())));
     }
+    void reply(const Reply& body, const Result<void>& outcome) const {
+        reply(body, outcome ? Error() : outcome.error());
+    }
 };
 
 }  // namespace muster::api

@@ -221,7 +221,6 @@ void Dispatcher::apply(Scheduler::Actions actions) {
     starts_.insert(starts_.end(), std::make_move_iterator(actions.starts.begin()),
                    std::make_move_iterator(actions.starts.end()));
     start_pending();
-    deps_.on_deadline_changed();
 }
 
 // An attempt is counted when it starts, so a hook that ends the agent does not run forever.
@@ -333,7 +332,6 @@ void Dispatcher::invoke(const Scheduler::Start& start, Call call) {
             });
     if (!outcome)
         on_start_failed(start, "cannot be started: " + outcome.error().text);
-    deps_.on_deadline_changed();
 }
 
 void Dispatcher::requeue(const Scheduler::Start& start) {
@@ -436,7 +434,6 @@ void Dispatcher::handle_query(const cluster::IncomingQuery& query) {
             ++hook.running_queries;
         }
     }
-    deps_.on_deadline_changed();
 }
 
 // ---- operator commands ----
@@ -499,7 +496,6 @@ void Dispatcher::test(const std::string& name,
     };
     if (auto outcome = run(spec, make_test_invocation(spec, caller), timeout, on_done); !outcome)
         done(Error{"hook " + name + " cannot be started: " + outcome.error().text});
-    deps_.on_deadline_changed();
 }
 
 void Dispatcher::replay(const std::string& hook, std::uint64_t seq) {
@@ -508,7 +504,6 @@ void Dispatcher::replay(const std::string& hook, std::uint64_t seq) {
                              .type = history::DeliveryOutcome::Type::Replayed,
                              .at_ns = timestamp().wall_ns});
     journal_.flush(clock_.now());
-    deps_.on_deadline_changed();
 }
 
 void Dispatcher::drop(const std::string& hook, std::uint64_t seq) {
@@ -518,7 +513,6 @@ void Dispatcher::drop(const std::string& hook, std::uint64_t seq) {
                              .type = history::DeliveryOutcome::Type::Dropped,
                              .at_ns = timestamp().wall_ns});
     journal_.flush(clock_.now());
-    deps_.on_deadline_changed();
 }
 
 }  // namespace muster::hooks

@@ -39,7 +39,6 @@ public:
         std::function<history::MemberSnapshot()> members;
         std::function<Result<void>(cluster::QueryHandle, const Bytes&)> respond;
         LogFn log;
-        std::function<void()> on_deadline_changed;  // next_deadline() may have changed
     };
     Dispatcher(os::Clock& clock, journal::Journal& journal, Dependencies deps, std::uint64_t seed);
     ~Dispatcher();

@@ -75,7 +75,7 @@ void SmallCluster::repair() {
 
 // Does what Shutdown::stop_for_restart() does.
 void SmallCluster::stop_for_restart(HostId host) {
-    world_.release_hold(host, world_.name(host));
+    world_.member_request(host, ReleaseHold{world_.name(host)});
     const RequestId request = world_.leader_request(host, election::Resign{});
     world_.run_until([&] { return world_.leader_reply(request) != nullptr; }, 5s);
     world_.kill(host);

@@ -123,12 +123,12 @@ TEST_CASE("Agent: exits with 0 after a leave, and with the given code after a st
         CHECK_FALSE(std::filesystem::exists(f.config.api.path));
     }
     SECTION("a client's leave request is answered before the exit") {
-        std::optional<std::string> answer;
+        bool has_left = false;
         CHECK(f.run([&] {
-            f.agent->backend().members.leave(/*for_good=*/false,
-                                             [&](std::string error) { answer = std::move(error); });
+            f.agent->backend().members.leave(
+                /*for_good=*/false, [&](const Result<void>& left) { has_left = left.has_value(); });
         }) == 0);
-        CHECK(answer == "");
+        CHECK(has_left);
     }
     SECTION("stop") {
         CHECK(f.run([&] { f.agent->stop(7); }) == 7);
@@ -358,11 +358,11 @@ TEST_CASE("Agent: oversized tags are rejected and change nothing") {
     std::string error;
     f.run([&] {
         api::Backend& backend = f.agent->backend();
-        backend.members.set_tags({{"k", std::string(600, 'v')}}, [&](std::string text) {
-            error = std::move(text);
+        backend.members.set_tags({{"k", std::string(600, 'v')}}, [&](const Result<void>& refused) {
+            error = refused.error().text;
             CHECK(backend.members.tags().empty());
-            backend.members.set_tags({{"k", "v"}}, [&](const std::string& none) {
-                CHECK(none.empty());
+            backend.members.set_tags({{"k", "v"}}, [&](const Result<void>& accepted) {
+                CHECK(accepted);
                 CHECK(backend.members.tags() == cluster::Tags{{"k", "v"}});
                 f.agent->stop(0);
             });

@@ -29,8 +29,8 @@ struct World {
             worked_on = std::this_thread::get_id();
             last = built.front();
         };
-        job.done = [this, word](const std::string& error) {
-            completed.push_back(word + (error.empty() ? "" : ": " + error));
+        job.done = [this, word](const Result<void>& outcome) {
+            completed.push_back(word + (outcome ? "" : ": " + outcome.error().text));
         };
         return job;
     }
@@ -160,7 +160,7 @@ TEST_CASE("RingCache: the destructor waits for the running job and skips its cal
             go_on.get_future().wait();
             ended = true;
         };
-        job.done = [&completed](const std::string&) { completed.emplace_back("done"); };
+        job.done = [&completed](const Result<void>&) { completed.emplace_back("done"); };
         cache.submit(std::move(job), TimePoint(1h));
         begun.get_future().wait();
         go_on.set_value();

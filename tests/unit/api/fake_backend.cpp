@@ -136,35 +136,33 @@ void FakeBackend::join(std::vector<std::string> seeds, bool replay,
     finish([this, done = std::move(done)] { done(join_outcome); });
 }
 
-void FakeBackend::leave(bool for_good, std::function<void(std::string)> done) {
+void FakeBackend::leave(bool for_good, std::function<void(const Result<void>&)> done) {
     calls.emplace_back(for_good ? "leave, for good" : "leave");
-    finish([this, done = std::move(done)] { done(error); });
+    finish([this, done = std::move(done)] { done(outcome()); });
 }
 
-std::string FakeBackend::force_leave_refusal(const Bytes& /*member*/) const {
-    return force_leave_error;
+Result<void> FakeBackend::check_force_leave(const Bytes& /*member*/) const {
+    return force_leave_check;
 }
 
 bool FakeBackend::is_held_out(const Bytes& member) const {
     return held_out == member;
 }
 
-void FakeBackend::force_leave(const Bytes& member, bool prune,
-                              std::function<void(std::string)> done) {
-    calls.push_back("force-leave " + member + (prune ? " prune" : ""));
-    finish([this, done = std::move(done)] { done(error); });
+void FakeBackend::member_request(const MemberRequest& request, Done done) {
+    if (const auto* forced = std::get_if<ForceLeave>(&request))
+        calls.push_back("force-leave " + forced->name + (forced->prune ? " prune" : ""));
+    else
+        calls.push_back("release-hold " + std::get<ReleaseHold>(request).name);
+    finish([this, done = std::move(done)] { done(outcome()); });
 }
 
-void FakeBackend::release_hold(const Bytes& member, std::function<void(std::string)> done) {
-    calls.push_back("release-hold " + member);
-    finish([this, done = std::move(done)] { done(error); });
-}
-
-void FakeBackend::set_tags(const cluster::Tags& tags, std::function<void(std::string)> done) {
+void FakeBackend::set_tags(const cluster::Tags& tags,
+                           std::function<void(const Result<void>&)> done) {
     calls.emplace_back("tags");
     if (error.empty())
         own_tags = tags;
-    finish([this, done = std::move(done)] { done(error); });
+    finish([this, done = std::move(done)] { done(outcome()); });
 }
 
 const cluster::Tags& FakeBackend::tags() const {
@@ -252,7 +250,7 @@ void FakeBackend::submit(RingJob job) {
         for (const ring::SharedMembers& set : job.sets) {
             const auto ring = ring::Ring::build(set);
             if (!ring)
-                return job.done(ring.error().text);
+                return job.done(ring.error());
             built.push_back(*ring);
         }
         job.work(built);
@@ -268,12 +266,12 @@ TimePoint FakeBackend::now() const {
 }
 
 void FakeBackend::drain(bool on, std::optional<Duration> time,
-                        std::function<void(std::string error)> done) {
+                        std::function<void(const Result<void>&)> done) {
     calls.emplace_back(on ? "drain on" : "drain off");
     current_drain = {.active = on, .until = std::nullopt};
     if (on)
         current_drain.until = time ? now() + *time : never;
-    done(error);
+    done(outcome());
 }
 
 DrainState FakeBackend::drain_state() const {

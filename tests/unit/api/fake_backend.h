@@ -59,7 +59,7 @@ public:
     std::string error;               // returned by the other requests
     cluster::LamportTime ltime = 1;  // of the next event or query
     Result<void> refusal;            // returned by respond()
-    std::string force_leave_error;   // returned by force_leave_refusal()
+    Result<void> force_leave_check;  // returned by check_force_leave()
     Bytes held_out;                  // the member that is held out
     cluster::KeyReport key_report;
     // If set, simulates the cluster's keyrings and overrides key_report.
@@ -128,13 +128,13 @@ public:
     std::vector<std::string> warnings() const override;
     void join(std::vector<std::string> seeds, bool replay,
               std::function<void(JoinOutcome)> done) override;
-    void leave(bool for_good, std::function<void(std::string)> done) override;
-    std::string force_leave_refusal(const Bytes& member) const override;
+    void leave(bool for_good, std::function<void(const Result<void>&)> done) override;
+    Result<void> check_force_leave(const Bytes& member) const override;
     bool is_held_out(const Bytes& member) const override;
-    void release_hold(const Bytes& member, std::function<void(std::string)> done) override;
-    void force_leave(const Bytes& member, bool prune,
-                     std::function<void(std::string)> done) override;
-    void set_tags(const cluster::Tags& tags, std::function<void(std::string)> done) override;
+    void member_request(const MemberRequest& request,
+                        std::function<void(const Result<void>&)> done) override;
+    void set_tags(const cluster::Tags& tags,
+                  std::function<void(const Result<void>&)> done) override;
     const cluster::Tags& tags() const override;
     void user_event(const Bytes& event, const Bytes& payload, bool coalesce,
                     std::function<void(const Result<cluster::LamportTime>&)> done) override;
@@ -157,7 +157,7 @@ public:
     void submit(RingJob job) override;
     TimePoint now() const override;
     void drain(bool on, std::optional<Duration> time,
-               std::function<void(std::string error)> done) override;
+               std::function<void(const Result<void>&)> done) override;
     DrainState drain_state() const override;
     void publish_written(std::uint64_t newest) const;
     void change_ring(const events::RingChange& change) const;
@@ -167,6 +167,7 @@ public:
     void replay_log(events::Subscriber& subscriber) const override;
 
 private:
+    Result<void> outcome() const { return error.empty() ? Result<void>() : Error{error}; }
     void finish(std::function<void()> completion);
 
     static constexpr swim::Versions versions{1, 5, 2, 2, 5, 5};

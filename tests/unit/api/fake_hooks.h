@@ -30,8 +30,8 @@ public:
     const std::vector<hooks::Spec>& hook_specs() const override;
     std::vector<hooks::HookStatus> hook_status() const override;
     std::string outbox_error() const override;
-    void when_stored(std::function<void(const std::string& error)> done) override {
-        done(store_error);
+    void when_stored(std::function<void(const Result<void>&)> done) override {
+        done(store_error.empty() ? Result<void>() : Error{store_error});
     }
     std::string store_error;  // the result of when_stored()
     void dead_letters(

@@ -11,7 +11,7 @@ using Catch::Matchers::Contains;
 
 TEST_CASE("force-leave: only Serf's clients may name a live member, unless it is held out") {
     FakeBackend backend;
-    backend.force_leave_error = "x is alive";
+    backend.force_leave_check = Error{"x is alive"};
     TestSession conn(backend);
     CHECK(conn.send(R"({"Command":"force-leave","Node":"x"})"
                     "\n") == R"({"Seq":0,"Error":"x is alive"})"

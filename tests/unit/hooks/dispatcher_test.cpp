@@ -83,8 +83,7 @@ struct HookWorld : World {
                                                 [this](const Notice& notice) {
                                                     if (notice.level != Notice::Level::Debug)
                                                         notes.push_back(notice.text);
-                                                },
-                                            .on_deadline_changed = [] {}},
+                                                }},
             1);
         REQUIRE(dispatcher->open(specs));
         until([this] { return journaling->is_idle(); });

@@ -123,7 +123,9 @@ TEST_CASE("Journal: when_written reports the result of the write") {
     Words results;
     const auto write = [&] {
         world.record(event("x"));
-        world.journaling->when_written([&](const std::string& error) { results.push_back(error); });
+        world.journaling->when_written([&](const Result<void>& outcome) {
+            results.push_back(outcome ? "" : outcome.error().text);
+        });
         world.await_write();
     };
     write();

@@ -22,12 +22,9 @@ struct ReceivedDatagram {
 // A socket that records the datagrams it receives.
 struct RecordingSocket {
     explicit RecordingSocket(test::Loop& loop)
-        : udp(
-              loop.io, loop.clock,
-              [this](TimePoint now, const Endpoint& from, BytesView bytes) {
-                  datagrams.push_back({now, from, std::string(bytes)});
-              },
-              [this] { ++batches; }) {}
+        : udp(loop.io, loop.clock, [this](TimePoint now, const Endpoint& from, BytesView bytes) {
+              datagrams.push_back({now, from, std::string(bytes)});
+          }) {}
 
     Endpoint bind(const char* address) {
         const Result<Endpoint> bound = udp.bind(*Endpoint::parse(address, 0));
@@ -37,7 +34,6 @@ struct RecordingSocket {
     }
 
     std::vector<ReceivedDatagram> datagrams;
-    int batches = 0;
     net::Udp udp;
 };
 
@@ -87,7 +83,6 @@ TEST_CASE("Udp: drain reads pending datagrams synchronously, up to its limit") {
     CHECK(two.datagrams[4].bytes == "4");
     two.udp.drain(100);
     CHECK(two.datagrams.size() == 5);
-    CHECK(two.batches == 2);
 }
 
 TEST_CASE("Udp: a closed destination port does not affect other sends") {

@@ -282,23 +282,24 @@ TEST_CASE("Node: marks the snapshot dirty at startup and after each relevant cha
     CHECK(fixture.node.take_snapshot(fixture.at, false).state.left);
 }
 
-TEST_CASE("Node: force_leave_error rejects live and unknown members") {
+TEST_CASE("Node: check_force_leave rejects live and unknown members") {
     NodeConfig forgetful = config();
     forgetful.cluster.reconnect_timeout = 1h;
     forgetful.swim.probe_interval = {};  // no peer responds here
     SnapshotFixture fixture(forgetful);
     fixture.receive_alive("n2", 2);
-    CHECK(fixture.node.force_leave_error("n3") == "no member is named n3 (see `muster members`)");
+    CHECK(fixture.node.check_force_leave("n3").error().text ==
+          "no member is named n3 (see `muster members`)");
     fixture.receive_alive("n3", 3);
-    CHECK(fixture.node.force_leave_error("n3") ==
+    CHECK(fixture.node.check_force_leave("n3").error().text ==
           "n3 is alive: run `muster leave` there (if its host just crashed, wait until it is "
           "marked failed)");
     fixture.fail("n3", 1);
-    CHECK(fixture.node.force_leave_error("n3").empty());
+    CHECK(fixture.node.check_force_leave("n3"));
     fixture.receive_alive("n3", 3, 2);
     fixture.fail("n3", 2);
     fixture.receive_alive("n3", 3, 3);
-    CHECK_THAT(fixture.node.force_leave_error("n3"),
+    CHECK_THAT(fixture.node.check_force_leave("n3").error().text,
                Catch::StartsWith("n3 is held out but responding: run `muster leave` there"));
     // A held-out member counts as failed only, even while it is suspected.
     fixture.receive(swim::Suspect{3, "n3", "n2"}, 2);
@@ -309,9 +310,9 @@ TEST_CASE("Node: force_leave_error rejects live and unknown members") {
     fixture.fail("n3", 4);
     fixture.pass(2h);
     REQUIRE_FALSE(fixture.node.member("n3"));
-    CHECK(fixture.node.force_leave_error("n3").empty());
-    fixture.collect(fixture.node.force_leave(fixture.at, 1, "n3", /*prune=*/true));
-    CHECK_FALSE(fixture.node.force_leave_error("n3").empty());
+    CHECK(fixture.node.check_force_leave("n3"));
+    fixture.collect(*fixture.node.member_request(fixture.at, 1, ForceLeave{"n3", /*prune=*/true}));
+    CHECK_FALSE(fixture.node.check_force_leave("n3"));
 }
 
 TEST_CASE("Node: tracks no changed members if snapshots are disabled") {
@@ -330,7 +331,7 @@ TEST_CASE("Node: a full snapshot has all members, and a delta removes a pruned o
     (void)fixture.node.take_snapshot(fixture.at, false);
     CHECK(fixture.node.take_snapshot(fixture.at, /*full=*/true).state.members.size() == 2);
     fixture.fail("n3", 1);
-    fixture.collect(fixture.node.force_leave(fixture.at, 1, "n3", /*prune=*/true));
+    fixture.collect(*fixture.node.member_request(fixture.at, 1, ForceLeave{"n3", /*prune=*/true}));
     const SnapshotDelta change = fixture.node.take_snapshot(fixture.at, false);
     CHECK(change.forgotten == std::vector<Bytes>{"n3"});
     CHECK(change.state.members.empty());
@@ -346,7 +347,7 @@ TEST_CASE("Node: a forced leave removes a reaped member from the snapshot") {
     fixture.pass(2min);
     REQUIRE_FALSE(fixture.node.member("n2"));
     (void)fixture.node.take_snapshot(fixture.at, false);
-    fixture.collect(fixture.node.force_leave(fixture.at, 1, "n2", /*prune=*/true));
+    fixture.collect(*fixture.node.member_request(fixture.at, 1, ForceLeave{"n2", /*prune=*/true}));
     CHECK(fixture.dirty);
     CHECK(fixture.node.take_snapshot(fixture.at, false).forgotten == std::vector<Bytes>{"n2"});
 }

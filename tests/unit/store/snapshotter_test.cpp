@@ -54,7 +54,7 @@ struct SnapshotFixture {
             if (notice.level == Notice::Level::Error)
                 errors.push_back(notice.text);
         },
-        [this] { return unwritten; }, [] {}};
+        [this] { return unwritten; }};
 };
 
 TEST_CASE("Snapshotter: logs a failed final write") {
@@ -120,8 +120,9 @@ TEST_CASE("Snapshotter: a stalled write fails every waiter") {
     SnapshotFixture fixture(directory.path);
     std::vector<std::string> told;
     const auto wait = [&] {
-        fixture.snapshotter.when_stored(fixture.clock.now(),
-                                        [&](const std::string& error) { told.push_back(error); });
+        fixture.snapshotter.when_stored(fixture.clock.now(), [&](const Result<void>& outcome) {
+            told.push_back(outcome ? "" : outcome.error().text);
+        });
     };
     wait();
     fixture.snapshotter.tick(fixture.clock.now(),

@@ -1,4 +1,4 @@
-#include "agent/sim/guarantees.h"
+#include "tests/sim/guarantees.h"
 
 #include "agent/sim/bounds.h"
 
