@@ -38,6 +38,8 @@
 #include "agent/runtime/shutdown.h"
 #include "swim/base/assert.h"
 #include "swim/base/errno_text.h"
+#include "agent/node/election_driver.h"
+#include "agent/services/announcer.h"
 
 namespace muster {
 
@@ -253,6 +255,13 @@ Result<void> Agent::Impl::create_node() {
     losses.report(leader.lost_state());
     load_saved_checks(node, journal, loop.clock());
     node.services = checks.start(config.services, node);
+    // The configuration was checked without the stored election state.
+    const Bytes muster_tag = ElectionDriver::longest_muster_tag(node.election);
+    if (auto result = services::check_room(node.tags, node.services, muster_tag); !result) {
+        return Error{result.error().text +
+                     ": this host is still a voter, which reserves part of the tag space (see "
+                     "`muster voters remove`)"};
+    }
     driver.create_node(node);
     return {};
 }

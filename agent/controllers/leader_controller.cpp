@@ -1,7 +1,5 @@
 #include "agent/controllers/leader_controller.h"
 
-#include "agent/cluster/tags/muster_tag.h"
-#include "agent/election/gossip_hints.h"
 
 namespace muster {
 
@@ -29,16 +27,6 @@ Result<void> LeaderController::open(const std::string& directory, NodeConfig& co
         config.election->loaded = *std::move(found);
     else
         settings.candidate = false;  // without stored state, it could vote twice in a term
-    const auto& slot = config.election->loaded.slot;
-    const bool is_voter = settings.candidate || (slot && slot->state.is_bound());
-    const Result<Bytes> tags = cluster::encode_local_meta(
-        config.tags, election::longest_candidate_tag(is_voter), /*drained=*/false);
-    if (!tags) {
-        return Error{
-            tags.error().text +
-            ": this host is still a voter, which reserves part of the tag space (see `muster "
-            "voters remove`)"};
-    }
     config_ = settings;
     return {};
 }

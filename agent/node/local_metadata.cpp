@@ -14,12 +14,6 @@ cluster::Tags without_keys(cluster::Tags tags, const cluster::Tags& removed) {
     return tags;
 }
 
-// Like tags_at_start(), but the `reserved` tags take precedence over live tags too.
-cluster::Tags tags_beside(const cluster::Tags& reserved, cluster::Tags configured,
-                          const cluster::Tags& live, BytesView muster_tag) {
-    configured.insert(reserved.begin(), reserved.end());
-    return without_keys(tags_at_start(configured, live, muster_tag), reserved);
-}
 
 }  // namespace
 
@@ -33,8 +27,7 @@ LocalMetadata::LocalMetadata(const cluster::Tags& configured, services::Announce
       broadcast_timeout_(broadcast_timeout),
       announcer_(std::move(announcer)),
       configured_tags_(configured),
-      tags_(tags_beside(services::reserved_tags(announcer_.wanted()), configured,
-                        snapshot.live_tags, longest_muster_tag_)),
+      tags_(tags_at_start(configured, snapshot.live_tags, longest_muster_tag_, announcer_.wanted())),
       drain_(snapshot.drained_until) {}
 
 Bytes LocalMetadata::start(TimePoint now, Bytes muster_tag) {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "agent/cluster/tags/muster_tag.h"
+#include "agent/services/announcer.h"
 
 namespace muster {
 
@@ -98,10 +98,12 @@ cluster::Tags tags_after_reload(const cluster::Tags& current, const cluster::Tag
 }
 
 cluster::Tags tags_at_start(const cluster::Tags& configured, const cluster::Tags& live,
-                            BytesView muster_tag) {
+                            BytesView muster_tag, const std::vector<cluster::ServiceTag>& instances) {
     cluster::Tags tags = configured;
     tags.insert(live.begin(), live.end());  // does not overwrite configured tags
-    return cluster::encode_local_meta(tags, muster_tag, /*drained=*/false) ? tags : configured;
+    for (const auto& [key, value] : services::reserved_tags(instances))
+tags.erase(key);
+return services::check_room(tags, instances, muster_tag) ? tags : configured;
 }
 
 }  // namespace muster

@@ -27,6 +27,7 @@
 #include "swim/base/bytes.h"
 #include "swim/base/endpoint.h"
 #include "swim/config.h"
+#include "agent/cluster/tags/service_tag.h"
 
 namespace muster {
 
@@ -102,9 +103,11 @@ cluster::Tags live_tags(const cluster::Tags& configured, const cluster::Tags& cu
 // configurations `before` and `after`, so other run-time changes are kept.
 cluster::Tags tags_after_reload(const cluster::Tags& current, const cluster::Tags& before,
                                 const cluster::Tags& after);
-// Returns the tags to announce at start: the live tags, overridden by the configured ones. Returns
-// only the configured tags if both together leave no room for `muster_tag`.
+// Returns the tags to announce at start: the live tags, overridden by the configured ones and
+// without those that `instances` use. Returns only the configured tags if both together leave no
+// room for `muster_tag` and the instances.
 cluster::Tags tags_at_start(const cluster::Tags& configured, const cluster::Tags& live,
-                            BytesView muster_tag = cluster::plain_muster_tag);
+                            BytesView muster_tag = cluster::plain_muster_tag,
+                            const std::vector<cluster::ServiceTag>& instances = {});
 
 }  // namespace muster

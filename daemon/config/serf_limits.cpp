@@ -11,6 +11,7 @@
 #include "daemon/config/event_handler.h"
 #include "daemon/config/options.h"
 #include "swim/wire/message.h"
+#include "agent/services/announcer.h"
 
 namespace muster {
 
@@ -183,7 +184,7 @@ private:
         });
         const Bytes muster_tag = election::longest_candidate_tag(/*candidate=*/false);
         while (cluster::encode_tags(tags) &&
-               !cluster::encode_local_meta(tags, muster_tag, /*drained=*/false)) {
+               !services::check_room(tags, {}, muster_tag)) {
             const auto largest =
                 std::max_element(tags.begin(), tags.end(), [](const auto& a, const auto& b) {
                     return a.first.size() + a.second.size() < b.first.size() + b.second.size();

@@ -2,12 +2,12 @@
 
 #include <algorithm>
 
-#include "agent/cluster/tags/muster_tag.h"
 #include "agent/election/gossip_hints.h"
 #include "agent/election/record.h"
 #include "agent/format/duration.h"
 #include "agent/net/host_port.h"
 #include "swim/base/assert.h"
+#include "agent/services/announcer.h"
 
 namespace muster {
 
@@ -90,11 +90,8 @@ private:
 
     void check_tags() {
         const Bytes muster_tag = election::longest_candidate_tag(settings_.election().candidate);
-        if (const Result<Bytes> encoded = cluster::encode_local_meta(settings_.agent.node.tags,
-                                                                     muster_tag, /*drained=*/false);
-            !encoded) {
-            fail("tag", encoded.error().text);
-        }
+        if (auto result = services::check_room(settings_.agent.node.tags, {}, muster_tag); !result)
+fail("tag", result.error().text);
     }
 
     void check_storage() {
