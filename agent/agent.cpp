@@ -1,6 +1,5 @@
 #include "agent/agent.h"
 
-#include <sys/random.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -36,10 +35,10 @@
 #include "agent/runtime/saved_checks.h"
 #include "agent/runtime/service_monitor.h"
 #include "agent/runtime/shutdown.h"
-#include "swim/base/assert.h"
 #include "swim/base/errno_text.h"
 #include "agent/node/election_driver.h"
 #include "agent/services/announcer.h"
+#include "agent/os/random.h"
 
 namespace muster {
 
@@ -51,13 +50,6 @@ constexpr Duration settling_time = std::chrono::seconds(10);
 constexpr std::size_t reserved_descriptors = 768;
 constexpr std::size_t min_http_clients = 16;
 
-std::uint64_t random_seed() {
-    std::uint64_t seed = 0;
-    // A read this small cannot fail. It blocks until the kernel's generator is seeded.
-    const ssize_t size = getrandom(&seed, sizeof seed, 0);
-    MUSTER_ASSERT(size == static_cast<ssize_t>(sizeof seed));
-    return seed;
-}
 
 // Raises the descriptor limit for `requested` HTTP clients. Returns how many of them fit.
 std::size_t reserve_http_clients(std::size_t requested, Log& log) {
@@ -119,11 +111,11 @@ struct Agent::Impl {
     journal::Journal journal{loop.clock(), loop.poster(), notices.writer(),
                              [this] { return driver.member_snapshot(); },
                              [this] { on_journal_written(); }};
-    hooks::Dispatcher dispatcher{loop.clock(), journal, hook_dependencies(), random_seed()};
+    hooks::Dispatcher dispatcher{loop.clock(), journal, hook_dependencies(), os::random_number()};
     LossReporter losses{loop.clock(), log, journal, dispatcher};
     EventRecorder recorder{driver, log, notices, journal, bus};
     HealthMonitor health{loop, driver, recorder, log, journal, transport};
-    ServiceMonitor checks{loop, driver, snapshotter, notices.writer(), random_seed()};
+    ServiceMonitor checks{loop, driver, snapshotter, notices.writer(), os::random_number()};
     Shutdown shutdown{loop, driver, dispatcher, log, config.node.cluster, [this] { stop(0); }};
 
     MemberController members{loop, driver, discovery, shutdown, snapshotter};
@@ -134,7 +126,7 @@ struct Agent::Impl {
     HistoryController history{loop.clock(), driver, journal, transport.decrypt_failures(),
                               config.node.cluster.forget_after};
     HookController hooks{dispatcher, journal};
-    ServiceController instances{loop, driver, checks, random_seed()};
+    ServiceController instances{loop, driver, checks, os::random_number()};
     ConfigReloader reloader{
         checks,          dispatcher, log, std::move(config.reload), std::move(config.entries),
         config.node.tags};
@@ -210,6 +202,7 @@ Result<void> Agent::Impl::start() {
     recorder.record_start(config.version);
     journal.reconcile_at(now + settling_time);
     losses.start();
+    heap.start(now);
     health.start(now + settling_time);
     driver.input(now, &Node::start);
     transport.start();
@@ -237,7 +230,7 @@ Result<void> Agent::Impl::create_node() {
         discovery.restore_address(snapshot->advertise);
 
     NodeConfig node = config.node;
-    node.seed = random_seed();
+    node.seed = os::random_number();
     node.swim.advertise = discovery.address().choice().endpoint;
     node.swim.bind_port = transport.bound().port();
     node.swim.packet_overhead = seal.packet_overhead();
@@ -304,7 +297,7 @@ Result<void> Agent::Impl::start_http() {
         server->adopt(ends[0], access);
         descriptor = ends[1];
     }
-    config.dns.seed = random_seed();
+    config.dns.seed = os::random_number();
     if (auto result =
             http.start(config.http ? http_settings() : http::Config{}, descriptors, config.dns);
         !result) {

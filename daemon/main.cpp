@@ -120,7 +120,6 @@ int run(LoadedConfig& loaded, const std::vector<std::string>& arguments) {
     // Resolve names before signals are blocked, so that a signal can end a lookup that hangs.
     Result<void> result = resolve_addresses(settings, this_host_network());
     Signals signals;
-    MemoryTrimTimer trim_timer;
     Log log(log_config(settings));
     for (const std::string& warning : loaded.warnings)
         log.warn(warning);
@@ -156,10 +155,6 @@ int run(LoadedConfig& loaded, const std::vector<std::string>& arguments) {
             if (mode != before)
                 begin_shutdown(mode, agent, log);
         }
-    });
-    agent.watch(trim_timer.fd(), [&] {
-        trim_timer.acknowledge();
-        trim_memory();
     });
     service.start(agent);
     const int status = agent.run();

@@ -4,13 +4,9 @@
 #include <pthread.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
-#include <sys/timerfd.h>
 #include <unistd.h>
 
-#include <cerrno>
-#include <cstdint>
 #include <cstdlib>
-#include <system_error>
 
 namespace muster {
 
@@ -44,30 +40,6 @@ void disable_memory_dumps() {
 #ifndef __SANITIZE_ADDRESS__  // LeakSanitizer needs to ptrace its own process
     prctl(PR_SET_DUMPABLE, 0, 0, 0, 0);
 #endif
-}
-
-void trim_memory() {
-    malloc_trim(0);
-}
-
-MemoryTrimTimer::MemoryTrimTimer()
-    : fd_(timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC)) {
-    constexpr time_t first = 15;
-    constexpr time_t interval = 600;
-    const itimerspec times{.it_interval = {.tv_sec = interval, .tv_nsec = 0},
-                           .it_value = {.tv_sec = first, .tv_nsec = 0}};
-    if (fd_ < 0 || timerfd_settime(fd_, 0, &times, nullptr) != 0)
-        throw std::system_error(errno, std::generic_category(), "cannot create a timer");
-}
-
-MemoryTrimTimer::~MemoryTrimTimer() {
-    close(fd_);
-}
-
-void MemoryTrimTimer::acknowledge() const {
-    std::uint64_t expired = 0;
-    while (read(fd_, &expired, sizeof expired) == static_cast<ssize_t>(sizeof expired)) {
-    }
 }
 
 }  // namespace muster

@@ -19,26 +19,5 @@ void use_huge_pages(std::size_t bytes);
 // before any key is read.
 void disable_memory_dumps();
 
-// Returns freed heap memory to the kernel. This releases what was needed only for finished work,
-// such as startup, a join or a burst of requests.
-void trim_memory();
-
-// A timer whose descriptor becomes readable when trim_memory() should run: soon after startup, when
-// the join is usually over, and then every ten minutes. The constructor throws std::system_error on
-// failure. Not thread-safe.
-class MemoryTrimTimer {
-public:
-    MemoryTrimTimer();
-    ~MemoryTrimTimer();
-    MemoryTrimTimer(const MemoryTrimTimer&) = delete;
-    MemoryTrimTimer& operator=(const MemoryTrimTimer&) = delete;
-
-    int fd() const { return fd_; }
-    // Consumes the expirations. The descriptor stays readable until this is called.
-    void acknowledge() const;
-
-private:
-    int fd_;
-};
 
 }  // namespace muster

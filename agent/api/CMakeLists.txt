@@ -61,4 +61,4 @@ add_library(muster_api STATIC
     server/subscriptions.cpp)
 target_link_libraries(muster_api
     PUBLIC muster_api_protocol muster_node
-    PRIVATE muster_hooks muster_asio)
+    PRIVATE muster_hooks muster_asio muster_os)

@@ -6,6 +6,7 @@
 #include "agent/format/encoder.h"
 #include "agent/format/timestamp.h"
 #include "agent/history/ring_diff.h"
+#include "agent/ring/member_set.h"
 
 namespace muster::history {
 
@@ -88,6 +89,39 @@ const KindInfo& row_for(const ChangeRecord& change) {
 }
 
 }  // namespace
+
+ChangeRecord record_of(const Change& change) {
+    const auto tags_of = [](BytesView encoded) {
+        return encoded.empty() ? cluster::Tags() : cluster::decode_tags(encoded);
+    };
+    ChangeRecord record;
+    record.seq = change.seq;
+    record.wall_ns = change.wall_ns;
+    record.clock_ns = change.clock_ns;
+    record.event = to_string(change.kind);
+    record.subject = change.subject;
+    record.from = to_string(change.from);
+    record.to = to_string(change.to);
+    record.incarnation = change.incarnation;
+    record.addr = change.endpoint.plain().ip_text();
+    record.port = change.endpoint.port();
+    record.cause = change.cause;
+    record.by = change.by;
+    record.others = change.others;
+    record.health = change.health;
+    record.tags = tags_of(change.tags);
+    if (change.tags_before)
+        record.tags_before = tags_of(*change.tags_before);
+    record.payload = change.payload;
+    if (change.kind == Kind::Ring) {
+        record.fingerprint = ring::fingerprint_text(change.number);
+        record.fingerprint_before = ring::fingerprint_text(change.number_before);
+    } else {
+        record.number = change.number;
+        record.number_before = change.number_before;
+    }
+    return record;
+}
 
 bool is_member_event(const ChangeRecord& change) {
     return row_for(change).category == Category::Member;

@@ -39,6 +39,8 @@ struct ChangeRecord {
     Bytes payload;
 };
 
+ChangeRecord record_of(const Change& change);
+
 // These test the event's Category.
 bool is_member_event(const ChangeRecord& change);
 bool is_leader_event(const ChangeRecord& change);

@@ -267,41 +267,9 @@ Invocation make_invocation(const QueryCall& call, const Spec& spec, const Caller
 
 // ---- JSON lines ----
 
-namespace {
-
-cluster::Tags decode_or_empty(BytesView tags) {
-    return tags.empty() ? cluster::Tags() : cluster::decode_tags(tags);
-}
-
-}  // namespace
 
 std::string change_json(const history::Change& change) {
-    history::ChangeRecord record;
-    record.seq = change.seq;
-    record.wall_ns = change.wall_ns;
-    record.event = history::to_string(change.kind);
-    record.subject = change.subject;
-    record.from = history::to_string(change.from);
-    record.to = history::to_string(change.to);
-    record.incarnation = change.incarnation;
-    record.addr = change.endpoint.plain().ip_text();
-    record.port = change.endpoint.port();
-    record.cause = change.cause;
-    record.by = change.by;
-    record.others = change.others;
-    record.health = change.health;
-    record.tags = decode_or_empty(change.tags);
-    if (change.tags_before)
-        record.tags_before = decode_or_empty(*change.tags_before);
-    record.payload = change.payload;
-    if (change.kind == history::Kind::Ring) {
-        record.fingerprint = ring::fingerprint_text(change.fingerprint());
-        record.fingerprint_before = ring::fingerprint_text(change.fingerprint_before());
-    } else {
-        record.number = change.number;
-        record.number_before = change.number_before;
-    }
-    return history::to_json(record);
+    return history::to_json(history::record_of(change));
 }
 
 std::string member_json(BytesView name, const history::MemberEntry& entry) {
@@ -312,7 +280,7 @@ std::string member_json(BytesView name, const history::MemberEntry& entry) {
     json.text_field("addr", entry.endpoint.plain().ip_text());
     json.uint_field("port", entry.endpoint.port());
     json.text_field("status", history::to_string(entry.state));
-    const cluster::Tags tags = decode_or_empty(entry.tags);
+    const cluster::Tags tags = entry.tags.empty() ? cluster::Tags() : cluster::decode_tags(entry.tags);
     const std::vector<format::TextPair> pairs(tags.begin(), tags.end());
     json.key("tags");
     json.text_map(pairs);

@@ -1,11 +1,10 @@
 #include "agent/journal/journal_schema.h"
 
-#include <sys/random.h>
 
 #include <array>
 
 #include "agent/history/member_snapshot.h"
-#include "swim/base/assert.h"
+#include "agent/os/random.h"
 
 namespace muster::journal {
 
@@ -84,18 +83,7 @@ std::optional<DbFault> migrate(Database& db, std::int64_t version) {
 }
 
 std::string new_journal_id() {
-    std::array<unsigned char, 16> bits{};
-    // For so few bytes, getrandom() blocks until the kernel is seeded and then always returns them
-    // all.
-    const ssize_t size = getrandom(bits.data(), bits.size(), 0);
-    MUSTER_ASSERT(size == static_cast<ssize_t>(bits.size()));
-    constexpr char digits[] = "0123456789abcdef";
-    std::string id;
-    for (const unsigned char byte : bits) {
-        id += digits[byte >> 4U];
-        id += digits[byte & 15U];
-    }
-    return id;
+    return hex16(os::random_number()) + hex16(os::random_number());
 }
 
 }  // namespace muster::journal

@@ -1,4 +1,5 @@
 #include "agent/net/interfaces.h"
+#include "agent/os/socket.h"
 
 #include <arpa/inet.h>
 #include <ifaddrs.h>
@@ -17,24 +18,13 @@
 namespace muster::net {
 
 std::optional<Endpoint> from_sockaddr(const sockaddr* address) {
-    if (address == nullptr)
+    if (address == nullptr || (address->sa_family != AF_INET && address->sa_family != AF_INET6))
         return std::nullopt;
-    const auto endpoint = [](const void* ip, std::size_t size) {
-        return Endpoint::from_bytes({static_cast<const char*>(ip), size}, 0)->plain();
-    };
-    if (address->sa_family == AF_INET) {
-        sockaddr_in v4{};
-        std::memcpy(&v4, address, sizeof v4);
-        return endpoint(&v4.sin_addr, 4);
-    }
-    if (address->sa_family == AF_INET6) {
-        sockaddr_in6 v6{};
-        std::memcpy(&v6, address, sizeof v6);
-        if (IN6_IS_ADDR_LINKLOCAL(&v6.sin6_addr))
-            return std::nullopt;  // unusable without an interface name
-        return endpoint(&v6.sin6_addr, 16);
-    }
-    return std::nullopt;
+    sockaddr_storage copy{};
+    std::memcpy(&copy, address, address->sa_family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6));
+    if (copy.ss_family == AF_INET6 && IN6_IS_ADDR_LINKLOCAL(&reinterpret_cast<const sockaddr_in6&>(copy).sin6_addr))
+        return std::nullopt;  // unusable without an interface name
+    return os::to_endpoint(copy).with_port(0).plain();
 }
 
 namespace {
@@ -93,24 +83,10 @@ void apply_ipv6_flags(std::vector<HostAddress>& addresses) {
 
 std::optional<Endpoint> source_toward(const Endpoint& target) {
     const Endpoint plain = target.plain();
-    sockaddr_storage to{};
-    socklen_t size = 0;
-    const std::uint16_t port = htons(plain.port() != 0 ? plain.port() : dummy_port);
-    if (plain.ip().size() == 4) {
-        sockaddr_in v4{};
-        v4.sin_family = AF_INET;
-        v4.sin_port = port;
-        std::memcpy(&v4.sin_addr, plain.ip().data(), 4);
-        std::memcpy(&to, &v4, size = sizeof v4);
-    } else if (plain.ip().size() == 16) {
-        sockaddr_in6 v6{};
-        v6.sin6_family = AF_INET6;
-        v6.sin6_port = port;
-        std::memcpy(&v6.sin6_addr, plain.ip().data(), 16);
-        std::memcpy(&to, &v6, size = sizeof v6);
-    } else {
+    if (plain.ip().empty())
         return std::nullopt;
-    }
+    sockaddr_storage to{};
+    const socklen_t size = os::to_sockaddr(plain.port() != 0 ? plain : plain.with_port(dummy_port), to);
     const int fd = socket(to.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     if (fd < 0)
         return std::nullopt;

@@ -17,6 +17,11 @@
 
 namespace muster::os {
 
+// Returns the wall-clock time in nanoseconds since 1970.
+inline std::int64_t wall_now() {
+    return Duration(std::chrono::system_clock::now().time_since_epoch()).count();
+}
+
 // Reads the kernel's clocks. Tests substitute a fake.
 class ClockSource {
 public:

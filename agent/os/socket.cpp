@@ -6,22 +6,25 @@
 
 namespace muster::os {
 
-Descriptor open_server_socket(const Endpoint& endpoint, int type) {
-    sockaddr_storage address{};
-    socklen_t size = 0;
+socklen_t to_sockaddr(const Endpoint& endpoint, sockaddr_storage& address) {
+address = {};
     if (endpoint.ip().size() == sizeof(in_addr)) {
         auto& v4 = reinterpret_cast<sockaddr_in&>(address);
         v4.sin_family = AF_INET;
         v4.sin_port = htons(endpoint.port());
         std::memcpy(&v4.sin_addr, endpoint.ip().data(), endpoint.ip().size());
-        size = sizeof v4;
-    } else {
+        return sizeof v4;
+}
         auto& v6 = reinterpret_cast<sockaddr_in6&>(address);
         v6.sin6_family = AF_INET6;
         v6.sin6_port = htons(endpoint.port());
         std::memcpy(&v6.sin6_addr, endpoint.ip().data(), endpoint.ip().size());
-        size = sizeof v6;
-    }
+        return sizeof v6;
+}
+
+Descriptor open_server_socket(const Endpoint& endpoint, int type) {
+    sockaddr_storage address{};
+    const socklen_t size = to_sockaddr(endpoint, address);
     Descriptor fd(::socket(address.ss_family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     // [::] serves IPv4 too, whatever net.ipv6.bindv6only says.
     if (const int zero = 0; fd && address.ss_family == AF_INET6)

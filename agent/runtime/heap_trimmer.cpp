@@ -10,6 +10,7 @@ namespace {
 
 constexpr std::size_t large_state_size = 8192;            // a few hundred members, compressed
 constexpr Duration trim_delay = std::chrono::seconds(1);  // the push/pull has usually ended by then
+constexpr Duration trim_interval = std::chrono::minutes(10);
 
 }  // namespace
 
@@ -26,7 +27,7 @@ void HeapTrimmer::on_output(TimePoint now, const swim::Output& output) {
 void HeapTrimmer::tick(TimePoint now) {
     if (now < trim_at_)
         return;
-    trim_at_ = never;
+    trim_at_ = now + trim_interval;
     malloc_trim(0);
 }
 

@@ -1,5 +1,6 @@
-// HeapTrimmer returns free heap memory to the kernel shortly after a large push/pull. Encoding and
-// merging a state takes about 400 bytes per member, which glibc would otherwise keep resident.
+// HeapTrimmer returns free heap memory to the kernel, which glibc would otherwise keep resident. It
+// runs soon after startup, then every ten minutes, and shortly after a large push/pull. Encoding
+// and merging a state takes about 400 bytes per member.
 //
 // Thread safety: call all methods on the event loop's thread.
 #pragma once
@@ -11,6 +12,8 @@ namespace muster {
 
 class HeapTrimmer {
 public:
+    // The first trim is when the join is usually over.
+    void start(TimePoint now) { trim_at_ = now + std::chrono::seconds(15); }
     // Schedules a trim if `output` sends a large state.
     void on_output(TimePoint now, const swim::Output& output);
     TimePoint next_deadline() const { return trim_at_; }

@@ -1,7 +1,5 @@
 #include "agent/api/protocol/history.h"
 
-#include "agent/cluster/tags/tags.h"
-#include "agent/ring/member_set.h"
 
 namespace muster::api {
 
@@ -38,38 +36,6 @@ void write_value(const FieldWriter& writer, const history::ChangeRecord& value) 
         write_fields(writer, const_fields(value));
 }
 
-history::ChangeRecord record_of(const history::Change& change) {
-    const auto tags_of = [](BytesView encoded) {
-        return encoded.empty() ? cluster::Tags() : cluster::decode_tags(encoded);
-    };
-    history::ChangeRecord record;
-    record.seq = change.seq;
-    record.wall_ns = change.wall_ns;
-    record.clock_ns = change.clock_ns;
-    record.event = to_string(change.kind);
-    record.subject = change.subject;
-    record.from = to_string(change.from);
-    record.to = to_string(change.to);
-    record.incarnation = change.incarnation;
-    record.addr = change.endpoint.plain().ip_text();
-    record.port = change.endpoint.port();
-    record.cause = change.cause;
-    record.by = change.by;
-    record.others = change.others;
-    record.health = change.health;
-    record.tags = tags_of(change.tags);
-    if (change.tags_before)
-        record.tags_before = tags_of(*change.tags_before);
-    record.payload = change.payload;
-    if (change.kind == history::Kind::Ring) {
-        record.fingerprint = ring::fingerprint_text(change.number);
-        record.fingerprint_before = ring::fingerprint_text(change.number_before);
-    } else {
-        record.number = change.number;
-        record.number_before = change.number_before;
-    }
-    return record;
-}
 
 std::string gap_json(std::uint64_t from, std::optional<std::uint64_t> to) {
     return json_object([&](format::JsonEncoder& json) {

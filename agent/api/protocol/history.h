@@ -13,7 +13,6 @@ Fields fields_of(history::ChangeRecord& record);
 template <>
 void write_value(const FieldWriter& writer, const history::ChangeRecord& value);
 
-history::ChangeRecord record_of(const history::Change& change);
 
 struct HistoryRequest {
     Bytes member = {};                          // empty selects all

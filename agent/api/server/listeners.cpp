@@ -1,6 +1,5 @@
 #include "agent/api/server/listeners.h"
 
-#include <netinet/in.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -9,9 +8,9 @@
 #include <cerrno>
 #include <cstring>
 #include <system_error>
-#include <utility>
 
 #include "swim/base/errno_text.h"
+#include "agent/os/socket.h"
 
 namespace muster::api {
 
@@ -19,21 +18,6 @@ namespace {
 
 constexpr int backlog = 128;
 
-class Descriptor {
-public:
-    explicit Descriptor(int number) : number_(number) {}
-    Descriptor(const Descriptor&) = delete;
-    Descriptor& operator=(const Descriptor&) = delete;
-    ~Descriptor() {
-        if (number_ >= 0)
-            ::close(number_);
-    }
-    int get() const { return number_; }
-    int release() { return std::exchange(number_, -1); }
-
-private:
-    int number_;
-};
 
 sockaddr_un unix_address(const std::string& path) {
     sockaddr_un address{};
@@ -56,7 +40,7 @@ Result<void> remove_stale_socket(const std::string& path) {
         return Error{"cannot listen on " + path +
                      ": the file exists and is not a socket (move it, or change --api)"};
     }
-    const Descriptor probe(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+    const os::Descriptor probe(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     const sockaddr_un address = unix_address(path);
     const int outcome = ::connect(probe.get(), generic(address), sizeof address);
     if (outcome == 0 || errno == EAGAIN || errno == EINPROGRESS) {
@@ -69,23 +53,6 @@ Result<void> remove_stale_socket(const std::string& path) {
                  " (remove it, or change --api)"};
 }
 
-socklen_t tcp_address(const Endpoint& endpoint, sockaddr_storage& storage) {
-    const BytesView ip = endpoint.ip();
-    if (ip.size() == 4) {
-        sockaddr_in address{};
-        address.sin_family = AF_INET;
-        address.sin_port = htons(endpoint.port());
-        std::memcpy(&address.sin_addr, ip.data(), ip.size());
-        std::memcpy(&storage, &address, sizeof address);
-        return sizeof address;
-    }
-    sockaddr_in6 address{};
-    address.sin6_family = AF_INET6;
-    address.sin6_port = htons(endpoint.port());
-    std::memcpy(&address.sin6_addr, ip.data(), ip.size());
-    std::memcpy(&storage, &address, sizeof address);
-    return sizeof address;
-}
 
 }  // namespace
 
@@ -96,7 +63,7 @@ Result<UnixListener> listen_unix(const std::string& path, unsigned mode) {
     }
     if (auto result = remove_stale_socket(path); !result)
         return result.error();
-    Descriptor socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+    os::Descriptor socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     const sockaddr_un address = unix_address(path);
     struct stat created{};
     if (socket.get() < 0 || ::bind(socket.get(), generic(address), sizeof address) != 0) {
@@ -127,17 +94,8 @@ Result<int> listen_tcp(const Endpoint& endpoint, bool clients_authenticate) {
                      " without a token: anyone who can connect could change the cluster (listen on "
                      "127.0.0.1, or set rpc_auth)"};
     }
-    sockaddr_storage address{};
-    const socklen_t size = tcp_address(plain, address);
-    Descriptor socket(
-        ::socket(address.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, IPPROTO_TCP));
-    const int on = 1;
-    ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-    // [::] serves IPv4 too, whatever net.ipv6.bindv6only says.
-    if (const int off = 0; address.ss_family == AF_INET6)
-        ::setsockopt(socket.get(), IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off);
-    if (socket.get() < 0 || ::bind(socket.get(), generic(address), size) != 0 ||
-        ::listen(socket.get(), backlog) != 0) {
+    os::Descriptor socket = os::open_server_socket(plain, SOCK_STREAM);
+if (!socket) {
         return Error{"cannot serve the RPC on " + plain.to_string() + ": " + errno_text(errno) +
                      (errno == EADDRINUSE ? " (is another musterd or serf running? see --rpc-addr)"
                                           : " (see --rpc-addr)")};
@@ -145,22 +103,6 @@ Result<int> listen_tcp(const Endpoint& endpoint, bool clients_authenticate) {
     return socket.release();
 }
 
-Endpoint local_endpoint(int descriptor) {
-    sockaddr_storage address{};
-    socklen_t size = sizeof address;
-    if (::getsockname(descriptor, reinterpret_cast<sockaddr*>(&address), &size) != 0)
-        return {};
-    if (address.ss_family == AF_INET) {
-        sockaddr_in v4{};
-        std::memcpy(&v4, &address, sizeof v4);
-        return *Endpoint::from_bytes({reinterpret_cast<const char*>(&v4.sin_addr), 4},
-                                     ntohs(v4.sin_port));
-    }
-    sockaddr_in6 v6{};
-    std::memcpy(&v6, &address, sizeof v6);
-    return *Endpoint::from_bytes({reinterpret_cast<const char*>(&v6.sin6_addr), 16},
-                                 ntohs(v6.sin6_port));
-}
 
 std::optional<uid_t> peer_uid(int descriptor) {
     ucred credentials{};

@@ -28,7 +28,6 @@ void remove_socket_file(const std::string& path, const UnixListener& listener);
 // Returns the descriptor of a listening TCP socket. Rejects an address other than loopback unless
 // clients must authenticate.
 Result<int> listen_tcp(const Endpoint& endpoint, bool clients_authenticate);
-Endpoint local_endpoint(int descriptor);
 
 // Returns the uid of the process that connected, or nullopt if the kernel does not report it.
 std::optional<uid_t> peer_uid(int descriptor);

@@ -16,6 +16,8 @@
 #include "agent/api/server/listeners.h"
 #include "agent/api/server/rpc_session.h"
 #include "agent/api/server/socket_connection.h"
+#include "agent/os/clock.h"
+#include "agent/os/socket.h"
 
 namespace muster::api {
 
@@ -27,11 +29,6 @@ using Tcp = asio::ip::tcp;
 // How long to stop accepting after an error, such as running out of descriptors.
 constexpr auto accept_pause = std::chrono::milliseconds(100);
 
-std::int64_t wall_now() {
-    return std::chrono::duration_cast<std::chrono::nanoseconds>(
-               std::chrono::system_clock::now().time_since_epoch())
-        .count();
-}
 
 }  // namespace
 
@@ -103,7 +100,7 @@ Result<void> Server::start() {
             stop();
             return listener.error();
         }
-        const bool v4 = local_endpoint(*listener).ip().size() == 4;
+        const bool v4 = os::local_endpoint(*listener).ip().size() == 4;
         impl.tcp_acceptor.assign(v4 ? Tcp::v4() : Tcp::v6(), *listener);
     }
     if (impl.unix_acceptor.is_open())
@@ -143,7 +140,7 @@ ServerStats Server::stats() const {
 
 Endpoint Server::rpc_endpoint() const {
     asio::ip::tcp::acceptor& acceptor = impl_->tcp_acceptor;
-    return acceptor.is_open() ? local_endpoint(acceptor.native_handle()) : Endpoint();
+    return acceptor.is_open() ? os::local_endpoint(acceptor.native_handle()) : Endpoint();
 }
 
 template <class Acceptor>
@@ -251,7 +248,7 @@ void Server::Impl::log(const Notice& notice) const {
 }
 
 void Server::Impl::on_event(const events::Event& event) {
-    EventRecord record(event, {wall_now(), application.now(), application.self()});
+    EventRecord record(event, {os::wall_now(), application.now(), application.self()});
     for (const auto& connection : connections)
         connection->session().deliver(record);
 }

@@ -61,7 +61,7 @@ std::string line(std::uint64_t seq) {
     change.seq = seq;
     change.kind = history::Kind::UserEvent;
     change.subject = "e" + std::to_string(seq);
-    return change_text(api::record_of(change));
+    return change_text(history::record_of(change));
 }
 
 std::string lines(std::uint64_t from, std::uint64_t to) {
