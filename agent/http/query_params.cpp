@@ -152,10 +152,8 @@ Result<HistoryQuery> parse_history_query(const QueryParams& parameters, std::int
     Result<HistoryQuery> query = parse_params(params, parameters, now_ns);
     if (!query)
         return query;
-    if (std::string error = api::empty_range_error(query->since_ns, query->until_ns);
-        !error.empty()) {
-        return Error{std::move(error)};
-    }
+    if (auto result = api::check_range(query->since_ns, query->until_ns); !result)
+        return result.error();
     return query;
 }
 

@@ -352,8 +352,8 @@ void Routes::serve_ring_status(api::RingStatusRequest request, const Done& done)
 // All clients share one list of all locks, so the load on the leader does not depend on the names
 // that they ask for.
 void Routes::serve_locks(const api::LocksRequest& request, const Done& done) {
-    if (const std::string problem = request.validate(); !problem.empty())
-        return done(error_response(bad_request, problem));
+    if (auto result = request.validate(); !result)
+        return done(error_response(bad_request, result.error().text));
     const auto respond = [name = request.name, done](const Result<Cache::Shared>& cached) {
         if (!cached)
             return done(locks_failure_response(cached.error()));

@@ -200,7 +200,8 @@ struct ShowHistory final : Command {
     }
 
     std::string validate(bool /*json*/) override {
-        return api::empty_range_error(request.since_ns, until_ns);
+        const Result<void> range = api::check_range(request.since_ns, until_ns);
+        return range ? "" : range.error().text;
     }
 
     ExitStatus run(const Context& context) override {

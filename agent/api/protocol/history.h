@@ -13,7 +13,6 @@ Fields fields_of(history::ChangeRecord& record);
 template <>
 void write_value(const FieldWriter& writer, const history::ChangeRecord& value);
 
-
 struct HistoryRequest {
     Bytes member = {};                          // empty selects all
     std::uint64_t from = 0;                     // the first change; 0 selects the oldest
@@ -55,10 +54,10 @@ struct MembersAtRequest {
     Fields fields() {
         return {{"At", seq, Field::OmitIfEmpty}, {"Time", time_ns, Field::OmitIfEmpty}};
     }
-    std::string validate() const {
+    Result<void> validate() const {
         if (seq.has_value() != time_ns.has_value())
             return {};
-        return "exactly one of the fields At and Time is required";
+        return Error{"exactly one of the fields At and Time is required"};
     }
 };
 
@@ -66,7 +65,9 @@ struct ExplainRequest {
     Bytes member = {};
 
     Fields fields() { return {{"Member", member}}; }
-    std::string validate() const { return member.empty() ? "field Member is missing" : ""; }
+    Result<void> validate() const {
+        return member.empty() ? Error{"field Member is missing"} : Result<void>();
+    }
 };
 
 // Why a member has its status.

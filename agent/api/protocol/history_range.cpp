@@ -4,13 +4,13 @@
 
 namespace muster::api {
 
-std::string empty_range_error(std::optional<std::int64_t> since_ns,
-                              std::optional<std::int64_t> until_ns) {
+Result<void> check_range(std::optional<std::int64_t> since_ns,
+                         std::optional<std::int64_t> until_ns) {
     if (!since_ns || !until_ns || *since_ns < *until_ns)
         return {};
-    return "the range from " + format::to_rfc3339(*since_ns) + " to " +
-           format::to_rfc3339(*until_ns) +
-           " is empty (a duration counts back from now, and a date means its start)";
+    return Error{"the range from " + format::to_rfc3339(*since_ns) + " to " +
+                 format::to_rfc3339(*until_ns) +
+                 " is empty (a duration counts back from now, and a date means its start)"};
 }
 
 void clip_page(HistoryReply& page, std::int64_t until_ns) {

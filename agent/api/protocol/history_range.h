@@ -10,9 +10,9 @@
 
 namespace muster::api {
 
-// Returns an error message if no change can be in the range, or else an empty string.
-std::string empty_range_error(std::optional<std::int64_t> since_ns,
-                              std::optional<std::int64_t> until_ns);
+// Returns an error if no change can be in the range.
+Result<void> check_range(std::optional<std::int64_t> since_ns,
+                         std::optional<std::int64_t> until_ns);
 
 // Removes the changes after `until_ns`. If the page ends with such changes, it becomes the last
 // page, and `next` is the first of them.

@@ -117,15 +117,15 @@ struct ChangeLettersRequest {
     bool all = false;
 
     Fields fields() { return {{"Hook", hook}, {"All", all}, {"Seqs", seqs}}; }
-    std::string validate() const {
+    Result<void> validate() const {
         if (hook.empty())
-            return missing_hook;
+            return Error{missing_hook};
         if (seqs.size() > max_seqs_per_request) {
-            return "field Seqs: at most " + std::to_string(max_seqs_per_request) +
-                   " numbers are allowed in one request, got " + std::to_string(seqs.size());
+            return Error{"field Seqs: at most " + std::to_string(max_seqs_per_request) +
+                         " numbers are allowed in one request, got " + std::to_string(seqs.size())};
         }
         if (all == !seqs.empty())
-            return "exactly one of the fields Seqs and All is required";
+            return Error{"exactly one of the fields Seqs and All is required"};
         return {};
     }
 };
@@ -141,7 +141,7 @@ struct HookTestRequest {
     Bytes hook = {};
 
     Fields fields() { return {{"Hook", hook}}; }
-    std::string validate() const { return hook.empty() ? missing_hook : ""; }
+    Result<void> validate() const { return hook.empty() ? Error{missing_hook} : Result<void>(); }
 };
 
 struct HookTestReply {

@@ -123,15 +123,17 @@ struct HoldRequest {
                 {"Unfenced", unfenced},
                 {"OneOff", one_off, Field::OmitIfEmpty}};
     }
-    std::string validate() const {
-        return name.empty() || name.size() > 255 ? "field Name: expected 1 to 255 bytes" : "";
+    Result<void> validate() const {
+        return name.empty() || name.size() > 255 ? Error{"field Name: expected 1 to 255 bytes"}
+                                                 : Result<void>();
     }
 };
 
 // `hold_off` is how long the agent does not campaign after it resigns.
-inline std::string validate_hold_off(Duration hold_off) {
+inline Result<void> validate_hold_off(Duration hold_off) {
     const bool is_valid = hold_off >= Duration::zero() && hold_off <= std::chrono::hours(24);
-    return is_valid ? "" : "field HoldOff: expected 0 to 24 hours, in nanoseconds";
+    return is_valid ? Result<void>()
+                    : Error{"field HoldOff: expected 0 to 24 hours, in nanoseconds"};
 }
 
 struct ReleaseRequest {
@@ -140,14 +142,14 @@ struct ReleaseRequest {
     Duration hold_off = {};
 
     Fields fields() { return {{"Name", name}, {"Resign", resign}, {"HoldOff", hold_off}}; }
-    std::string validate() const { return validate_hold_off(hold_off); }
+    Result<void> validate() const { return validate_hold_off(hold_off); }
 };
 
 struct ResignRequest {
     Duration hold_off = {};
 
     Fields fields() { return {{"HoldOff", hold_off}}; }
-    std::string validate() const { return validate_hold_off(hold_off); }
+    Result<void> validate() const { return validate_hold_off(hold_off); }
 };
 
 struct TransferRequest {
@@ -167,7 +169,9 @@ struct OnceRequest {
     std::uint64_t expiry = 0;  // seconds since 1970
 
     Fields fields() { return {{"Key", key}, {"Expiry", expiry}}; }
-    std::string validate() const { return key.empty() ? "field Key must not be empty" : ""; }
+    Result<void> validate() const {
+        return key.empty() ? Error{"field Key must not be empty"} : Result<void>();
+    }
 };
 
 struct ResetRequest {

@@ -23,25 +23,33 @@ bool is_whole_seconds(Duration time, Duration min, Duration max) {
     return time >= min && time <= max && time % std::chrono::seconds(1) == Duration::zero();
 }
 
+template <class Request>
+Result<void> check_lock_request(const Request& request) {
+    const std::string problem = locks::validate(request);
+    return problem.empty() ? Result<void>() : Error{problem};
+}
+
 }  // namespace
 
 // The numbers are checked here, before to_hold() narrows them.
-std::string LockRequest::validate() const {
+Result<void> LockRequest::validate() const {
     if (limit > locks::max_limit)
-        return "field Limit: expected 1 to 256, got " + std::to_string(limit);
+        return Error{"field Limit: expected 1 to 256, got " + std::to_string(limit)};
     if (ttl != Duration::zero() &&
         !is_whole_seconds(ttl, std::chrono::milliseconds(locks::min_ttl_ms),
                           std::chrono::milliseconds(locks::max_ttl_ms))) {
-        return "field Ttl: expected 2 to 60 whole seconds, in nanoseconds, got " +
-               std::to_string(ttl.count());
+        return Error{"field Ttl: expected 2 to 60 whole seconds, in nanoseconds, got " +
+                     std::to_string(ttl.count())};
     }
     if (slot >= locks::max_limit)
-        return "field Slot: expected 0 to 255, got " + std::to_string(slot);
+        return Error{"field Slot: expected 0 to 255, got " + std::to_string(slot)};
     if (!parse_cluster_id(cluster))
-        return "field ClusterID: expected the 16 hex digits of the last reply";
-    if (token != 0 && cluster.empty())
-        return "field ClusterID is missing: send it together with Token, as in the last reply";
-    return locks::validate(to_hold());
+        return Error{"field ClusterID: expected the 16 hex digits of the last reply"};
+    if (token != 0 && cluster.empty()) {
+        return Error{
+            "field ClusterID is missing: send it together with Token, as in the last reply"};
+    }
+    return check_lock_request(to_hold());
 }
 
 locks::Hold LockRequest::to_hold() const {
@@ -56,31 +64,32 @@ locks::Hold LockRequest::to_hold() const {
             .cluster = parse_cluster_id(cluster).value_or(election::no_cluster)};
 }
 
-std::string LockReleaseRequest::validate() const {
-    return locks::validate(locks::Release{name, id});
+Result<void> LockReleaseRequest::validate() const {
+    return check_lock_request(locks::Release{name, id});
 }
 
-std::string LockUnkeepRequest::validate() const {
-    return locks::validate(locks::Unkeep{name, member, token});
+Result<void> LockUnkeepRequest::validate() const {
+    return check_lock_request(locks::Unkeep{name, member, token});
 }
 
-std::string JobClaimRequest::validate() const {
+Result<void> JobClaimRequest::validate() const {
     if (!is_whole_seconds(every, std::chrono::seconds(locks::min_period_s),
                           std::chrono::seconds(locks::max_period_s))) {
-        return "field Every: expected 1 minute to 366 days in whole seconds, in nanoseconds, got " +
-               std::to_string(every.count());
+        return Error{
+            "field Every: expected 1 minute to 366 days in whole seconds, in nanoseconds, got " +
+            std::to_string(every.count())};
     }
     if (start == 0)
-        return "field Start is missing (the start of the period, in seconds since 1970)";
-    return locks::validate(to_claim());
+        return Error{"field Start is missing (the start of the period, in seconds since 1970)"};
+    return check_lock_request(to_claim());
 }
 
 locks::ClaimJob JobClaimRequest::to_claim() const {
     return {name, id, start, static_cast<std::uint64_t>(every / std::chrono::seconds(1))};
 }
 
-std::string LocksRequest::validate() const {
-    return locks::validate(locks::List{name});
+Result<void> LocksRequest::validate() const {
+    return check_lock_request(locks::List{name});
 }
 
 LocksReply LocksReply::of(const std::vector<muster::locks::Entry>& entries) {

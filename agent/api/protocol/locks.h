@@ -64,7 +64,7 @@ struct LockRequest {
                 {"Slot", slot, Field::OmitIfEmpty},
                 {"ClusterID", cluster, Field::OmitIfEmpty}};
     }
-    std::string validate() const;
+    Result<void> validate() const;
     // REQUIRES: validate() returns no error.
     locks::Hold to_hold() const;
 };
@@ -98,7 +98,7 @@ struct LockReleaseRequest {
     std::uint64_t id = 0;
 
     Fields fields() { return {{"Name", name}, {"ID", id, Field::Decimal}}; }
-    std::string validate() const;
+    Result<void> validate() const;
 };
 
 // Ends a member's kept hold. The state is `released` even if there is none. The reply's token is
@@ -113,7 +113,7 @@ struct LockUnkeepRequest {
                 {"Member", member, Field::OmitIfEmpty},
                 {"Token", token, Field::Decimal | Field::OmitIfEmpty}};
     }
-    std::string validate() const;
+    Result<void> validate() const;
 };
 
 // Claims one period of a job. At most one ID gets `claimed` for it, however often it asks.
@@ -126,7 +126,7 @@ struct JobClaimRequest {
     Fields fields() {
         return {{"Name", name}, {"ID", id, Field::Decimal}, {"Start", start}, {"Every", every}};
     }
-    std::string validate() const;
+    Result<void> validate() const;
     // REQUIRES: validate() returns no error.
     locks::ClaimJob to_claim() const;
 };
@@ -178,7 +178,7 @@ struct LocksRequest {
     Bytes name = {};  // empty selects all locks
 
     Fields fields() { return {{"Name", name}}; }
-    std::string validate() const;
+    Result<void> validate() const;
 };
 
 struct LocksReply {

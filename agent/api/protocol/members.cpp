@@ -117,9 +117,9 @@ std::optional<cluster::Coordinate> CoordinateReply::coordinate() const {
     return result;
 }
 
-std::string CoordinateReply::validate() const {
+Result<void> CoordinateReply::validate() const {
     const std::optional<cluster::Coordinate> value = coordinate();
-    return ok && !(value && value->is_valid()) ? not_finite : "";
+    return ok && !(value && value->is_valid()) ? Error{not_finite} : Result<void>();
 }
 
 template <>
@@ -131,9 +131,9 @@ Fields fields_of(cluster::NamedCoordinate& record) {
             {"Vec", record.coordinate.vec}};
 }
 
-std::string CoordinatesReply::validate() const {
+Result<void> CoordinatesReply::validate() const {
     const auto is_valid = [](const auto& member) { return member.coordinate.is_valid(); };
-    return std::all_of(all.begin(), all.end(), is_valid) ? "" : not_finite;
+    return std::all_of(all.begin(), all.end(), is_valid) ? Result<void>() : Error{not_finite};
 }
 
 std::string to_json(const CoordinatesReply& reply) {

@@ -121,7 +121,7 @@ struct CoordinateReply {
     Position position = {};
 
     Fields fields() { return {{"Ok", ok}, {"Coord", position}}; }
-    std::string validate() const;
+    Result<void> validate() const;
     static CoordinateReply of(const std::optional<cluster::Coordinate>& coordinate);
     std::optional<cluster::Coordinate> coordinate() const;
 };
@@ -134,7 +134,7 @@ struct CoordinatesReply {
     std::vector<cluster::NamedCoordinate> all = {};
 
     Fields fields() { return {{"Node", self}, {"Coordinates", all}}; }
-    std::string validate() const;
+    Result<void> validate() const;
 };
 
 // Adds each member's position on a plane and its estimated round trip from the agent.

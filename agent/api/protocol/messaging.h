@@ -43,10 +43,11 @@ struct QueryRequest {
                 {"RequestAck", wants_acks},
                 {"Timeout", timeout}};
     }
-    std::string validate() const {
+    Result<void> validate() const {
         if (relay_factor <= 255)
             return {};
-        return "field RelayFactor: expected at most 255, found " + std::to_string(relay_factor);
+        return Error{"field RelayFactor: expected at most 255, found " +
+                     std::to_string(relay_factor)};
     }
 };
 

@@ -83,11 +83,11 @@ struct RingOwnersRequest {
                 {"N", owners},
                 {"DistinctZones", distinct_zones}};
     }
-    std::string validate() const {
+    Result<void> validate() const {
         if (owners <= max_owners)
             return {};
-        return "field N: at most " + std::to_string(max_owners) + " owners can be requested, got " +
-               std::to_string(owners);
+        return Error{"field N: at most " + std::to_string(max_owners) +
+                     " owners can be requested, got " + std::to_string(owners)};
     }
 };
 
@@ -117,14 +117,14 @@ struct RingDiffRequest {
                 {"At", seq, Field::OmitIfEmpty},
                 {"Time", time_ns, Field::OmitIfEmpty}};
     }
-    std::string validate() const {
+    Result<void> validate() const {
         if (int{without.has_value()} + int{with.has_value()} + int{seq.has_value()} +
                 int{time_ns.has_value()} !=
             1) {
-            return "exactly one of the fields Without, With, At and Time is required";
+            return Error{"exactly one of the fields Without, With, At and Time is required"};
         }
         if (with && weight > 100)
-            return "field Weight: expected 0 to 100, got " + std::to_string(weight);
+            return Error{"field Weight: expected 0 to 100, got " + std::to_string(weight)};
         return {};
     }
     bool is_historical() const { return seq || time_ns; }
@@ -203,8 +203,9 @@ struct RingExportReply {
                 {"Members", members},     {"Positions", positions},
                 {"Owners", owners}};
     }
-    std::string validate() const {
-        return owners.size() == positions.size() ? "" : "Owners and Positions differ in length";
+    Result<void> validate() const {
+        return owners.size() == positions.size() ? Result<void>()
+                                                 : Error{"Owners and Positions differ in length"};
     }
 };
 
@@ -262,11 +263,11 @@ struct DrainRequest {
     Duration time = {};           // zero drains until further notice
 
     Fields fields() { return {{"On", on}, {"For", time}}; }
-    std::string validate() const {
+    Result<void> validate() const {
         if (!on)
-            return "field On is missing (true or false)";
+            return Error{"field On is missing (true or false)"};
         if (time < Duration::zero() || time > max_drain)
-            return "field For: expected 0 to 365 days, in nanoseconds";
+            return Error{"field For: expected 0 to 365 days, in nanoseconds"};
         return {};
     }
 };

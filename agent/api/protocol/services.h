@@ -60,7 +60,7 @@ struct InstanceInfo {
     }
     // Checks the names, the address and the numbers. In a decoded reply they are therefore safe to
     // write into a configuration file. The member's name and its tags are not.
-    std::string validate() const;
+    Result<void> validate() const;
     // Returns the record of an instance, without `tags` and `check`.
     static InstanceInfo of(const services::Instance& instance);
     // REQUIRES: validate() returns no error.
@@ -78,7 +78,7 @@ struct ServicesRequest {
     Fields fields() {
         return {{"Name", name}, {"Healthy", healthy}, {"Tags", tags}, {"Local", local}};
     }
-    std::string validate() const;
+    Result<void> validate() const;
 };
 
 struct ServicesReply {
@@ -105,7 +105,7 @@ struct PickRequest {
                 {"N", count, Field::OmitIfEmpty},
                 {"Tags", tags, Field::OmitIfEmpty}};
     }
-    std::string validate() const;
+    Result<void> validate() const;
 };
 
 struct PickReply {
@@ -130,7 +130,7 @@ struct ServiceAttachRequest {
                 {"Port", port, Field::OmitIfEmpty},
                 {"Weight", weight, Field::OmitIfEmpty}};
     }
-    std::string validate() const;
+    Result<void> validate() const;
 };
 
 inline constexpr std::size_t max_note_size = 1024;
@@ -143,7 +143,7 @@ struct ServiceReportRequest {
     Bytes note = {};              // becomes the check's output
 
     Fields fields() { return {{"Name", name}, {"ID", id}, {"Up", up}, {"Note", note}}; }
-    std::string validate() const;
+    Result<void> validate() const;
 };
 
 namespace commands {

@@ -53,8 +53,10 @@ struct WatchRecord {
                 {"Next", next, Field::OmitIfEmpty},
                 {"Done", done, Field::OmitIfEmpty}};
     }
-    std::string validate() const {
-        return change || gap || next != 0 ? "" : "expected one of the fields Change, Gap and Next";
+    Result<void> validate() const {
+        return change || gap || next != 0
+                   ? Result<void>()
+                   : Error{"expected one of the fields Change, Gap and Next"};
     }
     bool is_done() const { return done.value_or(false); }
 };

@@ -14,8 +14,8 @@
 // and HTTP show. RPC keys are written in bytewise order, as Serf writes them. JSON keys keep the
 // table's order, and a field without a JSON key is not shown. An empty optional is written as null.
 //
-// A struct may also have `std::string validate() const`, which returns what is wrong with a decoded
-// value, or an empty string. A reply that no table can describe has `void read(RecordReader&)`
+// A struct may also have `Result<void> validate() const`, which returns what is wrong with a
+// decoded value. A reply that no table can describe has `void read(RecordReader&)`
 // instead of fields(), and a hand-written encoder.
 #pragma once
 
@@ -121,8 +121,8 @@ void read_record(RecordReader& reader, T& record) {
     else
         read_fields(reader, fields_of(record));
     if constexpr (requires { record.validate(); }) {
-        if (const std::string problem = reader.error() ? "" : record.validate(); !problem.empty())
-            reader.fail(problem);
+        if (const auto result = reader.error() ? Result<void>() : record.validate(); !result)
+            reader.fail(result.error().text);
     }
 }
 

@@ -51,7 +51,7 @@ struct Item {
     std::uint64_t count = 1;
 
     Fields fields() { return {{"Count", "count", count}}; }
-    std::string validate() const { return count == 0 ? "count is zero" : ""; }
+    Result<void> validate() const { return count == 0 ? Error{"count is zero"} : Result<void>(); }
 };
 
 struct Order {
@@ -59,7 +59,9 @@ struct Order {
     std::vector<Item> items = {};
 
     Fields fields() { return {{"First", "first", first}, {"Items", "items", items}}; }
-    std::string validate() const { return first || !items.empty() ? "" : "it is empty"; }
+    Result<void> validate() const {
+        return first || !items.empty() ? Result<void>() : Error{"it is empty"};
+    }
 };
 
 template <class T>
