@@ -29,6 +29,7 @@ add_library(muster_swim STATIC
     wire/cipher.cpp
     wire/codec.cpp
     wire/crc32.cpp
+    wire/fields.cpp
     wire/keyring.cpp
     wire/lzw.cpp
     wire/message.cpp

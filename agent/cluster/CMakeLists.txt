@@ -39,5 +39,5 @@ add_library(muster_cluster STATIC
     wire/internal_messages.cpp
     wire/messages.cpp
     wire/query_messages.cpp
-    wire/record_reader.cpp)
+    wire/records.cpp)
 target_link_libraries(muster_cluster PUBLIC muster_format muster_swim)

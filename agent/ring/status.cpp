@@ -5,90 +5,50 @@
 #include <string>
 #include <utility>
 
-#include "agent/cluster/wire/record_reader.h"
-#include "swim/wire/msgpack.h"
+#include "agent/cluster/wire/records.h"
 
 namespace muster::ring {
 namespace {
 
-using cluster::any_u64;
-using cluster::in_field;
-using cluster::RecordError;
-using swim::MsgpackReader;
+using swim::AsRecord;
+using swim::Field;
+using swim::field;
 
 // An upper bound on the size of a response without its names and rings: the keys, the container
 // heads and the HeldMore count.
 constexpr std::size_t response_overhead = 48;
 
-// Appends `entry` and increments `count` if `out` stays within `limit` bytes.
-bool append_if_fits(const Bytes& entry, std::size_t limit, Bytes& out, std::size_t& count) {
-    if (out.size() + entry.size() > limit)
-        return false;
-    out += entry;
-    ++count;
-    return true;
-}
+struct RingBody {
+    std::uint64_t in_use = 0;
+    std::optional<std::uint64_t> pending;
+    std::optional<std::uint32_t> in_ms;
+};
+constexpr Field<RingBody> ring_fields[] = {
+    field<&RingBody::in_ms>("InMs", swim::AsOptional<>{}),
+    field<&RingBody::in_use>("InUse"),
+    field<&RingBody::pending>("Pending", swim::AsOptional<>{}),
+};
 
-Bytes ring_entry(const Bytes& name, const RingState& state) {
+struct StatusBody {
+    std::vector<std::pair<BytesView, RingBody>> rings;
+    std::vector<Bytes> held;
+    std::size_t held_more = 0;
+};
+constexpr Field<StatusBody> status_fields[] = {
+    field<&StatusBody::held>("Held", swim::AsList<max_held_names>{}),
+    field<&StatusBody::held_more>("HeldMore"),
+    field<&StatusBody::rings>("Rings", swim::AsMap<max_rings, AsRecord<ring_fields>>{}),
+};
+
+// Subtracts the encoded size of an entry from `space`. Returns false if it does not fit.
+bool take_space(std::size_t& space, BytesView name, const RingBody* ring = nullptr) {
     Bytes entry;
     swim::write_string(name, entry);
-    swim::write_map(state.pending ? 3 : 1, entry);
-    if (state.pending) {
-        const auto wait = std::chrono::ceil<std::chrono::milliseconds>(
-            std::max(state.pending_in, Duration::zero()));
-        cluster::write_field("InMs", static_cast<std::uint64_t>(wait.count()), entry);
-    }
-    cluster::write_field("InUse", state.in_use, entry);
-    if (state.pending)
-        cluster::write_field("Pending", *state.pending, entry);
-    return entry;
-}
-
-bool read_state(MsgpackReader& reader, RecordError& fault, RingState& state) {
-    std::uint64_t wait = 0;
-    const bool read = cluster::read_record(reader, [&](BytesView key) {
-        if (key == "InMs")
-            return in_field(fault, "Rings.InMs", reader.read_uint(wait, 0xFFFFFFFF));
-        if (key == "InUse")
-            return in_field(fault, "Rings.InUse", reader.read_uint(state.in_use, any_u64));
-        if (key == "Pending") {
-            std::uint64_t pending = 0;
-            const bool ok = reader.read_uint(pending, any_u64);
-            state.pending = pending;
-            return in_field(fault, "Rings.Pending", ok);
-        }
-        return reader.skip();
-    });
-    state.pending_in = state.pending ? std::chrono::milliseconds(wait) : Duration::zero();
-    return read;
-}
-
-bool read_rings(MsgpackReader& reader, RecordError& fault, StatusResponse& response) {
-    std::size_t count = 0;
-    if (!reader.read_map(count) || !cluster::within(fault, "Rings", count, max_rings))
+    if (ring != nullptr)
+        AsRecord<ring_fields>::write(*ring, entry);
+    if (entry.size() > space)
         return false;
-    response.rings.clear();
-    for (std::size_t i = 0; i < count; ++i) {
-        BytesView name;
-        RingState state;
-        if (!reader.read_string(name) || !read_state(reader, fault, state))
-            return false;
-        response.rings.insert_or_assign(Bytes(name), state);
-    }
-    return true;
-}
-
-bool read_names(MsgpackReader& reader, RecordError& fault, std::vector<Bytes>& names) {
-    std::size_t count = 0;
-    if (!reader.read_array(count) || !cluster::within(fault, "Held", count, max_held_names))
-        return false;
-    names.clear();
-    for (std::size_t i = 0; i < count; ++i) {
-        BytesView name;
-        if (!reader.read_string(name))
-            return false;
-        names.emplace_back(name);
-    }
+    space -= entry.size();
     return true;
 }
 
@@ -118,50 +78,35 @@ Duration response_delay(Duration timeout, std::size_t members, Random& random) {
 }
 
 Bytes encode_status(const StatusResponse& response, std::size_t limit) {
-    const std::size_t space = limit > response_overhead ? limit - response_overhead : 0;
-    Bytes rings;
-    std::size_t ring_count = 0;
-    for (const auto& [name, state] : response.rings)
-        append_if_fits(ring_entry(name, state), space, rings, ring_count);
-    Bytes held;
-    std::size_t held_count = 0;
-    for (const Bytes& name : response.held) {
-        Bytes entry;
-        swim::write_string(name, entry);
-        append_if_fits(entry, space - rings.size(), held, held_count);
+    std::size_t space = limit > response_overhead ? limit - response_overhead : 0;
+    StatusBody body;
+    for (const auto& [name, state] : response.rings) {
+        const auto wait = std::chrono::ceil<std::chrono::milliseconds>(
+            std::max(state.pending_in, Duration::zero()));
+        RingBody ring{state.in_use, state.pending, std::nullopt};
+        if (state.pending)
+            ring.in_ms = static_cast<std::uint32_t>(wait.count());
+        if (take_space(space, name, &ring))
+            body.rings.emplace_back(name, ring);
     }
+    for (const Bytes& name : response.held)
+        if (take_space(space, name))
+            body.held.push_back(name);
+    body.held_more = response.held.size() - body.held.size() + response.held_more;
     Bytes out;
-    swim::write_map(3, out);
-    swim::write_string("Held", out);
-    swim::write_array(held_count, out);
-    out += held;
-    cluster::write_field("HeldMore", response.held.size() - held_count + response.held_more, out);
-    swim::write_string("Rings", out);
-    swim::write_map(ring_count, out);
-    out += rings;
+    AsRecord<status_fields>::write(body, out);
     return out;
 }
 
 Result<StatusResponse> decode_status(BytesView payload) {
-    swim::Scratch unused;  // only read_bytes() uses it
-    MsgpackReader reader(payload, unused);
-    StatusResponse response;
-    RecordError fault;
-    const bool read = cluster::read_record(reader, [&](BytesView key) {
-        if (key == "Held")
-            return in_field(fault, "Held", read_names(reader, fault, response.held));
-        if (key == "HeldMore") {
-            std::uint64_t more = 0;
-            const bool ok = reader.read_uint(more, any_u64);
-            response.held_more = more;
-            return in_field(fault, "HeldMore", ok);
-        }
-        if (key == "Rings")
-            return in_field(fault, "Rings", read_rings(reader, fault, response));
-        return reader.skip();
-    });
-    if (!read)
-        return cluster::message_error("ring status", fault, reader);
+    auto body = cluster::decode_record<status_fields>("ring status", payload);
+    if (!body)
+        return body.error();
+    StatusResponse response{{}, std::move(body->held), body->held_more};
+    for (const auto& [name, ring] : body->rings) {
+        const std::chrono::milliseconds wait(ring.pending ? ring.in_ms.value_or(0) : 0);
+        response.rings[Bytes(name)] = {ring.in_use, ring.pending, wait};
+    }
     return response;
 }
 

@@ -2,9 +2,6 @@
 // (docs/protocol/memberlist.md sections 2 and 3). The encoder produces the same bytes as
 // memberlist: sorted keys, shortest forms and the old "raw" string family. The decoder is as
 // lenient as memberlist's.
-//
-// The codec is hand-written because ping, ack, nack, suspect, alive and dead messages are the
-// daemon's hot path.
 #pragma once
 
 #include <cstddef>

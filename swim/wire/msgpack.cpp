@@ -60,28 +60,6 @@ MsgpackHead fixed_head(unsigned lead) {
             static_cast<std::uint64_t>(static_cast<std::int64_t>(lead) - 256)};
 }
 
-std::size_t payload_size(const MsgpackHead& head) {
-    switch (head.kind) {
-        case Kind::String:
-        case Kind::Binary:
-        case Kind::Extension:
-            return static_cast<std::size_t>(head.number);
-        default:
-            return 0;
-    }
-}
-
-std::uint64_t children(const MsgpackHead& head) {
-    switch (head.kind) {
-        case Kind::Array:
-            return head.number;
-        case Kind::Map:
-            return 2 * head.number;
-        default:
-            return 0;
-    }
-}
-
 const char* uint_expected(std::uint64_t max) {
     switch (max) {
         case 0xFF:
@@ -127,6 +105,28 @@ std::string describe(const MsgpackHead& head) {
 }
 
 }  // namespace
+
+std::size_t payload_size(const MsgpackHead& head) {
+    switch (head.kind) {
+        case Kind::String:
+        case Kind::Binary:
+        case Kind::Extension:
+            return static_cast<std::size_t>(head.number);
+        default:
+            return 0;
+    }
+}
+
+std::uint64_t children(const MsgpackHead& head) {
+    switch (head.kind) {
+        case Kind::Array:
+            return head.number;
+        case Kind::Map:
+            return 2 * head.number;
+        default:
+            return 0;
+    }
+}
 
 bool read_head(BytesView bytes, MsgpackHead& head) {
     if (bytes.empty())
@@ -385,13 +385,6 @@ void write_string_head(std::size_t size, Bytes& out) {
         append_lead(0xDB, out);
         append_big_endian(size, 4, out);
     }
-}
-
-void write_bytes_or_nil(BytesView value, Bytes& out) {
-    if (value.empty())
-        write_nil(out);
-    else
-        write_string(value, out);
 }
 
 [[gnu::flatten]] void write_uint(std::uint64_t value, Bytes& out) {

@@ -31,7 +31,6 @@ void write_array(std::size_t elements, Bytes& out);
 void write_string(BytesView value, Bytes& out);  // fixraw, raw16 or raw32; never str8 or bin
 // Appends only the head of a string. The caller appends the `size` bytes.
 void write_string_head(std::size_t size, Bytes& out);
-void write_bytes_or_nil(BytesView value, Bytes& out);  // nil when empty
 void write_uint(std::uint64_t value, Bytes& out);
 void write_bool(bool value, Bytes& out);
 void write_double(double value, Bytes& out);
@@ -67,6 +66,9 @@ struct MsgpackHead {
 
 // Decodes the head at the front of `bytes`. Returns false if it is truncated.
 bool read_head(BytesView bytes, MsgpackHead& head);
+// These return the number of bytes, and the number of nested values, that follow a head.
+std::size_t payload_size(const MsgpackHead& head);
+std::uint64_t children(const MsgpackHead& head);
 
 // Finds the end of one msgpack value in input that arrives incrementally. Each head is parsed once,
 // except that an incomplete last item is parsed again on the next call. Memory use does not depend

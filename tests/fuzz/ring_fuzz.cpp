@@ -27,11 +27,9 @@ void status(BytesView bytes) {
 
 void holds(BytesView bytes) {
     swim::Scratch scratch;
-    swim::MsgpackReader reader(bytes, scratch);
-    cluster::RecordError fault;
-    std::vector<cluster::HeldTime> held;
-    if (cluster::read_held(reader, fault, held))
-        for (const cluster::HeldTime& each : held)
+    const Bytes message = "\x02\x81\xaaMusterHeld" + Bytes(bytes);
+    if (const auto state = cluster::decode_push_pull(message, scratch))
+        for (const cluster::HeldTime& each : state->held)
             MUSTER_ASSERT(each.remaining <= cluster::max_hold_time);
 }
 

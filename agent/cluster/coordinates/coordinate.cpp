@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "swim/wire/msgpack.h"
+#include "agent/cluster/wire/records.h"
 
 namespace muster::cluster {
 
@@ -44,6 +44,32 @@ Direction unit(const Direction& direction) {
     return axis;
 }
 
+// A coordinate as it is sent. A missing number is zero.
+struct CoordinateBody {
+    std::optional<Direction> vec;
+    double error = 0;
+    double adjustment = 0;
+    double height = 0;
+};
+
+struct AsDirection : swim::AsList<coordinate_dimensions> {
+    static bool read(swim::MsgpackReader& in, Direction& vec, swim::FieldError& error) {
+        std::size_t dimensions = 0;
+        if (!in.read_array(dimensions) || dimensions != vec.size()) {
+            error.reason = "wrong number of dimensions";
+            return false;
+        }
+        return std::all_of(vec.begin(), vec.end(), [&](double& v) { return in.read_double(v); });
+    }
+};
+
+constexpr Field<CoordinateBody> coordinate_fields[] = {
+    field<&CoordinateBody::adjustment>("Adjustment"),
+    field<&CoordinateBody::error>("Error"),
+    field<&CoordinateBody::height>("Height"),
+    field<&CoordinateBody::vec>("Vec", swim::AsOptional<AsDirection>{}),
+};
+
 }  // namespace
 
 bool Coordinate::is_valid() const {
@@ -76,63 +102,18 @@ void push(Coordinate& coordinate, double force, const Coordinate& other,
 }
 
 void encode_ack_payload(const Coordinate& coordinate, Bytes& out) {
-    out.push_back(payload_version);
-    swim::write_map(4, out);
-    swim::write_string("Adjustment", out);
-    swim::write_double(coordinate.adjustment, out);
-    swim::write_string("Error", out);
-    swim::write_double(coordinate.error, out);
-    swim::write_string("Height", out);
-    swim::write_double(coordinate.height, out);
-    swim::write_string("Vec", out);
-    swim::write_array(coordinate.vec.size(), out);
-    for (const double component : coordinate.vec)
-        swim::write_double(component, out);
+    encode_typed<coordinate_fields>(
+        payload_version,
+        {coordinate.vec, coordinate.error, coordinate.adjustment, coordinate.height}, out);
 }
-
-namespace {
-
-bool read_vec(swim::MsgpackReader& in, Coordinate& coordinate) {
-    std::size_t dimensions = 0;
-    if (!in.read_array(dimensions) || dimensions != coordinate_dimensions)
-        return false;
-    return std::all_of(coordinate.vec.begin(), coordinate.vec.end(),
-                       [&](double& component) { return in.read_double(component); });
-}
-
-}  // namespace
 
 std::optional<Coordinate> decode_ack_payload(BytesView payload) {
     if (payload.empty() || payload[0] != payload_version)
         return std::nullopt;
-    swim::Scratch scratch;
-    swim::MsgpackReader in(payload.substr(1), scratch);
-    Coordinate coordinate;
-    coordinate.error = 0;
-    coordinate.height = 0;
-    bool has_vec = false;
-    std::size_t entries = 0;
-    if (!in.read_map(entries))
+    const auto body = decode_record<coordinate_fields>("coordinate", payload.substr(1));
+    if (!body || !body->vec)
         return std::nullopt;
-    for (std::size_t i = 0; i < entries; ++i) {
-        BytesView key;
-        if (!in.read_string(key))
-            return std::nullopt;
-        bool good = true;
-        if (key == "Adjustment")
-            good = in.read_double(coordinate.adjustment);
-        else if (key == "Error")
-            good = in.read_double(coordinate.error);
-        else if (key == "Height")
-            good = in.read_double(coordinate.height);
-        else if (key == "Vec")
-            good = has_vec = read_vec(in, coordinate);
-        else
-            good = in.skip();
-        if (!good)
-            return std::nullopt;
-    }
-    return has_vec ? std::optional(coordinate) : std::nullopt;
+    return Coordinate{*body->vec, body->error, body->adjustment, body->height};
 }
 
 }  // namespace muster::cluster

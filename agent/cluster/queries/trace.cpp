@@ -4,8 +4,7 @@
 #include <chrono>
 #include <utility>
 
-#include "agent/cluster/wire/record_reader.h"
-#include "swim/wire/msgpack.h"
+#include "agent/cluster/wire/records.h"
 
 namespace muster::cluster {
 
@@ -13,43 +12,34 @@ namespace {
 
 using std::chrono::microseconds;
 
+struct AsMicroseconds {
+    static bool read(swim::MsgpackReader& in, Duration& time, swim::FieldError& /*error*/) {
+        constexpr std::uint64_t limit = microseconds(std::chrono::hours(24)).count();
+        std::uint64_t count = 0;
+        const bool ok = in.read_uint(count, limit);
+        time = microseconds(count);
+        return ok;
+    }
+    static void write(Duration time, Bytes& out) {
+        swim::AsScalar::write(std::max(time, Duration::zero()) / microseconds(1), out);
+    }
+};
+
+constexpr Field<TraceResponse> trace_fields[] = {
+    field<&TraceResponse::from>("From"),
+    field<&TraceResponse::held>("HeldUs", AsMicroseconds{}),
+};
+
 }  // namespace
 
 Bytes encode_trace(const TraceResponse& response) {
     Bytes out;
-    swim::write_map(2, out);
-    write_text_field("From", response.from, out);
-    write_field("HeldUs",
-                static_cast<std::uint64_t>(std::max<Duration::rep>(
-                    0, std::chrono::floor<microseconds>(response.held).count())),
-                out);
+    AsRecord<trace_fields>::write(response, out);
     return out;
 }
 
 Result<TraceResponse> decode_trace(BytesView payload) {
-    constexpr std::uint64_t max_held_us = microseconds(std::chrono::hours(24)).count();
-    swim::Scratch unused;  // decoding strings needs no scratch space
-    swim::MsgpackReader reader(payload, unused);
-    TraceResponse response;
-    RecordError error;
-    const bool read = read_record(reader, [&](BytesView key) {
-        if (key == "From") {
-            BytesView from;
-            const bool is_text = reader.read_string(from);
-            response.from = from;
-            return in_field(error, "From", is_text);
-        }
-        if (key == "HeldUs") {
-            std::uint64_t held = 0;
-            const bool is_time = reader.read_uint(held, max_held_us);
-            response.held = microseconds(held);
-            return in_field(error, "HeldUs", is_time);
-        }
-        return reader.skip();
-    });
-    if (!read)
-        return message_error("trace", error, reader);
-    return response;
+    return decode_record<trace_fields>("trace", payload);
 }
 
 Trace::Trace(Bytes origin, Names musterds, Names serfs)

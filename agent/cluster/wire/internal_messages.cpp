@@ -1,134 +1,94 @@
 #include "agent/cluster/wire/internal_messages.h"
 
-#include <limits>
-
-#include "agent/cluster/wire/record_reader.h"
-#include "swim/wire/msgpack.h"
+#include "agent/cluster/wire/records.h"
 
 namespace muster::cluster {
 
 namespace {
 
-using swim::MsgpackReader;
+using swim::Versions;
+using swim::WriteOnly;
 
-constexpr auto last_status = static_cast<std::uint64_t>(Status::Failed);
-
-bool read_keys(MsgpackReader& reader, RecordError& error, std::vector<std::string>& keys) {
-    std::size_t count = 0;
-    if (!reader.read_array(count) || !within(error, "Keys", count, max_keys))
-        return false;
-    keys.clear();
-    for (std::size_t i = 0; i < count; ++i) {
-        BytesView key;
-        if (!reader.read_string(key))
-            return false;
-        keys.emplace_back(key);
+struct AsStatus {
+    static bool read(swim::MsgpackReader& in, Status& status, swim::FieldError& /*error*/) {
+        std::uint64_t number = 0;
+        const bool ok = in.read_uint(number, static_cast<std::uint64_t>(Status::Failed));
+        status = static_cast<Status>(number);
+        return ok;
     }
-    return true;
-}
+    static void write(Status status, Bytes& out) {
+        swim::write_uint(static_cast<std::uint64_t>(status), out);
+    }
+};
 
-bool read_text(MsgpackReader& reader, std::string& text) {
-    BytesView bytes;
-    if (!reader.read_string(bytes))
-        return false;
-    text = bytes;
-    return true;
-}
+constexpr Field<MemberRecord> member_fields[] = {
+    field<&MemberRecord::ip>("Addr"),
+    field<&MemberRecord::versions, &Versions::delegate_current>("DelegateCur", WriteOnly<>{}),
+    field<&MemberRecord::versions, &Versions::delegate_max>("DelegateMax", WriteOnly<>{}),
+    field<&MemberRecord::versions, &Versions::delegate_min>("DelegateMin", WriteOnly<>{}),
+    field<&MemberRecord::name>("Name", WriteOnly<>{}),
+    field<&MemberRecord::port>("Port"),
+    field<&MemberRecord::versions, &Versions::protocol_current>("ProtocolCur", WriteOnly<>{}),
+    field<&MemberRecord::versions, &Versions::protocol_max>("ProtocolMax", WriteOnly<>{}),
+    field<&MemberRecord::versions, &Versions::protocol_min>("ProtocolMin", WriteOnly<>{}),
+    field<&MemberRecord::status>("Status", AsStatus{}),
+    field<&MemberRecord::tags>("Tags", WriteOnly<swim::AsMap<swim::max_meta>>{}),
+};
+
+struct KeyRequestBody {
+    BytesView key;
+};
+constexpr Field<KeyRequestBody> key_request_fields[] = {field<&KeyRequestBody::key>("Key")};
+
+constexpr Field<KeyResponse> key_response_fields[] = {
+    field<&KeyResponse::keys>("Keys", swim::NilIfEmpty<swim::AsList<max_keys>>{}),
+    field<&KeyResponse::message>("Message"),
+    field<&KeyResponse::primary>("PrimaryKey"),
+    field<&KeyResponse::result>("Result"),
+};
 
 }  // namespace
 
 void encode_conflict_response(const std::optional<MemberRecord>& record, Bytes& out) {
-    write_type(MessageType::ConflictResponse, out);
-    if (!record) {
-        swim::write_nil(out);
-        return;
-    }
-    const swim::Versions& versions = record->versions;
-    swim::write_map(11, out);
-    write_text_field("Addr", record->ip, out);
-    write_field("DelegateCur", versions.delegate_current, out);
-    write_field("DelegateMax", versions.delegate_max, out);
-    write_field("DelegateMin", versions.delegate_min, out);
-    write_text_field("Name", record->name, out);
-    write_field("Port", record->port, out);
-    write_field("ProtocolCur", versions.protocol_current, out);
-    write_field("ProtocolMax", versions.protocol_max, out);
-    write_field("ProtocolMin", versions.protocol_min, out);
-    write_field("Status", static_cast<std::uint64_t>(record->status), out);
-    swim::write_string("Tags", out);
-    swim::write_map(record->tags.size(), out);
-    for (const auto& [tag, value] : record->tags)
-        write_text_field(tag, value, out);
+    if (record)
+        return encode_typed<member_fields>(MessageType::ConflictResponse, *record, out);
+    out.push_back(static_cast<char>(MessageType::ConflictResponse));
+    swim::write_nil(out);
 }
 
 void encode_key_request(BytesView key, Bytes& out) {
-    write_type(MessageType::KeyRequest, out);
-    swim::write_map(1, out);
-    write_text_field("Key", key, out);
+    encode_typed<key_request_fields>(MessageType::KeyRequest, {key}, out);
 }
 
 void encode_key_response(const KeyResult& result, bool list, Bytes& out) {
-    const bool has_keys = list && !result.keys.empty();
-    write_type(MessageType::KeyResponse, out);
-    swim::write_map(4, out);
-    swim::write_string("Keys", out);
-    if (has_keys) {
-        swim::write_array(result.keys.size(), out);
-        for (const std::string& key : result.keys)
-            swim::write_string(key, out);
-    } else {
-        swim::write_nil(out);
+    KeyResponse response{result.ok, result.message, {}, {}};
+    if (list && !result.keys.empty()) {
+        response.keys = result.keys;
+        response.primary = result.keys.front();
     }
-    write_text_field("Message", result.message, out);
-    write_text_field("PrimaryKey", has_keys ? BytesView(result.keys.front()) : BytesView(), out);
-    swim::write_string("Result", out);
-    swim::write_bool(result.ok, out);
+    encode_typed<key_response_fields>(MessageType::KeyResponse, response, out);
 }
 
 Result<std::optional<MemberRecord>> decode_conflict_response(BytesView payload) {
     if (!has_type(payload, MessageType::ConflictResponse))
         return type_error("conflict response", payload);
     swim::Scratch unused;  // addresses are encoded as strings
-    MsgpackReader reader(payload.substr(1), unused);
-    if (reader.next_is_nil())
+    swim::MsgpackReader in(payload.substr(1), unused);
+    if (in.next_is_nil())
         return std::optional<MemberRecord>();
-    MemberRecord record;
-    RecordError error;
-    const bool read = read_record(reader, [&](BytesView key) {
-        if (key == "Addr")
-            return in_field(error, "Addr", reader.read_string(record.ip));
-        if (key == "Port") {
-            std::uint64_t port = 0;
-            const bool good = reader.read_uint(port, std::numeric_limits<std::uint16_t>::max());
-            record.port = static_cast<std::uint16_t>(port);
-            return in_field(error, "Port", good);
-        }
-        if (key == "Status") {
-            std::uint64_t status = 0;
-            const bool good = reader.read_uint(status, last_status);
-            record.status = static_cast<Status>(status);
-            return in_field(error, "Status", good);
-        }
-        return reader.skip();
-    });
-    if (!read)
-        return message_error("conflict response", error, reader);
-    return std::optional(record);
+    const auto record = decode_record<member_fields>("conflict response", in);
+    if (!record)
+        return record.error();
+    return std::optional(*record);
 }
 
 Result<BytesView> decode_key_request(BytesView payload) {
     if (payload.empty())
         return Error{"key request message: expected its type byte, found nothing"};
-    swim::Scratch unused;  // a key encoded as an array of integers is rejected
-    MsgpackReader reader(payload.substr(1), unused);
-    BytesView key;
-    RecordError error;
-    const bool read = read_record(reader, [&](BytesView field) {
-        return field == "Key" ? in_field(error, "Key", reader.read_string(key)) : reader.skip();
-    });
-    if (!read)
-        return message_error("key request", error, reader);
-    return key;
+    const auto request = decode_record<key_request_fields>("key request", payload.substr(1));
+    if (!request)
+        return request.error();
+    return request->key;
 }
 
 Result<KeyResponse> decode_key_response(BytesView payload) {
@@ -136,25 +96,9 @@ Result<KeyResponse> decode_key_response(BytesView payload) {
         return Error{"Invalid key query response type: " +
                      (payload.empty() ? "none" : std::to_string(octet(payload.front())))};
     }
-    swim::Scratch unused;  // keys are encoded as strings
-    MsgpackReader reader(payload.substr(1), unused);
-    KeyResponse response;
-    RecordError error;
-    const bool read = read_record(reader, [&](BytesView key) {
-        if (key == "Keys")
-            return in_field(error, "Keys", read_keys(reader, error, response.keys));
-        if (key == "Message")
-            return in_field(error, "Message", read_text(reader, response.message));
-        if (key == "PrimaryKey")
-            return in_field(error, "PrimaryKey", read_text(reader, response.primary));
-        if (key == "Result")
-            return in_field(error, "Result", reader.read_bool(response.result));
-        return reader.skip();
-    });
-    if (!read) {
-        return Error{"Failed to decode key query response: " +
-                     message_error("key response", error, reader).text};
-    }
+    auto response = decode_record<key_response_fields>("key response", payload.substr(1));
+    if (!response)
+        return Error{"Failed to decode key query response: " + response.error().text};
     return response;
 }
 

@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "agent/cluster/lamport.h"
-#include "agent/cluster/wire/record_reader.h"
 #include "swim/base/bytes.h"
 #include "swim/base/result.h"
 #include "swim/base/time.h"
@@ -18,6 +17,20 @@
 #include "swim/wire/msgpack.h"
 
 namespace muster::cluster {
+
+// The first byte of every Serf message (section 2).
+enum class MessageType : std::uint8_t {
+    Leave = 0,
+    Join = 1,
+    PushPull = 2,  // only as the user state of a push/pull
+    UserEvent = 3,
+    Query = 4,
+    QueryResponse = 5,
+    ConflictResponse = 6,  // only inside a query response
+    KeyRequest = 7,        // only inside a query
+    KeyResponse = 8,       // only inside a query response
+    Relay = 9,
+};
 
 // A leave intent. With `prune`, receivers also erase `node`. Serf before 0.8.4 omits that field.
 struct Leave {
@@ -86,11 +99,5 @@ void encode(const PushPull& state, Bytes& out);
 Result<Leave> decode_leave(BytesView message);
 Result<Join> decode_join(BytesView message);
 Result<PushPull> decode_push_pull(BytesView message, swim::Scratch& scratch);
-
-// These encode and decode PushPull::held as the value of the field MusterHeld, a map from names to
-// milliseconds. read_held() clamps each time to max_hold_time. On failure it returns false and
-// leaves the reason in `error` or `reader`.
-void write_held(const std::vector<HeldTime>& holds, Bytes& out);
-bool read_held(swim::MsgpackReader& reader, RecordError& error, std::vector<HeldTime>& held);
 
 }  // namespace muster::cluster

@@ -291,14 +291,15 @@ TEST_CASE("FlapDamper: holds are encoded as names and milliseconds") {
     fixture.hold(1s, "a");
     fixture.damper.suspected("a");
     Bytes bytes;
-    write_held(fixture.damper.export_holds(at(2500us)), bytes);
-    CHECK(bytes == from_hex("82a161cd2710a162cd270e"));
+    PushPull state;
+    state.held = fixture.damper.export_holds(at(2500us));
+    encode(state, bytes);
+    CHECK(bytes.find("MusterHeld" + from_hex("82a161cd2710a162cd270e")) != Bytes::npos);
 
     swim::Scratch scratch;
-    swim::MsgpackReader reader(bytes, scratch);
-    RecordError fault;
-    std::vector<HeldTime> held;
-    REQUIRE(read_held(reader, fault, held));
+    const Result<PushPull> decoded = decode_push_pull(bytes, scratch);
+    REQUIRE(decoded);
+    const std::vector<HeldTime>& held = decoded->held;
     REQUIRE(held.size() == 2);
     CHECK(held[0].name == "a");
     CHECK(held[0].remaining == 10s);
@@ -306,7 +307,7 @@ TEST_CASE("FlapDamper: holds are encoded as names and milliseconds") {
     CHECK(held[1].remaining == 9998ms);
 }
 
-TEST_CASE("read_held: rejects a malformed map and caps holds at ten minutes") {
+TEST_CASE("decode_push_pull: rejects malformed holds and caps holds at ten minutes") {
     struct Case {
         Bytes bytes;
         bool read;
@@ -321,13 +322,15 @@ TEST_CASE("read_held: rejects a malformed map and caps holds at ten minutes") {
         {from_hex("dfffffffff"), false, "expected at most 65536 entries, found 4294967295"},
     }));
     swim::Scratch scratch;
-    swim::MsgpackReader reader(given.bytes, scratch);
-    RecordError fault;
-    std::vector<HeldTime> held;
-    CHECK(read_held(reader, fault, held) == given.read);
-    CHECK(fault.reason == given.reason);
-    if (given.read && !held.empty())
-        CHECK(held.front().remaining == max_hold_time);
+    const Bytes message = "\x02\x81\xaaMusterHeld" + given.bytes;
+    const Result<PushPull> state = decode_push_pull(message, scratch);
+    REQUIRE(state.has_value() == given.read);
+    if (!state) {
+        CHECK(
+            state.error().text.starts_with("push/pull message, field MusterHeld: " + given.reason));
+    } else if (!state->held.empty()) {
+        CHECK(state->held.front().remaining == max_hold_time);
+    }
 }
 
 TEST_CASE("FlapDamper: invariants hold under random operations") {

@@ -5,6 +5,7 @@
 #include <limits>
 #include <vector>
 
+#include "swim/wire/fields.h"
 #include "tests/unit/swim/vectors.h"
 
 using namespace muster;
@@ -359,8 +360,8 @@ TEST_CASE("Msgpack writer: uses the same shortest encodings as memberlist") {
               write_bool(true, out);
               write_bool(false, out);
               write_nil(out);
-              write_bytes_or_nil("", out);
-              write_bytes_or_nil("a", out);
+              NilIfEmpty<AsBytes>::write(BytesView(""), out);
+              NilIfEmpty<AsBytes>::write(BytesView("a"), out);
           }) == "c3c2c0c0a161/6");
     CHECK(written([](Bytes& out) { write_double(1.5, out); }) == "cb3ff8000000000000/9");
 }
