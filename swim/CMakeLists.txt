@@ -4,6 +4,7 @@ add_library(muster_swim STATIC
     address_change.cpp
     address_change_retries.cpp
     base/assert.cpp
+    base/base64.cpp
     base/endpoint.cpp
     base/hash.cpp
     broadcast_queue.cpp

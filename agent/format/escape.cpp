@@ -1,15 +1,15 @@
 #include "agent/format/escape.h"
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
+
+#include "swim/base/base64.h"
 
 namespace muster::format {
 
 namespace {
 
 constexpr char hex_digits[] = "0123456789abcdef";
-constexpr char base64_digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
 // REQUIRES: a valid UTF-8 sequence of `length` bytes starts at `at`.
 std::uint32_t code_point(BytesView bytes, std::size_t at, std::size_t length) {
@@ -151,42 +151,13 @@ bool append_json_string(BytesView bytes, std::string& out) {
 }
 
 void append_base64(BytesView bytes, std::string& out) {
-    for (std::size_t at = 0; at < bytes.size(); at += 3) {
-        const std::size_t count = std::min<std::size_t>(3, bytes.size() - at);
-        std::uint32_t group = 0;
-        for (std::size_t i = 0; i < 3; ++i)
-            group = (group << 8) | (i < count ? octet(bytes[at + i]) : 0U);
-        for (std::size_t i = 0; i < 4; ++i)
-            out += i <= count ? base64_digits[(group >> (18 - 6 * i)) & 0x3f] : '=';
-    }
+    base64::encode(bytes, out);
 }
 
 std::optional<Bytes> decode_base64(std::string_view text) {
-    static constexpr auto values = [] {
-        std::array<std::int8_t, 256> table{};
-        table.fill(-1);
-        for (int i = 0; i < 64; ++i)
-            table[octet(base64_digits[i])] = static_cast<std::int8_t>(i);
-        return table;
-    }();
-    if (text.size() % 4 != 0)
-        return std::nullopt;
     Bytes bytes;
-    bytes.reserve(text.size() / 4 * 3);
-    for (std::size_t at = 0; at < text.size(); at += 4) {
-        const bool last = at + 4 == text.size();
-        const std::size_t padding = !last || text[at + 3] != '=' ? 0 : text[at + 2] == '=' ? 2 : 1;
-        std::uint32_t group = 0;
-        for (std::size_t i = 0; i < 4; ++i) {
-            const std::int8_t value =
-                i < 4 - padding ? values[octet(text[at + i])] : std::int8_t{0};
-            if (value < 0)
-                return std::nullopt;
-            group = (group << 6) | static_cast<std::uint32_t>(value);
-        }
-        for (std::size_t i = 0; i < 3 - padding; ++i)
-            bytes += static_cast<char>((group >> (16 - 8 * i)) & 0xff);
-    }
+    if (!base64::decode(text, bytes))
+        return std::nullopt;
     return bytes;
 }
 

@@ -3,20 +3,13 @@
 #include <algorithm>
 #include <cstring>
 
+#include "swim/base/base64.h"
+
 namespace muster::swim {
 
 namespace {
 
-constexpr std::string_view alphabet =
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-constexpr std::size_t chars_per_group = 4;
-constexpr std::size_t bytes_per_group = 3;
-constexpr std::size_t max_base64_size =
-    (max_key_size + bytes_per_group - 1) / bytes_per_group * chars_per_group;
-
-Error not_base64() {
-    return Error{"expected a key of 16, 24 or 32 bytes in padded base64"};
-}
+constexpr std::size_t max_base64_size = (max_key_size + 2) / 3 * 4;
 
 // A minimal parser for the JSON array of a keyring file.
 class ArrayReader {
@@ -114,42 +107,17 @@ Result<Key> Key::from_bytes(BytesView raw) {
 }
 
 Result<Key> Key::from_base64(std::string_view text) {
-    if (text.size() % chars_per_group != 0 || text.size() > max_base64_size || text.empty())
-        return not_base64();
-    const std::size_t padding = text.ends_with("==") ? 2 : text.ends_with('=') ? 1 : 0;
-    std::array<char, max_base64_size / chars_per_group * bytes_per_group> bytes{};
-    std::size_t size = 0;
-    std::uint32_t bits = 0;
-    for (std::size_t i = 0; i < text.size(); ++i) {
-        const std::size_t value = alphabet.find(text[i]);
-        const bool is_padding = i >= text.size() - padding;
-        if (value == std::string_view::npos && !is_padding) {
-            wipe(std::span(bytes));
-            return not_base64();
-        }
-        bits = bits << 6U | (is_padding ? 0U : static_cast<std::uint32_t>(value));
-        if (i % chars_per_group == chars_per_group - 1) {
-            for (unsigned shift = 24; shift != 0; shift -= 8)
-                bytes[size++] = static_cast<char>(bits >> (shift - 8));
-            bits = 0;
-        }
-    }
-    Result<Key> key = from_bytes(BytesView(bytes.data(), size - padding));
-    wipe(std::span(bytes));
+    Bytes raw;
+    const bool valid = !text.empty() && text.size() <= max_base64_size && base64::decode(text, raw);
+    Result<Key> key =
+        valid ? from_bytes(raw) : Error{"expected a key of 16, 24 or 32 bytes in padded base64"};
+    wipe(raw);
     return key;
 }
 
 std::string Key::base64() const {
     std::string text;
-    text.reserve(max_base64_size);
-    for (std::size_t i = 0; i < size_; i += bytes_per_group) {
-        const std::size_t count = std::min(bytes_per_group, size_ - i);
-        std::uint32_t bits = 0;
-        for (std::size_t j = 0; j < bytes_per_group; ++j)
-            bits = bits << 8U | (j < count ? octet(bytes_[i + j]) : 0U);
-        for (std::size_t j = 0; j < chars_per_group; ++j)
-            text.push_back(j <= count ? alphabet[bits >> (18U - 6U * j) & 63U] : '=');
-    }
+    base64::encode(bytes(), text);
     return text;
 }
 

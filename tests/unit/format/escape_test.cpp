@@ -12,7 +12,7 @@ std::string json(BytesView bytes) {
     return out;
 }
 
-std::string base64(BytesView bytes) {
+std::string encoded(BytesView bytes) {
     std::string out;
     format::append_base64(bytes, out);
     return out;
@@ -80,13 +80,13 @@ TEST_CASE("base64: encodes and decodes the standard alphabet with padding") {
         {"\xff\xfe\xfd", "//79"},
         {"\xfb\xf0", "+/A="},
     }));
-    CHECK(base64(bytes) == text);
+    CHECK(encoded(bytes) == text);
     CHECK(format::decode_base64(text) == bytes);
 }
 
 TEST_CASE("decode_base64: rejects invalid input") {
     const auto text = GENERATE(as<std::string>(), "Z", "Zg", "Zg=", "Zg==Zg==", "Zm9v!",
-                               "====", "Z===", "Zm 9", "=Zm9");
+                               "====", "Z===", "Zm 9", "=Zm9", "Zm9v\r\n\r\n", "Zg=A");
     CAPTURE(text);
     CHECK_FALSE(format::decode_base64(text).has_value());
 }
