@@ -481,17 +481,17 @@ struct VersionRange {
         delegate_max = std::min(delegate_max, versions.delegate_max);
     }
 
-    std::optional<std::string> check(BytesView name, const Versions& versions) const {
+    Result<void> check(BytesView name, const Versions& versions) const {
         const auto outside = [&](const char* what, unsigned current, unsigned min, unsigned max) {
-            return std::string(what) + " version " + std::to_string(current) + " of member " +
-                   std::string(name) + " is outside the range that all members support: [" +
-                   std::to_string(min) + ", " + std::to_string(max) + "]";
+            return Error{std::string(what) + " version " + std::to_string(current) + " of member " +
+                         std::string(name) + " is outside the range that all members support: [" +
+                         std::to_string(min) + ", " + std::to_string(max) + "]"};
         };
         if (versions.protocol_current < protocol_min || versions.protocol_current > protocol_max)
             return outside("protocol", versions.protocol_current, protocol_min, protocol_max);
         if (versions.delegate_current < delegate_min || versions.delegate_current > delegate_max)
             return outside("Serf protocol", versions.delegate_current, delegate_min, delegate_max);
-        return std::nullopt;
+        return {};
     }
 };
 
@@ -502,7 +502,7 @@ Versions versions_or_zero(BytesView vsn) {
 
 }  // namespace
 
-std::optional<std::string> Membership::incompatible(const PushPullMessage& remote) const {
+Result<void> Membership::check_versions(const PushPullMessage& remote) const {
     VersionRange range;
     for (const NodeState& node : remote.nodes)
         if (node.state == static_cast<std::int64_t>(State::Alive) && node.vsn.size() >= 5)
@@ -511,12 +511,12 @@ std::optional<std::string> Membership::incompatible(const PushPullMessage& remot
         if (member->state == State::Alive)
             range.narrow(member->versions);
     for (const NodeState& node : remote.nodes)
-        if (auto error = range.check(node.name, versions_or_zero(node.vsn)))
-            return error;
+        if (auto result = range.check(node.name, versions_or_zero(node.vsn)); !result)
+            return result;
     for (const auto& member : table_.entries())
-        if (auto error = range.check(member->name, member->versions))
-            return error;
-    return std::nullopt;
+        if (auto result = range.check(member->name, member->versions); !result)
+            return result;
+    return {};
 }
 
 void Membership::merge(TimePoint now, std::span<const NodeState> nodes, BytesView peer,

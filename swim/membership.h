@@ -16,6 +16,7 @@
 #include "swim/address_change_retries.h"
 #include "swim/awareness.h"
 #include "swim/base/random.h"
+#include "swim/base/result.h"
 #include "swim/config.h"
 #include "swim/member_table.h"
 #include "swim/output.h"
@@ -80,8 +81,8 @@ public:
     void dead(TimePoint now, const Dead& dead, Origin origin, Output& out);
 
     // Checks the protocol versions in both tables (section 3.13). Returns an error that names the
-    // incompatible member and version, or nullopt if there is none.
-    std::optional<std::string> incompatible(const PushPullMessage& remote) const;
+    // incompatible member and version.
+    Result<void> check_versions(const PushPullMessage& remote) const;
     // Reads this node's entry in a compatible table. Records a PeerReport if there is an old
     // address. Otherwise adopts the peer's form of our address. Call before merge().
     void read_own_entry(const PushPullMessage& remote, BytesView peer);

@@ -116,9 +116,8 @@ void PushPull::handle_request(TimePoint now, StreamId id, const Endpoint& from,
     reply.id = id;
     encode_state(remote.join, reply.bytes);
     out.replies.push_back(std::move(reply));
-    const std::string error = merge(now, id, remote, from, /*our_join=*/false, out);
-    if (!error.empty())
-        out.rejected_states.push_back({from, error});
+    if (auto merged = merge(now, id, remote, from, /*our_join=*/false, out); !merged)
+        out.rejected_states.push_back({from, merged.error().text});
 }
 
 bool PushPull::handle_reply(TimePoint now, StreamId id, const PushPullMessage& remote,
@@ -149,7 +148,10 @@ bool PushPull::handle_reply(TimePoint now, StreamId id, const PushPullMessage& r
                            : "that address leads back to this agent";
     } else {
         const std::size_t before = pending_.size();
-        result.error = merge(now, id, remote, session.peer, /*our_join=*/session.join, out);
+        if (auto merged = merge(now, id, remote, session.peer, /*our_join=*/session.join, out);
+            !merged) {
+            result.error = merged.error().text;
+        }
         result.rest_follows = pending_.size() > before;
     }
     out.push_pulls.push_back(std::move(result));
@@ -173,10 +175,10 @@ bool PushPull::failed(TimePoint now, StreamId id, const std::string& error, Outp
     return true;
 }
 
-std::string PushPull::merge(TimePoint now, StreamId id, const PushPullMessage& remote,
-                            const Endpoint& peer, bool our_join, Output& out) {
-    if (auto error = membership_.incompatible(remote))
-        return *error;
+Result<void> PushPull::merge(TimePoint now, StreamId id, const PushPullMessage& remote,
+                             const Endpoint& peer, bool our_join, Output& out) {
+    if (auto result = membership_.check_versions(remote); !result)
+        return result;
     const Member* const known = table_.find_by_address(peer, config_.name);
     const BytesView name = known != nullptr ? BytesView(known->name) : BytesView();
     membership_.read_own_entry(remote, name);

@@ -66,10 +66,9 @@ private:
     };
 
     void encode_state(bool join, Bytes& out) const;
-    // Returns an empty string on success. If the versions are incompatible, merges nothing and
-    // returns the error.
-    std::string merge(TimePoint now, StreamId id, const PushPullMessage& remote,
-                      const Endpoint& peer, bool our_join, Output& out);
+    // Fails, and merges nothing, if the versions are incompatible.
+    Result<void> merge(TimePoint now, StreamId id, const PushPullMessage& remote,
+                       const Endpoint& peer, bool our_join, Output& out);
     void merge_batch(TimePoint now, std::span<const NodeState> nodes, BytesView peer, Output& out);
     void merge_next(TimePoint now, Output& out);
     void schedule(TimePoint now);

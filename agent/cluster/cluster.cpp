@@ -851,8 +851,10 @@ Clocks Cluster::clocks() const {
 // Each request stamps its intent with the clock's current time. Applying the intent locally then
 // advances the clock.
 
-std::string Cluster::join_error() const {
-    return running() ? "" : "Serf can't Join after Leave or Shutdown";
+Result<void> Cluster::check_join() const {
+    if (!running())
+        return Error{"Serf can't Join after Leave or Shutdown"};
+    return {};
 }
 
 void Cluster::joined(TimePoint now, bool announce, Output& out) {

@@ -89,8 +89,8 @@ public:
 
     // ---- requests ----
 
-    // Returns Serf's error text if joining is not allowed now, or an empty string if it is.
-    std::string join_error() const;
+    // Fails with Serf's error text if joining is not allowed now.
+    Result<void> check_join() const;
     // Reports that a join reached another member. If `announce` is true, broadcasts a join intent,
     // which marks a new run. Set it for the join at startup and for an operator's join, but not for
     // the automatic rejoin of a running agent.

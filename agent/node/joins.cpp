@@ -21,8 +21,8 @@ void Joins::start(TimePoint now, Options options, std::span<const Endpoint> peer
     join.options = options;
     join.announce = options.request.has_value() || !has_joined_;
     join.done.request = options.request.value_or(0);
-    join.done.error = cluster_.join_error();
-    if (!join.done.error.empty()) {
+    if (auto allowed = cluster_.check_join(); !allowed) {
+        join.done.error = allowed.error().text;
         finish(now, std::move(join), effects);
         return;
     }

@@ -8,78 +8,79 @@
 namespace muster::ring {
 namespace {
 
-// An error message, or nullopt if the value was accepted.
-using ParseError = std::optional<std::string>;
-
-ParseError parse_number(const std::string& text, std::uint32_t max, std::uint32_t& out) {
+Result<void> parse_number(const std::string& text, std::uint32_t max, std::uint32_t& out) {
     std::uint32_t number = 0;
     const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (error != std::errc{} || end != text.data() + text.size() || number < 1 || number > max)
-        return "'" + text + "' is not valid (use an integer from 1 to " + std::to_string(max) + ")";
+    if (error != std::errc{} || end != text.data() + text.size() || number < 1 || number > max) {
+        return Error{"'" + text + "' is not valid (use an integer from 1 to " +
+                     std::to_string(max) + ")"};
+    }
     out = number;
-    return std::nullopt;
+    return {};
 }
 
-ParseError parse_name(const std::string& text, Bytes& out) {
+Result<void> parse_name(const std::string& text, Bytes& out) {
     const auto allowed = [](char c) {
         return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
                c == '-' || c == '_' || c == '.';
     };
     if (text.empty() || text.size() > max_ring_name_size ||
         !std::all_of(text.begin(), text.end(), allowed)) {
-        return "'" + text + "' is not valid (use 1 to " + std::to_string(max_ring_name_size) +
-               " ASCII letters, digits, '-', '_' or '.')";
+        return Error{"'" + text + "' is not valid (use 1 to " + std::to_string(max_ring_name_size) +
+                     " ASCII letters, digits, '-', '_' or '.')"};
     }
     out = text;
-    return std::nullopt;
+    return {};
 }
 
-ParseError parse_tag(const std::string& text, Bytes& out) {
+Result<void> parse_tag(const std::string& text, Bytes& out) {
     if (text.empty())
-        return "a tag needs a name";
+        return Error{"a tag needs a name"};
     out = text;
-    return std::nullopt;
+    return {};
 }
 
-ParseError parse_filter(const std::vector<std::pair<std::string, std::string>>& filter,
-                        cluster::Tags& out) {
+Result<void> parse_filter(const std::vector<std::pair<std::string, std::string>>& filter,
+                          cluster::Tags& out) {
     for (const auto& [tag, value] : filter) {
         if (tag.empty())
-            return "a tag needs a name";
+            return Error{"a tag needs a name"};
         if (!out.emplace(tag, value).second)
-            return "the tag '" + tag + "' appears twice";
+            return Error{"the tag '" + tag + "' appears twice"};
     }
-    return std::nullopt;
+    return {};
 }
 
-ParseError parse_service(const std::string& text, Bytes& out) {
+Result<void> parse_service(const std::string& text, Bytes& out) {
     if (auto result = cluster::validate_service_name(text); !result)
-        return result.error().text;
+        return result;
     out = text;
-    return std::nullopt;
+    return {};
 }
 
-ParseError parse_algorithm(const std::string& text, Placement& out) {
+Result<void> parse_algorithm(const std::string& text, Placement& out) {
     for (const Algorithm algorithm : {Algorithm::Vnodes, Algorithm::Rendezvous}) {
         if (text == to_string(algorithm)) {
             out.algorithm = algorithm;
-            return std::nullopt;
+            return {};
         }
     }
-    return "'" + text + "' is not an algorithm (vnodes or rendezvous)";
+    return Error{"'" + text + "' is not an algorithm (vnodes or rendezvous)"};
 }
 
-ParseError parse_vnodes(const std::string& text, Placement& out) {
-    if (out.algorithm == Algorithm::Rendezvous)
-        return "rendezvous has no virtual nodes: remove this key, or use algorithm = \"vnodes\"";
+Result<void> parse_vnodes(const std::string& text, Placement& out) {
+    if (out.algorithm == Algorithm::Rendezvous) {
+        return Error{
+            "rendezvous has no virtual nodes: remove this key, or use algorithm = \"vnodes\""};
+    }
     return parse_number(text, max_vnodes, out.vnodes);
 }
 
-ParseError parse_settle(Duration settle, Duration& out) {
+Result<void> parse_settle(Duration settle, Duration& out) {
     if (settle < Duration::zero() || settle > max_settle)
-        return "must be from 0s to 1m";
+        return Error{"must be from 0s to 1m"};
     out = settle;
-    return std::nullopt;
+    return {};
 }
 
 // Parses optional fields and keeps the first error, prefixed with its key.
@@ -87,16 +88,15 @@ class FieldParser {
 public:
     template <class Value, class Parse>
     void operator()(const char* key, const std::optional<Value>& value, Parse parse) {
-        if (!error && value) {
-            error = parse(*value);
-            if (error) {
-                error = std::string(key) + ": " + *error;
+        if (result && value) {
+            if (const Result<void> parsed = parse(*value); !parsed) {
+                result = Error{std::string(key) + ": " + parsed.error().text};
                 failed_key = key;
             }
         }
     }
 
-    ParseError error;
+    Result<void> result;
     std::string_view failed_key;
 };
 
@@ -133,14 +133,15 @@ Result<RingSettings> settings_of(const RawRingSettings& text, std::string_view* 
           [&](const auto& value) { return parse_tag(value, settings.tags.weight); });
     parse("settle", text.settle,
           [&](Duration value) { return parse_settle(value, settings.settle); });
-    if (!parse.error && settings.tags.weight == settings.tags.zone) {
-        parse.error = "weight_tag: '" + settings.tags.weight + "' must differ from zone_tag";
+    if (parse.result && settings.tags.weight == settings.tags.zone) {
+        parse.result =
+            Error{"weight_tag: '" + settings.tags.weight + "' must differ from zone_tag"};
         parse.failed_key = "weight_tag";
     }
-    if (parse.error) {
+    if (!parse.result) {
         if (invalid_key != nullptr)
             *invalid_key = parse.failed_key;
-        return Error{"ring '" + *text.name + "': " + *parse.error};
+        return Error{"ring '" + *text.name + "': " + parse.result.error().text};
     }
     if (settings.placement.algorithm == Algorithm::Rendezvous)
         settings.placement.vnodes = 0;

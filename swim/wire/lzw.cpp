@@ -155,11 +155,11 @@ struct OutputRange {
 // Short strings are copied in one chunk of this many bytes. Later codes overwrite the excess.
 constexpr std::size_t copy_chunk_size = 16;
 
-// Appends the decompressed data to `out`. Returns an error message, or an empty string on success.
+// Appends the decompressed data to `out`.
 //
 // Whether a code is a literal and whether it starts on a byte boundary are both unpredictable. The
 // loop branches on neither, because half of those branches would be mispredicted.
-std::string decode(BytesView compressed, std::size_t limit, Bytes& out) {
+Result<void> decode(BytesView compressed, std::size_t limit, Bytes& out) {
     std::array<OutputRange, table_size> table;  // entries [258, next) are defined
     std::fill_n(table.begin(), clear_code, OutputRange{0, 1});
     const std::size_t base = out.size();
@@ -172,7 +172,7 @@ std::string decode(BytesView compressed, std::size_t limit, Bytes& out) {
     for (std::size_t at = 0;;) {
         const unsigned width = std::min(static_cast<unsigned>(std::bit_width(next)), max_width);
         if (at + width > 8 * compressed.size())
-            return "LZW: the stream ends without its end code";
+            return Error{"LZW: the stream ends without its end code"};
         const std::uint32_t code = bits_at(compressed, at) & ((1U << width) - 1);
         at += width;
         if (code == end_code) {
@@ -184,8 +184,8 @@ std::string decode(BytesView compressed, std::size_t limit, Bytes& out) {
             continue;
         }
         if (code > next) {
-            return "LZW: code " + std::to_string(code) + " exceeds the highest valid code " +
-                   std::to_string(next);
+            return Error{"LZW: code " + std::to_string(code) + " exceeds the highest valid code " +
+                         std::to_string(next)};
         }
         // An encoder may continue with a full table instead of clearing it. No entries are added
         // then.
@@ -194,7 +194,7 @@ std::string decode(BytesView compressed, std::size_t limit, Bytes& out) {
         const OutputRange source = table[code];
         if (capacity - size < source.size) {
             if (limit - size < source.size)
-                return "LZW: the plaintext exceeds " + std::to_string(limit) + " bytes";
+                return Error{"LZW: the plaintext exceeds " + std::to_string(limit) + " bytes"};
             capacity = std::min(limit, 2 * (size + source.size));
             out.resize(base + capacity + copy_chunk_size);
             plain = out.data() + base;
@@ -222,10 +222,9 @@ std::string decode(BytesView compressed, std::size_t limit, Bytes& out) {
 Result<std::size_t> lzw_decompress(BytesView compressed, std::size_t limit, Bytes& out) {
     MUSTER_ASSERT(limit <= std::numeric_limits<std::uint32_t>::max());
     const std::size_t before = out.size();
-    std::string error = decode(compressed, limit, out);
-    if (!error.empty()) {
+    if (auto result = decode(compressed, limit, out); !result) {
         out.resize(before);
-        return Error{std::move(error)};
+        return result.error();
     }
     return out.size() - before;
 }

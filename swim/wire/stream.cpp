@@ -13,12 +13,11 @@ namespace muster::swim {
 
 namespace {
 
-// Returns an error message if `value` is outside [0, limit], or an empty string otherwise.
-std::string check_limit(const char* field, std::int64_t value, std::size_t limit) {
+Result<void> check_limit(const char* field, std::int64_t value, std::size_t limit) {
     if (value >= 0 && static_cast<std::uint64_t>(value) <= limit)
         return {};
-    return std::string(field) + ": expected 0 to " + std::to_string(limit) + ", found " +
-           std::to_string(value);
+    return Error{std::string(field) + ": expected 0 to " + std::to_string(limit) + ", found " +
+                 std::to_string(value)};
 }
 
 }  // namespace
@@ -200,11 +199,11 @@ void StreamDecoder::State::parse_push_pull_header(BytesView body) {
     if (!read_header)
         return;
     header = *read_header;
-    std::string limit_error = check_limit("pushPull Nodes", header.nodes, max_push_pull_nodes);
-    if (limit_error.empty())
-        limit_error = check_limit("pushPull UserStateLen", header.user_state_size, max_user_state);
-    if (!limit_error.empty()) {
-        fail(RejectReason::Body, std::move(limit_error));
+    Result<void> in_range = check_limit("pushPull Nodes", header.nodes, max_push_pull_nodes);
+    if (in_range)
+        in_range = check_limit("pushPull UserStateLen", header.user_state_size, max_user_state);
+    if (!in_range) {
+        fail(RejectReason::Body, in_range.error().text);
         return;
     }
     raw_size = static_cast<std::size_t>(header.user_state_size);
@@ -217,9 +216,9 @@ void StreamDecoder::State::parse_user_header(BytesView body) {
     const auto read_header = read<StreamUserHeader>(body);
     if (!read_header)
         return;
-    std::string limit_error = check_limit("user UserMsgLen", read_header->size, max_stream_user);
-    if (!limit_error.empty()) {
-        fail(RejectReason::Body, std::move(limit_error));
+    Result<void> in_range = check_limit("user UserMsgLen", read_header->size, max_stream_user);
+    if (!in_range) {
+        fail(RejectReason::Body, in_range.error().text);
         return;
     }
     raw_size = static_cast<std::size_t>(read_header->size);

@@ -283,8 +283,10 @@ void Queries::receive(TimePoint now, const Endpoint& from, const Query& query,
     const bool is_local = query.source == name_ && outgoing_.contains(query.ltime, query.id);
     const Querier querier{is_local,    *endpoint, Bytes(query.source),
                           query.ltime, query.id,  std::min(query.relay_factor, max_relays)};
-    if ((query.flags & query_wants_ack) != 0)
-        send(now, querier, response_to(querier, response_is_ack, std::nullopt), members, out);
+    if ((query.flags & query_wants_ack) != 0) {
+        std::ignore =
+            send(now, querier, response_to(querier, response_is_ack, std::nullopt), members, out);
+    }
     if (query.name.substr(0, internal_prefix.size()) == internal_prefix)
         return receive_internal(now, query, querier, members, out);
     const TimePoint deadline = deadline_of(now, query);

@@ -50,12 +50,12 @@ TEST_CASE("Join: an automatic rejoin broadcasts no intent") {
 
 TEST_CASE("Join: is rejected during and after a leave") {
     Agent agent = with_peer();
-    CHECK(agent.cluster.join_error().empty());
+    CHECK(agent.cluster.check_join());
     agent.leave(1);
-    CHECK(agent.cluster.join_error() == "Serf can't Join after Leave or Shutdown");
+    CHECK(agent.cluster.check_join().error().text == "Serf can't Join after Leave or Shutdown");
     agent.pass(1min);
     CHECK(agent.cluster.phase() == Phase::Left);
-    CHECK(agent.cluster.join_error() == "Serf can't Join after Leave or Shutdown");
+    CHECK(agent.cluster.check_join().error().text == "Serf can't Join after Leave or Shutdown");
 }
 
 // ---- leaving ----
