@@ -9,6 +9,7 @@ add_library(muster_cluster STATIC
     hold_out/flap_damper.cpp
     hold_out/hold_notice.cpp
     hold_out/hold_notifier.cpp
+    hold_out/hold_outs.cpp
     hold_out/own_hold.cpp
     membership/events.cpp
     membership/intents.cpp

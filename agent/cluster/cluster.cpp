@@ -33,7 +33,7 @@ Cluster::Cluster(const Config& config, Bytes name, bool has_seeds, Random random
       buffers_(config.event_buffer, config.query_buffer),
       coalescer_(config.user_coalesce_period, config.user_quiescent_period),
       members_(config.max_members, config.first_index),
-      flap_damper_(config.hold_time),
+      hold_outs_(config, name_, members_),
       queries_(config, name_, random.split()),
       beacon_(name_, config.sends_beacons ? config.beacon_interval : Duration::zero()),
       intents_(config.max_intents_size),
@@ -50,14 +50,15 @@ void Cluster::wire_event(TimePoint now, const swim::WireEvent& event, const Wire
                          Output& out) {
     using Kind = swim::WireEvent::Kind;
     note_own_address(event, record);
-    track_flapping(now, event, record);
+    hold_outs_.track_flapping(now, event, record);
     switch (event.kind) {
         case Kind::Join: {
             const std::size_t before = out.events.size();
-            const bool held = hold_on_return(now, event, record);
+            const bool held =
+                hold_outs_.hold_on_return(now, event, record, intents_.find(event.name));
             members_.joined(now, event, record, intents_.find(event.name), out.events, held);
-            log_crash_loop(event.name, out);
-            forget_erased(before, out);
+            hold_outs_.log_crash_loop(event.name, out);
+            hold_outs_.forget_erased(before, out);
             reconnect_list_.forget(event.name);
             pruned_.erase(event.name);
             prunes_.erase(event.name);
@@ -75,13 +76,11 @@ void Cluster::wire_event(TimePoint now, const swim::WireEvent& event, const Wire
             break;
         case Kind::Cleared:
             members_.cleared(event, out.events);
-            hold_if_crash_loop(now, event.name, out);
-            hold_if_degraded(now, event, record, out);
+            hold_outs_.hold_if_unstable(now, event, record, out);
             break;
         case Kind::Refreshed:
             members_.refreshed(event);
-            hold_if_crash_loop(now, event.name, out);
-            hold_if_degraded(now, event, record, out);
+            hold_outs_.hold_if_unstable(now, event, record, out);
             break;
         case Kind::Conflict: {
             const Member* member = members_.find(event.name);
@@ -102,12 +101,9 @@ void Cluster::member_left_wire(TimePoint now, const swim::WireEvent& event,
     members_.left(now, event, out.events);
     if (!was_present || event.name == name_)
         return;
-    if (member->status == Status::Failed) {
+    if (member->status == Status::Failed)
         reconnect_list_.add(now, event.name, member->endpoint);
-        flap_damper_.failed(now, event.name, latest_intent(*member), circumstances(record));
-    } else {
-        flap_damper_.forget(event.name);
-    }
+    hold_outs_.departed(now, event.name, record);
 }
 
 void Cluster::user_message(TimePoint now, const Endpoint& from, BytesView message, Output& out) {
@@ -171,8 +167,7 @@ void Cluster::receive_intent(TimePoint now, BytesView name, const Intent& intent
 
 bool Cluster::apply_intent(TimePoint now, BytesView name, Intent intent, Output& out) {
     clock_.witness(intent.precedence());
-    if (!intent.inferred)
-        latest_intent_ = std::max(latest_intent_, intent.ltime);
+    hold_outs_.witness(intent);
     const bool leaves = intent.kind == Intent::Kind::Leave;
     const bool is_self = name == name_;
     if (intent.prune)
@@ -198,7 +193,7 @@ bool Cluster::apply_intent(TimePoint now, BytesView name, Intent intent, Output&
     if (verdict.applied && leaves)
         reconnect_list_.forget(name);
     if (verdict.applied && !is_self)
-        note_intent(now, name, intent, is_first, out);
+        hold_outs_.note_intent(now, name, intent, is_first, out);
     return verdict.rebroadcast;
 }
 
@@ -283,7 +278,7 @@ void Cluster::user_state(Bytes& out, std::optional<TimePoint> now) const {
             state.left_members.push_back(name);
     }
     if (now)
-        state.held = flap_damper_.export_holds(*now);
+        state.held = flap_damper().export_holds(*now);
     encode(state, out);
 }
 
@@ -320,11 +315,8 @@ void Cluster::start(TimePoint now, Output& out) {
 void Cluster::tick(TimePoint now, Output& out) {
     prune(now, out);
     reap(now, out);
-    release_held(now, out);
-    if (now >= own_hold_.next_deadline())
-        update_own_hold(now, out);
+    hold_outs_.tick(now, out);
     count_members(now);
-    hold_notifier_.tick(now, name_, members_, flap_damper_, out);
     forced_.tick(now, out.done);
     coalescer_.tick(now, out.user_events);
     report_missed_events(now, out);
@@ -346,10 +338,10 @@ void Cluster::tick(TimePoint now, Output& out) {
 }
 
 TimePoint Cluster::next_deadline() const {
-    const TimePoint deadline = std::min(
-        {reap_due_, members_.next_prune(), forced_.next_deadline(), leave_.next_deadline(),
-         coalescer_.next_deadline(), queries_.next_deadline(), flap_damper_.next_deadline(),
-         hold_notifier_.next_deadline(), own_hold_.next_deadline(), missed_report_due_});
+    const TimePoint deadline =
+        std::min({reap_due_, members_.next_prune(), forced_.next_deadline(), leave_.next_deadline(),
+                  coalescer_.next_deadline(), queries_.next_deadline(), hold_outs_.next_deadline(),
+                  missed_report_due_});
     return running() ? std::min({deadline, reconnect_list_.next_deadline(), seeds_.next_deadline(),
                                  beacon_.next_deadline()})
                      : deadline;
@@ -362,8 +354,8 @@ void Cluster::prune(TimePoint now, Output& out) {
         const MemberEvent& event = out.events[i];
         reconnect_list_.forget(event.name);
         // A held member is still present, although it is reported as failed.
-        const bool still_present = event.from == Status::Leaving || flap_damper_.held(event.name);
-        flap_damper_.forget(event.name);
+        const bool still_present = event.from == Status::Leaving || flap_damper().held(event.name);
+        hold_outs_.forget(event.name);
         if (still_present)
             pruned_[event.name] = now + config_.leaving_timeout;
     }
@@ -376,8 +368,8 @@ void Cluster::reap(TimePoint now, Output& out) {
     reap_due_ = now + config_.reap_interval;
     const std::size_t before = out.events.size();
     members_.reap(now, config_.reconnect_timeout, config_.tombstone_timeout, out.events);
-    forget_erased(before, out);
-    flap_damper_.sweep(now);
+    hold_outs_.forget_erased(before, out);
+    hold_outs_.sweep(now);
     if (running()) {
         members_.expire_leaving(now, config_.leaving_timeout);
         count_members(now);
@@ -398,7 +390,7 @@ void Cluster::count_members(TimePoint now) {
     const std::size_t alive = members_.count(Status::Alive);
     reconnect_list_.set_alive_count(now, alive);
     seeds_.set_counts(now, alive, reconnect_list_.size());
-    hold_notifier_.set_held_count(now, members_.count_held());
+    hold_outs_.count_held(now);
 }
 
 // ---- user events and queries ----
@@ -489,15 +481,17 @@ void Cluster::receive_query(TimePoint now, const Endpoint& from, BytesView messa
                       out);
     }
     if (const std::optional<HoldNotice> notice = decode_hold_notice(*query))
-        return receive_hold_notice(now, *notice, out);
+        return hold_outs_.receive_hold_notice(now, *notice, out);
     if (query->name == beacon_query && is_credible(buffers_.query_time(), query->ltime))
         beacon_.receive(now, query->ltime, query->source, query->timeout);
     if (!buffers_.receive(*query))
         return;
     if ((query->flags & query_is_not_rebroadcast) == 0 && !crashes_serf(*query))
         out.broadcasts.push_back({Tier::Query, no_broadcast, Bytes(message)});
-    if (query->name == release_query)
-        apply_release(now, query->payload.value_or(BytesView()), out);
+    if (query->name == release_query &&
+        hold_outs_.release(now, query->payload.value_or(BytesView()), out)) {
+        count_members(now);
+    }
     queries_.receive(now, from, *query, members_, out);
 }
 
@@ -549,6 +543,29 @@ void Cluster::respond_to_key_query(TimePoint now, QueryHandle handle, const KeyR
     queries_.respond_to_key_query(now, handle, result, members_, out);
 }
 
+Result<void> Cluster::release_hold(TimePoint now, BytesView name, Output& out) {
+    const Member* member = members_.find(name);
+    if (member == nullptr)
+        return Error{"no member is named " + Bytes(name) + " (see `muster members`)"};
+    if (!is_present(member->status)) {
+        return Error{Bytes(name) + " is not held out: it has " + to_string(member->status) +
+                     " (see `muster explain`)"};
+    }
+    if (auto result = queries_.send_release(now, name, members_, buffers_, out); !result)
+        return result;
+    // Gossip occasionally misses a member, and push/pull does not repair a query. Direct copies
+    // cover that, unless they would be too large a burst.
+    constexpr std::size_t max_direct_copies = 1000;
+    if (members_.count(Status::Alive) <= max_direct_copies) {
+        for (const auto& [other_name, other] : members_.table())
+            if (other_name != name_ && is_live_musterd(other))
+                out.directs.push_back({other.endpoint, out.broadcasts.back().message});
+    }
+    if (hold_outs_.release(now, name, out))
+        count_members(now);
+    return {};
+}
+
 // ---- beacons ----
 
 void Cluster::send_beacon(TimePoint now, Output& out) {
@@ -584,211 +601,6 @@ void Cluster::resolve_name_conflict(TimePoint now, const swim::WireEvent& confli
                                     conflict.other) != previous_addresses_.end();
     if (conflict.name == name_ && config_.name_conflict_resolution && running() && !was_ours)
         queries_.start_conflict_vote(now, conflict.other, members_, buffers_, out);
-}
-
-// ---- flap damping (docs/internals/detection.md, "Held out") ----
-
-Circumstances Cluster::circumstances(const WireRecord& record) const {
-    return {members_.expected(), record.suspects, record.observer_impaired};
-}
-
-bool Cluster::hold_on_return(TimePoint now, const swim::WireEvent& event,
-                             const WireRecord& record) {
-    if (event.name == name_ || !config_.hold_out)
-        return false;
-    const Member* before = members_.find(event.name);
-    const Intent* buffered = intents_.find(event.name);
-    FlapDamper::Return info;
-    if (before != nullptr) {
-        info.status_ltime = before->status_ltime;
-        info.moved = before->endpoint.plain() != record.endpoint.plain();
-        info.incarnation_rose =
-            event.incarnation > before->incarnation && before->meta == record.meta;
-    } else if (buffered != nullptr) {
-        info.status_ltime = buffered->ltime;
-    }
-    return flap_damper_.returned(now, event.name, info);
-}
-
-// Reports suspicions and incarnation changes of a live member to the flap damper. Cleared always
-// restarts the hold timer, even if the incarnation did not rise, because the suspicion is over.
-void Cluster::track_flapping(TimePoint now, const swim::WireEvent& event,
-                             const WireRecord& record) {
-    using Kind = swim::WireEvent::Kind;
-    const Member* member = event.name == name_ ? nullptr : members_.find(event.name);
-    if (member == nullptr)
-        return;
-    switch (event.kind) {
-        case Kind::Suspect:
-            return flap_damper_.suspected(event.name);
-        case Kind::Cleared:
-            return flap_damper_.incarnation_rose(now, event.name, record.meta != member->meta,
-                                                 members_.expected());
-        case Kind::Update:
-        case Kind::Refreshed:
-            // New tags are no sign of trouble. A flapping health check must not prolong a hold.
-            if (event.incarnation > member->incarnation &&
-                (event.kind == Kind::Refreshed || record.meta == member->meta)) {
-                flap_damper_.incarnation_rose(now, event.name, /*tags_changed=*/false,
-                                              members_.expected());
-            }
-            return;
-        case Kind::Join:
-        case Kind::Leave:
-        case Kind::Conflict:
-            return;
-    }
-}
-
-// Holds out a degraded member. It refutes every suspicion, so SWIM never declares it dead, but it
-// loses much of its traffic.
-void Cluster::hold_if_degraded(TimePoint now, const swim::WireEvent& event,
-                               const WireRecord& record, Output& out) {
-    if (!record.degraded || !config_.hold_out || event.name == name_)
-        return;
-    const Member* const member = members_.find(event.name);
-    if (member != nullptr && is_present(member->status) &&
-        flap_damper_.hold_degraded(now, event.name, latest_intent(*member),
-                                   circumstances(record))) {
-        members_.hold(now, event.name, {swim::CauseKind::Relapsing, {}, {}}, out.events);
-    }
-}
-
-// Holds out a member that restarts so quickly that SWIM never declares it dead.
-void Cluster::hold_if_crash_loop(TimePoint now, BytesView name, Output& out) {
-    const Member* const member = members_.find(name);
-    if (config_.hold_out && member != nullptr && is_present(member->status) &&
-        flap_damper_.hold_crash_loop(now, name, latest_intent(*member))) {
-        members_.hold(now, name, {swim::CauseKind::CrashLoop, {}, {}}, out.events);
-    }
-}
-
-// Logs a crash loop of a member that is already reported as failed, and so gets no event.
-void Cluster::log_crash_loop(BytesView name, Output& out) const {
-    if (flap_damper_.reason(name) == HoldReason::CrashLoop) {
-        out.notices.push_back(
-            {Notice::Level::Warning,
-             "member " + Bytes(name) + " is held out because " + describe(HoldReason::CrashLoop)});
-    }
-}
-
-// Returns the time that a join intent must exceed to count as a restart of `member`. The member
-// clock is not suitable. While any member is listed as left, each Serf agent advances its clock
-// with every push/pull, so the join intent of a restarted member may be behind the receiver's
-// clock.
-LamportTime Cluster::latest_intent(const Member& member) const {
-    return std::max(latest_intent_, member.status_ltime);
-}
-
-// `is_first` is true if no earlier intent about the member is known.
-void Cluster::note_intent(TimePoint now, BytesView name, const Intent& intent, bool is_first,
-                          Output& out) {
-    const Member* member = members_.find(name);
-    if (member == nullptr || member->status == Status::Left)
-        return flap_damper_.forget(name);
-    if (intent.kind != Intent::Kind::Join)
-        return;
-    if (!is_first) {
-        flap_damper_.note_join_intent(now, name);
-        out.rate_resets.emplace_back(name);
-    }
-    const std::optional<HoldReason> before = flap_damper_.reason(name);
-    if (flap_damper_.joined(now, name, intent.ltime))
-        members_.release(now, name, out.events);
-    else if (before != HoldReason::CrashLoop)
-        log_crash_loop(name, out);
-    hold_if_crash_loop(now, name, out);
-}
-
-void Cluster::forget_erased(std::size_t events_before, const Output& out) {
-    for (std::size_t i = events_before; i < out.events.size(); ++i)
-        if (out.events[i].kind == MemberEvent::Kind::Reap)
-            flap_damper_.forget(out.events[i].name);
-}
-
-void Cluster::release_held(TimePoint now, Output& out) {
-    std::vector<Bytes> released;
-    flap_damper_.tick(now, released);
-    for (const Bytes& name : released) {
-        out.rate_resets.push_back(name);
-        members_.release(now, name, out.events);
-    }
-}
-
-Result<void> Cluster::release_hold(TimePoint now, BytesView name, Output& out) {
-    const Member* member = members_.find(name);
-    if (member == nullptr)
-        return Error{"no member is named " + Bytes(name) + " (see `muster members`)"};
-    if (!is_present(member->status)) {
-        return Error{Bytes(name) + " is not held out: it has " + to_string(member->status) +
-                     " (see `muster explain`)"};
-    }
-    if (auto result = queries_.send_release(now, name, members_, buffers_, out); !result)
-        return result;
-    // Gossip occasionally misses a member, and push/pull does not repair a query. Direct copies
-    // cover that, unless they would be too large a burst.
-    constexpr std::size_t max_direct_copies = 1000;
-    if (members_.count(Status::Alive) <= max_direct_copies) {
-        for (const auto& [other_name, other] : members_.table())
-            if (other_name != name_ && is_live_musterd(other))
-                out.directs.push_back({other.endpoint, out.broadcasts.back().message});
-    }
-    apply_release(now, name, out);
-    return {};
-}
-
-void Cluster::apply_release(TimePoint now, BytesView name, Output& out) {
-    if (name == name_) {
-        own_hold_.release(now);
-        return update_own_hold(now, out);
-    }
-    out.rate_resets.emplace_back(name);
-    if (flap_damper_.release(name)) {
-        members_.release(now, name, out.events);
-        count_members(now);
-    }
-}
-
-void Cluster::receive_hold_notice(TimePoint now, const HoldNotice& notice, Output& out) {
-    if (notice.member != name_)
-        return;
-    own_hold_.receive(now, notice, members_);
-    update_own_hold(now, out);
-}
-
-void Cluster::update_own_hold(TimePoint now, Output& out) {
-    if (!own_hold_.update(now, name_, members_))
-        return;
-    members_.touch(name_);  // the rings must add or drop this agent
-    const std::optional<OwnHold>& hold = own_hold_.hold();
-    if (!hold) {
-        out.notices.push_back({Notice::Level::Info, "this agent is no longer held out"});
-        return;
-    }
-    out.notices.push_back({Notice::Level::Warning,
-                           std::string("this agent is held out by the other members because ") +
-                               describe(hold->reason) + " (see `muster doctor`)"});
-}
-
-// A decoding error is ignored here because merge_user_state() reports it.
-void Cluster::import_holds(TimePoint now, BytesView bytes) {
-    if (bytes.empty())
-        return;
-    swim::Scratch scratch;
-    const Result<PushPull> state = decode_push_pull(bytes, scratch);
-    if (!state)
-        return;
-    for (const HeldTime& held : state->held) {
-        const Member* member = members_.find(held.name);
-        const bool present = member != nullptr &&
-                             (member->status == Status::Alive || member->status == Status::Leaving);
-        if (held.name.empty() || held.name == name_ || present)
-            continue;
-        // Use the member's status time, not the peer's clock. When many members return at once, the
-        // clock is ahead of join intents that are still in flight (schedule S18 in
-        // docs/internals/detection.md).
-        flap_damper_.import_hold(now, held.name, held.remaining, status_ltime(*state, held.name));
-    }
 }
 
 // ---- snapshot and changes of identity ----

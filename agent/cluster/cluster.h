@@ -17,9 +17,7 @@
 #include <vector>
 
 #include "agent/cluster/config.h"
-#include "agent/cluster/hold_out/flap_damper.h"
-#include "agent/cluster/hold_out/hold_notifier.h"
-#include "agent/cluster/hold_out/own_hold.h"
+#include "agent/cluster/hold_out/hold_outs.h"
 #include "agent/cluster/lamport.h"
 #include "agent/cluster/membership/intents.h"
 #include "agent/cluster/membership/leave.h"
@@ -61,7 +59,7 @@ public:
     void merge_user_state(TimePoint now, BytesView bytes, bool fresh_join, Output& out);
     // Adopts the holds listed in the push/pull state of a local join. Call this before passing any
     // wire_event() that results from the same push/pull.
-    void import_holds(TimePoint now, BytesView bytes);
+    void import_holds(TimePoint now, BytesView bytes) { hold_outs_.import_holds(now, bytes); }
     // Appends the local push/pull state. Pass `now` when replying to a joining member, to include
     // the members that are held out.
     void user_state(Bytes& out, std::optional<TimePoint> now = std::nullopt) const;
@@ -127,9 +125,9 @@ public:
     // Returns the names of the members that changed since the last call. This includes members that
     // were evicted from the reconnect list.
     std::vector<Bytes> take_touched();
-    const FlapDamper& flap_damper() const { return flap_damper_; }
+    const FlapDamper& flap_damper() const { return hold_outs_.damper(); }
     // Returns the hold that the other members have placed on this agent, if any.
-    const std::optional<OwnHold>& own_hold() const { return own_hold_.hold(); }
+    const std::optional<OwnHold>& own_hold() const { return hold_outs_.own_hold(); }
     const ReconnectList& reconnect_list() const { return reconnect_list_; }
     // Returns the failed members that are no longer in the member table but are still on the
     // reconnect list.
@@ -182,41 +180,22 @@ private:
     void member_left_wire(TimePoint now, const swim::WireEvent& event, const WireRecord& record,
                           Output& out);
     void repeat_missed_prunes(const PushPull& state, Output& out);
-    // Flap damping.
-    Circumstances circumstances(const WireRecord& record) const;
-    bool hold_on_return(TimePoint now, const swim::WireEvent& event, const WireRecord& record);
-    void track_flapping(TimePoint now, const swim::WireEvent& event, const WireRecord& record);
-    void hold_if_degraded(TimePoint now, const swim::WireEvent& event, const WireRecord& record,
-                          Output& out);
-    void hold_if_crash_loop(TimePoint now, BytesView name, Output& out);
-    void note_intent(TimePoint now, BytesView name, const Intent& intent, bool is_first,
-                     Output& out);
-    void forget_erased(std::size_t events_before, const Output& out);
-    void release_held(TimePoint now, Output& out);
-    void log_crash_loop(BytesView name, Output& out) const;
-    void apply_release(TimePoint now, BytesView name, Output& out);
-    void receive_hold_notice(TimePoint now, const HoldNotice& notice, Output& out);
-    void update_own_hold(TimePoint now, Output& out);
     static void reject(swim::RejectReason reason, std::string detail, Output& out);
     void prune(TimePoint now, Output& out);
     void reap(TimePoint now, Output& out);
     void count_members(TimePoint now);
     bool running() const { return leave_.phase() == GracefulLeave::Phase::Running; }
-    LamportTime latest_intent(const Member& member) const;
 
     Config config_;
     Bytes name_;
     bool has_seeds_;
     LamportClock clock_;
-    LamportTime latest_intent_ = 0;  // the highest time of any intent, about any member
     EventBuffers buffers_;
     std::uint64_t missed_events_ = 0;
     TimePoint missed_report_due_ = never;
     EventCoalescer coalescer_;
     Members members_;
-    FlapDamper flap_damper_;
-    HoldNotifier hold_notifier_;
-    OwnHoldTracker own_hold_;
+    HoldOuts hold_outs_;
     Queries queries_;
     Beacon beacon_;
     std::vector<Endpoint> previous_addresses_;  // the local node's, oldest first

@@ -9,7 +9,7 @@
 // Probation and holds share one timer, which measures how long the member has been alive without a
 // suspicion or a refutation. Holds affect what is reported, never what SWIM sends.
 //
-// Cluster reports member changes to this class and applies its decisions to the member table. It
+// HoldOuts reports member changes to this class and applies its decisions to the member table. It
 // never passes the local node's name. Pure and single-threaded.
 #pragma once
 

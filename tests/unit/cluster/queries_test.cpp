@@ -33,13 +33,13 @@ Query remote_query(LamportTime ltime, std::uint32_t id, std::uint32_t flags = 0)
     return query;
 }
 
-// Returns an agent "self" at 10.0.0.1 that knows "n2" to "n<count>" at 10.0.0.2 and up.
-Agent with_others(std::uint8_t count, Config config = {}) {
-    Agent agent(config);
-    for (std::uint8_t i = 2; i <= count; ++i)
-        agent.see(Kind::Join, "n" + std::to_string(i), i);
-    return agent;
-}
+// An agent "self" at 10.0.0.1 that knows "n2" to "n<count>" at 10.0.0.2 and up.
+struct AgentWithOthers : Agent {
+    explicit AgentWithOthers(std::uint8_t count, const Config& settings = {}) : Agent(settings) {
+        for (std::uint8_t i = 2; i <= count; ++i)
+            see(Kind::Join, "n" + std::to_string(i), i);
+    }
+};
 
 QueryRequest request(const Bytes& name, bool acks = false) {
     QueryRequest wanted;
@@ -121,7 +121,7 @@ TEST_CASE("Queries: delivery and rebroadcast match Serf") {
 // ---- sending ----
 
 TEST_CASE("Queries: a local query is timestamped, delivered locally and broadcast") {
-    Agent agent = with_others(3);
+    AgentWithOthers agent(3);
     QueryRequest wanted = request("load", /*acks=*/true);
     wanted.payload = "now";
     wanted.relay_factor = 2;
@@ -149,7 +149,7 @@ TEST_CASE("Queries: a local query is timestamped, delivered locally and broadcas
 }
 
 TEST_CASE("Queries: reports each member's response once, and completion once") {
-    Agent agent = with_others(3);
+    AgentWithOthers agent(3);
     const Query query = send_query(agent, request("load", /*acks=*/true));
     const QueryHandle own = agent.out.queries.at(0).handle;
     const Bytes ack = response(query, "n2", "", response_is_ack);
@@ -173,7 +173,7 @@ TEST_CASE("Queries: reports each member's response once, and completion once") {
 }
 
 TEST_CASE("Queries: an unrequested ack is ignored") {
-    Agent agent = with_others(3);
+    AgentWithOthers agent(3);
     const Query query = send_query(agent, request("load"));
     CHECK(agent.out.replies.empty());
     agent.receive_bytes(response(query, "n2", "", response_is_ack));
@@ -181,7 +181,7 @@ TEST_CASE("Queries: an unrequested ack is ignored") {
 }
 
 TEST_CASE("Queries: a query that filters out its sender is broadcast but not delivered locally") {
-    Agent agent = with_others(3);
+    AgentWithOthers agent(3);
     QueryRequest wanted = request("load", /*acks=*/true);
     wanted.filter_nodes = {"n2"};
     wanted.timeout = 700ms;
@@ -197,7 +197,7 @@ TEST_CASE("Queries: a query that filters out its sender is broadcast but not del
 TEST_CASE("Queries: a query that exceeds a limit is rejected without side effects") {
     Config config;
     config.max_queries = 2;
-    Agent agent = with_others(3, config);
+    AgentWithOthers agent(3, config);
     const auto refusal = [&](const QueryRequest& wanted) {
         agent.out.clear();
         const Result<void> result = agent.cluster.query(agent.now, 7, wanted, agent.out);
@@ -231,7 +231,7 @@ TEST_CASE("Queries: a query that exceeds a limit is rejected without side effect
 }
 
 TEST_CASE("Queries: a query exactly at the size limit is sent") {
-    Agent agent = with_others(3);
+    AgentWithOthers agent(3);
     QueryRequest wanted = request("load");
     send_query(agent, wanted);
     // A long payload has a three-byte header, whereas nil takes one byte.
@@ -246,7 +246,7 @@ TEST_CASE("Queries: a query exactly at the size limit is sent") {
 // ---- responding ----
 
 TEST_CASE("Queries: a peer's query is acked, delivered, and takes one response by its deadline") {
-    Agent agent = with_others(3);
+    AgentWithOthers agent(3);
     agent.receive(remote_query(9, 90, query_wants_ack));
     REQUIRE(agent.out.directs.size() == 1);
     CHECK(agent.out.directs[0].to == origin_address);
@@ -287,7 +287,7 @@ TEST_CASE("Queries: a received timeout is clamped to between 0 and 24 hours") {
         {Duration::min(), 0s},
         {1s, 1s},
     }));
-    Agent agent = with_others(3);
+    AgentWithOthers agent(3);
     Query query = remote_query(9, 90);
     Bytes message = encoded(query);
     // The encoder cannot write negative numbers, so patch the bytes.
@@ -306,7 +306,7 @@ TEST_CASE("Queries: a received timeout is clamped to between 0 and 24 hours") {
 }
 
 TEST_CASE("Queries: response copies are relayed through peers with their destination") {
-    Agent agent = with_others(5);
+    AgentWithOthers agent(5);
     Query query = remote_query(9, 90, query_wants_ack);
     query.relay_factor = 2;
     agent.receive(query);
@@ -323,7 +323,7 @@ TEST_CASE("Queries: response copies are relayed through peers with their destina
 }
 
 TEST_CASE("Queries: a response that is too large to relay is still sent directly") {
-    Agent agent = with_others(5);
+    AgentWithOthers agent(5);
     Query query = remote_query(9, 90);
     query.relay_factor = 2;
     agent.receive(query);
@@ -339,7 +339,7 @@ TEST_CASE("Queries: a response that is too large to relay is still sent directly
 }
 
 TEST_CASE("Queries: a relay message is forwarded unchanged unless its destination is invalid") {
-    Agent agent = with_others(3);
+    AgentWithOthers agent(3);
     const Bytes inner = encoded(QueryResponse{0, "n2", 90, 9, "0.3"}) + "trailing";
     agent.receive(Relay{origin_address.ip(), origin_address.port(), "asker", inner});
     REQUIRE(agent.out.directs.size() == 1);
@@ -351,7 +351,7 @@ TEST_CASE("Queries: a relay message is forwarded unchanged unless its destinatio
 }
 
 TEST_CASE("Queries: a query with an invalid source address is rebroadcast but not delivered") {
-    Agent agent = with_others(3);
+    AgentWithOthers agent(3);
     Query query = remote_query(9, 90, query_wants_ack);
     query.ip = "abc";
     agent.receive(query);
@@ -361,7 +361,7 @@ TEST_CASE("Queries: a query with an invalid source address is rebroadcast but no
 }
 
 TEST_CASE("Queries: a remote query with this node's name is not treated as local") {
-    Agent agent = with_others(3);
+    AgentWithOthers agent(3);
     Query query = remote_query(9, 90, query_wants_ack);
     query.source = "self";
     agent.receive(query);
@@ -373,7 +373,7 @@ TEST_CASE("Queries: a remote query with this node's name is not treated as local
 
 TEST_CASE("Queries: a query with a reserved name is acked but not delivered to clients") {
     const auto name = GENERATE(as<Bytes>(), "_serf_ping", "_serf_invented", "_serf_");
-    Agent agent = with_others(3);
+    AgentWithOthers agent(3);
     Query query = remote_query(9, 90, query_wants_ack);
     query.name = name;
     agent.receive(query);
@@ -384,7 +384,7 @@ TEST_CASE("Queries: a query with a reserved name is acked but not delivered to c
 }
 
 TEST_CASE("Queries: a conflict query returns the local record of the member") {
-    Agent agent = with_others(3);
+    AgentWithOthers agent(3);
     Query query = remote_query(9, 90);
     query.name = "_serf_conflict";
     query.payload = "n2";
@@ -412,7 +412,7 @@ TEST_CASE("Queries: a conflict query returns the local record of the member") {
 }
 
 TEST_CASE("Queries: a key query produces a key request, whose result is sent as the response") {
-    Agent agent = with_others(3);
+    AgentWithOthers agent(3);
     Bytes payload;
     encode_key_request(Bytes(32, 'k'), payload);
     Query query = remote_query(9, 90);
@@ -438,7 +438,7 @@ TEST_CASE("Queries: a key query produces a key request, whose result is sent as 
 TEST_CASE("Queries: a key query that would crash Serf gets an error response") {
     const auto payload = GENERATE(Payload(), Payload(BytesView("")), Payload(BytesView("\x07")),
                                   Payload(BytesView("\x07\x91")));
-    Agent agent = with_others(3);
+    AgentWithOthers agent(3);
     Query query = remote_query(9, 90);
     query.name = "_serf_use-key";
     query.payload = payload;
@@ -455,7 +455,7 @@ TEST_CASE("Queries: a key query that would crash Serf gets an error response") {
 }
 
 TEST_CASE("Queries: an empty filter, which crashes Serf, prevents delivery and rebroadcast") {
-    Agent agent = with_others(3);
+    AgentWithOthers agent(3);
     Query query = remote_query(9, 90);
     query.filters = {""};
     agent.receive(query);
@@ -464,7 +464,7 @@ TEST_CASE("Queries: an empty filter, which crashes Serf, prevents delivery and r
 }
 
 TEST_CASE("Queries: a filter that cannot be evaluated is counted and logged") {
-    Agent agent = with_others(3);
+    AgentWithOthers agent(3);
     Query query = remote_query(9, 90);
     Bytes filter;
     encode(TagFilter{"role", "("}, filter);
@@ -481,7 +481,7 @@ TEST_CASE("Queries: a filter that cannot be evaluated is counted and logged") {
 // ---- cluster-wide key operations ----
 
 TEST_CASE("Queries: a key operation completes when all members, including this one, respond") {
-    Agent agent = with_others(2);
+    AgentWithOthers agent(2);
     agent.out.clear();
     REQUIRE(agent.cluster.keys(agent.now, 7, KeyAction::Install, Bytes(16, 'k'), agent.out));
     CHECK(agent.out.done.empty());
@@ -508,7 +508,7 @@ TEST_CASE("Queries: a key operation completes when all members, including this o
 }
 
 TEST_CASE("Queries: a key operation times out if a member does not respond") {
-    Agent agent = with_others(3);
+    AgentWithOthers agent(3);
     agent.out.clear();
     REQUIRE(agent.cluster.keys(agent.now, 7, KeyAction::List, "", agent.out));
     const QueryHandle own = agent.out.key_requests.at(0).handle;
@@ -556,7 +556,7 @@ TEST_CASE("Name conflict: the peers' votes decide whether the name is kept") {
         {std::uint8_t{1}, std::uint8_t{9}, true},
         {std::uint8_t{9}, std::uint8_t{9}, true},
     }));
-    Agent agent = with_others(3);
+    AgentWithOthers agent(3);
     agent.see(conflict_event("self", 9));
     CHECK(agent.out.conflicts.size() == 1);
     swim::Scratch scratch;
@@ -598,7 +598,7 @@ TEST_CASE("Name conflict: the name is kept if there are no peers to vote") {
 TEST_CASE("Name conflict: no vote starts for a peer's name, a previous address, or if disabled") {
     Config config;
     config.name_conflict_resolution = GENERATE(true, false);
-    Agent agent = with_others(3, config);
+    AgentWithOthers agent(3, config);
     agent.see(conflict_event("n2", 9));
     CHECK(agent.out.conflicts.size() == 1);
     CHECK(agent.out.broadcasts.empty());

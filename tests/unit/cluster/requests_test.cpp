@@ -13,11 +13,9 @@ using Phase = GracefulLeave::Phase;
 
 namespace {
 
-Agent with_peer() {
-    Agent agent;
-    agent.see(Kind::Join, "n");
-    return agent;
-}
+struct AgentWithPeer : Agent {
+    AgentWithPeer() { see(Kind::Join, "n"); }
+};
 
 // Delivers the event that SWIM emits for this node's own leave.
 void report_own_leave(Agent& agent) {
@@ -31,7 +29,7 @@ void report_own_leave(Agent& agent) {
 // ---- joining ----
 
 TEST_CASE("Join: broadcasts an intent at the current time and increments the clock") {
-    Agent agent = with_peer();
+    AgentWithPeer agent;
     agent.out.clear();
     agent.cluster.joined(agent.now, /*announce=*/true, agent.out);
     REQUIRE(agent.out.broadcasts.size() == 1);
@@ -41,7 +39,7 @@ TEST_CASE("Join: broadcasts an intent at the current time and increments the clo
 }
 
 TEST_CASE("Join: an automatic rejoin broadcasts no intent") {
-    Agent agent = with_peer();
+    AgentWithPeer agent;
     agent.out.clear();
     agent.cluster.joined(agent.now, /*announce=*/false, agent.out);
     CHECK(agent.out.broadcasts.empty());
@@ -49,7 +47,7 @@ TEST_CASE("Join: an automatic rejoin broadcasts no intent") {
 }
 
 TEST_CASE("Join: is rejected during and after a leave") {
-    Agent agent = with_peer();
+    AgentWithPeer agent;
     CHECK(agent.cluster.check_join());
     agent.leave(1);
     CHECK(agent.cluster.check_join().error().text == "Serf can't Join after Leave or Shutdown");
@@ -61,7 +59,7 @@ TEST_CASE("Join: is rejected during and after a leave") {
 // ---- leaving ----
 
 TEST_CASE("Leave: broadcasts the intent, leaves SWIM and completes after lingering") {
-    Agent agent = with_peer();
+    AgentWithPeer agent;
     agent.leave(7);
     CHECK(agent.status("self") == Status::Leaving);
     CHECK_FALSE(agent.out.leave_wire);
@@ -90,7 +88,7 @@ TEST_CASE("Leave: broadcasts the intent, leaves SWIM and completes after lingeri
 }
 
 TEST_CASE("Leave: completes even if its broadcasts are never transmitted") {
-    Agent agent = with_peer();
+    AgentWithPeer agent;
     agent.leave(7);
     agent.pass(5s);
     CHECK(agent.out.leave_wire);
@@ -117,7 +115,7 @@ TEST_CASE("Leave: a lone member leaves at once") {
 }
 
 TEST_CASE("Leave: a second request fails during the first and succeeds after it") {
-    Agent agent = with_peer();
+    AgentWithPeer agent;
     agent.leave(7);
     agent.leave(8);
     REQUIRE(agent.out.done.size() == 1);
@@ -135,7 +133,7 @@ TEST_CASE("Leave: a second request fails during the first and succeeds after it"
 }
 
 TEST_CASE("Leave: a leaving member neither refutes leave intents nor reconnects") {
-    Agent agent = with_peer();
+    AgentWithPeer agent;
     agent.see(Kind::Join, "m");
     agent.see(Kind::Leave, "m");
     agent.leave(7);
@@ -152,7 +150,7 @@ TEST_CASE("Leave: a leaving member neither refutes leave intents nor reconnects"
 // ---- forcing others to leave ----
 
 TEST_CASE("Force leave: marks a failed member as left and broadcasts the intent") {
-    Agent agent = with_peer();
+    AgentWithPeer agent;
     agent.see(Kind::Join, "m");
     agent.see(Kind::Leave, "m");
     agent.force_leave(7, "m");
@@ -181,7 +179,7 @@ TEST_CASE("Force leave: marks a failed member as left and broadcasts the intent"
 }
 
 TEST_CASE("Force leave: completes at once if no peer is alive") {
-    Agent agent = with_peer();
+    AgentWithPeer agent;
     agent.see(Kind::Leave, "n");
     agent.force_leave(7, "n", /*prune=*/true);
     CHECK(summarize(agent.out.events) == Strings{"member-leave:n:left", "member-reap:n:left"});
@@ -191,7 +189,7 @@ TEST_CASE("Force leave: completes at once if no peer is alive") {
 }
 
 TEST_CASE("Force leave: a prune's time allows for increments by push/pulls between peers") {
-    Agent agent = with_peer();
+    AgentWithPeer agent;
     agent.see(Kind::Join, "gone");
     agent.receive(Leave{20, "gone", false});
     agent.see(Kind::Leave, "gone");
@@ -203,7 +201,7 @@ TEST_CASE("Force leave: a prune's time allows for increments by push/pulls betwe
 }
 
 TEST_CASE("Force leave: accepts an unknown name") {
-    Agent agent = with_peer();
+    AgentWithPeer agent;
     agent.force_leave(7, "stranger", /*prune=*/true);
     REQUIRE(agent.out.broadcasts.size() == 1);
     CHECK(agent.out.broadcasts[0].message == encoded(Leave{66, "stranger", true}));
@@ -211,7 +209,7 @@ TEST_CASE("Force leave: accepts an unknown name") {
 }
 
 TEST_CASE("Force leave: is broadcast even if the target is the only peer, so it can refute") {
-    Agent agent = with_peer();
+    AgentWithPeer agent;
     agent.force_leave(7, "n", /*prune=*/true);
     CHECK(agent.status("n") == Status::Leaving);
     CHECK(agent.out.broadcasts.size() == 1);
@@ -222,7 +220,7 @@ TEST_CASE("Force leave: is broadcast even if the target is the only peer, so it 
 }
 
 TEST_CASE("Force leave: a pruned member is removed if it does not refute in time") {
-    Agent agent = with_peer();
+    AgentWithPeer agent;
     agent.force_leave(7, "n", /*prune=*/true);
     agent.pass(5200ms - 1ns);
     CHECK(agent.status("n") == Status::Leaving);
@@ -232,7 +230,7 @@ TEST_CASE("Force leave: a pruned member is removed if it does not refute in time
 }
 
 TEST_CASE("Force leave: rejects this node's name and an empty name") {
-    Agent agent = with_peer();
+    AgentWithPeer agent;
     agent.force_leave(7, "self");
     REQUIRE(agent.out.done.size() == 1);
     CHECK(agent.out.done[0].error ==
