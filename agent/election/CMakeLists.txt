@@ -17,6 +17,7 @@ add_library(muster_election STATIC
     record.cpp
     short_name.cpp
     standbys.cpp
+    status_report.cpp
     voter_change.cpp
     write_gate.cpp)
 target_link_libraries(muster_election PUBLIC muster_swim)

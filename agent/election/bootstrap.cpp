@@ -9,7 +9,7 @@ namespace {
 
 constexpr Duration bootstrap_delay = std::chrono::seconds(3);
 constexpr Duration attempt_timeout = std::chrono::seconds(3);
-constexpr Duration lock_retry_interval = std::chrono::milliseconds(500);
+constexpr Duration prepare_retry_interval = std::chrono::milliseconds(500);
 constexpr Duration outcome_retry_interval = std::chrono::seconds(1);
 constexpr unsigned max_backoff_doublings = 6;
 
@@ -50,7 +50,7 @@ bool matches_config(const Config& config, const Record& plan) {
 std::vector<Voter> initial_voters(const Config& config, const HardState& state,
                                   const GossipHints& hints) {
     const std::size_t needed = config.bootstrap_size();
-    if (!config.candidate || state.record || state.lock || config.cluster || needed == 0)
+    if (!config.candidate || state.record || state.prepared || config.cluster || needed == 0)
         return {};
     std::vector<Voter> voters{{config.name, state.id, config.priority}};
     for (const auto& [name, member] : hints.members()) {
@@ -75,37 +75,40 @@ std::vector<Voter> initial_voters(const Config& config, const HardState& state,
 
 // Returns a participant with the id that it has until the decision, or null if that is unknown. The
 // plan of a recovery contains new ids, so the old one comes from the record.
-const Voter* current_identity(const HardState& state, const PreparedBootstrap& lock,
+const Voter* current_identity(const HardState& state, const PreparedBootstrap& prepared,
                               const Voter& participant) {
-    return lock.recover ? state.record->voter_named(participant.name) : &participant;
+    return prepared.recover ? state.record->voter_named(participant.name) : &participant;
 }
 
-// Returns why this node refuses to lock itself to the attempt, or an empty string if it agrees.
-std::string lock_error(const Config& config, const HardState& state,
-                       const BootstrapPrepare& request, bool isolated) {
-    if (state.lock && state.lock->attempt != request.attempt) {
-        return "it is locked to an attempt by " + state.lock->founder_name +
-               " (if that host lost its state, run `muster leader reset` on " + config.name + ")";
+// Checks that this node can take part in the attempt.
+Result<void> check_prepare(const Config& config, const HardState& state,
+                           const BootstrapPrepare& request, bool isolated) {
+    if (state.prepared && state.prepared->attempt != request.attempt) {
+        return Error{"it is locked to an attempt by " + state.prepared->founder_name +
+                     " (if that host lost its state, run `muster leader reset` on " + config.name +
+                     ")"};
     }
     const Voter* self = request.plan.voter_named(config.name);
     if (self == nullptr)
-        return "it is not among the proposed voters";
+        return Error{"it is not among the proposed voters"};
     if (request.recover) {
         if (!state.record || state.record->cluster != request.plan.cluster)
-            return "it is not a voter of that cluster";
+            return Error{"it is not a voter of that cluster"};
         // With the same id, this node could vote twice in one term.
         if (self->id == state.id)
-            return "the recovery does not assign it a new id";
-        return isolated ? ""
-                        : "it is in contact with a leader or a majority, or its lease promise has "
-                          "not expired";
+            return Error{"the recovery does not assign it a new id"};
+        if (isolated)
+            return {};
+        return Error{
+            "it is in contact with a leader or a majority, or its lease promise has not expired"};
     }
     if (state.record)
-        return "it already belongs to a voter set";
+        return Error{"it already belongs to a voter set"};
     if (!config.candidate || config.cluster || self->id != state.id)
-        return "it is not the expected candidate";
-    return matches_config(config, request.plan) ? ""
-                                                : "it expects a different number or list of voters";
+        return Error{"it is not the expected candidate"};
+    if (!matches_config(config, request.plan))
+        return Error{"it expects a different number or list of voters"};
+    return {};
 }
 
 }  // namespace
@@ -122,7 +125,7 @@ bool Bootstrap::is_bootstrap_message(const Body& body) {
 bool Bootstrap::matches_attempt(const HardState& state, const Body& body) {
     const auto is_ours = [&state](ClusterId attempt) {
         return attempt != no_cluster &&
-               (attempt == state.decided || (state.lock && state.lock->attempt == attempt));
+               (attempt == state.decided || (state.prepared && state.prepared->attempt == attempt));
     };
     if (const auto* decision = std::get_if<BootstrapCommit>(&body))
         return is_ours(decision->attempt);
@@ -133,15 +136,15 @@ bool Bootstrap::matches_attempt(const HardState& state, const Body& body) {
 }
 
 bool Bootstrap::is_coordinator(const HardState& state) {
-    return state.lock && state.lock->founder == state.id;
+    return state.prepared && state.prepared->founder == state.id;
 }
 
 std::string Bootstrap::blocked_reason(const Config& config, const HardState& state,
                                       const GossipHints& hints) {
     if (state.record || config.cluster)
         return {};
-    if (state.lock)
-        return "waiting for the voters to confirm the attempt by " + state.lock->founder_name;
+    if (state.prepared)
+        return "waiting for the voters to confirm the attempt by " + state.prepared->founder_name;
     // All candidates are compared with this node or, if it is not a candidate, with the first one.
     Bytes reference = config.candidate ? "this host" : "";
     std::size_t expect = config.expect;
@@ -196,11 +199,11 @@ TimePoint Bootstrap::next_deadline(const HardState& state) const {
     TimePoint next = retransmit_at_;
     if (is_coordinator(state))
         next = std::min(next, timeout_at_);
-    return state.lock || state.record ? next : std::min(next, begin_at_);
+    return state.prepared || state.record ? next : std::min(next, begin_at_);
 }
 
 bool Bootstrap::is_due(TimePoint now, const HardState& state) const {
-    return !state.lock && !state.record && now >= begin_at_;
+    return !state.prepared && !state.record && now >= begin_at_;
 }
 
 bool Bootstrap::timed_out(TimePoint now, const HardState& state) const {
@@ -212,8 +215,8 @@ std::vector<Envelope> Bootstrap::retransmit(TimePoint now, const Config& config,
     if (now < retransmit_at_)
         return {};
     if (is_coordinator(state))
-        return request_locks(now, state);
-    if (state.lock)
+        return send_prepares(now, state);
+    if (state.prepared)
         return query_outcome(now, config, state);
     if (state.record)
         return repeat_decision(now, state);
@@ -233,32 +236,32 @@ std::optional<PreparedBootstrap> Bootstrap::plan_bootstrap(const Config& config,
                                                            const HardState& state,
                                                            const GossipHints& hints,
                                                            Random& random) {
-    PreparedBootstrap lock;
-    lock.attempt = ClusterId{random.next() | 1U};
-    lock.founder = state.id;
-    lock.founder_name = config.name;
-    lock.plan.cluster = lock.attempt;
-    lock.plan.voters = initial_voters(config, state, hints);
-    lock.plan.key = {1, 1};
-    lock.plan.target = static_cast<std::uint8_t>(lock.plan.voters.size());
-    lock.plan.lease_ms = config.timing.lease_ms;
-    lock.plan.drift_ppm = config.timing.drift_ppm;
-    if (!validate(lock.plan).empty() || !fits(lock.plan))
+    PreparedBootstrap prepared;
+    prepared.attempt = ClusterId{random.next() | 1U};
+    prepared.founder = state.id;
+    prepared.founder_name = config.name;
+    prepared.plan.cluster = prepared.attempt;
+    prepared.plan.voters = initial_voters(config, state, hints);
+    prepared.plan.key = {1, 1};
+    prepared.plan.target = static_cast<std::uint8_t>(prepared.plan.voters.size());
+    prepared.plan.lease_ms = config.timing.lease_ms;
+    prepared.plan.drift_ppm = config.timing.drift_ppm;
+    if (!validate(prepared.plan) || !fits(prepared.plan))
         return std::nullopt;
-    return lock;
+    return prepared;
 }
 
 Result<PreparedBootstrap> Bootstrap::plan_recovery(const Config& config, const HardState& state,
                                                    const GossipHints& hints,
                                                    const std::vector<Bytes>& names,
                                                    Random& random) {
-    PreparedBootstrap lock;
-    lock.attempt = ClusterId{random.next() | 1U};
-    lock.recover = true;
-    lock.founder = state.id;
-    lock.founder_name = config.name;
-    lock.plan = *state.record;
-    lock.plan.voters.clear();
+    PreparedBootstrap prepared;
+    prepared.attempt = ClusterId{random.next() | 1U};
+    prepared.recover = true;
+    prepared.founder = state.id;
+    prepared.founder_name = config.name;
+    prepared.plan = *state.record;
+    prepared.plan.voters.clear();
     for (const Bytes& name : names) {
         const Voter* voter = state.record->voter_named(name);
         if (voter == nullptr) {
@@ -269,66 +272,68 @@ Result<PreparedBootstrap> Bootstrap::plan_recovery(const Config& config, const H
         // Prefer the priority from gossip: the operator may have raised it for this recovery.
         const MemberHint* member = hints.find(name);
         const bool same = member != nullptr && member->tag.id == voter->id;
-        lock.plan.voters.push_back(
+        prepared.plan.voters.push_back(
             {name, VoterId{random.next() | 1U}, same ? member->tag.priority : voter->priority});
     }
-    if (std::all_of(lock.plan.voters.begin(), lock.plan.voters.end(),
+    if (std::all_of(prepared.plan.voters.begin(), prepared.plan.voters.end(),
                     [](const Voter& voter) { return voter.priority == 0; })) {
         return Error{
             "all listed voters have priority 0: raise election.priority on one and restart its "
             "musterd"};
     }
-    lock.plan.target = static_cast<std::uint8_t>(std::min(names.size(), max_voters));
-    lock.plan.added.reset();
-    lock.plan.removed.reset();
-    lock.plan.lease_before = 0;
-    if (lock.plan.voter_named(config.name) == nullptr)
+    prepared.plan.target = static_cast<std::uint8_t>(std::min(names.size(), max_voters));
+    prepared.plan.added.reset();
+    prepared.plan.removed.reset();
+    prepared.plan.lease_before = 0;
+    if (prepared.plan.voter_named(config.name) == nullptr)
         return Error{"this agent is not one of the listed voters: run the command on one of them"};
-    if (std::string error = validate(lock.plan); !error.empty())
-        return Error{std::move(error)};
-    return lock;
+    if (const Result<void> valid = validate(prepared.plan); !valid)
+        return valid.error();
+    return prepared;
 }
 
 std::vector<Envelope> Bootstrap::begin(TimePoint now, const HardState& state) {
     begin_at_ = never;
     timeout_at_ = now + attempt_timeout;
-    locked_.clear();
+    prepared_.clear();
     term_floor_ = 0;
     newest_record_.reset();
-    count_lock(state.name, std::max(state.term, state.term_floor), state.record);
-    return request_locks(now, state);
+    count_prepared(state.name, std::max(state.term, state.term_floor), state.record);
+    return send_prepares(now, state);
 }
 
-std::vector<Envelope> Bootstrap::request_locks(TimePoint now, const HardState& state) {
-    retransmit_at_ = now + lock_retry_interval;
-    const PreparedBootstrap& lock = *state.lock;
+std::vector<Envelope> Bootstrap::send_prepares(TimePoint now, const HardState& state) {
+    retransmit_at_ = now + prepare_retry_interval;
+    const PreparedBootstrap& prepared = *state.prepared;
     std::vector<Envelope> messages;
-    for (const Voter& voter : lock.plan.voters) {
-        if (has_locked(voter.name))
+    for (const Voter& voter : prepared.plan.voters) {
+        if (has_prepared(voter.name))
             continue;
-        if (const Voter* current = current_identity(state, lock, voter)) {
+        if (const Voter* current = current_identity(state, prepared, voter)) {
             messages.push_back(
-                {current->id, voter.name, BootstrapPrepare{lock.attempt, lock.recover, lock.plan}});
+                {current->id, voter.name,
+                 BootstrapPrepare{prepared.attempt, prepared.recover, prepared.plan}});
         }
     }
     return messages;
 }
 
-void Bootstrap::count_lock(BytesView name, Term term_floor, const std::optional<Record>& record) {
-    locked_.emplace(name);
+void Bootstrap::count_prepared(BytesView name, Term term_floor,
+                               const std::optional<Record>& record) {
+    prepared_.emplace(name);
     term_floor_ = std::max(term_floor_, term_floor);
     if (record && (!newest_record_ || record->key > newest_record_->key))
         newest_record_ = record;
 }
 
-bool Bootstrap::all_locked(const Record& plan) const {
+bool Bootstrap::all_prepared(const Record& plan) const {
     return std::all_of(plan.voters.begin(), plan.voters.end(),
-                       [this](const Voter& each) { return has_locked(each.name); });
+                       [this](const Voter& each) { return has_prepared(each.name); });
 }
 
-Record Bootstrap::decide(const PreparedBootstrap& lock) const {
-    if (!lock.recover || !newest_record_) {
-        Record record = lock.plan;
+Record Bootstrap::decide(const PreparedBootstrap& prepared) const {
+    if (!prepared.recover || !newest_record_) {
+        Record record = prepared.plan;
         record.key = {term_floor_ + 1, 1};
         if (term_floor_ > 0)
             record.after_reset = true;
@@ -337,8 +342,8 @@ Record Bootstrap::decide(const PreparedBootstrap& lock) const {
     Record record = *newest_record_;
     const Term highest_term = std::max(term_floor_, newest_record_->key.term);
     record.key = {highest_term + recovery_step, newest_record_->key.index + 1};
-    record.voters = lock.plan.voters;
-    record.target = lock.plan.target;
+    record.voters = prepared.plan.voters;
+    record.target = prepared.plan.target;
     record.added.reset();
     record.removed.reset();
     record.lease_ms = newest_record_->requested_lease_ms();
@@ -365,13 +370,13 @@ std::vector<Envelope> Bootstrap::repeat_decision(TimePoint now, const HardState&
 }
 
 std::vector<Envelope> Bootstrap::cancel(TimePoint now, const Config& config, const HardState& state,
-                                        const PreparedBootstrap& lock, Random& random) {
+                                        const PreparedBootstrap& prepared, Random& random) {
     back_off(now, random);
     std::vector<Envelope> messages;
-    for (const Voter& voter : lock.plan.voters) {
-        const Voter* current = current_identity(state, lock, voter);
+    for (const Voter& voter : prepared.plan.voters) {
+        const Voter* current = current_identity(state, prepared, voter);
         if (voter.name != config.name && current != nullptr)
-            messages.push_back({current->id, voter.name, Cancel{lock.attempt}});
+            messages.push_back({current->id, voter.name, Cancel{prepared.attempt}});
     }
     return messages;
 }
@@ -389,10 +394,12 @@ BootstrapPrepareResponse Bootstrap::respond(const Config& config, const HardStat
                                             const BootstrapPrepare& request, bool isolated) {
     BootstrapPrepareResponse response;
     response.attempt = request.attempt;
-    response.reason = lock_error(config, state, request, isolated);
-    response.locked = response.reason.empty();
+    const Result<void> agreed = check_prepare(config, state, request, isolated);
+    response.prepared = agreed.has_value();
+    if (!agreed)
+        response.reason = agreed.error().text;
     response.term_floor = std::max(state.term, state.term_floor);
-    if (response.locked && request.recover)
+    if (response.prepared && request.recover)
         response.record = state.record;
     return response;
 }
@@ -405,7 +412,7 @@ std::optional<Body> Bootstrap::respond(const HardState& state,
                                           state.record->cluster == request.attempt);
     if (decided)
         return BootstrapCommit{request.attempt, *state.record};
-    if (!state.lock || state.lock->attempt != request.attempt)
+    if (!state.prepared || state.prepared->attempt != request.attempt)
         return Cancel{request.attempt};
     return std::nullopt;
 }
@@ -417,12 +424,12 @@ void Bootstrap::await_outcome(TimePoint now) {
 std::vector<Envelope> Bootstrap::query_outcome(TimePoint now, const Config& config,
                                                const HardState& state) {
     await_outcome(now);
-    const PreparedBootstrap& lock = *state.lock;
+    const PreparedBootstrap& prepared = *state.prepared;
     std::vector<Envelope> messages;
-    for (const Voter& voter : lock.plan.voters) {
+    for (const Voter& voter : prepared.plan.voters) {
         if (voter.name != config.name) {
-            const VoterId id = voter.name == lock.founder_name ? lock.founder : voter.id;
-            messages.push_back({id, voter.name, BootstrapOutcomeRequest{lock.attempt}});
+            const VoterId id = voter.name == prepared.founder_name ? prepared.founder : voter.id;
+            messages.push_back({id, voter.name, BootstrapOutcomeRequest{prepared.attempt}});
         }
     }
     return messages;

@@ -2,11 +2,11 @@
 // (docs/internals/election.md, "Bootstrap, recovery and reset").
 //
 // A coordinator (PreparedBootstrap::founder) sends a plan to the participants. All of them must
-// durably lock themselves to that attempt before the coordinator decides. A majority is not enough:
+// durably prepare that attempt before the coordinator decides. A majority is not enough:
 // five hosts that expect three voters could form two clusters (F2). The coordinator's write of the
 // record is the decision. It may cancel the attempt before that write, but never after it.
 //
-// This class owns the timers and the coordinator's tally. The lock itself is part of the hard
+// This class owns the timers and the coordinator's tally. The prepared attempt is part of the hard
 // state, which this class only reads. Election changes it and enqueues the returned messages.
 #pragma once
 
@@ -33,7 +33,7 @@ public:
 
     // Returns true for the message types of this protocol.
     static bool is_bootstrap_message(const Body& body);
-    // Returns true if the message concerns the decision of the attempt that this node is locked to
+    // Returns true if the message concerns the decision of the attempt that this node has prepared
     // or last saw decided. A recovery gives its voters new ids, so the ids in the header depend on
     // who has the decision already. Such messages are matched by attempt instead.
     static bool matches_attempt(const HardState& state, const Body& body);
@@ -48,7 +48,7 @@ public:
     // Records that this node has joined its seeds. No bootstrap is scheduled before that.
     void set_joined() { joined_ = true; }
     // Schedules a bootstrap for when all participants have been present for 3 s, or unschedules it
-    // if one is missing. Call after the hints or the lock have changed.
+    // if one is missing. Call after the hints or the prepared attempt have changed.
     void reschedule(TimePoint now, const Config& config, const HardState& state,
                     const GossipHints& hints);
     TimePoint next_deadline(const HardState& state) const;
@@ -58,45 +58,46 @@ public:
     bool timed_out(TimePoint now, const HardState& state) const;
     // Returns the messages that are due to be sent again.
     std::vector<Envelope> retransmit(TimePoint now, const Config& config, const HardState& state);
-    // Stops the timeout and the retransmissions. Call when the lock is released.
+    // Stops the timeout and the retransmissions. Call when the attempt has ended.
     void stop_timers() { timeout_at_ = retransmit_at_ = never; }
     // Forgets everything except that this node has joined.
     void reset();
 
     // ---- As the coordinator ----
 
-    // Returns the lock for a new cluster, or nullopt if the present candidates form no valid
+    // Returns the attempt for a new cluster, or nullopt if the present candidates form no valid
     // record.
     static std::optional<PreparedBootstrap> plan_bootstrap(const Config& config,
                                                            const HardState& state,
                                                            const GossipHints& hints,
                                                            Random& random);
-    // Returns the lock for a recovery with the named voters, each with a new id.
+    // Returns the attempt for a recovery with the named voters, each with a new id.
     // REQUIRES: `state` has a record.
     static Result<PreparedBootstrap> plan_recovery(const Config& config, const HardState& state,
                                                    const GossipHints& hints,
                                                    const std::vector<Bytes>& names, Random& random);
-    // Begins the attempt in `state.lock` and counts this node as locked. Returns the lock requests.
+    // Begins the attempt in `state.prepared` and counts this node as prepared. Returns the prepare
+    // requests.
     std::vector<Envelope> begin(TimePoint now, const HardState& state);
-    // Counts a participant as locked. REQUIRES: it has locked itself to the current attempt.
-    void count_lock(BytesView name, Term term_floor, const std::optional<Record>& record);
-    bool all_locked(const Record& plan) const;
-    // Returns the record that the attempt results in. REQUIRES: all_locked(lock.plan)
-    Record decide(const PreparedBootstrap& lock) const;
+    // Counts a participant as prepared. REQUIRES: it has prepared the current attempt.
+    void count_prepared(BytesView name, Term term_floor, const std::optional<Record>& record);
+    bool all_prepared(const Record& plan) const;
+    // Returns the record that the attempt results in. REQUIRES: all_prepared(prepared.plan)
+    Record decide(const PreparedBootstrap& prepared) const;
     // Returns the messages that announce the decision. They are retransmitted until acknowledged.
     // REQUIRES: `state` contains the decided record.
     std::vector<Envelope> announce(TimePoint now, const Config& config, const HardState& state,
                                    const Record& plan);
     void count_ack(BytesView name) { unacked_.erase(Bytes(name)); }
-    // Calls back_off() and returns the messages that cancel the attempt in `lock`.
+    // Calls back_off() and returns the messages that cancel the attempt in `prepared`.
     std::vector<Envelope> cancel(TimePoint now, const Config& config, const HardState& state,
-                                 const PreparedBootstrap& lock, Random& random);
+                                 const PreparedBootstrap& prepared, Random& random);
     // Delays the next bootstrap by U[0, 3 s] * 2^k, where k counts the earlier calls, up to 6.
     void back_off(TimePoint now, Random& random);
 
     // ---- As a participant ----
 
-    // Returns the response to a lock request. If it grants the lock, the caller must store the lock
+    // Returns the response to a prepare request. If it agrees, the caller must store the attempt
     // before it sends the response. `isolated` means that this node hears no leader, is bound by no
     // promise and reaches no majority.
     static BootstrapPrepareResponse respond(const Config& config, const HardState& state,
@@ -105,15 +106,16 @@ public:
     // this node is waiting for that outcome too.
     static std::optional<Body> respond(const HardState& state,
                                        const BootstrapOutcomeRequest& request);
-    // Schedules periodic queries for the outcome. Call after this node has taken a lock.
+    // Schedules periodic queries for the outcome. Call after this node has prepared an attempt.
     void await_outcome(TimePoint now);
-    // Like await_outcome(), but the first query is due at once. Call for a lock loaded at startup.
+    // Like await_outcome(), but the first query is due at once. Call for an attempt loaded at
+    // startup.
     void resume(TimePoint now) { retransmit_at_ = now; }
 
 private:
-    bool has_locked(BytesView name) const { return locked_.count(Bytes(name)) != 0; }
+    bool has_prepared(BytesView name) const { return prepared_.count(Bytes(name)) != 0; }
     // These return one round of messages and schedule the next round.
-    std::vector<Envelope> request_locks(TimePoint now, const HardState& state);
+    std::vector<Envelope> send_prepares(TimePoint now, const HardState& state);
     std::vector<Envelope> repeat_decision(TimePoint now, const HardState& state);
     std::vector<Envelope> query_outcome(TimePoint now, const Config& config,
                                         const HardState& state);
@@ -125,9 +127,9 @@ private:
     TimePoint timeout_at_ = never;
     TimePoint retransmit_at_ = never;
     unsigned cancellations_ = 0;
-    std::set<Bytes, std::less<>> locked_;
-    Term term_floor_ = 0;                   // the highest among the locked participants
-    std::optional<Record> newest_record_;   // the newest among the locked participants
+    std::set<Bytes, std::less<>> prepared_;
+    Term term_floor_ = 0;                   // the highest among the prepared participants
+    std::optional<Record> newest_record_;   // the newest among the prepared participants
     std::set<Bytes, std::less<>> unacked_;  // participants that have not acknowledged the decision
 };
 

@@ -17,9 +17,9 @@ bool contains_id(const std::vector<VoterId>& ids, VoterId id) {
     return std::find(ids.begin(), ids.end(), id) != ids.end();
 }
 
-// Returns this node's entry in the record, or null if it is not a voter or is locked.
+// Returns this node's entry in the record, or null if it is not a voter or is prepared.
 const Voter* own_entry(const HardState& state) {
-    return state.record && !state.lock ? state.record->voter(state.id) : nullptr;
+    return state.record && !state.prepared ? state.record->voter(state.id) : nullptr;
 }
 
 }  // namespace

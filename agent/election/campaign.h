@@ -43,7 +43,7 @@ public:
 
     // Returns when the next attempt begins. An attempt that is still running then has failed.
     TimePoint due(const Ballot& ballot) const;
-    // Returns true if this node may be elected: it is a voter, is not locked, and has a priority
+    // Returns true if this node may be elected: it is a voter, is not prepared, and has a priority
     // above 0.
     static bool eligible(const HardState& state);
 

@@ -47,7 +47,7 @@ public:
         add(state.key());
         add(state.longest_promise_ms);
         add(state.record && state.record->in_flight() ? 1U : 0U);
-        add(state.lock ? static_cast<std::uint64_t>(state.lock->attempt) : 0U);
+        add(state.prepared ? static_cast<std::uint64_t>(state.prepared->attempt) : 0U);
     }
 
     const Bytes& bytes() const { return bytes_; }

@@ -88,8 +88,8 @@ void Election::start(TimePoint now, Output& out) {
     campaign_.reset_election_timer(now, /*long_wait=*/false, random_);
     update_priority_delay();
     if (Bootstrap::is_coordinator(state()))
-        cancel_attempt(now, out);  // undecided, because the decision would have removed the lock
-    else if (state().lock)
+        cancel_attempt(now, out);  // undecided, because the decision would have removed it
+    else if (state().prepared)
         bootstrap_.resume(now);
     reschedule_bootstrap(now);
     persist(now, out);
@@ -138,7 +138,7 @@ bool Election::is_for_this_node(const Message& message) const {
     }
     if (state().record)
         return header.cluster == state().record->cluster;
-    if (state().lock)
+    if (state().prepared)
         return false;
     // A node without a record is a spare, and accepts an Append from a leader that wants to add it.
     // The exception is the cluster that it was reset out of after two clusters met. That cluster
@@ -244,7 +244,7 @@ void Election::tick(TimePoint now, Output& out) {
         step_down(now, "the disk is not responding", out);
     }
     if (is_leader(now) && handover_.all_vanished(now))
-        resign(now, {}, out);
+        (void)resign(now, {}, out);
     if (lease_ && handover_.resigning() && !handover_.any_active(now))
         finish_resigning(now, out);
     if (lease_ && now >= renewal_due())
@@ -685,18 +685,18 @@ void Election::released(TimePoint now, HolderId holder, Output& out) {
     persist(now, out);
 }
 
-std::string Election::resign(TimePoint now, const Resignation& resignation, Output& out) {
+Result<void> Election::resign(TimePoint now, const Resignation& resignation, Output& out) {
     catch_up(now, out);
     if (!lease_)
-        return "this agent is not the leader";
+        return Error{"this agent is not the leader"};
     if (handover_.resigning())
-        return "the leader is already resigning";
+        return Error{"the leader is already resigning"};
     handover_.resign(resignation);
     out.release = handover_.holders();
     if (!handover_.any_active(now))
         finish_resigning(now, out);
     persist(now, out);
-    return "";
+    return {};
 }
 
 // Releases the voters from their promises. REQUIRES: no holder is acting. Otherwise the next leader
@@ -732,28 +732,28 @@ std::optional<VoterId> Election::transfer_target(TimePoint now) const {
     return is_leader(now) ? election::best_successor(now, leader_context()) : std::nullopt;
 }
 
-std::string Election::change(TimePoint now, RequestId request, const Change& change, Output& out) {
+Result<void> Election::change(TimePoint now, RequestId request, const Change& change, Output& out) {
     catch_up(now, out);
     if (!is_leader(now))
-        return "this agent is not the leader";
-    std::string error = reconfigurator_.request_change(now, leader_context(), request, change);
-    if (error.empty()) {
+        return Error{"this agent is not the leader"};
+    Result<void> queued = reconfigurator_.request_change(now, leader_context(), request, change);
+    if (queued) {
         consider_changes(now, out);
         persist(now, out);
     }
-    return error;
+    return queued;
 }
 
-std::string Election::use_once(TimePoint now, RequestId request, const OnceKey& key, Output& out) {
+Result<void> Election::use_once(TimePoint now, RequestId request, const OnceKey& key, Output& out) {
     catch_up(now, out);
     if (!is_leader(now))
-        return "this agent is not the leader";
-    std::string error = reconfigurator_.request_once(request, key);
-    if (error.empty()) {
+        return Error{"this agent is not the leader"};
+    Result<void> queued = reconfigurator_.request_once(request, key);
+    if (queued) {
         consider_changes(now, out);
         persist(now, out);
     }
-    return error;
+    return queued;
 }
 
 bool Election::can_extend(TimePoint now) const {
@@ -809,7 +809,7 @@ void Election::consider_transfer(TimePoint now, Output& out) {
     if (const auto target = reconfigurator_.consider_transfer(now, leader_context(), usage)) {
         Resignation resignation;
         resignation.target = *target;
-        resign(now, resignation, out);
+        (void)resign(now, resignation, out);
     }
 }
 
@@ -823,8 +823,8 @@ void Election::tick_bootstrap(TimePoint now, Output& out) {
     if (bootstrap_.timed_out(now, state()))
         cancel_attempt(now, out);
     if (bootstrap_.is_due(now, state())) {
-        if (auto lock = Bootstrap::plan_bootstrap(config_, state(), hints_, random_)) {
-            begin_attempt(now, std::move(*lock), out);
+        if (auto prepared = Bootstrap::plan_bootstrap(config_, state(), hints_, random_)) {
+            begin_attempt(now, std::move(*prepared), out);
         } else {
             bootstrap_.back_off(now, random_);
             reschedule_bootstrap(now);
@@ -839,12 +839,12 @@ bool Election::is_isolated(TimePoint now) const {
     return !lease_ && ballot_.is_free(now) && (!quorum_reachable_ || !Campaign::eligible(state()));
 }
 
-void Election::begin_attempt(TimePoint now, PreparedBootstrap lock, Output& out) {
-    campaign_.reset_election_timer(now, /*long_wait=*/false,
-                                   random_);  // a locked node must not be elected
-    ballot_.state.lock = std::move(lock);
+void Election::begin_attempt(TimePoint now, PreparedBootstrap prepared, Output& out) {
+    // A prepared node must not be elected.
+    campaign_.reset_election_timer(now, /*long_wait=*/false, random_);
+    ballot_.state.prepared = std::move(prepared);
     enqueue_all(bootstrap_.begin(now, state()), out);
-    if (bootstrap_.all_locked(state().lock->plan))
+    if (bootstrap_.all_prepared(state().prepared->plan))
         decide_attempt(now, out);
 }
 
@@ -852,9 +852,9 @@ void Election::handle(TimePoint now, const Message& message, const BootstrapPrep
                       Output& out) {
     BootstrapPrepareResponse response =
         Bootstrap::respond(config_, state(), body, is_isolated(now));
-    if (response.locked && !state().lock) {
-        ballot_.state.lock = PreparedBootstrap{body.attempt, body.recover, message.header.from,
-                                               message.header.from_name, body.plan};
+    if (response.prepared && !state().prepared) {
+        ballot_.state.prepared = PreparedBootstrap{body.attempt, body.recover, message.header.from,
+                                                   message.header.from_name, body.plan};
         campaign_.reset_election_timer(now, /*long_wait=*/false, random_);
         bootstrap_.await_outcome(now);
     }
@@ -863,65 +863,66 @@ void Election::handle(TimePoint now, const Message& message, const BootstrapPrep
 
 void Election::handle(TimePoint now, const Message& message, const BootstrapPrepareResponse& body,
                       Output& out) {
-    if (!Bootstrap::is_coordinator(state()) || state().lock->attempt != body.attempt)
+    if (!Bootstrap::is_coordinator(state()) || state().prepared->attempt != body.attempt)
         return;
-    const Voter* member = state().lock->plan.voter_named(message.header.from_name);
-    if (member == nullptr || (!state().lock->recover && member->id != message.header.from)) {
+    const Voter* member = state().prepared->plan.voter_named(message.header.from_name);
+    if (member == nullptr || (!state().prepared->recover && member->id != message.header.from)) {
         ++out.refused;
         return;
     }
-    if (!body.locked) {
+    if (!body.prepared) {
         out.notices.push_back({Notice::Level::Warning,
                                message.header.from_name +
                                    " rejected the voter bootstrap or recovery: " + body.reason});
         return cancel_attempt(now, out);
     }
-    bootstrap_.count_lock(message.header.from_name, body.term_floor, body.record);
-    if (bootstrap_.all_locked(state().lock->plan))
+    bootstrap_.count_prepared(message.header.from_name, body.term_floor, body.record);
+    if (bootstrap_.all_prepared(state().prepared->plan))
         decide_attempt(now, out);
 }
 
 // The decision takes effect when the new hard state is written. The announcements wait for that.
 void Election::decide_attempt(TimePoint now, Output& out) {
-    const PreparedBootstrap lock = *state().lock;
-    const Record record = bootstrap_.decide(lock);
-    if (!validate(record).empty() || !can_inherit(record))
+    const PreparedBootstrap prepared = *state().prepared;
+    const Record record = bootstrap_.decide(prepared);
+    if (!validate(record) || !can_inherit(record))
         return cancel_attempt(now, out);
-    adopt_decision(now, lock, record);
-    enqueue_all(bootstrap_.announce(now, config_, state(), lock.plan), out);
+    adopt_decision(now, prepared, record);
+    enqueue_all(bootstrap_.announce(now, config_, state(), prepared.plan), out);
 }
 
-// REQUIRES: `lock` is a copy, because this removes the lock from the hard state.
-void Election::adopt_decision(TimePoint now, const PreparedBootstrap& lock, const Record& record) {
+// REQUIRES: `prepared` is a copy, because this removes the attempt from the hard state.
+void Election::adopt_decision(TimePoint now, const PreparedBootstrap& prepared,
+                              const Record& record) {
     HardState& hard_state = ballot_.state;
-    if (lock.recover) {
+    if (prepared.recover) {
         // This node becomes a different voter, so the old voter set can no longer count it.
-        if (const Voter* self = lock.plan.voter_named(config_.name))
+        if (const Voter* self = prepared.plan.voter_named(config_.name))
             hard_state.id = self->id;
     }
     hard_state.term = std::max(hard_state.term, record.key.term);
     hard_state.voted_for = no_voter;
     hard_state.record = record;
-    hard_state.lock.reset();
-    hard_state.decided = lock.attempt;
+    hard_state.prepared.reset();
+    hard_state.decided = prepared.attempt;
     bootstrap_.stop_timers();
     update_priority_delay();
     campaign_.reset_election_timer(now, /*long_wait=*/false, random_);
 }
 
 void Election::cancel_attempt(TimePoint now, Output& out) {
-    const PreparedBootstrap lock = *state().lock;
-    ballot_.state.lock.reset();
-    enqueue_all(bootstrap_.cancel(now, config_, state(), lock, random_), out);
+    const PreparedBootstrap prepared = *state().prepared;
+    ballot_.state.prepared.reset();
+    enqueue_all(bootstrap_.cancel(now, config_, state(), prepared, random_), out);
     reschedule_bootstrap(now);  // there may be no change in gossip to trigger the next attempt
 }
 
 void Election::handle(TimePoint now, const Message& message, const BootstrapCommit& body,
                       Output& out) {
-    const auto& lock = state().lock;
-    if (lock && lock->attempt == body.attempt && body.record.cluster == lock->plan.cluster &&
-        body.record.key > state().key()) {
-        adopt_decision(now, PreparedBootstrap(*lock), body.record);
+    const auto& prepared = state().prepared;
+    if (prepared && prepared->attempt == body.attempt &&
+        body.record.cluster == prepared->plan.cluster && body.record.key > state().key()) {
+        adopt_decision(now, PreparedBootstrap(*prepared), body.record);
     }
     if (state().decided == body.attempt)
         reply(message, BootstrapCommitResponse{body.attempt}, out);
@@ -935,9 +936,9 @@ void Election::handle(TimePoint /*now*/, const Message& message,
 
 // Only the coordinator can cancel an attempt.
 void Election::handle(TimePoint now, const Message& message, const Cancel& body, Output& /*out*/) {
-    const auto& lock = state().lock;
-    if (lock && lock->attempt == body.attempt && lock->founder == message.header.from) {
-        ballot_.state.lock.reset();
+    const auto& prepared = state().prepared;
+    if (prepared && prepared->attempt == body.attempt && prepared->founder == message.header.from) {
+        ballot_.state.prepared.reset();
         bootstrap_.stop_timers();
         reschedule_bootstrap(now);
     }
@@ -949,38 +950,43 @@ void Election::handle(TimePoint /*now*/, const Message& message,
         reply(message, std::move(*response), out);
 }
 
-std::string Election::recover(TimePoint now, const std::vector<Bytes>& names, Output& out) {
+Result<void> Election::recover(TimePoint now, const std::vector<Bytes>& names, Output& out) {
     catch_up(now, out);
     if (write_gate_.failed())
-        return "the election state could not be written: fix the disk and restart musterd";
-    if (!state().record || state().lock || write_gate_.busy()) {
-        return "cannot recover voters: this agent has no stored voter set, or a recovery or write "
-               "is in progress";
+        return Error{"the election state could not be written: fix the disk and restart musterd"};
+    if (!state().record || state().prepared || write_gate_.busy()) {
+        return Error{
+            "cannot recover voters: this agent has no stored voter set, or a recovery or write "
+            "is in progress"};
     }
-    if (!is_isolated(now))
-        return "a leader or a majority of voters is still reachable: use `muster voters replace`";
-    Result<PreparedBootstrap> lock =
+    if (!is_isolated(now)) {
+        return Error{
+            "a leader or a majority of voters is still reachable: use `muster voters replace`"};
+    }
+    Result<PreparedBootstrap> prepared =
         Bootstrap::plan_recovery(config_, state(), hints_, names, random_);
-    if (!lock)
-        return lock.error().text;
-    begin_attempt(now, std::move(*lock), out);
+    if (!prepared)
+        return prepared.error();
+    begin_attempt(now, std::move(*prepared), out);
     persist(now, out);
-    return "";
+    return {};
 }
 
-std::string Election::reset(TimePoint now, bool force, Output& out) {
+Result<void> Election::reset(TimePoint now, bool force, Output& out) {
     catch_up(now, out);
     if (write_gate_.failed())
-        return "the election state could not be written: fix the disk and restart musterd";
+        return Error{"the election state could not be written: fix the disk and restart musterd"};
     if (!force && lease_)
-        return "this agent is the leader; use --force to resign and reset";
-    if (!force && now < ballot_.promise().until)
-        return "this agent is in contact with its cluster's leader; use --force to reset it anyway";
+        return Error{"this agent is the leader; use --force to resign and reset"};
+    if (!force && now < ballot_.promise().until) {
+        return Error{
+            "this agent is in contact with its cluster's leader; use --force to reset it anyway"};
+    }
     resetting_ = true;
     if (lease_ && !handover_.resigning())
-        resign(now, Resignation{}, out);
+        (void)resign(now, Resignation{}, out);
     persist(now, out);
-    return "";
+    return {};
 }
 
 // Becomes a new voter without a cluster. The new Ballot waits out the old id's promises.
@@ -1025,85 +1031,14 @@ CandidateTag Election::candidate_tag() const {
     return tag;
 }
 
-std::vector<StrandedStandby> Election::stranded_standbys(TimePoint now) const {
-    if (lease_)
-        return standbys_.reported(now, handover_.held_names(now));
-    std::vector<StrandedStandby> own;
-    for (Bytes& name : standbys_.stranded(now, state().term))
-        own.push_back({std::move(name), config_.name});
-    return own;
+// The result refers to this object, so do not keep it.
+StatusContext Election::status_context(TimePoint now) const {
+    return {now,     config_, ballot_, campaign_,  lease_,         handover_, standbys_,
+            lookup_, hints_,  mode(),  is_voter(), is_leader(now), can_vote()};
 }
 
 LeaderStatus Election::leader(TimePoint now) const {
-    LeaderStatus status;
-    status.mode = mode();
-    if (status.mode == Mode::View) {
-        if (const MemberHint* winner = hints_.bully_leader()) {
-            status.leader = winner->name;
-            status.self = winner->name == config_.name;
-        }
-        return status;
-    }
-    if (status.mode == Mode::Off)
-        return status;
-    status.fenced = true;
-    const ClusterId ours = state().record ? state().record->cluster : no_cluster;
-    status.conflict = lookup_.other_clusters(now, ours);
-    if (is_voter()) {
-        fill_voter_status(now, status);
-        if (status.leader)
-            status.stranded = stranded_standbys(now);
-    } else {
-        lookup_.fill_non_voter_status(now, config_, state(), hints_, status);
-    }
-    return status;
-}
-
-void Election::fill_voter_status(TimePoint now, LeaderStatus& status) const {
-    const Record& record = *state().record;
-    const ObservedLeader& observed = lookup_.observed();
-    status.cluster = record.cluster;
-    status.version = record.key.index;
-    status.target = record.target;
-    status.needed = static_cast<std::uint8_t>(record.voters.size() / 2 + 1);
-    // Use the last leader's list of responding voters until a successor could have been elected.
-    const bool recent = observed.term != 0 &&
-                        now - observed.seen_at < 3 * milliseconds(record.requested_promise_ms());
-    const std::vector<VoterId> answering = lease_   ? lease_->answering(record, state().id, now)
-                                           : recent ? observed.answering
-                                                    : std::vector<VoterId>();
-    bool some_may_lead = false;
-    for (const Voter& voter : record.voters) {
-        const bool reachable =
-            voter.id == state().id || (!lease_ && campaign_.reached(voter.id)) ||
-            std::find(answering.begin(), answering.end(), voter.id) != answering.end();
-        status.voters.push_back({voter.name, reachable, voter.id});
-        status.reachable = static_cast<std::uint8_t>(status.reachable + (reachable ? 1 : 0));
-        some_may_lead = some_may_lead || (reachable && voter.priority > 0);
-    }
-    if (is_leader(now)) {
-        status.leader = config_.name;
-        status.self = true;
-        status.term = lease_->term();
-        status.lease_ms =
-            static_cast<std::uint32_t>(std::chrono::floor<milliseconds>(lease_end() - now).count());
-    } else if (!lease_ && now < ballot_.promise().until && observed.term != 0 &&
-               observed.id != state().id && observed.term == ballot_.promise().term) {
-        status.leader = observed.name;
-        status.term = observed.term;
-        status.age_ms = age_in_ms(now, observed.seen_at);
-        status.lease_ms = std::min(ballot_.promise_left_ms(now), record.counted_lease_ms());
-    } else if (status.reachable >= status.needed && some_may_lead) {
-        status.reason = "an election is in progress";
-    } else {
-        status.reason = std::to_string(status.reachable) + " of " +
-                        std::to_string(record.voters.size()) + " voters reachable" +
-                        (some_may_lead ? "" : ", and none of them can lead (priority 0)");
-        // A node that is not voting sends no pre-votes, so it cannot tell who is missing.
-        for (const LeaderStatus::VoterStatus& each : status.voters)
-            if (!each.reachable && can_vote())
-                status.missing.push_back(each.name);
-    }
+    return leader_status(status_context(now));
 }
 
 void Election::query_foreign_voters(Output& out) {
@@ -1119,33 +1054,7 @@ void Election::handle(TimePoint now, const Message& message, const LeaderRequest
                       Output& out) {
     if (!is_voter())
         return;
-    const LeaderStatus status = leader(now);
-    LeaderResponse response;
-    response.seq = body.seq;
-    if (status.leader && status.term) {
-        response.leader = status.self ? state().id : lookup_.observed().id;
-        response.leader_term = *status.term;
-        response.leader_name = *status.leader;
-        response.self = status.self;
-        response.age_ms = status.age_ms;
-    }
-    if (response.self)
-        response.locks = true;
-    for (const LeaderStatus::VoterStatus& voter : status.voters) {
-        response.voters.push_back(voter.name);
-        if (voter.reachable)
-            response.answering.push_back(voter.name);
-    }
-    // Nine long names do not fit twice, and the recipient would drop the message. It is better that
-    // it learns the leader and takes a voter or two for unreachable.
-    if (response.voters.size() >= max_voters) {
-        const Header header{state().record->cluster, state().id, config_.name, message.header.from,
-                            state().term};
-        while (!response.answering.empty() &&
-               encode(Message{header, response}).size() > max_message_size) {
-            response.answering.pop_back();
-        }
-    }
+    LeaderResponse response = leader_response(status_context(now), message.header.from, body);
     send({message.header.from, message.header.from_name, std::move(response)}, out);
 }
 

@@ -45,6 +45,7 @@
 #include "agent/election/output.h"
 #include "agent/election/reconfigurator.h"
 #include "agent/election/standbys.h"
+#include "agent/election/status_report.h"
 #include "agent/election/voter_change.h"
 #include "agent/election/write_gate.h"
 #include "swim/base/random.h"
@@ -71,7 +72,6 @@ public:
     TimePoint next_deadline() const;
 
     // ---- Requests ----
-    // Those that return a string return an error message, or an empty string if they are accepted.
 
     // Lets `holder` act under the lease as `name`, or extends its time. Returns how many
     // milliseconds it may act, counted from when it *sent* the request. Returns nullopt if this
@@ -80,21 +80,21 @@ public:
     // Reports that everything `holder` started has stopped.
     void released(TimePoint now, HolderId holder, Output& out);
     // Resigns as soon as no holder is acting. Leader only.
-    std::string resign(TimePoint now, const Resignation& resignation, Output& out);
+    Result<void> resign(TimePoint now, const Resignation& resignation, Output& out);
 
     // Requests a change of the record. The outcome is reported in Output::done. Leader only.
-    std::string change(TimePoint now, RequestId request, const Change& change, Output& out);
+    Result<void> change(TimePoint now, RequestId request, const Change& change, Output& out);
     // Requests a --once key. If Output::done reports success, the key is used up and the command
     // may start. Leader only.
-    std::string use_once(TimePoint now, RequestId request, const OnceKey& key, Output& out);
+    Result<void> use_once(TimePoint now, RequestId request, const OnceKey& key, Output& out);
     // Replaces the record's extension (Record::extension). The change is committed when
     // lease()->committed reaches the key of the record after this call.
     // REQUIRES: can_extend(now), and the new record fits() or is no larger.
     void extend(TimePoint now, const Bytes& entries, std::uint8_t count, Output& out);
     // Begins to recover a cluster that has lost its majority, with the named voters.
-    std::string recover(TimePoint now, const std::vector<Bytes>& names, Output& out);
+    Result<void> recover(TimePoint now, const std::vector<Bytes>& names, Output& out);
     // Leaves the cluster and takes a new voter id. The reset is complete when writing() is false.
-    std::string reset(TimePoint now, bool force, Output& out);
+    Result<void> reset(TimePoint now, bool force, Output& out);
     // Asks voters who the leader is, and returns the query's sequence number. Responses show up in
     // leader(), and the leader's own response also in confirmed().
     std::uint64_t query_leader(TimePoint now, QueryScope scope, Output& out);
@@ -221,10 +221,10 @@ private:
     void reschedule_bootstrap(TimePoint now);
     void tick_bootstrap(TimePoint now, Output& out);
     bool is_isolated(TimePoint now) const;
-    void begin_attempt(TimePoint now, PreparedBootstrap lock, Output& out);
+    void begin_attempt(TimePoint now, PreparedBootstrap prepared, Output& out);
     void decide_attempt(TimePoint now, Output& out);
     void cancel_attempt(TimePoint now, Output& out);
-    void adopt_decision(TimePoint now, const PreparedBootstrap& lock, const Record& record);
+    void adopt_decision(TimePoint now, const PreparedBootstrap& prepared, const Record& record);
     void forget_cluster(TimePoint now);
     void handle(TimePoint now, const Message& message, const BootstrapPrepare& body, Output& out);
     void handle(TimePoint now, const Message& message, const BootstrapPrepareResponse& body,
@@ -237,14 +237,12 @@ private:
                 Output& out);
 
     // Leader status and queries
-    void fill_voter_status(TimePoint now, LeaderStatus& status) const;
+    StatusContext status_context(TimePoint now) const;
     void handle(TimePoint now, const Message& message, const LeaderRequest& body, Output& out);
     void handle(TimePoint now, const Message& message, const LeaderResponse& body, Output& out);
 
-    std::vector<StrandedStandby> stranded_standbys(TimePoint now) const;
-
-    // A voter takes no part in elections after a failed write, or while locked to a recovery.
-    bool can_vote() const { return !write_gate_.failed() && !(state().lock && state().record); }
+    // A voter takes no part in elections after a failed write, or after preparing a recovery.
+    bool can_vote() const { return !write_gate_.failed() && !(state().prepared && state().record); }
     Duration spread() const { return std::chrono::milliseconds(config_.timing.spread_ms); }
 
     Config config_;

@@ -58,11 +58,11 @@ void describe_state(Fields& field, Value& state) {
 }
 
 template <class Fields, class Value>
-void describe_lock(Fields& field, Value& lock) {
-    field("attempt", lock.attempt);
-    field("recover", lock.recover);
-    field("founder", lock.founder);
-    field("founder_name", lock.founder_name);
+void describe_prepared(Fields& field, Value& prepared) {
+    field("attempt", prepared.attempt);
+    field("recover", prepared.recover);
+    field("founder", prepared.founder);
+    field("founder_name", prepared.founder_name);
 }
 
 Bytes encode_state(const HardState& state) {
@@ -70,12 +70,12 @@ Bytes encode_state(const HardState& state) {
     describe_state(writer, state);
     if (state.record)
         write_record(writer, "record", *state.record);
-    if (state.lock) {
-        FieldWriter lock;
-        describe_lock(lock, *state.lock);
-        write_record(lock, "plan", state.lock->plan);
+    if (state.prepared) {
+        FieldWriter prepared;
+        describe_prepared(prepared, *state.prepared);
+        write_record(prepared, "plan", state.prepared->plan);
         Bytes bytes;
-        lock.finish(bytes);
+        prepared.finish(bytes);
         writer.raw("lock", bytes);
     }
     Bytes out;
@@ -91,11 +91,11 @@ Result<HardState> decode_state(BytesView bytes) {
     if (reader.has("record"))
         read_record(reader, "record", state.record.emplace());
     if (reader.has("lock")) {
-        FieldReader lock(reader.take("lock"));
-        describe_lock(lock, state.lock.emplace());
-        read_record(lock, "plan", state.lock->plan);
-        if (!lock.error().empty())
-            return Error{"lock: " + lock.error()};
+        FieldReader prepared(reader.take("lock"));
+        describe_prepared(prepared, state.prepared.emplace());
+        read_record(prepared, "plan", state.prepared->plan);
+        if (!prepared.error().empty())
+            return Error{"lock: " + prepared.error()};
     }
     if (reader.error().empty() && state.id == no_voter)
         reader.fail("id", "none");

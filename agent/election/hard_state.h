@@ -36,7 +36,7 @@ struct HardState {
     Term term = 0;
     VoterId voted_for = no_voter;
     std::optional<Record> record;
-    std::optional<PreparedBootstrap> lock;
+    std::optional<PreparedBootstrap> prepared;
     std::uint32_t longest_promise_ms = 0;  // after a restart, the voter waits this long
     Term term_floor = 0;                   // a new cluster's first term must be higher than this
     ClusterId decided = no_cluster;        // the last attempt that this node saw decided
@@ -44,8 +44,8 @@ struct HardState {
     bool operator==(const HardState&) const = default;
 
     Key key() const { return record ? record->key : Key{}; }
-    // Returns true if other nodes rely on this one, because it is in its record or is locked.
-    bool is_bound() const { return lock || (record && record->in_electorate(id)); }
+    // Returns true if other nodes rely on this one, because it is in its record or is prepared.
+    bool is_bound() const { return prepared || (record && record->in_electorate(id)); }
 };
 
 inline constexpr std::size_t slot_size = 4096;

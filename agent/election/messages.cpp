@@ -95,7 +95,7 @@ void describe_bootstrap_and_query(Fields& field, M& body) {
         field("plan", body.plan);
     }
     if constexpr (is<M, BootstrapPrepareResponse>) {
-        field("locked", body.locked);
+        field("locked", body.prepared);
         field("term_floor", body.term_floor);
         field("record", body.record);
         field("reason", body.reason);
@@ -128,24 +128,26 @@ void describe(Fields& field, H& header, M& body) {
     describe_bootstrap_and_query(field, body);
 }
 
-constexpr std::array<const char*, 17> kind_names = {"",
-                                                    "PreVote",
-                                                    "PreVoteResponse",
-                                                    "Vote",
-                                                    "VoteResponse",
-                                                    "Append",
-                                                    "AppendResponse",
-                                                    "Release",
-                                                    "TransferNow",
-                                                    "PreparedBootstrap",
-                                                    "BootstrapPrepareResponse",
-                                                    "BootstrapCommit",
-                                                    "BootstrapCommitResponse",
-                                                    "Cancel",
-                                                    "BootstrapOutcomeRequest",
-                                                    "LeaderRequest",
-                                                    "LeaderResponse"};
-static_assert(std::variant_size_v<Body> + 1 == kind_names.size());
+// In the order of Body.
+constexpr std::array kind_names = {
+    "PreVote",
+    "PreVoteResponse",
+    "Vote",
+    "VoteResponse",
+    "Append",
+    "AppendResponse",
+    "Release",
+    "TransferNow",
+    "BootstrapPrepare",
+    "BootstrapPrepareResponse",
+    "BootstrapCommit",
+    "BootstrapCommitResponse",
+    "Cancel",
+    "BootstrapOutcomeRequest",
+    "LeaderRequest",
+    "LeaderResponse",
+};
+static_assert(std::variant_size_v<Body> == kind_names.size());
 
 // Constructs the alternative of `body` for `kind`. Returns false if the kind is unknown.
 template <std::size_t... I>
@@ -154,22 +156,22 @@ bool make_body(std::uint8_t kind, Body& body, std::index_sequence<I...> /*all*/)
             ...);
 }
 
-std::string validate_ranges(const Message& message) {
+Result<void> validate_ranges(const Message& message) {
     if (message.header.from_name.size() > max_name)
-        return "the sender's name is too long";
+        return Error{"the sender's name is too long"};
     if (const auto* append = std::get_if<Append>(&message.body)) {
         if (append->promise_ms > max_promise_ms)
-            return "promise out of range";
+            return Error{"promise out of range"};
         if (append->record && append->record->key != append->key)
-            return "the record's key does not match";
+            return Error{"the record's key does not match"};
     }
-    return "";
+    return {};
 }
 
 }  // namespace
 
 const char* to_string(const Body& body) {
-    return kind_names[body.index() + 1];
+    return kind_names[body.index()];
 }
 
 Term greatest_term(const Message& message) {
@@ -223,11 +225,12 @@ Result<Message> decode_message(BytesView bytes) {
     MessageReader reader(bytes.substr(3));
     if (reader.error().empty())
         std::visit([&](auto& body) { describe(reader, message.header, body); }, message.body);
-    std::string error = reader.error();
-    if (error.empty())
-        error = validate_ranges(message);
-    if (!error.empty())
-        return Error{std::string("election message ") + to_string(message.body) + ": " + error};
+    const Result<void> valid =
+        reader.error().empty() ? validate_ranges(message) : Error{reader.error()};
+    if (!valid) {
+        return Error{std::string("election message ") + to_string(message.body) + ": " +
+                     valid.error().text};
+    }
     return message;
 }
 

@@ -81,7 +81,7 @@ struct Release {
 struct TransferNow {
     static constexpr std::uint8_t kind = 8;
 };
-// Asks the recipient to lock itself to a bootstrap or recovery.
+// Asks the recipient to prepare a bootstrap or recovery.
 struct BootstrapPrepare {
     static constexpr std::uint8_t kind = 9;
     ClusterId attempt = no_cluster;
@@ -91,10 +91,10 @@ struct BootstrapPrepare {
 struct BootstrapPrepareResponse {
     static constexpr std::uint8_t kind = 10;
     ClusterId attempt = no_cluster;
-    bool locked = false;
+    bool prepared = false;
     Term term_floor = 0;
     std::optional<Record> record;  // in a recovery, the sender's current record
-    Bytes reason;                  // why the sender did not lock itself
+    Bytes reason;                  // why the sender refused
 };
 // Announces the decision of a bootstrap or recovery.
 struct BootstrapCommit {

@@ -56,21 +56,21 @@ void Reconfigurator::end_term(Output& out) {
 
 // ---- Requests ----
 
-std::string Reconfigurator::request_change(TimePoint now, const LeaderContext& context,
-                                           RequestId request, const Change& change) {
+Result<void> Reconfigurator::request_change(TimePoint now, const LeaderContext& context,
+                                            RequestId request, const Change& change) {
     if (pending_change_)
-        return "another voter change is in progress";
-    if (std::string error = validate_change(context.record, change, context.self); !error.empty())
-        return error;
+        return Error{"another voter change is in progress"};
+    if (Result<void> valid = validate_change(context.record, change, context.self); !valid)
+        return valid;
     pending_change_ = PendingChange{request, change, now + change_timeout, {}};
-    return "";
+    return {};
 }
 
-std::string Reconfigurator::request_once(RequestId request, const OnceKey& key) {
+Result<void> Reconfigurator::request_once(RequestId request, const OnceKey& key) {
     if (pending_once_.size() >= max_once)
-        return "too many --once requests are pending";
+        return Error{"too many --once requests are pending"};
     pending_once_.push_back({request, key, {}});
-    return "";
+    return {};
 }
 
 void Reconfigurator::finish_committed(Key committed, bool is_leader, Output& out) {
@@ -145,15 +145,15 @@ std::optional<Record> Reconfigurator::next_change_record(TimePoint now,
     const bool requested = pending_change_ && pending_change_->proposed == Key{};
     if (requested) {
         next = pending_change_->change;
-        if (std::string error = validate_change(context.record, *next, context.self);
-            !error.empty()) {
-            finish_change(std::move(error), out);
+        if (const Result<void> valid = validate_change(context.record, *next, context.self);
+            !valid) {
+            finish_change(valid.error().text, out);
             return std::nullopt;
         }
     } else {
         next = automatic_change(now, context);
     }
-    if (!next || !validate_change(context.record, *next, context.self).empty())
+    if (!next || !validate_change(context.record, *next, context.self))
         return std::nullopt;
     pending_voter_ = next->add;
     const bool too_soon = last_change_ != never && now - last_change_ < context.config.change_pause;

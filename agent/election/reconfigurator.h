@@ -28,10 +28,10 @@ public:
 
     // ---- Requests ----
 
-    // These queue a request. They return an error message, or an empty string if it was queued.
-    std::string request_change(TimePoint now, const LeaderContext& context, RequestId request,
-                               const Change& change);
-    std::string request_once(RequestId request, const OnceKey& key);
+    // These queue a request.
+    Result<void> request_change(TimePoint now, const LeaderContext& context, RequestId request,
+                                const Change& change);
+    Result<void> request_once(RequestId request, const OnceKey& key);
     bool has_pending_once() const { return !pending_once_.empty(); }
     // Completes the requests whose record is committed. A --once request fails unless `is_leader`,
     // because its command must not start without a lease.

@@ -44,23 +44,23 @@ void describe_record(Fields& field, Rec& rec) {
     field.rest(rec.extension, rec.extension_entries);
 }
 
-std::string validate_voters(const Record& record) {
+Result<void> validate_voters(const Record& record) {
     if (record.voters.empty() || record.voters.size() > max_voters)
-        return "1 to 9 voters are needed";
+        return Error{"1 to 9 voters are needed"};
     for (const Voter& voter : record.voters) {
         const auto same = std::count_if(
             record.voters.begin(), record.voters.end(),
             [&](const Voter& other) { return other.id == voter.id || other.name == voter.name; });
         if (same != 1)
-            return "a voter is listed twice";
+            return Error{"a voter is listed twice"};
         if (voter.id == no_voter || voter.name.empty() || voter.name.size() > max_name)
-            return "a voter has an invalid name or id";
+            return Error{"a voter has an invalid name or id"};
     }
     if (std::all_of(record.voters.begin(), record.voters.end(),
                     [](const Voter& each) { return each.priority == 0; })) {
-        return "no voter can lead: all have priority 0";
+        return Error{"no voter can lead: all have priority 0"};
     }
-    return "";
+    return {};
 }
 
 }  // namespace
@@ -108,27 +108,27 @@ std::vector<Voter> Record::electorate() const {
     return all;
 }
 
-std::string validate(const Record& record) {
+Result<void> validate(const Record& record) {
     if (record.key.term == 0 || record.key.index == 0 || record.cluster == no_cluster)
-        return "missing key or cluster id";
+        return Error{"missing key or cluster id"};
     const auto lease_ok = [](std::uint32_t lease) {
         return lease >= min_lease_ms && lease <= max_lease_ms;
     };
     if (!lease_ok(record.lease_ms) || record.drift_ppm > max_drift_ppm ||
         (record.lease_before != 0 && !lease_ok(record.lease_before))) {
-        return "lease or drift out of range";
+        return Error{"lease or drift out of range"};
     }
     if (record.target == 0 || record.target > max_voters || record.once.size() > max_once)
-        return "target or once keys out of range";
-    if (std::string error = validate_voters(record); !error.empty())
-        return error;
+        return Error{"target or once keys out of range"};
+    if (Result<void> valid = validate_voters(record); !valid)
+        return valid;
     if (record.added && (find(record.voters, record.added->id) == nullptr))
-        return "the added voter is not in the set";
+        return Error{"the added voter is not in the set"};
     if (record.removed && find(record.voters, record.removed->id) != nullptr)
-        return "the removed voter is in the set";
+        return Error{"the removed voter is in the set"};
     if (record.added && record.voters.size() == 1 && !record.removed)
-        return "the previous voter set is empty";
-    return "";
+        return Error{"the previous voter set is empty"};
+    return {};
 }
 
 void encode_value(const Key& value, Bytes& out) {
@@ -202,8 +202,8 @@ Result<Record> decode_record(BytesView bytes) {
         return Error{"record: " + reader.error()};
     if (!can_inherit(record))
         return too_large();
-    if (std::string error = validate(record); !error.empty())
-        return Error{"record: " + error};
+    if (const Result<void> valid = validate(record); !valid)
+        return Error{"record: " + valid.error().text};
     return record;
 }
 

@@ -103,8 +103,7 @@ bool majority(const Record& record, Has has) {
            (!record.in_flight() || more_than_half(record.previous_voters(), has));
 }
 
-// Returns why the record is invalid, or an empty string if it is valid.
-std::string validate(const Record& record);
+Result<void> validate(const Record& record);
 
 void encode(const Record& record, Bytes& out);
 // Returns the size that the encoded record has with the longest key.

@@ -150,16 +150,17 @@ Record with_change_completed(const Record& record) {
     return next;
 }
 
-std::string validate_change(const Record& record, const Change& change, VoterId self) {
+Result<void> validate_change(const Record& record, const Change& change, VoterId self) {
     if (change.remove != no_voter && record.voter(change.remove) == nullptr)
-        return "the member is not a voter";
+        return Error{"the member is not a voter"};
     if (change.remove == self)
-        return "cannot remove the leader: transfer leadership first";
+        return Error{"cannot remove the leader: transfer leadership first"};
     const Record next = with_change(record, change, record.key.term);
-    if (std::string error = validate(next); !error.empty())
-        return error;
-    return fits(next) ? ""
-                      : "the election record would be too large: use shorter names or fewer voters";
+    if (Result<void> valid = validate(next); !valid)
+        return valid;
+    if (!fits(next))
+        return Error{"the election record would be too large: use shorter names or fewer voters"};
+    return {};
 }
 
 bool safe_to_begin(TimePoint now, const LeaderContext& context, const Change& change) {

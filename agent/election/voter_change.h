@@ -45,8 +45,8 @@ Record with_change(const Record& record, const Change& change, Term term);
 // Returns the record that marks the change in flight as complete.
 Record with_change_completed(const Record& record);
 
-// Returns why the change cannot be applied to `record`, or an empty string if it can.
-std::string validate_change(const Record& record, const Change& change, VoterId self);
+// Checks that the change can be applied to `record`.
+Result<void> validate_change(const Record& record, const Change& change, VoterId self);
 // Returns true if the change may begin now. The voter to be added must be responding, and at least
 // half of the lease must remain under both the old and the new set. The change then cannot cost the
 // leader its quorum.

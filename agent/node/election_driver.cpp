@@ -299,15 +299,15 @@ void ElectionDriver::send(const election::Outgoing& message, Effects& effects) {
 void ElectionDriver::report_new_leader(TimePoint now, Effects& effects) {
     if (election_->is_voter())
         return;
-    const LeaderStatus view = election_->leader(now);
-    if (!view.leader || !view.term ||
-        (view.cluster == reported_cluster_ && *view.term <= reported_term_)) {
+    const LeaderStatus status = election_->leader(now);
+    if (!status.leader || !status.term ||
+        (status.cluster == reported_cluster_ && *status.term <= reported_term_)) {
         return;
     }
-    reported_cluster_ = view.cluster;
-    reported_term_ = *view.term;
+    reported_cluster_ = status.cluster;
+    reported_term_ = *status.term;
     effects.leadership.push_back(
-        {election::Event::Kind::NewLeader, view.cluster, *view.term, *view.leader});
+        {election::Event::Kind::NewLeader, status.cluster, *status.term, *status.leader});
 }
 
 void ElectionDriver::send_announcement(TimePoint now, cluster::Output& cluster_out) {
@@ -388,12 +388,12 @@ void ElectionDriver::set_draining(TimePoint now, bool draining, Effects& effects
 
 LeaderStatus ElectionDriver::leader(TimePoint now) const {
     if (election_ || (setup_ && setup_->config.mode != Mode::Off)) {
-        LeaderStatus view = election_ ? election_->leader(now) : view_mode_leader();
+        LeaderStatus status = election_ ? election_->leader(now) : view_mode_leader();
         if (const cluster::Member* leader =
-                view.leader ? cluster_.members().find(*view.leader) : nullptr) {
-            view.address = leader->endpoint;
+                status.leader ? cluster_.members().find(*status.leader) : nullptr) {
+            status.address = leader->endpoint;
         }
-        return view;
+        return status;
     }
     LeaderStatus off;
     off.mode = Mode::Off;
@@ -413,13 +413,13 @@ const LeaderStatus& ElectionDriver::view_mode_leader() const {
 }
 
 LeaderStatus ElectionDriver::find_view_mode_leader() const {
-    election::GossipHints view;
+    election::GossipHints hints;
     for (const auto& [name, member] : cluster_.members().table())
         if (const auto tag = candidate_tag_of(cluster::decode_tags(member.meta)))
-            view.update(make_hint(name, member, *tag));
+            hints.update(make_hint(name, member, *tag));
     LeaderStatus result;
     result.mode = Mode::View;
-    if (const MemberHint* best = view.bully_leader()) {
+    if (const MemberHint* best = hints.bully_leader()) {
         result.leader = best->name;
         result.self = best->name == name_;
     } else {

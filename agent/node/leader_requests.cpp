@@ -36,9 +36,18 @@ constexpr char no_voters_error[] =
     "no voters are configured, so the leader is chosen by priority and name only (start musterd "
     "with --voter and --expect on some hosts)";
 
-std::string describe_leader(const LeaderStatus& view) {
-    return view.leader ? *view.leader + " is the leader"
-                       : "there is no leader: " + (view.reason.empty() ? "unknown" : view.reason);
+std::string describe_leader(const LeaderStatus& status) {
+    return status.leader
+               ? *status.leader + " is the leader"
+               : "there is no leader: " + (status.reason.empty() ? "unknown" : status.reason);
+}
+
+// Returns true on success. Otherwise copies the error to `reply`.
+template <class T>
+bool succeeded(const Result<T>& result, election::Reply& reply) {
+    if (!result)
+        reply.error = result.error().text;
+    return result.has_value();
 }
 
 bool in_quorum_mode(const LeaderRequests::Context& context) {
@@ -51,10 +60,10 @@ bool require_leader(const LeaderRequests::Context& context, const char* error,
                     election::Reply& reply) {
     if (context.election != nullptr && context.election->is_leader(context.now))
         return true;
-    const LeaderStatus& view = context.leader;
-    reply.not_leader = view.mode != Mode::View;
-    reply.error = reply.not_leader ? std::string(error) + "; " + describe_leader(view) +
-                                         (view.leader ? ": run the command there" : "")
+    const LeaderStatus& status = context.leader;
+    reply.not_leader = status.mode != Mode::View;
+    reply.error = reply.not_leader ? std::string(error) + "; " + describe_leader(status) +
+                                         (status.leader ? ": run the command there" : "")
                                    : no_voters_error;
     return false;
 }
@@ -64,57 +73,57 @@ bool needs_lookup(TimePoint now, const Election& election) {
     return !election.is_voter() && election.mode() == Mode::Quorum && !election.leader(now).leader;
 }
 
-void hold_unfenced(const LeaderStatus& view, const election::LeaseClaim& request,
+void hold_unfenced(const LeaderStatus& status, const election::LeaseClaim& request,
                    election::Reply& reply) {
     if (!request.unfenced) {
         reply.error = not_fenced_error;
         return;
     }
-    reply.not_leader = !view.self;
-    if (view.self)
+    reply.not_leader = !status.self;
+    if (status.self)
         reply.lease_ms = reply.full_ms = unfenced_lease_ms;
     else
-        reply.error = describe_leader(view);
+        reply.error = describe_leader(status);
 }
 
 // Sets the error of a LeaseClaim request for `name` on a node that is not the leader.
-void explain_not_leader(const LeaderStatus& view, const Bytes& name, election::Reply& reply) {
-    const auto found = std::find_if(view.stranded.begin(), view.stranded.end(),
+void explain_not_leader(const LeaderStatus& status, const Bytes& name, election::Reply& reply) {
+    const auto found = std::find_if(status.stranded.begin(), status.stranded.end(),
                                     [&](const auto& each) { return each.name == name; });
-    reply.stranded = view.leader && found != view.stranded.end();
+    reply.stranded = status.leader && found != status.stranded.end();
     if (!reply.stranded) {
-        reply.error = describe_leader(view);
+        reply.error = describe_leader(status);
         return;
     }
-    reply.error = "\"" + name + "\" is running nowhere: " + *view.leader +
+    reply.error = "\"" + name + "\" is running nowhere: " + *status.leader +
                   " is the leader and does not run it (start it there, or run `muster leader "
                   "transfer " +
                   found->voter + "` there)";
 }
 
-// Returns why leadership cannot be transferred to the member `name`, or an empty string.
+// Checks that leadership can be transferred to the member `name`.
 // REQUIRES: this node is the leader.
-std::string transfer_error(const LeaderRequests::Context& context, const Bytes& name) {
+Result<void> check_transfer(const LeaderRequests::Context& context, const Bytes& name) {
     const Election& election = *context.election;
     const election::Voter* target = election.state().record->voter_named(name);
     if (target == nullptr)
-        return name + " is not a voter (see `muster voters list`)";
+        return Error{name + " is not a voter (see `muster voters list`)"};
     if (target->priority == 0)
-        return name + " has priority 0: it votes but cannot lead";
+        return Error{name + " has priority 0: it votes but cannot lead"};
     const cluster::Member* member = context.members.find(name);
     if (member != nullptr && cluster::is_drained(cluster::decode_tags(member->meta)))
-        return name + " is drained and cannot lead (see `muster drain`)";
+        return Error{name + " is drained and cannot lead (see `muster drain`)"};
     if (target->id == election.state().id)
-        return name + " is already the leader";
+        return Error{name + " is already the leader"};
     // A transfer stops the commands that run under this leader, so it must be likely to succeed.
     const Duration lease = std::chrono::milliseconds(election.state().record->counted_lease_ms());
     if (!election.lease() || !election.lease()->responded_within(target->id, context.now, lease)) {
-        return name +
-               " is not responding: try again when `muster voters list` shows it as reachable";
+        return Error{
+            name + " is not responding: try again when `muster voters list` shows it as reachable"};
     }
     if (!election.lease()->peer(target->id)->ready)
-        return name + " has just started and cannot lead yet: try again in a few seconds";
-    return "";
+        return Error{name + " has just started and cannot lead yet: try again in a few seconds"};
+    return {};
 }
 
 // Returns the member `name` as a voter, or nullopt if it is unknown or not a candidate.
@@ -131,10 +140,11 @@ std::optional<election::Voter> find_candidate(const cluster::Members& members, B
     return election::Voter{Bytes(name), tag->id, tag->priority};
 }
 
-// Translates a request into `change`. Returns why that is impossible, or an empty string.
+// Translates a request into a change of the record.
 // REQUIRES: this node is the leader.
-std::string make_voter_change(const LeaderRequests::Context& context, const ChangeVoters& request,
-                              election::Change& change) {
+Result<election::Change> make_voter_change(const LeaderRequests::Context& context,
+                                           const ChangeVoters& request) {
+    election::Change change;
     using Action = ChangeVoters::Action;
     const election::Record& record = *context.election->state().record;
     const bool adds = request.action == Action::Add || request.action == Action::Replace;
@@ -142,17 +152,18 @@ std::string make_voter_change(const LeaderRequests::Context& context, const Chan
     if (adds) {
         change.add = find_candidate(context.members, request.name);
         if (!change.add) {
-            return request.name +
-                   " is not a candidate: it must be a known member that runs musterd with --voter";
+            return Error{
+                request.name +
+                " is not a candidate: it must be a known member that runs musterd with --voter"};
         }
         if (record.voter_named(request.name) != nullptr)
-            return request.name + " is already a voter (see `muster voters list`)";
+            return Error{request.name + " is already a voter (see `muster voters list`)"};
     }
     if (removes) {
         const Bytes& removed = request.action == Action::Replace ? request.old : request.name;
         const election::Voter* voter = record.voter_named(removed);
         if (voter == nullptr)
-            return removed + " is not a voter (see `muster voters list`)";
+            return Error{removed + " is not a voter (see `muster voters list`)"};
         change.remove = voter->id;
         // Lower the target size too. Otherwise the leader would add the voter back.
         if (request.action == Action::Remove && record.target >= record.voters.size() &&
@@ -164,7 +175,7 @@ std::string make_voter_change(const LeaderRequests::Context& context, const Chan
         change.target = static_cast<std::uint8_t>(record.voters.size() + 1);
     if (request.action == Action::Target)
         change.target = request.target;
-    return "";
+    return change;
 }
 
 }  // namespace
@@ -237,7 +248,7 @@ bool LeaderRequests::try_finish(TimePoint now, const Election& election, Pending
             }
             if (election.state().decided == pending.attempt)
                 return !election.writing();
-            if (expired || !election.state().lock) {
+            if (expired || !election.state().prepared) {
                 pending.reply.error =
                     "not all listed voters agreed, so nothing was changed (all must be running and "
                     "have no leader; this agent logs any rejection)";
@@ -351,7 +362,7 @@ void LeaderRequests::handle(const Context& context, const election::Released& re
     if (request.resign && election.is_leader(now) && !election.handover().any_active(now)) {
         election::Resignation resignation;
         resignation.hold_off = request.hold_off;
-        reply.error = election.resign(now, resignation, context.out);
+        succeeded(election.resign(now, resignation, context.out), reply);
     }
 }
 
@@ -363,15 +374,14 @@ void LeaderRequests::handle(const Context& context, const election::Resign& requ
     resignation.request = reply.request;
     resignation.hold_off = request.hold_off;
     if (!request.target.empty()) {
-        reply.error = transfer_error(context, request.target);
-        if (!reply.error.empty())
+        if (!succeeded(check_transfer(context, request.target), reply))
             return;
         resignation.target = election.state().record->voter_named(request.target)->id;
     }
     reply.term = election.lease_term();
-    reply.error = election.resign(context.now, resignation, context.out);
+    const bool accepted = succeeded(election.resign(context.now, resignation, context.out), reply);
     // If that failed, the next poll() replies with the error.
-    defer(reply, Until::Done, reply.error.empty() ? never : TimePoint::min());
+    defer(reply, Until::Done, accepted ? never : TimePoint::min());
 }
 
 void LeaderRequests::handle(const Context& context, const election::UseOnce& request,
@@ -380,10 +390,11 @@ void LeaderRequests::handle(const Context& context, const election::UseOnce& req
         return;
     Election& election = *context.election;
     reply.term = election.lease_term();
-    reply.error = election.use_once(context.now, reply.request,
-                                    {hash_once_key(request.key), request.expiry}, context.out);
-    if (reply.error.empty())
+    if (succeeded(election.use_once(context.now, reply.request,
+                                    {hash_once_key(request.key), request.expiry}, context.out),
+                  reply)) {
         defer(reply, Until::Done);
+    }
 }
 
 // ---- voters ----
@@ -393,12 +404,10 @@ void LeaderRequests::handle(const Context& context, const ChangeVoters& request,
         return;
     Election& election = *context.election;
     reply.term = election.lease_term();
-    election::Change change;
-    reply.error = make_voter_change(context, request, change);
-    if (!reply.error.empty())
+    const Result<election::Change> change = make_voter_change(context, request);
+    if (!succeeded(change, reply))
         return;
-    reply.error = election.change(context.now, reply.request, change, context.out);
-    if (reply.error.empty())
+    if (succeeded(election.change(context.now, reply.request, *change, context.out), reply))
         defer(reply, Until::Done);
 }
 
@@ -408,12 +417,11 @@ void LeaderRequests::handle(const Context& context, const election::Recover& req
         reply.error = "this agent is not a voter: run the command on one of the listed voters";
         return;
     }
-    reply.error = context.election->recover(context.now, request.names, context.out);
-    if (!reply.error.empty())
+    if (!succeeded(context.election->recover(context.now, request.names, context.out), reply))
         return;
     const auto& state = context.election->state();
     Pending& pending = defer(reply, Until::RecoveryEnded, context.now + recover_timeout);
-    pending.attempt = state.lock ? state.lock->attempt : state.decided;
+    pending.attempt = state.prepared ? state.prepared->attempt : state.decided;
 }
 
 void LeaderRequests::handle(const Context& context, const election::Reset& request, Reply& reply) {
@@ -421,8 +429,7 @@ void LeaderRequests::handle(const Context& context, const election::Reset& reque
         reply.error = "this agent is not a voter: there is nothing to reset";
         return;
     }
-    reply.error = context.election->reset(context.now, request.force, context.out);
-    if (reply.error.empty())
+    if (succeeded(context.election->reset(context.now, request.force, context.out), reply))
         defer(reply, Until::ResetStored);
 }
 

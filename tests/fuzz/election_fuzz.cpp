@@ -215,7 +215,8 @@ private:
 
     Body body(Script& script) const {
         const HardState& state = election_->state();
-        const ClusterId attempt = state.lock ? state.lock->attempt : ClusterId{script.byte()};
+        const ClusterId attempt =
+            state.prepared ? state.prepared->attempt : ClusterId{script.byte()};
         const Term term = state.term + script.byte() % 3;
         const bool yes = script.byte() % 4 != 0;
         switch (script.byte() % 16) {

@@ -306,7 +306,7 @@ void Storm::give_up() {
         departure.target = record.voters[random_.below(record.voters.size())].id;
     }
     world_.input(*leader, [&](Election& election, TimePoint now, Output& out) {
-        election.resign(now, departure, out);
+        (void)election.resign(now, departure, out);
     });
 }
 
@@ -362,7 +362,7 @@ void Storm::change_voters() {
             change.remove = record.voters[random_.below(record.voters.size())].id;
     }
     world_.input(*leader, [&](Election& election, TimePoint now, Output& out) {
-        election.change(now, next_request_++, change, out);
+        (void)election.change(now, next_request_++, change, out);
     });
 }
 
@@ -374,7 +374,7 @@ void Storm::use_once() {
     const std::uint64_t hash = 1 + random_.below(std::uint64_t{12});
     once_asked_[request] = hash;
     world_.input(*leader, [&](Election& election, TimePoint now, Output& out) {
-        election.use_once(now, request, {hash, 1000000000}, out);
+        (void)election.use_once(now, request, {hash, 1000000000}, out);
     });
 }
 

@@ -36,7 +36,7 @@ public:
     }
 
     void install(const Bytes& name, const char* key) {
-        rings[name].install(*swim::Key::from_base64(key));
+        MUSTER_ASSERT(rings[name].install(*swim::Key::from_base64(key)));
     }
     std::string primary(const Bytes& name) { return rings[name].keys().front().base64(); }
     std::size_t count(const Bytes& name) { return rings[name].keys().size(); }

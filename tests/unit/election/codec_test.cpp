@@ -182,7 +182,7 @@ TEST_CASE("Election codec: the hard state survives a round trip through its slot
     state.term = 12;
     state.voted_for = VoterId{6};
     state.record = in_flight();
-    state.lock = PreparedBootstrap{ClusterId{4}, true, VoterId{6}, "node-2", record()};
+    state.prepared = PreparedBootstrap{ClusterId{4}, true, VoterId{6}, "node-2", record()};
     state.longest_promise_ms = 818;
     state.term_floor = 3;
     state.decided = ClusterId{9};

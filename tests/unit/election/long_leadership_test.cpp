@@ -47,7 +47,7 @@ TEST_CASE("Election: a leader with a stuck disk resigns") {
     REQUIRE(fixture.leads("A"));
     fixture.host("A").slow_disk = true;
     fixture.apply_input("A", [](Election& election, TimePoint now, Output& out) {
-        CHECK(election.use_once(now, 1, OnceKey{1, 100}, out).empty());
+        CHECK(election.use_once(now, 1, OnceKey{1, 100}, out));
     });
     fixture.run({"A"}, 9s);
     CHECK(fixture.leads("A"));
@@ -77,11 +77,8 @@ TEST_CASE("Election: an idle leader's transfer back-off resets after a quiet per
     };
     const auto back_to_a = [&] {
         fixture.apply_input("B", [](Election& election, TimePoint now, Output& out) {
-            CHECK(election
-                      .resign(now,
-                              Resignation{{}, election.state().record->voter_named("A")->id, 0s},
-                              out)
-                      .empty());
+            CHECK(election.resign(
+                now, Resignation{{}, election.state().record->voter_named("A")->id, 0s}, out));
         });
         fixture.settle();
         fixture.run({"A"}, 500ms);

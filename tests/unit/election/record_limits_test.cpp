@@ -47,7 +47,7 @@ TEST_CASE("Election: --once keys leave room for a voter change next to an extens
     restart_with_record_size(fixture, max_extended_size);
     fixture.run({"A"}, 3s);
     fixture.apply_input("A", [](Election& election, TimePoint now, Output& out) {
-        CHECK(election.use_once(now, 1, OnceKey{1, 100}, out).empty());
+        CHECK(election.use_once(now, 1, OnceKey{1, 100}, out));
     });
     REQUIRE(fixture.host("A").done.size() == 1);
     CHECK_THAT(fixture.host("A").done[0].error, Catch::Contains("too large"));

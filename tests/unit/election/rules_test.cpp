@@ -26,7 +26,8 @@ void join(TestCluster& fixture, const std::string& name) {
 std::string change(TestCluster& fixture, RequestId request, const Change& change) {
     std::string error;
     fixture.apply_input("A", [&](Election& election, TimePoint now, Output& out) {
-        error = election.change(now, request, change, out);
+        if (const Result<void> queued = election.change(now, request, change, out); !queued)
+            error = queued.error().text;
     });
     fixture.settle();
     return error;
@@ -78,7 +79,7 @@ TEST_CASE("Election: only the leader changes the voters, and it cannot remove it
           "cannot remove the leader: transfer leadership first");
     CHECK(change(fixture, 1, Change{{}, VoterId{4711}}) == "the member is not a voter");
     fixture.apply_input("B", [&](Election& election, TimePoint now, Output& out) {
-        CHECK(election.change(now, 1, Change{{}, VoterId{1}}, out) ==
+        CHECK(election.change(now, 1, Change{{}, VoterId{1}}, out).error().text ==
               "this agent is not the leader");
     });
 }
@@ -191,7 +192,7 @@ TEST_CASE("Election: leadership moves after a delay to a waiting or preferred vo
 TEST_CASE("Election: a leader that resigns lets another voter win") {
     TestCluster fixture = led_by_a();
     fixture.apply_input("A", [](Election& election, TimePoint now, Output& out) {
-        CHECK(election.resign(now, Resignation{RequestId{9}, no_voter, 10s}, out).empty());
+        CHECK(election.resign(now, Resignation{RequestId{9}, no_voter, 10s}, out));
     });
     fixture.settle();
     CHECK(!fixture.leads("A"));
@@ -252,7 +253,7 @@ TEST_CASE("Election: voters report the leader, the reachable voters and their lo
     CHECK(other.term == own.term);
     CHECK(other.age_ms <= 100);
     fixture.apply_input("A", [](Election& election, TimePoint now, Output& out) {
-        CHECK(election.resign(now, {}, out).empty());
+        CHECK(election.resign(now, {}, out));
     });
     fixture.settle();
     for (const char* name : {"A", "B", "C"}) {
@@ -314,9 +315,9 @@ TEST_CASE("Election: two clusters that meet are reported, and a reset one joins 
     CHECK(view.conflict[0].term > 40);
     // X is the leader, so it resigns first.
     fixture.apply_input("X", [](Election& election, TimePoint now, Output& out) {
-        CHECK(election.reset(now, false, out) ==
+        CHECK(election.reset(now, false, out).error().text ==
               "this agent is the leader; use --force to resign and reset");
-        CHECK(election.reset(now, true, out).empty());
+        CHECK(election.reset(now, true, out));
     });
     fixture.settle();
     CHECK(fixture.at("X").state().id != VoterId{500});
@@ -350,9 +351,9 @@ TEST_CASE("Election: a reset voter rejoins its previous cluster only if it sees 
         fixture.see("B", seen_of("X", CandidateTag{true, VoterId{500}, ClusterId{88}}));
     const VoterId before = fixture.at("B").state().id;
     fixture.apply_input("B", [](Election& election, TimePoint now, Output& out) {
-        CHECK_FALSE(election.reset(now, false, out).empty());
-        CHECK(election.reset(now, true, out).empty());
-        CHECK(election.reset(now, true, out).empty());  // a second reset, with no cluster
+        CHECK_FALSE(election.reset(now, false, out));
+        CHECK(election.reset(now, true, out));
+        CHECK(election.reset(now, true, out));  // a second reset, with no cluster
     });
     CHECK(fixture.at("B").state().id != before);
     const bool restarted = GENERATE(false, true);
@@ -387,7 +388,7 @@ TEST_CASE("Election: spares that lost all voters bootstrap again after a reset")
     }
     const auto reset = [&](const std::string& name) {
         fixture.apply_input(name, [](Election& election, TimePoint now, Output& out) {
-            CHECK(election.reset(now, true, out).empty());
+            CHECK(election.reset(now, true, out));
         });
         fixture.exchange_tags();
         fixture.run(spares, 20s);
@@ -507,7 +508,7 @@ TEST_CASE("Election: a reset waits for the pending write and for the lease holde
     const VoterId before = fixture.at("A").state().id;
     fixture.apply_input("A", [](Election& election, TimePoint now, Output& out) {
         REQUIRE(election.hold(now, HolderId{1}, "a command", out));
-        REQUIRE(election.reset(now, true, out).empty());
+        REQUIRE(election.reset(now, true, out));
         CHECK(election.lease_term() != 0);
         CHECK(election.writing());
     });
@@ -523,7 +524,7 @@ TEST_CASE("Election: a reset waits for the pending write and for the lease holde
     // Reset again while the write is in progress.
     const VoterId second = fixture.at("A").state().id;
     fixture.apply_input("A", [](Election& election, TimePoint now, Output& out) {
-        CHECK(election.reset(now, true, out).empty());
+        CHECK(election.reset(now, true, out));
     });
     CHECK(fixture.at("A").state().id == second);
     fixture.end_write("A");

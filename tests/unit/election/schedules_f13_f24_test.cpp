@@ -27,7 +27,7 @@ void give_up(TestCluster& fixture, const std::string& name, VoterId target = no_
     fixture.apply_input(name, [&](Election& election, TimePoint now, Output& out) {
         Resignation departure;
         departure.target = target;
-        CHECK(election.resign(now, departure, out).empty());
+        CHECK(election.resign(now, departure, out));
     });
     fixture.settle();
 }
@@ -234,7 +234,7 @@ TEST_CASE("Election: the only candidate with a majority learns the record it lac
     // A's next record reaches B only; then A is gone, and B reaches C one way at most.
     fixture.cut("A", "C");
     fixture.apply_input("A", [](Election& election, TimePoint now, Output& out) {
-        CHECK(election.change(now, 1, Change{{}, no_voter, 0, 5}, out).empty());
+        CHECK(election.change(now, 1, Change{{}, no_voter, 0, 5}, out));
     });
     fixture.run({"A"}, 300ms);
     REQUIRE(fixture.at("B").state().key() > fixture.at("C").state().key());
@@ -360,7 +360,7 @@ TEST_CASE("Election: a recovered cluster starts far above any term of the old on
     CHECK(!fixture.leads("A"));
     const VoterId former = fixture.at("A").state().id;
     fixture.apply_input("A", [](Election& election, TimePoint now, Output& out) {
-        CHECK(election.recover(now, {"A", "B"}, out).empty());
+        CHECK(election.recover(now, {"A", "B"}, out));
     });
     fixture.run({"A", "B", "C"}, 10s);
     REQUIRE(fixture.at("B").state().record->voters.size() == 2);
@@ -394,7 +394,7 @@ TEST_CASE("Election: late votes from the old set do not elect a recovery coordin
     fixture.stop_withholding();
     fixture.withhold("BootstrapPrepareResponse");  // the first is lost
     fixture.apply_input("A", [](Election& election, TimePoint now, Output& out) {
-        REQUIRE(election.recover(now, {"A", "B"}, out).empty());
+        REQUIRE(election.recover(now, {"A", "B"}, out));
     });
     fixture.settle();
     fixture.crash("C");
@@ -403,26 +403,26 @@ TEST_CASE("Election: late votes from the old set do not elect a recovery coordin
         if (mail.to == "D" || mail.to == "E")
             fixture.deliver(mail);
     fixture.run({"A"}, 20ms);
-    REQUIRE(fixture.at("A").state().lock.has_value());
+    REQUIRE(fixture.at("A").state().prepared.has_value());
     CHECK_FALSE(fixture.leads("A"));
 }
 
 TEST_CASE("Election: a voter in contact with a leader refuses a recovery (F23)") {
     TestCluster fixture = led_by_a();
     fixture.apply_input("B", [](Election& election, TimePoint now, Output& out) {
-        CHECK(!election.recover(now, {"B", "C"}, out).empty());
+        CHECK(!election.recover(now, {"B", "C"}, out));
     });
-    CHECK(!fixture.at("B").state().lock);
+    CHECK(!fixture.at("B").state().prepared);
 }
 
 TEST_CASE("Election: a full --once table rejects keys, and one clock step frees none (F24)") {
     std::vector<OnceKey> keys;
     for (std::uint64_t i = 0; i < max_once; ++i)
-        CHECK_FALSE(add_once_key({i, 1000}, 500, keys));
-    CHECK(add_once_key({3, 1000}, 500, keys).value().code == ErrorCode::KeyUsed);
-    CHECK(add_once_key({99, 1000}, 500, keys).value().code == ErrorCode::Other);
+        CHECK(add_once_key({i, 1000}, 500, keys));
+    CHECK(add_once_key({3, 1000}, 500, keys).error().code == ErrorCode::KeyUsed);
+    CHECK(add_once_key({99, 1000}, 500, keys).error().code == ErrorCode::Other);
     CHECK(keys.size() == max_once);
-    CHECK_FALSE(add_once_key({99, 1000}, 1001, keys));
+    CHECK(add_once_key({99, 1000}, 1001, keys));
     CHECK(keys.size() == 1);
     // One of three clocks is a day ahead, one is silent.
     CHECK(majority_wall({90000, 100}, 3) == 100);
@@ -450,7 +450,7 @@ TEST_CASE("Election: a key survives the wrong clock of a newly booted leader (F2
     };
     const auto use = [&](std::uint64_t wall) {
         fixture.apply_input("A", [&](Election& election, TimePoint now, Output& out) {
-            CHECK(election.use_once(now, 1, {once_hash("migrate"), wall + 86400}, out).empty());
+            CHECK(election.use_once(now, 1, {once_hash("migrate"), wall + 86400}, out));
         });
         fixture.settle();
         return fixture.host("A").done.back().error;
@@ -480,7 +480,7 @@ TEST_CASE("Election: a key is committed before its command starts, and granted o
     const auto use = [&](const std::string& name, RequestId request) {
         fixture.apply_input(name, [&](Election& election, TimePoint now, Output& out) {
             const OnceKey key{once_hash("backup"), wall_of(name) + 600};
-            CHECK(election.use_once(now, request, key, out).empty());
+            CHECK(election.use_once(now, request, key, out));
         });
         fixture.settle();
     };
@@ -507,7 +507,7 @@ TEST_CASE("Election: a holder that waits over a lease for a key has not vanished
     REQUIRE(hold());
     fixture.host("A").slow_disk = true;
     fixture.apply_input("A", [&](Election& election, TimePoint now, Output& out) {
-        CHECK(election.use_once(now, 1, {once_hash("backup"), 600}, out).empty());
+        CHECK(election.use_once(now, 1, {once_hash("backup"), 600}, out));
     });
     fixture.run({"A", "B", "C"}, 3s);
     REQUIRE(fixture.host("A").done.empty());

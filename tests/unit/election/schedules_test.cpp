@@ -85,8 +85,8 @@ TEST_CASE("Election: five hosts that expect three voters do not bootstrap two cl
         }
     }
     fixture.run(all, 5s);
-    REQUIRE(fixture.at("n2").state().lock.has_value());
-    REQUIRE(fixture.at("n4").state().lock.has_value());
+    REQUIRE(fixture.at("n2").state().prepared.has_value());
+    REQUIRE(fixture.at("n4").state().prepared.has_value());
     fixture.run(all, 20s);
     std::set<ClusterId> clusters;
     for (const std::string& name : names)
@@ -118,7 +118,7 @@ TEST_CASE("Election: a majority of only the new set does not commit a change (F3
     const Voter d{"D", fixture.at("D").state().id, 100};
     fixture.withhold("AppendResponse");
     fixture.apply_input("A", [&](Election& election, TimePoint now, Output& out) {
-        CHECK(election.change(now, 1, Change{d, b}, out).empty());
+        CHECK(election.change(now, 1, Change{d, b}, out));
     });
     fixture.run({"A"}, 110ms);
     // B and C are cut off just then. {A, D} is a majority of {A, C, D}, but not of {A, B, C}.
@@ -156,8 +156,7 @@ TEST_CASE("Election: a change does not begin while another is in flight (F3)") {
     const auto swap = [&](RequestId request, const std::string& joins, const std::string& leaves) {
         const Voter voter{joins, fixture.at(joins).state().id, 100};
         fixture.apply_input("A", [&](Election& election, TimePoint now, Output& out) {
-            CHECK(election.change(now, request, Change{voter, fixture.at(leaves).state().id}, out)
-                      .empty());
+            CHECK(election.change(now, request, Change{voter, fixture.at(leaves).state().id}, out));
         });
         fixture.settle();
     };
@@ -193,7 +192,7 @@ TEST_CASE("Election: a majority of only the new set elects no leader (F3, I1)") 
     const Voter d{"D", fixture.at("D").state().id, 100};
     fixture.withhold("Append");
     fixture.apply_input("A", [&](Election& election, TimePoint now, Output& out) {
-        CHECK(election.change(now, 1, Change{d, fixture.at("B").state().id}, out).empty());
+        CHECK(election.change(now, 1, Change{d, fixture.at("B").state().id}, out));
     });
     for (unsigned i = 0; i < 1000 && !fixture.on_disk("D").record->in_flight(); ++i) {
         fixture.run({"A"}, 1ms);
@@ -313,7 +312,7 @@ TEST_CASE("Election: a record that a majority has superseded elects no leader (F
     }
     const Voter s5{"S5", fixture.at("S5").state().id, 100};
     fixture.apply_input("S1", [&](Election& election, TimePoint now, Output& out) {
-        election.change(now, 1, Change{s5}, out);
+        (void)election.change(now, 1, Change{s5}, out);
     });
     fixture.run({"S1", "S2"}, 5s);
     REQUIRE(fixture.leads("S2"));
