@@ -100,7 +100,7 @@ void describe_request(Fields& field, M& body) {
 
 template <class Fields, class M>
 void describe_response(Fields& field, M& body) {
-    if constexpr (is<M, Answer>) {
+    if constexpr (is<M, Response>) {
         field("state", body.state);
         field("reason", body.reason);
         field("place", body.place);
@@ -151,7 +151,7 @@ template <class M>
 std::string validate_body(const M& body) {
     if constexpr (is<M, ListPage>) {
         return validate(List{body.name});
-    } else if constexpr (is<M, Answer>) {
+    } else if constexpr (is<M, Response>) {
         const bool valid =
             body.state <= State::Taken && body.reason <= Reason::Clock && body.ttl_ms <= max_ttl_ms;
         return valid ? "" : "state, reason or TTL out of range";

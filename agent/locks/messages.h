@@ -40,7 +40,7 @@ struct ListPage {
 };
 
 // The leader's response to a request.
-struct Answer {
+struct Response {
     State state = State::Unavailable;
     Reason reason = Reason::None;
     Place place = 0;
@@ -96,8 +96,8 @@ struct TableRequest {
 };
 
 // The kind on the wire is the position in this list, counted from 1. The first six are requests.
-using Body = std::variant<Hold, Release, Keep, Unkeep, ListPage, ClaimJob, Answer, NotLeader, Turn,
-                          TablePage, TableRequest>;
+using Body = std::variant<Hold, Release, Keep, Unkeep, ListPage, ClaimJob, Response, NotLeader,
+                          Turn, TablePage, TableRequest>;
 
 struct Message {
     std::uint64_t seq = 0;  // chosen by the relay, and copied into responses

@@ -31,8 +31,8 @@ std::string clock_error(const ClaimJob& claim, std::uint64_t wall) {
     return problem + ": synchronize the clocks of this host and of the voters";
 }
 
-std::string error_text(const Body& request, const Answer& answer) {
-    switch (answer.reason) {
+std::string error_text(const Body& request, const Response& response) {
+    switch (response.reason) {
         case Reason::Commit:
             return "the voters have not stored the change yet: try again, and run `muster doctor` "
                    "on the leader if this persists";
@@ -52,7 +52,7 @@ std::string error_text(const Body& request, const Answer& answer) {
                    "shorter lock and member names";
         case Reason::Clock: {
             const auto* claim = std::get_if<ClaimJob>(&request);
-            return claim != nullptr ? clock_error(*claim, answer.wall) : "";
+            return claim != nullptr ? clock_error(*claim, response.wall) : "";
         }
         default:
             return "";
@@ -119,69 +119,71 @@ void Relay::cancel(RequestId id) {
 
 // ---- Responses ----
 
-void Relay::on_answer(TimePoint now, std::uint64_t seq, const Answer& answer) {
+void Relay::on_response(TimePoint now, std::uint64_t seq, const Response& response) {
     const auto found = pending_.find(seq);
     if (found == pending_.end())
         return;
     searching_since_ = lookup_at_ = never;
     found->second.answered = true;
-    if (withhold(now, found->second, answer))
+    if (withhold(now, found->second, response))
         return;
     Pending pending = std::move(found->second);
     pending_.erase(found);
-    if (advance(now, pending, answer))
+    if (advance(now, pending, response))
         start(now, std::move(pending));
     else
-        finish(pending, answer);
+        finish(pending, response);
 }
 
 // Returns true if the request should wait for a better answer than this one.
-bool Relay::withhold(TimePoint now, Pending& pending, const Answer& answer) {
+bool Relay::withhold(TimePoint now, Pending& pending, const Response& response) {
     Hold* hold = hold_in(pending.body);
-    if (answer.state == State::Waiting) {
-        if (hold != nullptr && answer.place != 0) {
-            hold->place = answer.place;
-            hold->cluster = answer.cluster;
+    if (response.state == State::Waiting) {
+        if (hold != nullptr && response.place != 0) {
+            hold->place = response.place;
+            hold->cluster = response.cluster;
         }
-        if (hold != nullptr && !hold->wait && answer.reason != Reason::Commit)
+        if (hold != nullptr && !hold->wait && response.reason != Reason::Commit)
             return false;
-    } else if (answer.state == State::Held && std::holds_alternative<Keep>(pending.body)) {
+    } else if (response.state == State::Held && std::holds_alternative<Keep>(pending.body)) {
         // The lease is running, so the client must soon get its renewal.
         pending.deadline = std::min(pending.deadline, now + retry_interval);
         next_due_ = std::min(next_due_, pending.deadline);
     } else {
         return false;
     }
-    pending.last = answer;
+    pending.last = response;
     return true;
 }
 
 // Handles the requests that take several steps. Returns true if `pending` now has the next one.
-bool Relay::advance(TimePoint now, Pending& pending, const Answer& answer) {
+bool Relay::advance(TimePoint now, Pending& pending, const Response& response) {
     auto* unkeep = std::get_if<Unkeep>(&pending.body);
-    if (unkeep != nullptr && unkeep->token == 0 && answer.state == State::Kept) {
-        unkeep->token = answer.token;
-        pending.last = answer;
+    if (unkeep != nullptr && unkeep->token == 0 && response.state == State::Kept) {
+        unkeep->token = response.token;
+        pending.last = response;
         return true;
     }
     auto* list = std::get_if<ListPage>(&pending.body);
-    if (list == nullptr || answer.state != State::Listed)
+    if (list == nullptr || response.state != State::Listed)
         return false;
-    pending.entries.insert(pending.entries.end(), answer.entries.begin(), answer.entries.end());
-    if (!answer.more || answer.entries.empty() || pending.entries.size() >= max_listed)
+    pending.entries.insert(pending.entries.end(), response.entries.begin(), response.entries.end());
+    if (!response.more || response.entries.empty() || pending.entries.size() >= max_listed)
         return false;
-    list->after = cursor_of(answer.entries.back());
+    list->after = cursor_of(response.entries.back());
     pending.deadline = now + request_timeout;
     return true;
 }
 
-void Relay::finish(Pending& pending, const Answer& answer) {
-    const bool failed = answer.state == State::Unavailable || answer.state == State::Refused;
+void Relay::finish(Pending& pending, const Response& response) {
+    const bool failed = response.state == State::Unavailable || response.state == State::Refused;
     // The last answer to an Unkeep no longer knows the hold that was ended.
-    const Answer& about = answer.state == State::Released && pending.last ? *pending.last : answer;
-    replies_.push_back({pending.id, answer.state, answer.reason,
-                        failed ? error_text(pending.body, answer) : "", answer.place, about.token,
-                        about.slot, answer.cluster, answer.ttl_ms, answer.grace_ms,
+    const Response& about =
+        response.state == State::Released && pending.last ? *pending.last : response;
+    replies_.push_back({pending.id, response.state, response.reason,
+                        failed ? error_text(pending.body, response) : "", response.place,
+                        about.token, about.slot, response.cluster, response.ttl_ms,
+                        response.grace_ms,
                         failed ? std::vector<Entry>() : std::move(pending.entries)});
 }
 

@@ -26,7 +26,7 @@ public:
         : random_(random), out_(out), replies_(replies) {}
 
     void submit(TimePoint now, RequestId id, const Request& request);
-    void on_answer(TimePoint now, std::uint64_t seq, const Answer& answer);
+    void on_response(TimePoint now, std::uint64_t seq, const Response& response);
     void on_not_leader(TimePoint now, std::uint64_t seq);
     void on_turn(TimePoint now, std::uint64_t seq, const Turn& turn);
 
@@ -47,18 +47,18 @@ private:
         Body body;
         TimePoint deadline = never;
         TimePoint resend_at = never;
-        bool answered = false;            // since it was last sent
-        std::optional<Answer> last = {};  // an answer that is withheld from the client
-        std::vector<Entry> entries = {};  // the pages of a listing so far
+        bool answered = false;              // since it was last sent
+        std::optional<Response> last = {};  // an answer that is withheld from the client
+        std::vector<Entry> entries = {};    // the pages of a listing so far
     };
     using Requests = std::map<std::uint64_t, Pending>;  // by sequence number
 
     void start(TimePoint now, Pending pending);
     void send(TimePoint now, std::uint64_t seq, Pending& pending);
     void cancel(RequestId id);
-    static bool advance(TimePoint now, Pending& pending, const Answer& answer);
-    bool withhold(TimePoint now, Pending& pending, const Answer& answer);
-    void finish(Pending& pending, const Answer& answer);
+    static bool advance(TimePoint now, Pending& pending, const Response& response);
+    bool withhold(TimePoint now, Pending& pending, const Response& response);
+    void finish(Pending& pending, const Response& response);
     void time_out(Pending& pending);
     void search(TimePoint now);
 

@@ -63,8 +63,8 @@ void Server::serve(const Context& context, const Body& request) {
     tick(context.now, context.record);
     std::visit(
         [&](const auto& body) {
-            if constexpr (requires { this->answer(context, body); }) {
-                Answer response = this->answer(context, body);
+            if constexpr (requires { this->respond(context, body); }) {
+                Response response = this->respond(context, body);
                 response.cluster = cluster_;
                 if (response.reason == Reason::Commit && awaiting_commit_.size() < max_entries)
                     awaiting_commit_[context.seq] = context.from;
@@ -95,7 +95,7 @@ TimePoint Server::next_deadline() const {
 
 // ---- Leases ----
 
-Answer Server::answer(const Context& context, const Hold& request) {
+Response Server::respond(const Context& context, const Hold& request) {
     in_use_ = true;
     Client* client = table_.find(request.name, request.id);
     const bool holds = client != nullptr && client->token != 0;
@@ -106,7 +106,7 @@ Answer Server::answer(const Context& context, const Hold& request) {
             return hold.token == request.token && hold.name == request.name;
         });
         if (kept && !holds)
-            return kept_answer(*kept);
+            return kept_response(*kept);
     }
     if (holds)
         return renew(context, *client);
@@ -116,7 +116,7 @@ Answer Server::answer(const Context& context, const Hold& request) {
 }
 
 // The entry outlasts the client's lease on any two clocks within the drift bound (rule 5).
-Answer Server::renew(const Context& context, Client& holder) const {
+Response Server::renew(const Context& context, Client& holder) const {
     const std::chrono::milliseconds promise(election::promise_ms(holder.ttl_ms, drift_ppm_));
     holder.expires = std::max(holder.expires, context.now + promise);
     holder.peer = context.from;
@@ -128,7 +128,7 @@ Answer Server::renew(const Context& context, Client& holder) const {
 }
 
 // Rule 11. Nothing has been granted in the bucket yet, so the claim cannot overlap a newer lease.
-Answer Server::reclaim(const Context& context, const Hold& request) {
+Response Server::reclaim(const Context& context, const Hold& request) {
     const std::size_t bucket = bucket_of(request.name);
     const std::uint32_t cover_ms = replicated_.cover_ms(bucket);
     const std::uint32_t ttl_ms =
@@ -167,7 +167,7 @@ Client* Server::install(const Bytes& name, Client holder) {
 }
 
 // Queues the client, and grants it a slot if rules 7, 8 and 10 allow that.
-Answer Server::acquire(const Context& context, const Hold& request) {
+Response Server::acquire(const Context& context, const Hold& request) {
     const std::size_t bucket = bucket_of(request.name);
     Client* waiter = table_.find(request.name, request.id);
     if (waiter == nullptr && table_.size() >= max_entries)
@@ -192,7 +192,7 @@ Answer Server::acquire(const Context& context, const Hold& request) {
 
     const Occupancy used = occupancy(request.name);
     const auto ahead = static_cast<std::size_t>(waiter - table_.find(request.name)->waiters.data());
-    Answer response{.state = State::Waiting, .place = waiter->place};
+    Response response{.state = State::Waiting, .place = waiter->place};
     if (!used.admits(*waiter, ahead)) {
         response.reason = Reason::Full;
     } else if (grace_.running(context.now, bucket)) {
@@ -206,8 +206,8 @@ Answer Server::acquire(const Context& context, const Hold& request) {
     return response;
 }
 
-Answer Server::grant(const Context& context, const Bytes& name, Client client,
-                     const Occupancy& used) {
+Response Server::grant(const Context& context, const Bytes& name, Client client,
+                       const Occupancy& used) {
     table_.remove(name, client.id);
     client.token = next_number();
     client.slot = 0;
@@ -219,7 +219,7 @@ Answer Server::grant(const Context& context, const Bytes& name, Client client,
 }
 
 // Remembering the ID keeps a delayed Hold from acquiring the lock for a client that is gone.
-Answer Server::answer(const Context& context, const Release& request) {
+Response Server::respond(const Context& context, const Release& request) {
     released_.add(request.id);
     table_.remove(request.name, request.id);
     notify(context.now, request.name);
@@ -275,11 +275,11 @@ bool Server::exhausted() const {
 
 // ---- Kept holds and jobs ----
 
-Answer Server::answer(const Context& context, const Keep& request) {
+Response Server::respond(const Context& context, const Keep& request) {
     const Hold& hold = request.hold;
     if (hold.token == 0)
         return refresh_kept(context, hold);
-    Answer response = answer(context, hold);
+    Response response = respond(context, hold);
     if (response.state != State::Held)
         return response;
     // In a grace period this could be a delayed copy of a request whose hold has since been ended.
@@ -299,11 +299,11 @@ Answer Server::answer(const Context& context, const Keep& request) {
     next.kept.push_back({hold.name, election::short_name(context.from.member), response.slot,
                          table_.find(hold.name, hold.id)->limit, hold.token});
     return want_more(context, std::move(next)) ? response
-                                               : Answer{State::Refused, Reason::RecordFull};
+                                               : Response{State::Refused, Reason::RecordFull};
 }
 
 // Gives the member's kept hold a new token, so that a delayed Unkeep of the old one cannot end it.
-Answer Server::refresh_kept(const Context& context, const Hold& request) {
+Response Server::refresh_kept(const Context& context, const Hold& request) {
     const Bytes member = election::short_name(context.from.member);
     std::optional<KeptHold> kept = newest_kept(
         replicated_.wanted().kept,
@@ -319,17 +319,17 @@ Answer Server::refresh_kept(const Context& context, const Hold& request) {
             return {State::Refused, Reason::RecordFull};
         refreshed_.add(request.id);
     }
-    return kept_answer(*kept);
+    return kept_response(*kept);
 }
 
-Answer Server::kept_answer(const KeptHold& hold) const {
+Response Server::kept_response(const KeptHold& hold) const {
     if (!replicated_.is_settled(hold))
         return {State::Waiting, Reason::Commit};
     return {.state = State::Kept, .token = hold.token, .slot = hold.slot};
 }
 
 // Without a token this only looks the hold up, so that a delayed copy cannot end a later one.
-Answer Server::answer(const Context& context, const Unkeep& request) {
+Response Server::respond(const Context& context, const Unkeep& request) {
     const Bytes member =
         election::short_name(request.member.empty() ? context.from.member : request.member);
     const auto matches = [&](const KeptHold& hold) {
@@ -353,7 +353,7 @@ Answer Server::answer(const Context& context, const Unkeep& request) {
 
 // "Taken" also waits for the commit. Otherwise every member could skip a period whose claim is lost
 // together with the leader.
-Answer Server::answer(const Context& context, const ClaimJob& request) {
+Response Server::respond(const Context& context, const ClaimJob& request) {
     const Job job = make_job(request);
     if (!replicated_.is_settled(job) || 2 * context.clocks.walls.size() <= context.clocks.voters)
         return {State::Waiting, Reason::Commit};
@@ -375,8 +375,8 @@ Answer Server::answer(const Context& context, const ClaimJob& request) {
         remove_ended_jobs(context.clocks, next.jobs);
     if (next.jobs.size() > max_jobs)
         return {State::Refused, Reason::TooManyJobs};
-    return want_more(context, std::move(next)) ? Answer{State::Waiting, Reason::Commit}
-                                               : Answer{State::Refused, Reason::RecordFull};
+    return want_more(context, std::move(next)) ? Response{State::Waiting, Reason::Commit}
+                                               : Response{State::Refused, Reason::RecordFull};
 }
 
 // Wants an extension with a new kept hold or job, if rule 13 allows it. Ended jobs make room.
@@ -412,7 +412,7 @@ std::vector<Entry> Server::entries_of(const Bytes& name) const {
     return entries;
 }
 
-Answer Server::answer(const Context& /*context*/, const ListPage& request) const {
+Response Server::respond(const Context& /*context*/, const ListPage& request) const {
     // A page has at most 16 entries, so this many names are enough to tell whether more follow.
     constexpr std::size_t names_per_page = 18;
     std::set<Bytes> names;
@@ -426,7 +426,7 @@ Answer Server::answer(const Context& /*context*/, const ListPage& request) const
     } else {
         names.insert(request.name);
     }
-    Answer page{State::Listed};
+    Response page{State::Listed};
     PageBudget budget;
     for (const Bytes& name : names) {
         for (Entry& entry : entries_of(name)) {

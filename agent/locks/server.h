@@ -89,20 +89,20 @@ private:
         bool admits(const Client& waiter, std::size_t ahead) const;
     };
 
-    Answer answer(const Context& context, const Hold& request);
-    Answer answer(const Context& context, const Release& request);
-    Answer answer(const Context& context, const Keep& request);
-    Answer answer(const Context& context, const Unkeep& request);
-    Answer answer(const Context& context, const ListPage& request) const;
-    Answer answer(const Context& context, const ClaimJob& request);
+    Response respond(const Context& context, const Hold& request);
+    Response respond(const Context& context, const Release& request);
+    Response respond(const Context& context, const Keep& request);
+    Response respond(const Context& context, const Unkeep& request);
+    Response respond(const Context& context, const ListPage& request) const;
+    Response respond(const Context& context, const ClaimJob& request);
 
-    Answer renew(const Context& context, Client& holder) const;
-    Answer reclaim(const Context& context, const Hold& request);
-    Answer acquire(const Context& context, const Hold& request);
-    Answer grant(const Context& context, const Bytes& name, Client client, const Occupancy& used);
+    Response renew(const Context& context, Client& holder) const;
+    Response reclaim(const Context& context, const Hold& request);
+    Response acquire(const Context& context, const Hold& request);
+    Response grant(const Context& context, const Bytes& name, Client client, const Occupancy& used);
     Client* install(const Bytes& name, Client holder);
-    Answer refresh_kept(const Context& context, const Hold& request);
-    Answer kept_answer(const KeptHold& hold) const;
+    Response refresh_kept(const Context& context, const Hold& request);
+    Response kept_response(const KeptHold& hold) const;
     bool want_more(const Context& context, Extension next);
     std::vector<Entry> entries_of(const Bytes& name) const;
 

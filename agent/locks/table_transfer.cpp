@@ -8,9 +8,9 @@ namespace {
 
 // A longer burst could overflow a voter's socket buffer while it takes part in the election.
 constexpr std::size_t pages_per_offer = 128;
-constexpr std::size_t pages_per_ask = 32;
-constexpr Duration ask_interval = std::chrono::milliseconds(100);
-constexpr unsigned max_asks = 10;
+constexpr std::size_t pages_per_request = 32;
+constexpr Duration request_interval = std::chrono::milliseconds(100);
+constexpr unsigned max_requests = 10;
 
 }  // namespace
 
@@ -48,10 +48,10 @@ void TableTransfer::on_page(TablePage page) {
     }
 }
 
-void TableTransfer::on_ask(const Peer& from, const TableRequest& ask,
-                           std::vector<Outgoing>& out) const {
-    if (kept_ == Source{ask.cluster, ask.term})
-        send_pages(from, ask.index, pages_per_ask, out);
+void TableTransfer::on_request(const Peer& from, const TableRequest& request,
+                               std::vector<Outgoing>& out) const {
+    if (kept_ == Source{request.cluster, request.term})
+        send_pages(from, request.index, pages_per_request, out);
 }
 
 void TableTransfer::send_pages(const Peer& to, std::uint32_t first, std::size_t count,
@@ -63,8 +63,8 @@ void TableTransfer::send_pages(const Peer& to, std::uint32_t first, std::size_t 
 void TableTransfer::fetch(TimePoint now, Source source, std::vector<Bytes> voters) {
     wanted_ = source;
     voters_ = std::move(voters);
-    ask_at_ = now;
-    asks_left_ = max_asks;
+    request_at_ = now;
+    requests_left_ = max_requests;
 }
 
 std::optional<FinalTable> TableTransfer::take(Source source) {
@@ -80,9 +80,9 @@ std::optional<FinalTable> TableTransfer::take(Source source) {
 }
 
 void TableTransfer::tick(TimePoint now, std::vector<Outgoing>& out) {
-    if (now < ask_at_)
+    if (now < request_at_)
         return;
-    ask_at_ = --asks_left_ > 0 ? now + ask_interval : never;
+    request_at_ = --requests_left_ > 0 ? now + request_interval : never;
     std::uint32_t missing = 0;
     while (kept_ == wanted_ && pages_.count(missing) != 0)
         ++missing;

@@ -36,16 +36,17 @@ public:
                std::vector<Outgoing>& out);
     // Keeps a page, unless its table is older than the one that is kept.
     void on_page(TablePage page);
-    void on_ask(const Peer& from, const TableRequest& ask, std::vector<Outgoing>& out) const;
+    void on_request(const Peer& from, const TableRequest& request,
+                    std::vector<Outgoing>& out) const;
 
     // Begins to ask the other `voters` for the missing pages of a table.
     void fetch(TimePoint now, Source source, std::vector<Bytes> voters);
-    void stop_fetching() { ask_at_ = never; }
+    void stop_fetching() { request_at_ = never; }
     // Removes and returns the table of `source` if it is complete, and then stops fetching.
     std::optional<FinalTable> take(Source source);
 
     void tick(TimePoint now, std::vector<Outgoing>& out);
-    TimePoint next_deadline() const { return ask_at_; }
+    TimePoint next_deadline() const { return request_at_; }
 
 private:
     void send_pages(const Peer& to, std::uint32_t first, std::size_t count,
@@ -55,8 +56,8 @@ private:
     std::map<std::uint32_t, TablePage> pages_;  // of kept_, by index
     Source wanted_;
     std::vector<Bytes> voters_;
-    TimePoint ask_at_ = never;
-    unsigned asks_left_ = 0;
+    TimePoint request_at_ = never;
+    unsigned requests_left_ = 0;
 };
 
 }  // namespace muster::locks

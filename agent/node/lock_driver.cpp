@@ -201,9 +201,9 @@ void LockDriver::deliver(TimePoint now, Effects& effects) {
 
 void LockDriver::dispatch(TimePoint now, const locks::Peer& from, std::uint64_t seq,
                           locks::Body body) {
-    if (const auto* answer = std::get_if<locks::Answer>(&body)) {
+    if (const auto* response = std::get_if<locks::Response>(&body)) {
         if (relay_)
-            relay_->on_answer(now, seq, *answer);
+            relay_->on_response(now, seq, *response);
     } else if (std::holds_alternative<locks::NotLeader>(body)) {
         if (relay_)
             relay_->on_not_leader(now, seq);
@@ -217,9 +217,9 @@ void LockDriver::dispatch(TimePoint now, const locks::Peer& from, std::uint64_t 
             transfer_.on_page(std::move(*page));
             adopt_table(now);
         }
-    } else if (const auto* ask = std::get_if<locks::TableRequest>(&body)) {
+    } else if (const auto* request = std::get_if<locks::TableRequest>(&body)) {
         // The response is large, so it goes to a known member and not to the source address.
-        transfer_.on_ask({from.member}, *ask, outgoing_);
+        transfer_.on_request({from.member}, *request, outgoing_);
     } else {
         serve(now, from, seq, body);
     }

@@ -211,7 +211,7 @@ TEST_CASE("Locks: a deposed leader does not answer from its table (L10)") {
     c.withhold<locks::Hold>();
     c.await([&] { return !c.withheld.empty(); }, 400ms);
     c.sim.suspend(old);
-    c.withhold<locks::Answer>();
+    c.withhold<locks::Response>();
     c.sim.run_for(2s);
     REQUIRE(c.leader() != old);
 

@@ -18,7 +18,7 @@ TEST_CASE("Lock messages: every kind survives a round trip, and no truncation de
         Unkeep{"x", "m", 5},
         ListPage{"", {"x", true, 9}},
         ClaimJob{"x", 1, 1000, 60},
-        Answer{.state = State::Listed, .entries = {{"x", "m"}}, .more = true},
+        Response{.state = State::Listed, .entries = {{"x", "m"}}, .more = true},
         NotLeader{},
         Turn{1, 2},
         TablePage{{}, 2, 0, 1, {}, {{"x", "m", 1, 1, 2000}}},
@@ -42,7 +42,7 @@ TEST_CASE("Lock messages: values out of range are rejected") {
                                       Hold{"x", 1, 1, 0, false, 0, 1, 256},
                                       ClaimJob{"x", 1, 0, 59},
                                       ClaimJob{"x", 1, UINT64_MAX, 60},
-                                      Answer{static_cast<State>(200)},
+                                      Response{static_cast<State>(200)},
                                       TablePage{{}, 2, 1, 1, {}, {}}};
     for (const Body& body : bodies)
         CHECK_FALSE(decode_message(encode(Message{9, "n", body})));
@@ -70,10 +70,10 @@ TEST_CASE("TableTransfer: pages fit in datagrams, and a lost page is fetched") {
     deliver();
     CHECK_FALSE(receiver.take(source));
 
-    std::vector<Outgoing> asks;
+    std::vector<Outgoing> requests;
     receiver.fetch({}, source, {"a"});
-    receiver.tick({}, asks);
-    sender.on_ask({"b"}, std::get<TableRequest>(asks.at(0).body), pages);
+    receiver.tick({}, requests);
+    sender.on_request({"b"}, std::get<TableRequest>(requests.at(0).body), pages);
     deliver();
     CHECK_FALSE(receiver.take({source.cluster, source.term - 1}));
     CHECK(receiver.take(source) == table);

@@ -21,7 +21,7 @@ struct RelayFixture {
         now = end;
         return lookups;
     }
-    void respond(const Answer& answer) { relay.on_answer(now, out.back().seq, answer); }
+    void respond(const Response& response) { relay.on_response(now, out.back().seq, response); }
 
     TimePoint now{1h};
     std::vector<Outgoing> out;

@@ -43,23 +43,23 @@ struct Leader {
         }
         now = end;
     }
-    Answer ask(const Body& request, const Bytes& member = "m") {
+    Response ask(const Body& request, const Bytes& member = "m") {
         server->serve({now, record, clocks, {member}, 1}, request);
-        return std::get<Answer>(out.back().body);
+        return std::get<Response>(out.back().body);
     }
     // Repeats the request after a commit.
-    Answer settle(const Body& request, const Bytes& member = "m") {
+    Response settle(const Body& request, const Bytes& member = "m") {
         ask(request, member);
         commit();
         return ask(request, member);
     }
     // Acquires a lease and returns the request that renews it.
     Hold acquire(Hold request) {
-        const Answer answer = settle(request);
-        REQUIRE(answer.state == State::Held);
-        request.token = answer.token;
-        request.slot = answer.slot;
-        request.cluster = answer.cluster;
+        const Response response = settle(request);
+        REQUIRE(response.state == State::Held);
+        request.token = response.token;
+        request.slot = response.slot;
+        request.cluster = response.cluster;
         return request;
     }
     std::vector<Id> take_turns() {
@@ -115,7 +115,7 @@ TEST_CASE("Lock server: waiters are served in order, under the smallest limit") 
     leader.ask(Release{"x", 2});
     CHECK(leader.take_turns() == std::vector<Id>{3});
     CHECK(leader.ask(Hold{"x", 4, 5}).reason == Reason::Full);
-    const Answer third = leader.ask(Hold{"x", 3, 5});
+    const Response third = leader.ask(Hold{"x", 3, 5});
     CHECK(third.slot == 1);
     CHECK(third.token > first.token);
     CHECK(leader.ask(Hold{"x", 2, 5}).state == State::Lost);
@@ -160,9 +160,9 @@ TEST_CASE("Lock server: an adopted table ends only the grace periods that its le
     const FinalTable table = leader.server->final_table(leader.now);
     leader.elect();
     leader.server->adopt(leader.now, table);
-    const Answer answer = leader.ask(Hold{"x", 2, 2});
-    CHECK(answer.grace_ms == (was_in_grace ? 6204 : 0));
-    CHECK(answer.slot == (was_in_grace ? 0 : 1));
+    const Response response = leader.ask(Hold{"x", 2, 2});
+    CHECK(response.grace_ms == (was_in_grace ? 6204 : 0));
+    CHECK(response.slot == (was_in_grace ? 0 : 1));
     CHECK(leader.ask(held).state == State::Held);
 }
 
@@ -175,7 +175,7 @@ TEST_CASE("Lock server: a kept hold survives a failover and ends only with its t
     leader.pass(1min);
     CHECK(leader.settle(Hold{"x", 2}).reason == Reason::Full);
     CHECK(leader.ask(Keep{{"x", 3}}, "other").state == State::Lost);
-    const Answer refreshed = leader.settle(Keep{{"x", 3}});
+    const Response refreshed = leader.settle(Keep{{"x", 3}});
     CHECK(refreshed.token > held.token);
     CHECK(leader.settle(Unkeep{"x", "m", held.token}).state == State::Released);
     CHECK(leader.ask(Unkeep{"x", "m", 0}).token == refreshed.token);
@@ -199,10 +199,12 @@ TEST_CASE("Lock server: each limit has its own reason") {
         CHECK(leader.ask(Keep{leader.acquire({"x", 99, 20})}).reason == Reason::TooManyKept);
     }
     SECTION("the record") {
-        Answer answer;
-        for (Id id = 1; id <= max_kept; ++id)
-            answer = leader.settle(Keep{leader.acquire({Bytes(64, 'x'), id, 20})}, Bytes(255, 'm'));
-        CHECK(answer.reason == Reason::RecordFull);
+        Response response;
+        for (Id id = 1; id <= max_kept; ++id) {
+            response =
+                leader.settle(Keep{leader.acquire({Bytes(64, 'x'), id, 20})}, Bytes(255, 'm'));
+        }
+        CHECK(response.reason == Reason::RecordFull);
         CHECK(election::greatest_size(leader.record) <= max_record_bytes);
     }
     SECTION("jobs, until their periods have long ended") {
