@@ -21,10 +21,16 @@ std::string one_line(std::string_view text) {
 
 }  // namespace
 
+Result<void> require_musterd(const Client& client) {
+    if (!client.extended())
+        return Error{"this command needs musterd, but the agent is a Serf agent"};
+    return {};
+}
+
 Result<Client> Context::connect_to_musterd() const {
     Result<Client> client = connect();
-    if (client && !client->extended())
-        return Error{"this command needs musterd, but the agent is a Serf agent"};
+    if (auto result = client ? require_musterd(*client) : client.error(); !result)
+        return result.error();
     return client;
 }
 

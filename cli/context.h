@@ -17,6 +17,7 @@ using api::Client;
 using api::Clock;
 using api::Deadline;
 using api::Target;
+using api::wait_for_input;
 namespace commands = api::commands;
 
 // The process's standard streams. Tests have a fake.
@@ -83,6 +84,9 @@ private:
     Terminal* terminal_;
     bool json_;
 };
+
+// Fails if the agent is Serf's.
+Result<void> require_musterd(const Client& client);
 
 // Waits for a stream record, and discards it and all others that have arrived. Returns false if the
 // deadline passes first.

@@ -27,7 +27,8 @@ add_library(muster_api_client STATIC
     client/client.cpp
     client/connection.cpp
     client/lease.cpp
-    client/lock_exchange.cpp)
+    client/lock_exchange.cpp
+    client/watch_cursor.cpp)
 target_link_libraries(muster_api_client PUBLIC muster_api_protocol)
 
 # The server, and the handlers that connect it to the interfaces in backend/.

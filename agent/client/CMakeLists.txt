@@ -5,10 +5,9 @@ add_library(muster_client STATIC
     leadership.cpp
     live_ring.cpp
     lock.cpp
-    reconnecting_client.cpp
     ring_copy.cpp
-    watch.cpp
-    watch_cursor.cpp)
+    session.cpp
+    watch.cpp)
 target_link_libraries(muster_client PUBLIC muster_api_client muster_ring PRIVATE muster_lock_holder muster_os)
 target_include_directories(muster_client INTERFACE ${CMAKE_CURRENT_SOURCE_DIR})
 install(FILES muster.py DESTINATION lib/python3/dist-packages COMPONENT client)

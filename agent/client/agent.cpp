@@ -4,7 +4,7 @@
 #include "agent/api/protocol/leader.h"
 #include "agent/api/protocol/locks.h"
 #include "agent/api/protocol/services.h"
-#include "agent/client/reconnecting_client.h"
+#include "agent/client/session.h"
 
 namespace muster::client {
 
@@ -51,7 +51,7 @@ struct Agent::Parts {
     }
 
     Duration timeout;
-    ReconnectingClient connection;
+    Session connection;
 };
 
 Agent::Agent(const Options& options) : parts_(std::make_unique<Parts>(options)) {}

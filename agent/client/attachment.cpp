@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "agent/api/protocol/services.h"
-#include "agent/client/reconnecting_client.h"
+#include "agent/client/session.h"
 #include "agent/os/signals.h"
 
 namespace muster::client {
@@ -30,7 +30,7 @@ struct Attachment::Parts {
     bool attach_again();
 
     const api::ServiceAttachRequest request;
-    ReconnectingClient connection;
+    Session connection;
     std::thread thread;
 };
 

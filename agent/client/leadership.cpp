@@ -8,7 +8,7 @@
 
 #include "agent/api/client/lease.h"
 #include "agent/api/protocol/leader.h"
-#include "agent/client/reconnecting_client.h"
+#include "agent/client/session.h"
 #include "agent/os/clock.h"
 #include "agent/os/signals.h"
 
@@ -39,7 +39,7 @@ struct Leadership::Parts {
 
     const std::string name;
     const Duration timeout;
-    ReconnectingClient connection;
+    Session connection;
     api::Client* agent = nullptr;  // the connection that holds the lease; null once lost
     std::optional<api::LeaseCountdown> countdown;
     std::uint64_t term = 0;

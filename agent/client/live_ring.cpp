@@ -5,8 +5,8 @@
 #include <thread>
 #include <utility>
 
-#include "agent/client/reconnecting_client.h"
 #include "agent/client/ring_copy.h"
+#include "agent/client/session.h"
 #include "agent/os/signals.h"
 
 namespace muster::client {
@@ -45,7 +45,7 @@ struct LiveRing::Parts {
 
     const std::string name;
     const Duration timeout;
-    ReconnectingClient connection;
+    Session connection;
     std::string rejection;  // set if the agent rejected the request or its ring was unusable
     api::Clock::time_point trusted_from{};
     api::Clock::time_point joined_by{};  // an empty ring is ignored until then
@@ -120,7 +120,7 @@ void LiveRing::Parts::follow(api::Client& agent) {
         const Duration interval = notifies ? Duration(poll_interval) : Duration(fast_poll_interval);
         connection.wait(trusted ? deadline_in(interval) : api::Deadline(trusted_from));
         while (!connection.stopped() && agent.has_record()) {
-            const auto record = agent.next_record(api::Clock::now() + partial_record_timeout);
+            const auto record = agent.next_record(api::Clock::now() + api::partial_record_timeout);
             if (!record)
                 return connection.record_failure(record.error());
         }

@@ -11,7 +11,7 @@
 
 #include "agent/api/client/lease.h"
 #include "agent/api/client/lock_exchange.h"
-#include "agent/client/reconnecting_client.h"
+#include "agent/client/session.h"
 #include "agent/locks/holder.h"
 #include "agent/os/clock.h"
 #include "agent/os/signals.h"
@@ -68,12 +68,12 @@ struct Lock::Parts {
     void renew_until_lost();
     // Waits until the holder's next request is due, sends it and passes the reply on. Does as much
     // of that as `deadline` allows.
-    void step(ReconnectingClient& via, api::Deadline deadline);
+    void step(Session& via, api::Deadline deadline);
     TimePoint usable_until() const { return holder.lease_end() - api::lease_margin(holder.ttl()); }
 
     // One thread at a time uses these: the caller's, the background thread, and the destructor's.
     const Options options;
-    ReconnectingClient connection;
+    Session connection;
     locks::Holder holder;
     os::Clock clock;
 
@@ -89,7 +89,7 @@ struct Lock::Parts {
     std::thread thread;
 };
 
-void Lock::Parts::step(ReconnectingClient& via, api::Deadline deadline) {
+void Lock::Parts::step(Session& via, api::Deadline deadline) {
     const TimePoint now = clock.now();
     if (const TimePoint due = holder.next_request_at(now); due != never && due > now)
         via.sleep(earlier(deadline, deadline_in(due - now)));
@@ -161,7 +161,7 @@ Lock::Parts::~Parts() {
     holder.release(clock.now());
     try {
         // The first connection is stopped, and may be in the middle of a request.
-        ReconnectingClient last(options, lock_backoff);
+        Session last(options, lock_backoff);
         while (holder.phase(clock.now()) == Phase::Releasing && api::Clock::now() < *deadline)
             step(last, deadline);
     } catch (const std::exception&) {

@@ -1,16 +1,32 @@
-// Implements client::Watch with a WatchCursor and a ReconnectingClient.
+// Implements client::Watch with a WatchCursor and a Session.
 #include <utility>
 
-#include "agent/client/reconnecting_client.h"
-#include "agent/client/watch_cursor.h"
+#include "agent/api/client/watch_cursor.h"
+#include "agent/client/session.h"
 
 namespace muster::client {
 
 namespace {
 
-// A batch must fit in the socket buffer while the caller processes it, because the agent
-// disconnects a client that leaves its output unread.
-constexpr std::uint64_t batch_size = 32;
+using api::WatchCursor;
+
+Change change_of(const history::ChangeRecord& read) {
+    Change change;
+    change.seq = read.seq;
+    change.time = std::chrono::system_clock::time_point(
+        std::chrono::duration_cast<std::chrono::system_clock::duration>(
+            std::chrono::nanoseconds(read.wall_ns)));
+    change.event = read.event;
+    change.subject = read.subject;
+    change.from = read.from;
+    change.to = read.to;
+    change.tags.insert(read.tags.begin(), read.tags.end());
+    change.cause = read.cause;
+    change.by = read.by;
+    change.number = read.number;
+    change.payload = read.payload;
+    return change;
+}
 
 }  // namespace
 
@@ -26,7 +42,7 @@ struct Watch::Parts {
 
     std::string on;
     WatchCursor position;
-    ReconnectingClient connection;
+    Session connection;
     // The state of the current connection. A request may outlive the next() call that sent it.
     enum class State : std::uint8_t { Idle, Requested, Streaming } state = State::Idle;
     api::Deadline response_deadline;  // for the pending request
@@ -43,7 +59,7 @@ void Watch::Parts::record_failure(const muster::Error& error) {
 std::optional<News> Watch::Parts::begin(api::Client& agent, api::Deadline deadline, bool& give_up) {
     if (state == State::Idle) {
         if (auto result =
-                agent.start_watch({.from = position.from(), .on = on, .limit = batch_size});
+                agent.start_watch({.from = position.next, .on = on, .limit = api::watch_page_size});
             !result) {
             record_failure(result.error());
             return std::nullopt;
@@ -68,12 +84,12 @@ std::optional<News> Watch::Parts::begin(api::Client& agent, api::Deadline deadli
     }
     ever_started = true;
     connection.record_success();
-    const std::optional<Gap> gap = position.on_started(*reply);
+    const std::optional<std::uint64_t> gap = position.on_started(*reply);
     state = gap ? State::Idle : State::Streaming;
     if (!gap)
         return std::nullopt;
     connection.disconnect();  // this watch started at a sequence number from the old journal
-    return News(*gap);
+    return Gap{*gap, std::nullopt};
 }
 
 std::optional<News> Watch::Parts::step(api::Deadline deadline, bool& give_up) {
@@ -86,7 +102,7 @@ std::optional<News> Watch::Parts::step(api::Deadline deadline, bool& give_up) {
     give_up = !connection.wait(deadline);
     if (give_up)
         return std::nullopt;
-    const auto record = agent->next_record(api::Clock::now() + partial_record_timeout);
+    const auto record = agent->next_record(api::Clock::now() + api::partial_record_timeout);
     if (record && !*record)
         return std::nullopt;
     const Result<api::WatchRecord> read =
@@ -97,7 +113,9 @@ std::optional<News> Watch::Parts::step(api::Deadline deadline, bool& give_up) {
     }
     if (read->is_done())
         state = State::Idle;
-    return position.on_record(*read);
+    if (!position.on_record(*read))
+        return std::nullopt;
+    return read->gap ? News(Gap{read->gap->from, read->gap->to}) : change_of(*read->change);
 }
 
 Watch::Watch(std::string on, const std::string& after, const Options& options) {

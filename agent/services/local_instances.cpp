@@ -19,34 +19,33 @@ bool keeps_state(const Spec& before, const Spec& after) {
            before.address == after.address;
 }
 
-Error wrong_check_error(const Spec& spec, CheckKind needed) {
-    return {label_of(spec.name) + " has check = \"" + to_string(spec.check) +
-            "\", but this command needs check = \"" + to_string(needed) + "\""};
-}
-
-// Returns why a client cannot attach to an existing instance.
-Result<void> attach_error(const LocalInstances::Entry& entry, std::uint16_t port,
-                          std::optional<std::uint32_t> weight) {
-    const Spec& spec = entry.check.spec();
-    if (spec.check != CheckKind::Attached)
-        return wrong_check_error(spec, CheckKind::Attached);
-    if (entry.ticket != 0) {
-        return Error{"another process is attached to " + label_of(spec.name) +
-                         " (for a second instance on this host, use NAME.ID)",
-                     ErrorCode::AlreadyAttached};
-    }
-    if (port != 0 && port != spec.port) {
-        return Error{label_of(spec.name) + " is declared with port " + std::to_string(spec.port) +
-                     ", not " + std::to_string(port)};
-    }
-    if (weight && *weight != spec.weight) {
-        return Error{label_of(spec.name) + " is declared with weight " +
-                     std::to_string(spec.weight) + ", not " + std::to_string(*weight)};
-    }
-    return {};
+Error wrong_check_error(const InstanceName& name, const std::string& check, CheckKind needed) {
+    return {label_of(name) + " has check = \"" + check + "\", but this command needs check = \"" +
+            to_string(needed) + "\""};
 }
 
 }  // namespace
+
+Result<void> check_attachment(const InstanceName& name, const std::optional<Declaration>& declared,
+                              std::uint64_t port, std::optional<std::uint64_t> weight) {
+    if (!declared && port == 0) {
+        return Error{label_of(name) +
+                     " is not declared on this agent: give its port, or add a [[provide]] table"};
+    }
+    if (!declared)
+        return {};
+    const auto differs = [&](const std::string& key, std::uint64_t is, std::uint64_t given) {
+        return Error{label_of(name) + " is declared with " + key + " " + std::to_string(is) +
+                     ", not " + std::to_string(given) + ": omit it, or use another ID"};
+    };
+    if (declared->check != to_string(CheckKind::Attached))
+        return wrong_check_error(name, declared->check, CheckKind::Attached);
+    if (port != 0 && port != declared->port)
+        return differs("port", declared->port, port);
+    if (weight && *weight != declared->weight)
+        return differs("weight", declared->weight, *weight);
+    return {};
+}
 
 std::vector<std::string> LocalInstances::configure(TimePoint now, const std::vector<Spec>& specs) {
     std::vector<std::string> changes;
@@ -115,14 +114,20 @@ Result<LocalInstances::Ticket> LocalInstances::attach(TimePoint now, const Insta
                                                       std::uint16_t port,
                                                       std::optional<std::uint32_t> weight) {
     auto found = entries_.find(name);
+    if (found != entries_.end() && found->second.ticket != 0) {
+        return Error{"another process is attached to " + label_of(name) +
+                         " (for a second instance on this host, use NAME.ID)",
+                     ErrorCode::AlreadyAttached};
+    }
     // An undeclared instance without a process was restored, and its port and weight may change.
-    if (found != entries_.end() && (found->second.declared || found->second.ticket != 0)) {
-        if (auto result = attach_error(found->second, port, weight); !result)
-            return result.error();
-    } else if (port == 0) {
-        return Error{label_of(name) +
-                     " is not declared on this agent: give its port, or add a [[provide]] table"};
-    } else {
+    std::optional<Declaration> declared;
+    if (found != entries_.end() && found->second.declared) {
+        const Spec& spec = found->second.check.spec();
+        declared = {to_string(spec.check), spec.port, spec.weight};
+    }
+    if (auto result = check_attachment(name, declared, port, weight); !result)
+        return result.error();
+    if (!declared) {
         const Spec spec{
             .name = name, .port = port, .weight = weight.value_or(1), .check = CheckKind::Attached};
         found =
@@ -180,7 +185,7 @@ Result<void> LocalInstances::report(TimePoint now, const InstanceName& name, Che
     }
     Check& check = found->second.check;
     if (check.spec().check != CheckKind::Ttl)
-        return wrong_check_error(check.spec(), CheckKind::Ttl);
+        return wrong_check_error(name, to_string(check.spec().check), CheckKind::Ttl);
     observe(now, check, [&] { check.report(now, std::move(result)); });
     return {};
 }

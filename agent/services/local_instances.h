@@ -16,6 +16,17 @@
 
 namespace muster::services {
 
+// The part of a [[provide]] table that an attachment must agree with.
+struct Declaration {
+    std::string check;
+    std::uint64_t port = 0;
+    std::uint64_t weight = 0;
+};
+
+// Fails if the port (0 for none) or the weight does not fit the declaration, or the lack of one.
+Result<void> check_attachment(const InstanceName& name, const std::optional<Declaration>& declared,
+                              std::uint64_t port, std::optional<std::uint64_t> weight);
+
 class LocalInstances {
 public:
     // Identifies one run of a check, or one attachment. It is never 0.

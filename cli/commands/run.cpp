@@ -2,12 +2,11 @@
 // command.
 #include "cli/commands/run.h"
 
-#include <poll.h>
-
 #include <chrono>
 #include <utility>
 
 #include "agent/api/client/lease.h"
+#include "agent/api/client/reconnecting_client.h"
 #include "agent/api/protocol/leader.h"
 #include "agent/format/duration.h"
 #include "agent/os/clock.h"
@@ -81,20 +80,17 @@ public:
 private:
     using Outcome = api::Outcome<api::ElectionReply>;
 
-    static constexpr int retry_interval_ms = 100;
+    static constexpr auto retry_interval = std::chrono::milliseconds(100);
     static constexpr auto reply_timeout = std::chrono::seconds(10);
     // Many commits may be queued behind a slow disk.
     static constexpr auto commit_timeout = std::chrono::minutes(1);
 
-    static api::CallOptions within(Duration timeout) {
-        return {.deadline = Clock::now() + std::chrono::ceil<Clock::duration>(timeout)};
-    }
+    Result<api::LeaderReply> fetch_leader() const { return context_.request(commands::leader); }
     static Duration from_ms(std::uint64_t ms) {
         return std::chrono::milliseconds(static_cast<std::int64_t>(ms));
     }
 
     Result<Outcome> hold(Duration timeout, bool wants);
-    Result<Outcome> connect_and_hold();
     Result<std::optional<RunExit>> wait_to_lead();
     RunExit not_run(const Outcome& outcome);
     std::string rejection_text(const Error& error) const;
@@ -106,7 +102,7 @@ private:
 
     const api::LeaseCountdown& countdown() const override { return *countdown_; }
     TimePoint next_renewal(TimePoint now) const override {
-        return connected_ ? countdown_->next_poll_at(now) : never;
+        return link_.is_connected() ? countdown_->next_poll_at(now) : never;
     }
     void renew(Duration timeout) override;
     std::string loss_text() override { return "this host lost leadership: " + loss_reason(); }
@@ -114,13 +110,13 @@ private:
     const Context& context_;
     const RunAsLeader& options_;
     std::string name_;
-    std::optional<Client> client_;  // nullopt while reconnecting, before the command starts
+    // The hold belongs to one connection, so there is no reconnecting once it is granted.
+    api::ReconnectingClient link_{context_.target()};
     os::Clock clock_;
     TerminationSignals signals_;
     std::optional<api::LeaseCountdown> countdown_;
     api::LeaseTerms terms_;
-    api::ElectionReply held_;  // the reply that granted the lease
-    bool connected_ = true;
+    api::ElectionReply held_;    // the reply that granted the lease
     std::string last_report_;    // see report_retry()
     std::string renewal_error_;  // why a renewal failed; empty if none has
 };
@@ -128,14 +124,13 @@ private:
 // Acquires or renews the lease. The lease counts from before the request, because the reply may
 // have waited in the socket (F21 in docs/internals/election.md).
 Result<LeaseGuard::Outcome> LeaseGuard::hold(Duration timeout, bool wants) {
-    const api::CallOptions call_options = within(timeout);
     const TimePoint before = clock_.now();
-    Result<Outcome> outcome = client_->exchange(commands::leader_hold,
-                                                {.name = name_,
-                                                 .wants = wants,
-                                                 .unfenced = options_.unfenced,
-                                                 .one_off = !options_.once.empty()},
-                                                call_options);
+    Result<Outcome> outcome = link_.exchange(commands::leader_hold,
+                                             {.name = name_,
+                                              .wants = wants,
+                                              .unfenced = options_.unfenced,
+                                              .one_off = !options_.once.empty()},
+                                             timeout);
     if (!outcome || outcome->error)
         return outcome;
     if (!countdown_) {
@@ -148,27 +143,13 @@ Result<LeaseGuard::Outcome> LeaseGuard::hold(Duration timeout, bool wants) {
     return outcome;
 }
 
-// Tries once to acquire the lease. If no reply arrives, the next attempt uses a new connection.
-Result<LeaseGuard::Outcome> LeaseGuard::connect_and_hold() {
-    if (!client_) {
-        Result<Client> client = context_.connect();
-        if (!client)
-            return client.error();
-        client_.emplace(*std::move(client));
-    }
-    Result<Outcome> outcome = hold(reply_timeout, !options_.no_wait);
-    if (!outcome)
-        client_.reset();
-    return outcome;
-}
-
 // With --no-wait, prints nothing if another host is the leader. That is the normal case for a
 // crontab that is the same on all hosts, and cron would mail the output. Having no leader is
 // reported, because then the job runs nowhere.
 RunExit LeaseGuard::not_run(const Outcome& outcome) {
     constexpr int status = static_cast<int>(ExitStatus::No);
     if (options_.no_wait && outcome.reply.not_leader) {
-        const auto leader = client_->call(commands::leader, {}, within(reply_timeout));
+        const auto leader = fetch_leader();
         if (leader && leader->leader && !leader->self)
             return {status};
     }
@@ -203,7 +184,7 @@ Result<std::optional<RunExit>> LeaseGuard::wait_to_lead() {
     if (options_.wait)
         deadline = Clock::now() + std::chrono::ceil<Clock::duration>(*options_.wait);
     for (;;) {
-        const Result<Outcome> outcome = connect_and_hold();
+        const Result<Outcome> outcome = hold(reply_timeout, !options_.no_wait);
         const bool expired = options_.no_wait || (deadline && Clock::now() >= *deadline);
         if (!outcome && expired)
             return outcome.error();
@@ -218,8 +199,7 @@ Result<std::optional<RunExit>> LeaseGuard::wait_to_lead() {
         if (expired)
             return std::optional(not_run(*outcome));
         report_retry(outcome);
-        pollfd signal{signals_.descriptor(), POLLIN, 0};
-        poll(&signal, 1, retry_interval_ms);
+        wait_for_input(signals_.descriptor(), Clock::now() + retry_interval);
         if (const int number = signals_.take(); number != 0)
             return std::optional(RunExit{process::signalled_status + number});
     }
@@ -232,14 +212,13 @@ std::optional<RunExit> LeaseGuard::use_key() {
     const seconds expiry =
         std::chrono::floor<seconds>(Duration(wall_now())) +
         std::chrono::floor<seconds>(options_.lasts.value_or(std::chrono::hours(24)));
-    const Result<Outcome> outcome = client_->exchange(
-        commands::leader_once,
-        {.key = options_.once, .expiry = static_cast<std::uint64_t>(expiry.count())},
-        within(commit_timeout));
+    const Result<Outcome> outcome =
+        link_.exchange(commands::leader_once,
+                       {.key = options_.once, .expiry = static_cast<std::uint64_t>(expiry.count())},
+                       commit_timeout);
     constexpr int failed = static_cast<int>(ExitStatus::Error);
     constexpr int elsewhere = static_cast<int>(ExitStatus::No);
     if (!outcome) {
-        connected_ = false;
         return RunExit{failed,
                        "not run (the --once key may have been used): " + outcome.error().text};
     }
@@ -256,13 +235,12 @@ std::optional<RunExit> LeaseGuard::use_key() {
 }
 
 void LeaseGuard::release(bool resign) {
-    if (!connected_)
+    if (!link_.is_connected())
         return;
     const Duration hold_off =
         resign ? options_.hold_off.value_or(std::chrono::seconds(10)) : Duration::zero();
-    (void)client_->call(commands::leader_release,
-                        {.name = name_, .resign = resign, .hold_off = hold_off},
-                        within(reply_timeout));
+    (void)link_.exchange(commands::leader_release,
+                         {.name = name_, .resign = resign, .hold_off = hold_off}, reply_timeout);
 }
 
 // Renews the lease. If the agent rejects that, the command is terminated at once. If the agent does
@@ -270,7 +248,6 @@ void LeaseGuard::release(bool resign) {
 void LeaseGuard::renew(Duration timeout) {
     const Result<Outcome> outcome = hold(timeout, /*wants=*/false);
     if (!outcome) {
-        connected_ = false;
         renewal_error_ = outcome.error().text;
         return;
     }
@@ -284,7 +261,7 @@ std::string LeaseGuard::loss_reason() {
     if (!renewal_error_.empty())
         return renewal_error_;
     // A leader that cannot reach its voters rejects no renewal. Its lease just expires.
-    const auto leader = client_->call(commands::leader, {}, within(reply_timeout));
+    const auto leader = fetch_leader();
     if (!leader)
         return leader.error().text;
     if (leader->reachable < leader->needed) {
@@ -317,9 +294,9 @@ Result<RunExit> LeaseGuard::run() {
         return waited.error();
     if (*waited)
         return **waited;
-    if (const std::string problem = api::validate_lease_terms(terms_); !problem.empty()) {
+    if (const auto fits = api::validate_lease_terms(terms_); !fits) {
         release(/*resign=*/false);
-        return Error{problem};
+        return fits.error();
     }
     const std::string skipped =
         options_.once.empty() ? "not run" : "not run (the --once key was used)";
@@ -348,7 +325,7 @@ Result<RunExit> LeaseGuard::run() {
                            skipped + ": interrupted by a signal"};
         }
     }
-    if (!connected_ || countdown_->is_terminating(clock_.now())) {
+    if (!link_.is_connected() || countdown_->is_terminating(clock_.now())) {
         release(/*resign=*/false);
         return RunExit{static_cast<int>(options_.lost_status), skipped + " because " + loss_text()};
     }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <thread>
 
+#include "agent/api/client/reconnecting_client.h"
 #include "agent/api/protocol/ring.h"
 #include "agent/api/protocol/session.h"
 #include "agent/format/duration.h"
@@ -112,20 +113,10 @@ struct WaitForCluster final : Command {
     bool needs_service() const { return !service.name.service.empty(); }
     bool needs_election() const { return conditions.leader || conditions.voters; }
 
-    // Retries while nothing listens, because the agent may be starting.
-    Result<Client> connect_by(const Context& context, Clock::time_point deadline) const {
-        for (;;) {
-            Result<Client> client =
-                ring_agreed || needs_service() ? context.connect_to_musterd() : context.connect();
-            const Clock::duration left = deadline - Clock::now();
-            if (client || client.error().code != ErrorCode::NoAgent || left.count() <= 0)
-                return client;
-            std::this_thread::sleep_for(std::min<Clock::duration>(wait_poll_interval, left));
-        }
-    }
-
     // Checks the conditions until they hold or the deadline passes, and at least once.
     Result<void> wait_until(Client& client, Clock::time_point deadline) {
+        if (auto result = require_musterd(client); !result && (ring_agreed || needs_service()))
+            return result;
         // Subscribe before the first check, so that no change is missed in between.
         if (const auto stream = client.subscribe(commands::stream, {.type = "*"}); !stream)
             return stream.error();
@@ -163,11 +154,16 @@ struct WaitForCluster final : Command {
         const Clock::time_point start = Clock::now();
         const Clock::time_point deadline =
             start + std::min<Duration>(timeout, std::chrono::hours(24 * 365));
-        // Allow time for one check even with a timeout of zero.
-        Target target = context.target();
-        target.overall_deadline = std::max(deadline, start + std::chrono::seconds(1));
-        Result<Client> client = connect_by({target, context.terminal(), context.json()}, deadline);
-        if (auto result = client ? wait_until(*client, deadline) : client.error(); !result) {
+        api::ReconnectingClient link(context.target(), {wait_poll_interval});
+        Result<void> result;
+        // Retry while nothing listens, because the agent may be starting. Allow time for one check
+        // even with a timeout of zero.
+        do {
+            std::this_thread::sleep_until(std::min(link.retry_at(), deadline));
+            result = link.request([&](Client& client) { return wait_until(client, deadline); },
+                                  std::max(deadline, start + std::chrono::seconds(1)));
+        } while (!result && result.error().code == ErrorCode::NoAgent && Clock::now() < deadline);
+        if (!result) {
             // An agent that is absent or hangs until the deadline is a timeout, not an error.
             if (result.error().code != ErrorCode::NoAgent &&
                 (result.error().code != ErrorCode::AgentSilent || Clock::now() < deadline)) {

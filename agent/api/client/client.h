@@ -32,6 +32,9 @@ struct Target {
     Deadline overall_deadline = {};  // limits all requests together
 };
 
+// How long to wait for the rest of a record once its first bytes have arrived.
+inline constexpr auto partial_record_timeout = std::chrono::milliseconds(100);
+
 struct CallOptions {
     std::uint64_t min_index = 0;  // see RequestHeader
     Duration max_wait = {};

@@ -30,20 +30,12 @@ Error no_agent_error(const std::string& peer) {
     return Error{"no agent answers at " + peer + " (is musterd running?)", ErrorCode::NoAgent};
 }
 
-// Returns the poll() timeout for `deadline` in milliseconds, rounded up, or -1 if there is none.
-int remaining_ms(Deadline deadline) {
-    if (!deadline)
-        return -1;
-    const auto left = std::chrono::ceil<std::chrono::milliseconds>(*deadline - Clock::now());
-    return static_cast<int>(std::clamp<std::int64_t>(left.count(), 0, 1'000'000'000));
-}
-
 // Waits for `events`. Returns false if the deadline passes or the wait is cancelled.
 bool wait_for(int descriptor, decltype(pollfd::events) events, Deadline deadline, int cancel_fd) {
     pollfd fds[] = {{.fd = descriptor, .events = events, .revents = 0},
                     {.fd = cancel_fd, .events = POLLIN, .revents = 0}};
     for (;;) {
-        const int ready = ::poll(fds, 2, remaining_ms(deadline));
+        const int ready = ::poll(fds, 2, poll_timeout_until(deadline));
         if (ready > 0)
             return fds[1].revents == 0;
         if (ready == 0 && deadline && Clock::now() >= *deadline)
@@ -99,6 +91,17 @@ std::optional<HostAndPort> split_address(const std::string& address) {
 }
 
 }  // namespace
+
+int poll_timeout_until(Deadline deadline) {
+    if (!deadline)
+        return -1;
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(*deadline - Clock::now());
+    return static_cast<int>(std::clamp<std::int64_t>(left.count(), 0, 1'000'000'000));
+}
+
+bool wait_for_input(int descriptor, Deadline deadline, int cancel_fd) {
+    return wait_for(descriptor, POLLIN, deadline, cancel_fd);
+}
 
 Connection::Connection(int descriptor, std::string peer, int cancel_fd)
     : descriptor_(descriptor),

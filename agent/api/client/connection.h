@@ -20,6 +20,12 @@ using Clock = std::chrono::steady_clock;
 // nullopt means no deadline.
 using Deadline = std::optional<Clock::time_point>;
 
+// Returns the timeout for poll() in milliseconds, rounded up, or -1 if there is no deadline.
+int poll_timeout_until(Deadline deadline);
+// Waits until `descriptor` is readable. Returns false if the deadline passes or `cancel_fd` is
+// readable. Either descriptor may be -1.
+bool wait_for_input(int descriptor, Deadline deadline, int cancel_fd = -1);
+
 class Connection {
 public:
     // When `cancel_fd` becomes readable, waits end as if their deadline had passed. Pass -1 to

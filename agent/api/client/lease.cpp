@@ -22,12 +22,13 @@ Duration default_grace(Duration lease) {
     return lease * 15 / 100;
 }
 
-std::string validate_lease_terms(const LeaseTerms& terms, std::string_view remedy) {
+Result<void> validate_lease_terms(const LeaseTerms& terms, std::string_view remedy) {
     const Duration needed = terms.grace + terms.margin + 2 * terms.lease / renewals_per_lease;
     if (needed < terms.lease)
-        return "";
-    return "--grace " + format::duration_to_string(terms.grace) + " is too long for a lease of " +
-           format::duration_to_string(terms.lease) + ": shorten it, or " + std::string(remedy);
+        return {};
+    return Error{"--grace " + format::duration_to_string(terms.grace) +
+                 " is too long for a lease of " + format::duration_to_string(terms.lease) +
+                 ": shorten it, or " + std::string(remedy)};
 }
 
 void LeaseCountdown::renewed(TimePoint requested_at, TimePoint now, Duration remaining) {

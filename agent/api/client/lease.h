@@ -8,10 +8,9 @@
 // A renewal only moves the expiry forward. Once SIGTERM is due, no renewal cancels it.
 #pragma once
 
-#include <cstdint>
-#include <string>
 #include <string_view>
 
+#include "swim/base/result.h"
 #include "swim/base/time.h"
 
 namespace muster::api {
@@ -26,10 +25,9 @@ struct LeaseTerms {
 Duration lease_margin(Duration lease);
 // Returns 15% of the lease.
 Duration default_grace(Duration lease);
-// Returns a human-readable error if a command cannot run under `terms`, or an empty string if it
-// can. The lease must fit two renewals in addition to the grace period and the margin, so that one
-// lost packet does not terminate the command. `remedy` says how to get a longer lease.
-std::string validate_lease_terms(
+// Fails unless the lease fits two renewals in addition to the grace period and the margin, so that
+// one lost packet does not terminate the command. `remedy` says how to get a longer lease.
+Result<void> validate_lease_terms(
     const LeaseTerms& terms,
     std::string_view remedy = "choose an election.timing with a longer lease");
 

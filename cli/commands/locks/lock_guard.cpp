@@ -2,17 +2,15 @@
 // leased_command.h runs the command.
 #include "cli/commands/locks/lock_guard.h"
 
-#include <poll.h>
-
 #include <algorithm>
 #include <chrono>
 
 #include "agent/api/client/lock_exchange.h"
+#include "agent/api/client/reconnecting_client.h"
 #include "agent/format/duration.h"
 #include "agent/locks/holder.h"
 #include "agent/process/program.h"
 #include "cli/commands/leased_command.h"
-#include "cli/commands/locks/agent_link.h"
 #include "cli/commands/locks/random_id.h"
 #include "cli/commands/locks/text.h"
 #include "cli/commands/services/errors.h"
@@ -45,7 +43,7 @@ public:
         : context_(context),
           options_(options),
           label_("lock \"" + options.name + "\""),
-          link_(context.target(), signals_.descriptor()),
+          link_(context.target(), {}, signals_.descriptor()),
           holder_(holder_options(options), random_lock_id()) {}
 
     // Returns nullopt once the lock is held or kept. Otherwise it has left the queue.
@@ -75,7 +73,7 @@ private:
     }
     void report_wait();
     std::string wait_reason();
-    void send_next(Duration timeout = AgentLink::reply_timeout);
+    void send_next(Duration timeout = api::lock_reply_timeout);
     int pause_until_due();
     void update_countdown();
     void release();
@@ -90,7 +88,7 @@ private:
     const std::string label_;  // names the lock in messages
     os::Clock clock_;
     TerminationSignals signals_;
-    AgentLink link_;
+    api::ReconnectingClient link_;
     locks::Holder holder_;
     std::optional<api::LeaseCountdown> countdown_;
     std::optional<Error> failure_;  // why the last request got no reply; nullopt if it got one
@@ -108,11 +106,9 @@ void LockGuard::send_next(Duration timeout) {
     // Do not let the agent delay its reply beyond the end of --wait.
     if (auto* hold = std::get_if<locks::Hold>(&request); hold != nullptr && options_.wait)
         hold->wait = hold->wait && now - started_at_ + locks::request_timeout <= *options_.wait;
+    const Deadline deadline = Clock::now() + std::min(timeout, api::lock_reply_timeout);
     const Result<locks::Reply> reply = link_.request(
-        [&](Client& client, Deadline deadline) {
-            return api::exchange_lock(client, request, deadline);
-        },
-        timeout);
+        [&](Client& client) { return api::exchange_lock(client, request, deadline); }, deadline);
     failure_ = reply ? std::nullopt : std::optional(reply.error());
     if (reply)
         holder_.on_reply(clock_.now(), *reply);
@@ -126,8 +122,7 @@ void LockGuard::send_next(Duration timeout) {
 int LockGuard::pause_until_due() {
     const TimePoint now = clock_.now();
     const Duration left = std::min(holder_.next_request_at(now), now + locks::retry_interval) - now;
-    pollfd signal{signals_.descriptor(), POLLIN, 0};
-    poll(&signal, 1, static_cast<int>(std::chrono::ceil<std::chrono::milliseconds>(left).count()));
+    wait_for_input(signals_.descriptor(), Clock::now() + left);
     return signals_.take();
 }
 
@@ -187,10 +182,9 @@ std::optional<RunExit> LockGuard::check_progress() {
         return not_run(ExitStatus::No, label_ + " is busy: " + wait_reason());
     // The cluster's default TTL is known only from a grant.
     if (reply.state == locks::State::Held) {
-        const std::string problem =
-            validate_lock_terms(options_, std::chrono::milliseconds(reply.ttl_ms));
-        if (!problem.empty())
-            return not_run(ExitStatus::Error, problem);
+        const auto fits = validate_lock_terms(options_, std::chrono::milliseconds(reply.ttl_ms));
+        if (!fits)
+            return not_run(ExitStatus::Error, fits.error().text);
     }
     if (phase != Phase::Acquiring || !has_timed_out(now))
         return std::nullopt;
@@ -297,7 +291,7 @@ Result<RunExit> LockGuard::supervise() {
 
 }  // namespace
 
-std::string validate_lock_terms(const LockOptions& options, Duration ttl) {
+Result<void> validate_lock_terms(const LockOptions& options, Duration ttl) {
     return api::validate_lease_terms(lock_terms(options, ttl), "raise --ttl");
 }
 

@@ -23,8 +23,8 @@ struct LockOptions {
     std::uint64_t lost_status = 4;
 };
 
-// Returns why the command cannot run with this TTL and its grace period, or an empty string.
-std::string validate_lock_terms(const LockOptions& options, Duration ttl);
+// Fails if the command cannot run with this TTL and its grace period.
+Result<void> validate_lock_terms(const LockOptions& options, Duration ttl);
 
 // With `keep`, the command replaces this process once the hold is kept.
 // REQUIRES: the name, the limit and the TTL are valid, and the command is not empty.

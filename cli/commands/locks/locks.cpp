@@ -63,12 +63,13 @@ struct LockCommand final : Command {
         flags.argument("CMD", options.command, "the command and its arguments").required();
     }
     std::string validate(bool /*json*/) override {
-        if (options.ttl)
-            return options.grace ? validate_lock_terms(options, *options.ttl) : "";
         // The cluster's default is not known yet, so reject only what no TTL allows.
-        const bool fits =
-            validate_lock_terms(options, std::chrono::milliseconds(locks::max_ttl_ms)).empty();
-        return fits ? "" : "--grace is too long for the longest TTL, which is 60s";
+        const Result<void> fits = validate_lock_terms(
+            options, options.ttl.value_or(std::chrono::milliseconds(locks::max_ttl_ms)));
+        if (fits)
+            return {};
+        return options.ttl ? fits.error().text
+                           : "--grace is too long for the longest TTL, which is 60s";
     }
     ExitStatus run(const Context& context) override { return run_under_lock(context, options); }
 };

@@ -1,13 +1,12 @@
 // Repeats a request until the leader has handled it, for `muster once` and `muster unlock`.
 #pragma once
 
-#include <poll.h>
-
 #include <algorithm>
 #include <type_traits>
 
+#include "agent/api/client/lock_exchange.h"
+#include "agent/api/client/reconnecting_client.h"
 #include "agent/format/duration.h"
-#include "cli/commands/locks/agent_link.h"
 #include "cli/commands/locks/text.h"
 #include "cli/commands/services/errors.h"
 
@@ -24,11 +23,11 @@ Result<api::LockReply> request_until_handled(const Context& context,
                                              const api::Command<Request, api::LockReply>& command,
                                              Request request, Duration wait) {
     const Clock::time_point start = Clock::now();
-    AgentLink link(context.target());
+    api::ReconnectingClient link(context.target());
     RetryLog log(context);
     bool in_doubt = false;
     for (;;) {
-        Result<api::Outcome<api::LockReply>> outcome = link.exchange(command, request);
+        auto outcome = link.exchange(command, request, api::lock_reply_timeout);
         if (!outcome && is_setup_error(outcome.error()))
             return Error{lock_error_text(outcome.error())};
         if (outcome && outcome->error)
@@ -52,7 +51,7 @@ Result<api::LockReply> request_until_handled(const Context& context,
         }
         if (context.terminal().is_interactive())
             log.failed(problem + "; retrying");
-        poll(nullptr, 0, static_cast<int>(locks::retry_interval / std::chrono::milliseconds(1)));
+        wait_for_input(-1, Clock::now() + locks::retry_interval);
     }
 }
 

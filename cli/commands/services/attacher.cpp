@@ -1,10 +1,9 @@
 #include "cli/commands/services/attacher.h"
 
-#include <poll.h>
-
 #include <chrono>
 #include <utility>
 
+#include "agent/services/local_instances.h"
 #include "cli/commands/services/own_member.h"
 
 namespace muster::cli {
@@ -12,9 +11,9 @@ namespace muster::cli {
 namespace {
 
 // The interval between attempts to connect to the agent or to the instance's port.
-constexpr int attach_interval_ms = 50;
+constexpr Duration attach_interval = std::chrono::milliseconds(50);
 // The interval once the agent has refused the instance more than `quick_retries` times in a row.
-constexpr int refused_interval_ms = 1000;
+constexpr Duration refused_interval = std::chrono::seconds(1);
 constexpr std::uint64_t quick_retries = 10;
 constexpr auto port_timeout = std::chrono::seconds(1);
 constexpr auto detach_timeout = std::chrono::milliseconds(250);
@@ -40,26 +39,11 @@ Result<std::optional<api::InstanceInfo>> find_declared(Client& client,
 // Returns an error if the command line does not fit the declaration, or the lack of one.
 Result<void> declaration_conflict(const api::ServiceAttachRequest& request,
                                   const std::optional<api::InstanceInfo>& declared) {
-    const std::string label = label_of(request);
-    if (!declared && request.port == 0) {
-        return Error{label + " is not declared: pass --port, or add a [[provide]] table with " +
-                     "check = \"attached\""};
-    }
-    if (!declared)
-        return {};
-    if (declared->check->kind != "attached") {
-        return Error{label + " is declared with check = \"" + declared->check->kind +
-                     R"(": change it to "attached", or use another ID)"};
-    }
-    if (request.port != 0 && request.port != declared->port) {
-        return Error{label + " is declared with port " + std::to_string(declared->port) +
-                     ": omit --port, or use another ID"};
-    }
-    if (request.weight && *request.weight != declared->weight) {
-        return Error{label + " is declared with weight " + std::to_string(declared->weight) +
-                     ": omit --weight, or use another ID"};
-    }
-    return {};
+    std::optional<services::Declaration> terms;
+    if (declared)
+        terms = {declared->check->kind, declared->port, declared->weight};
+    return services::check_attachment({request.name, request.id}, terms, request.port,
+                                      request.weight);
 }
 
 // Returns the address and port at which other hosts will look for the instance.
@@ -80,56 +64,50 @@ Result<Endpoint> announced_endpoint(Client& client, const api::ServiceAttachRequ
 }  // namespace
 
 Attacher::Attacher(const Context& context, api::ServiceAttachRequest request, int cancel_fd)
-    : target_(context.target()), request_(std::move(request)), log_(context) {
-    target_.cancel_fd = cancel_fd;
-}
+    : cancel_fd_(cancel_fd),
+      link_(context.target(), {}, cancel_fd),
+      request_(std::move(request)),
+      log_(context) {}
 
 void Attacher::run_until_cancelled() {
     while (!is_cancelled()) {
         if (attached_) {
             // The agent sends nothing more, so input means that it has closed the connection.
-            if (wait_for_input(client_->descriptor(), -1))
+            if (wait_for_input(link_.connected()->descriptor(), std::nullopt, cancel_fd_))
                 disconnect();
             continue;
         }
-        const Result<void> result = try_attach();
-        if (!result) {
-            disconnect();
-            if (!is_cancelled()) {
-                log_.failed("cannot attach " + label_of(request_) + ": " +
-                            service_error_text(result.error()) + "; retrying");
-            }
+        const Result<void> result = link_.request(
+            [this, is_new = !link_.is_connected()](Client& to) { return try_attach(to, is_new); });
+        if (!result && !is_cancelled()) {
+            log_.failed("cannot attach " + label_of(request_) + ": " +
+                        service_error_text(result.error()) + "; retrying");
         }
         // An agent that is exiting or starting causes a few errors of any kind.
         failures_ = !result && result.error().code != ErrorCode::NoAgent ? failures_ + 1 : 0;
-        if (!attached_) {
-            wait_for_input(-1,
-                           failures_ > quick_retries ? refused_interval_ms : attach_interval_ms);
-        }
+        const Duration delay = failures_ > quick_retries ? refused_interval : attach_interval;
+        if (!attached_)
+            wait_for_input(cancel_fd_, Clock::now() + delay);
     }
 }
 
-// Returns nullopt if the instance is attached or its port is not open yet.
-Result<void> Attacher::try_attach() {
-    if (!client_) {
-        Result<Client> client = Client::connect(target_);
-        if (!client)
-            return client.error();
-        client_.emplace(*std::move(client));
-        const Result<Endpoint> endpoint = announced_endpoint(*client_, request_);
+// Succeeds if the instance is attached or its port is not open yet.
+Result<void> Attacher::try_attach(Client& client, bool is_new) {
+    if (is_new) {
+        const Result<Endpoint> endpoint = announced_endpoint(client, request_);
         if (!endpoint)
             return endpoint.error();
         endpoint_ = *endpoint;
     }
     const std::string address = endpoint_.to_string();
-    if (!api::Connection::open_tcp(address, Clock::now() + port_timeout, target_.cancel_fd)) {
+    if (!api::Connection::open_tcp(address, Clock::now() + port_timeout, cancel_fd_)) {
         if (Clock::now() - started_ >= slow_start && !is_cancelled()) {
             log_.failed("waiting for " + address + " to accept connections before attaching " +
                         label_of(request_));
         }
         return {};
     }
-    if (const auto reply = client_->call(commands::service_attach, request_); !reply)
+    if (const auto reply = client.call(commands::service_attach, request_); !reply)
         return reply.error();
     attached_ = was_attached_ = true;
     log_.succeeded("attached " + label_of(request_));
@@ -138,32 +116,21 @@ Result<void> Attacher::try_attach() {
 
 void Attacher::announce_stop() {
     // An older agent rejects the request. Closing the connection then detaches.
-    if (attached_) {
-        (void)client_->call(commands::service_detach, {},
-                            {.deadline = Clock::now() + detach_timeout});
-    }
+    if (attached_)
+        (void)link_.exchange(commands::service_detach, {}, detach_timeout);
     disconnect();
 }
 
 void Attacher::disconnect() {
-    client_.reset();
+    link_.disconnect();
     attached_ = false;
 }
 
-bool Attacher::wait_for_input(int descriptor, int timeout_ms) const {
-    pollfd fds[] = {{descriptor, POLLIN, 0}, {target_.cancel_fd, POLLIN, 0}};
-    return poll(fds, 2, timeout_ms) > 0 && fds[0].revents != 0;
-}
-
-bool Attacher::is_cancelled() const {
-    return wait_for_input(target_.cancel_fd, 0);
-}
-
 Result<void> check_attachable(const Context& context, const api::ServiceAttachRequest& request) {
-    Target target = context.target();
-    target.overall_deadline = Clock::now() + std::chrono::seconds(2);
-    Result<Client> client = Client::connect(target);
-    const auto declared = client ? find_declared(*client, request) : client.error();
+    const auto declared =
+        api::ReconnectingClient(context.target())
+            .request([&](Client& client) { return find_declared(client, request); },
+                     Clock::now() + std::chrono::seconds(2));
     if (declared)
         return declaration_conflict(request, *declared);
     return is_setup_error(declared.error()) ? declared.error() : Result<void>();

@@ -5,8 +5,7 @@
 // Thread safety: use it from one thread. Every wait ends when `cancel_fd` becomes readable.
 #pragma once
 
-#include <optional>
-
+#include "agent/api/client/reconnecting_client.h"
 #include "agent/api/protocol/services.h"
 #include "cli/commands/services/errors.h"
 
@@ -25,17 +24,15 @@ public:
     bool was_attached() const { return was_attached_; }
 
 private:
-    Result<void> try_attach();
+    Result<void> try_attach(Client& client, bool is_new);
     void disconnect();
-    // Returns true if `descriptor` (-1 for none) is readable, and false on timeout or cancellation.
-    bool wait_for_input(int descriptor, int timeout_ms) const;
-    bool is_cancelled() const;
+    bool is_cancelled() const { return wait_for_input(cancel_fd_, Clock::now()); }
 
-    Target target_;
+    const int cancel_fd_;
+    api::ReconnectingClient link_;
     const api::ServiceAttachRequest request_;
     RetryLog log_;
     const Clock::time_point started_ = Clock::now();
-    std::optional<Client> client_;
     Endpoint endpoint_;           // looked up once for each connection
     std::uint64_t failures_ = 0;  // in a row, while an agent was running
     bool attached_ = false;

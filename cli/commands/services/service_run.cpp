@@ -10,7 +10,6 @@
 #include "agent/process/supervisor.h"
 #include "agent/process/unsignallable.h"
 #include "cli/commands/services/attacher.h"
-#include "cli/commands/watch/event_command.h"
 #include "cli/termination_signals.h"
 #include "swim/base/errno_text.h"
 
@@ -100,7 +99,7 @@ int ServiceGuard::take_stop_signal() {
 // Returns true if `descriptor` is readable. Also returns early when a signal is pending.
 bool ServiceGuard::wait_for(int descriptor, Deadline deadline) const {
     pollfd fds[] = {{descriptor, POLLIN, 0}, {signals_.descriptor(), POLLIN, 0}};
-    return poll(fds, 2, poll_timeout_until(deadline)) > 0 && fds[0].revents != 0;
+    return poll(fds, 2, api::poll_timeout_until(deadline)) > 0 && fds[0].revents != 0;
 }
 
 ExitStatus ServiceGuard::wait_for_exit() {

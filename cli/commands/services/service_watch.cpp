@@ -7,6 +7,7 @@
 #include <fstream>
 #include <utility>
 
+#include "agent/api/client/reconnecting_client.h"
 #include "agent/api/protocol/status.h"
 #include "cli/commands/services/errors.h"
 #include "cli/commands/services/isolation_guard.h"
@@ -22,8 +23,8 @@ namespace {
 // InstanceFeed reads successive lists from the agent with blocking requests, and reconnects.
 class InstanceFeed {
 public:
-    InstanceFeed(Target target, api::ServicesRequest request)
-        : target_(std::move(target)), request_(std::move(request)) {}
+    InstanceFeed(Target target, int cancel_fd, api::ServicesRequest request)
+        : link_(std::move(target), {}, cancel_fd), request_(std::move(request)) {}
 
     // Waits up to `max_wait` for the view to change, and returns the current list in any case.
     Result<api::ServicesReply> next(Clock::duration max_wait) {
@@ -47,8 +48,9 @@ public:
 
     // REQUIRES: the last call of next() succeeded.
     Result<PeerContact> peer_contact() {
-        Result<api::MembersReply> view = client_->members();
-        const Result<api::StatsReply> stats = view ? client_->call(commands::stats) : view.error();
+        Result<api::MembersReply> view = link_.connected()->members();
+        const Result<api::StatsReply> stats =
+            view ? link_.connected()->call(commands::stats) : view.error();
         if (!stats) {
             reset(stats.error());
             return stats.error();
@@ -71,38 +73,34 @@ private:
         next_index_ = 0;
         had_healthy_ = is_trusted_ = false;
         if (error.code != ErrorCode::NotJoined)
-            client_.reset();
+            link_.disconnect();
     }
 
     bool is_agent_leaving() {
-        const Result<api::MemberInfo> self = fetch_own_member(*client_);
+        const Result<api::MemberInfo> self = fetch_own_member(*link_.connected());
         return !self || self->shown_status() == "leaving" || self->shown_status() == "left";
     }
 
     Result<api::ServicesReply> read(Clock::duration max_wait) {
-        if (!client_) {
-            Result<Client> client = Client::connect(target_);
-            if (!client)
-                return client.error();
-            client_.emplace(*std::move(client));
-        }
+        if (auto result = link_.connect(); !result)
+            return result.error();
         if (next_index_ != 0 && max_wait > Clock::duration::zero()) {
-            auto outcome = client_->exchange(commands::services, request_,
-                                             {.min_index = next_index_,
-                                              .max_wait = max_wait,
-                                              .deadline = Clock::now() + max_wait + reply_timeout});
+            auto outcome =
+                link_.connected()->exchange(commands::services, request_,
+                                            {.min_index = next_index_,
+                                             .max_wait = max_wait,
+                                             .deadline = Clock::now() + max_wait + reply_timeout});
             if (!outcome)
                 return outcome.error();
             if (!outcome->error)
                 return std::move(outcome->reply);
             // The wait timed out. Any other error recurs in the request below.
         }
-        return client_->call(commands::services, request_);
+        return link_.connected()->call(commands::services, request_);
     }
 
-    const Target target_;
+    api::ReconnectingClient link_;
     const api::ServicesRequest request_;
-    std::optional<Client> client_;
     std::uint64_t next_index_ = 0;  // 0 if the next request must not wait
     bool had_healthy_ = false;      // the last list on this connection had a healthy instance
     bool is_trusted_ = false;
@@ -126,8 +124,8 @@ public:
     void run_if_due() {
         if (!pending_ || Clock::now() < earliest_ || runner_.stop_requested())
             return;
-        const std::string failure = runner_.run(command_, timeout).failure;
-        pending_ = !failure.empty();
+        const Result<void> result = runner_.run(command_, timeout).result;
+        pending_ = !result;
         delay_ = pending_ ? std::clamp<Clock::duration>(2 * delay_, min_interval, max_retry_delay)
                           : Clock::duration::zero();
         earliest_ = Clock::now() + std::max<Clock::duration>(delay_, min_interval);
@@ -135,7 +133,7 @@ public:
         if (!pending_)
             log_.succeeded(program + " succeeded");
         else if (!runner_.stop_requested())
-            log_.failed(program + " failed (" + failure + "); retrying");
+            log_.failed(program + " failed (" + result.error().text + "); retrying");
     }
 
 private:
@@ -157,7 +155,7 @@ public:
     ServiceWatch(const Context& context, const ServiceWatchOptions& options)
         : context_(context),
           options_(options),
-          feed_(cancelled_by(context.target(), runner_), feed_request(options)),
+          feed_(context.target(), runner_.signal_descriptor(), feed_request(options)),
           reload_(context, runner_, options.command),
           agent_log_(context),
           file_log_(context),
@@ -178,11 +176,6 @@ private:
         api::ServicesRequest request = options.request;
         request.healthy = request.healthy && !options.is_for_proxy;
         return request;
-    }
-
-    static Target cancelled_by(Target target, const EventCommand& runner) {
-        target.cancel_fd = runner.signal_descriptor();
-        return target;
     }
 
     Result<api::ServicesReply> next_list(Clock::duration max_wait, bool is_first);

@@ -9,6 +9,7 @@
 #include <chrono>
 #include <utility>
 
+#include "agent/api/client/reconnecting_client.h"
 #include "cli/flag_set.h"
 
 namespace muster::cli {
@@ -104,10 +105,8 @@ Poller::Poller(Target target, Model initial)
     : update_fd_(eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)),
       wake_fd_(eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)),
       stop_fd_(eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)),
-      target_(std::move(target)),
       latest_(std::make_shared<const Model>(initial)) {
-    target_.cancel_fd = stop_fd_;
-    thread_ = std::thread(&Poller::poll_loop, this, std::move(initial));
+    thread_ = std::thread(&Poller::poll_loop, this, std::move(target), std::move(initial));
 }
 
 Poller::~Poller() {
@@ -158,22 +157,16 @@ bool Poller::sleep_unless_stopped(std::chrono::milliseconds time) const {
     return fds[0].revents == 0;
 }
 
-void Poller::poll_loop(Model model) {
+void Poller::poll_loop(Target target, Model model) {
+    api::ReconnectingClient link(std::move(target), {}, stop_fd_);
     do {
-        Result<Client> client = Client::connect(target_);
-        Result<void> result;
-        if (client)
-            model.history.clear();  // a restarted agent may have a different journal
-        else
-            result = client.error();
-        while (result) {
-            result = poll_once(*client, model);
-            if (result)
-                publish(model);
-            if (result && !sleep_unless_stopped(poll_interval))
-                return;
-        }
-        model.last_error = result.error().text;
+        const auto result = link.request([&, is_new = !link.is_connected()](Client& client) {
+            if (is_new)
+                model.history.clear();  // a restarted agent may have a different journal
+            return poll_once(client, model);
+        });
+        if (!result)
+            model.last_error = result.error().text;
         publish(model);
     } while (sleep_unless_stopped(poll_interval));
 }

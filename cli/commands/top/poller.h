@@ -36,7 +36,7 @@ public:
     void explain(BytesView member);
 
 private:
-    void poll_loop(Model model);
+    void poll_loop(Target target, Model model);
     Result<void> poll_once(Client& client, Model& model);
     void publish(const Model& model);
     // Sleeps for `time`, or until explain() gets a new name. Returns false if the poller is being
@@ -46,7 +46,6 @@ private:
     int update_fd_;
     int wake_fd_;
     int stop_fd_;
-    Target target_;
     std::mutex mutex_;
     std::shared_ptr<const Model> latest_;
     Bytes explained_;

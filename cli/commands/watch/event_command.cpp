@@ -18,17 +18,10 @@ constexpr int orphan_poll_ms = 50;
 
 }  // namespace
 
-int poll_timeout_until(Deadline deadline) {
-    if (!deadline)
-        return -1;
-    const auto left = std::chrono::ceil<std::chrono::milliseconds>(*deadline - Clock::now());
-    return static_cast<int>(std::clamp<std::int64_t>(left.count(), 0, 1'000'000'000));
-}
-
 EventCommand::Outcome EventCommand::run(const process::Command& command, Duration timeout) {
     Result<process::Child> child = process::Child::start(command);
     if (!child)
-        return {.started = false, .failure = "cannot be started: " + child.error().text};
+        return {.started = false, .result = Error{"cannot be started: " + child.error().text}};
     Clock::time_point deadline = Clock::now() + std::chrono::ceil<Clock::duration>(timeout);
     bool terminating = false;
     bool timed_out = false;
@@ -37,7 +30,7 @@ EventCommand::Outcome EventCommand::run(const process::Command& command, Duratio
         std::vector<pollfd> fds{{signals_.descriptor(), POLLIN, 0}};
         for (const int descriptor : child->descriptors())
             fds.push_back({descriptor, POLLIN, 0});
-        const int left_ms = poll_timeout_until(deadline);
+        const int left_ms = api::poll_timeout_until(deadline);
         poll(fds.data(), fds.size(), end ? std::min(left_ms, orphan_poll_ms) : left_ms);
         const bool signalled = signals_.take() != 0;
         stop_requested_ = stop_requested_ || signalled;
@@ -58,15 +51,15 @@ EventCommand::Outcome EventCommand::run(const process::Command& command, Duratio
             break;
         deadline = Clock::now() + grace;
     }
-    return {.failure = timed_out ? "timed out after " + format::duration_to_string(timeout)
-                                 : process::describe_failure(*end)};
+    if (timed_out)
+        return {.result = Error{"timed out after " + format::duration_to_string(timeout)}};
+    return {.result = end->status == 0 ? Result<void>() : Error{process::describe_failure(*end)}};
 }
 
 void EventCommand::wait(int descriptor, Deadline deadline) {
     if (stop_requested_)
         return;
-    pollfd fds[] = {{signals_.descriptor(), POLLIN, 0}, {descriptor, POLLIN, 0}};
-    poll(fds, 2, poll_timeout_until(deadline));  // poll() ignores a negative descriptor
+    wait_for_input(descriptor, deadline, signals_.descriptor());
     stop_requested_ = signals_.take() != 0;
 }
 

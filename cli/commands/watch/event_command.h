@@ -21,7 +21,7 @@ class EventCommand {
 public:
     struct Outcome {
         bool started = true;  // false if no process could be created
-        std::string failure;  // human-readable; empty on success
+        Result<void> result;
     };
     static constexpr auto grace = std::chrono::seconds(2);  // from SIGTERM to SIGKILL
 
@@ -39,9 +39,6 @@ private:
     TerminationSignals signals_;
     bool stop_requested_ = false;
 };
-
-// Returns the timeout for poll() in milliseconds, rounded up, or -1 if there is no deadline.
-int poll_timeout_until(Deadline deadline);
 
 // Returns this process's environment without the variables that are reserved for hooks.
 std::vector<std::string> inherited_environment();

@@ -1,12 +1,13 @@
 #include "cli/commands/watch/watch.h"
 
-#include <poll.h>
 #include <sys/random.h>
 
 #include <algorithm>
 #include <chrono>
 #include <utility>
 
+#include "agent/api/client/reconnecting_client.h"
+#include "agent/api/client/watch_cursor.h"
 #include "agent/format/duration.h"
 #include "agent/format/suggest.h"
 #include "agent/hooks/scheduler.h"
@@ -94,7 +95,7 @@ class Watcher {
 public:
     // REQUIRES: both arguments outlive the watcher.
     Watcher(const Context& context, const WatchCommand& options)
-        : context_(context), options_(options), next_(options.from) {
+        : context_(context), options_(options), position_{{}, options.from} {
         if (!options.command.empty())
             command_.emplace();
         spec_.name = options.name;
@@ -105,13 +106,7 @@ public:
     ExitStatus run();
 
 private:
-    // A page must fit into the socket's buffer while a command runs, because the agent disconnects
-    // a client that does not read its output.
-    static constexpr std::uint64_t page_size = 32;
-    static constexpr auto min_backoff = std::chrono::milliseconds(100);
-    static constexpr auto max_backoff = std::chrono::seconds(5);
-    // Limits the wait for the rest of a record, so that a paused agent cannot block our signals.
-    static constexpr auto partial_record_timeout = std::chrono::milliseconds(100);
+    static constexpr api::Backoff backoff{std::chrono::milliseconds(100), std::chrono::seconds(5)};
 
     static std::uint64_t random_seed() {
         std::uint64_t seed = 0;
@@ -119,21 +114,19 @@ private:
     }
 
     // These return errors that a new connection may fix. Fatal errors are printed and set exit_.
-    Result<void> follow();
+    Result<void> follow(Client& client);
     Result<void> start_page(Client& client);
-    Result<void> switch_journal(Client& client, const api::WatchReply& reply);
     Result<void> handle(Client& client, const api::WatchRecord& record);
     Result<void> handle_change(Client& client, const history::ChangeRecord& change);
-    Result<void> handle_gap(Client& client, std::uint64_t from, std::optional<std::uint64_t> to,
-                            std::uint64_t last);
+    Result<void> handle_gap(Client& client, std::uint64_t from, std::optional<std::uint64_t> to);
     Result<void> deliver(Client& client, history::Change change);
 
     Result<std::optional<api::Value>> next_record(Client& client);
     bool attempt(hooks::Call& call, const hooks::Caller& caller, unsigned& failures);
-    void pause(Clock::duration duration);
-    void advance(std::uint64_t next);
+    void pause(Clock::time_point until);
+    void advance();
     void save();
-    void print(const std::string& text, std::uint64_t next);
+    void print(const std::string& text);
 
     const Context& context_;
     const WatchCommand& options_;
@@ -141,25 +134,26 @@ private:
     hooks::Spec spec_;
     Random random_{random_seed()};
 
-    std::string journal_;                // the journal's id; empty if not known yet
-    std::optional<std::uint64_t> next_;  // the first unhandled change; nullopt for the next new one
-    bool has_saved_ = false;             // this process has written the cursor
-    bool dirty_ = false;                 // the cursor is behind next_
-    bool interrupted_ = false;           // a lost connection was reported, but no resumption yet
-    bool started_ = false;               // the agent accepted a watch on this connection
-    bool must_reconnect_ = false;        // the current watch started at the wrong position
+    api::ReconnectingClient link_{context_.target(), backoff};
+    api::WatchCursor position_;    // at the first unhandled change
+    api::WatchCursor pending_;     // the position once the current record has been handled
+    bool has_saved_ = false;       // this process has written the cursor
+    bool dirty_ = false;           // the cursor is behind position_
+    bool interrupted_ = false;     // a lost connection was reported, but no resumption yet
+    bool started_ = false;         // the agent has accepted a watch
+    bool must_reconnect_ = false;  // the current watch started at the wrong position
     std::optional<ExitStatus> exit_;
 };
 
-void Watcher::print(const std::string& text, std::uint64_t next) {
+void Watcher::print(const std::string& text) {
     if (context_.terminal().out(text))
-        advance(next);
+        advance();
     else
         exit_ = ExitStatus::Error;
 }
 
-void Watcher::advance(std::uint64_t next) {
-    next_ = next;
+void Watcher::advance() {
+    position_ = pending_;
     dirty_ = true;
 }
 
@@ -167,17 +161,16 @@ void Watcher::save() {
     dirty_ = false;
     if (options_.cursor.empty())
         return;
-    if (auto result = write_cursor(options_.cursor, {.journal = journal_, .seq = *next_ - 1});
+    if (auto result = write_cursor(options_.cursor, {position_.journal, *position_.next - 1});
         !result) {
         exit_ = context_.fail(result.error());
     }
 }
 
-void Watcher::pause(Clock::duration duration) {
+void Watcher::pause(Clock::time_point until) {
     if (command_)
-        return command_->wait(-1, Clock::now() + duration);
-    const auto ms = std::chrono::ceil<std::chrono::milliseconds>(duration).count();
-    poll(nullptr, 0, static_cast<int>(ms));
+        return command_->wait(-1, until);
+    wait_for_input(-1, until);
 }
 
 ExitStatus Watcher::run() {
@@ -185,49 +178,39 @@ ExitStatus Watcher::run() {
         const Result<std::optional<Cursor>> cursor = read_cursor(options_.cursor);
         if (!cursor)
             return context_.fail(cursor.error());
-        if (*cursor) {
-            journal_ = (*cursor)->journal;
-            next_ = (*cursor)->seq + 1;
-        }
+        if (*cursor)
+            position_ = {(*cursor)->journal, (*cursor)->seq + 1};
     }
-    bool ever_started = false;
-    Clock::duration backoff = min_backoff;
     for (;;) {
-        started_ = must_reconnect_ = false;
-        const Result<void> result = follow();
+        const Result<void> result = link_.request([&](Client& client) { return follow(client); });
+        link_.disconnect();
         if (dirty_)
             save();
         if (exit_ || (command_ && command_->stop_requested()))
             return exit_.value_or(ExitStatus::Done);
-        ever_started = ever_started || started_;
         if (result)
             continue;
-        if (!ever_started)
+        if (!started_)
             return context_.fail(result.error());
-        if (started_)
-            backoff = min_backoff;
         if (!std::exchange(interrupted_, true))
             context_.warn(result.error().text + "; retrying");
-        pause(backoff);
-        backoff = std::min<Clock::duration>(2 * backoff, max_backoff);
+        pause(link_.retry_at());
     }
 }
 
-// Follows the journal on one connection. Returns nullopt if the caller should exit or reconnect at
-// once.
-Result<void> Watcher::follow() {
-    Result<Client> client = context_.connect_to_musterd();
-    if (!client)
-        return client.error();
+// Follows the journal on one connection. Succeeds if the caller should exit or reconnect at once.
+Result<void> Watcher::follow(Client& client) {
+    if (auto result = require_musterd(client); !result)
+        return result;
     for (;;) {
-        if (auto result = start_page(*client); !result)
+        if (auto result = start_page(client); !result)
             return result;
         for (bool done = false; !done;) {
             if (exit_ || must_reconnect_)
                 return {};
-            if (dirty_ && !client->has_record())
+            if (dirty_ && !client.has_record())
                 save();
-            const auto value = next_record(*client);
+            const auto value = next_record(client);
             if (!value)
                 return value.error();
             if (!*value)
@@ -235,7 +218,7 @@ Result<void> Watcher::follow() {
             const auto record = api::decode<api::WatchRecord>(**value, "watch record");
             if (!record)
                 return record.error();
-            if (auto result = handle(*client, *record); !result)
+            if (auto result = handle(client, *record); !result)
                 return result;
             done = record->is_done();
         }
@@ -251,7 +234,7 @@ Result<std::optional<api::Value>> Watcher::next_record(Client& client) {
             command_->wait(client.descriptor(), std::nullopt);
             continue;
         }
-        auto record = client.next_record(Clock::now() + partial_record_timeout);
+        auto record = client.next_record(Clock::now() + api::partial_record_timeout);
         if (!record || *record)
             return record;
         command_->wait(-1, Clock::now());
@@ -260,78 +243,72 @@ Result<std::optional<api::Value>> Watcher::next_record(Client& client) {
 }
 
 Result<void> Watcher::start_page(Client& client) {
-    const auto reply = client.watch({.from = next_, .on = options_.on, .limit = page_size});
+    const auto reply =
+        client.watch({.from = position_.next, .on = options_.on, .limit = api::watch_page_size});
     if (!reply)
         return reply.error();
     started_ = true;
-    if (!journal_.empty() && reply->journal != journal_)
-        return switch_journal(client, *reply);
-    if (next_.value_or(0) > reply->from) {
+    link_.reset_backoff();
+    pending_ = position_;
+    const std::optional<std::uint64_t> lost = pending_.on_started(*reply);
+    must_reconnect_ = lost.has_value();
+    if (lost) {
+        context_.warn(
+            "the agent has a new journal (was it renamed, or its data directory emptied?), so any "
+            "events after change " +
+            std::to_string(*lost - 1) + " of the old one are lost; starting at change " +
+            std::to_string(reply->oldest) + " of the new one");
+        interrupted_ = false;
+        return handle_gap(client, *lost, std::nullopt);
+    }
+    if (position_.next > pending_.next) {
         const std::string problem =
-            journal_.empty() ? "change " + std::to_string(*next_) + " does not exist yet"
-                             : "the journal ends at change " + std::to_string(reply->newest) +
-                                   ", before this watch's position (was the data directory "
-                                   "restored from a copy?)";
+            position_.journal.empty()
+                ? "change " + std::to_string(*position_.next) + " does not exist yet"
+                : "the journal ends at change " + std::to_string(reply->newest) +
+                      ", before this watch's position (was the data directory "
+                      "restored from a copy?)";
         context_.warn(problem + "; starting at change " + std::to_string(reply->from));
     }
     // Save once even if the position is unchanged, so that an unwritable file is reported before
     // the command runs.
-    const bool must_save = !std::exchange(has_saved_, true) || next_ != reply->from;
-    journal_ = reply->journal;
-    next_ = reply->from;
+    const bool must_save = !std::exchange(has_saved_, true) || position_.next != pending_.next;
+    position_ = pending_;
     if (must_save)
         save();
     if (std::exchange(interrupted_, false))
-        context_.warn("resuming at change " + std::to_string(*next_));
-    return {};
-}
-
-Result<void> Watcher::switch_journal(Client& client, const api::WatchReply& reply) {
-    const std::string previous = std::exchange(journal_, reply.journal);
-    context_.warn(
-        "the agent has a new journal (was it renamed, or its data directory emptied?), so any "
-        "events after change " +
-        std::to_string(next_.value_or(1) - 1) + " of the old one are lost; starting at change " +
-        std::to_string(reply.oldest) + " of the new one");
-    interrupted_ = false;
-    if (auto result = handle_gap(client, next_.value_or(1), std::nullopt, reply.oldest - 1);
-        !result) {
-        journal_ = previous;
-        return result;
-    }
-    must_reconnect_ = true;  // the watch was requested with a position in the old journal
+        context_.warn("resuming at change " + std::to_string(*position_.next));
     return {};
 }
 
 Result<void> Watcher::handle(Client& client, const api::WatchRecord& record) {
-    if (record.gap)
-        return handle_gap(client, record.gap->from, record.gap->to, record.gap->to);
-    if (record.change)
-        return record.change->seq < *next_ ? Result<void>() : handle_change(client, *record.change);
-    if (record.next > *next_)
-        advance(record.next);
+    pending_ = position_;
+    if (pending_.on_record(record)) {
+        return record.gap ? handle_gap(client, record.gap->from, record.gap->to)
+                          : handle_change(client, *record.change);
+    }
+    if (pending_.next != position_.next)
+        advance();
     return {};
 }
 
 Result<void> Watcher::handle_change(Client& client, const history::ChangeRecord& change) {
     if (!command_) {
-        print(context_.json() ? history::to_json(change) + '\n' : change_text(change),
-              change.seq + 1);
+        print(context_.json() ? history::to_json(change) + '\n' : change_text(change));
         return {};
     }
     if (std::optional<history::Change> event = history::change_from(change))
         return deliver(client, *std::move(event));
     context_.warn("skipping change " + std::to_string(change.seq) +
                   ": this version of muster does not know the event '" + change.event + "'");
-    advance(change.seq + 1);
+    advance();
     return {};
 }
 
-// The watch continues after change `last`.
 Result<void> Watcher::handle_gap(Client& client, std::uint64_t from,
-                                 std::optional<std::uint64_t> to, std::uint64_t last) {
+                                 std::optional<std::uint64_t> to) {
     if (!command_) {
-        print((context_.json() ? api::gap_json : gap_text)(from, to), last + 1);
+        print((context_.json() ? api::gap_json : gap_text)(from, to));
         return {};
     }
     if (to) {
@@ -341,7 +318,7 @@ Result<void> Watcher::handle_gap(Client& client, std::uint64_t from,
     // Like a hook that has lost events, the command gets the member list to resynchronise from.
     history::Change gap;
     gap.kind = history::Kind::Gap;
-    gap.seq = last;
+    gap.seq = *pending_.next - 1;
     gap.wall_ns = wall_now();
     gap.number = to ? *to - from + 1 : 0;
     return deliver(client, std::move(gap));
@@ -349,7 +326,6 @@ Result<void> Watcher::handle_gap(Client& client, std::uint64_t from,
 
 // Runs the command for one change until it succeeds, is skipped, or the watch must exit.
 Result<void> Watcher::deliver(Client& client, history::Change change) {
-    const std::uint64_t seq = change.seq;
     Result<hooks::Caller> caller = fetch_caller(client);
     if (!caller)
         return caller.error();
@@ -363,12 +339,12 @@ Result<void> Watcher::deliver(Client& client, history::Change change) {
         call.members = *std::move(members);
     }
     call.changes = {std::move(change)};
-    call.journal_id = journal_;
+    call.journal_id = pending_.journal;
     unsigned failures = 0;
     while (!attempt(call, *caller, failures))
         if (exit_ || command_->stop_requested())
             return {};
-    advance(seq + 1);
+    advance();
     save();
     return {};
 }
@@ -386,13 +362,13 @@ bool Watcher::attempt(hooks::Call& call, const hooks::Caller& caller, unsigned& 
     command.input = std::move(invocation.input);
     command.capture_output = false;
     const EventCommand::Outcome outcome = command_->run(command, spec_.timeout);
-    if (outcome.failure.empty())
+    if (outcome.result)
         return true;
     if (command_->stop_requested())
         return false;
     const std::string seq = std::to_string(call.changes.back().seq);
-    std::string text =
-        options_.command.front() + " failed for change " + seq + " (" + outcome.failure + ")";
+    std::string text = options_.command.front() + " failed for change " + seq + " (" +
+                       outcome.result.error().text + ")";
     if (outcome.started && ++failures > spec_.retries) {
         text += " after " + std::to_string(failures) + (failures == 1 ? " attempt" : " attempts");
         if (options_.on_failure == "skip") {
@@ -412,7 +388,7 @@ bool Watcher::attempt(hooks::Call& call, const hooks::Caller& caller, unsigned& 
             " (retry " + std::to_string(failures) + " of " + std::to_string(spec_.retries) + ")";
     }
     context_.warn(text);
-    pause(std::chrono::ceil<Clock::duration>(delay));
+    pause(Clock::now() + delay);
     return false;
 }
 

@@ -91,8 +91,9 @@ TEST_CASE("service run: does not start a command whose instance contradicts the 
         CHECK(outcome.status == ExitStatus::Error);
         return outcome.errors;
     };
-    CHECK_THAT(errors("db", "--weight=1"), Contains("db is not declared: pass --port"));
-    CHECK_THAT(errors("web", "--port=81"), Contains("web is declared with port 80"));
-    CHECK_THAT(errors("web", "--weight=2"), Contains("web is declared with weight 1"));
-    CHECK_THAT(errors("web.b", "--port=80"), Contains("web.b is declared with check = \"tcp\""));
+    CHECK_THAT(errors("db", "--weight=1"),
+               Contains("db\" is not declared on this agent: give its port"));
+    CHECK_THAT(errors("web", "--port=81"), Contains("web\" is declared with port 80"));
+    CHECK_THAT(errors("web", "--weight=2"), Contains("web\" is declared with weight 1"));
+    CHECK_THAT(errors("web.b", "--port=80"), Contains("web.b\" has check = \"tcp\""));
 }

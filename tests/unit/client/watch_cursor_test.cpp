@@ -1,9 +1,9 @@
-#include "agent/client/watch_cursor.h"
+#include "agent/api/client/watch_cursor.h"
 
 #include <catch2/catch.hpp>
 
 using namespace muster;
-using namespace muster::client;
+using api::WatchCursor;
 
 namespace {
 
@@ -21,18 +21,16 @@ api::WatchReply begin(const std::string& journal, std::uint64_t from, std::uint6
 
 TEST_CASE("WatchCursor: resumes after its change") {
     WatchCursor progress = *WatchCursor::after("j1:17");
-    CHECK(progress.from() == 18);
+    CHECK(progress.next == 18);
     CHECK(progress.cursor() == "j1:17");
     CHECK_FALSE(progress.on_started(begin("j1", 18)));
-    const auto news = progress.on_record(change(18));
-    REQUIRE(news);
-    CHECK(std::get<Change>(*news).seq == 18);
+    CHECK(progress.on_record(change(18)));
     CHECK(progress.cursor() == "j1:18");
 }
 
 TEST_CASE("WatchCursor: an empty cursor starts at the agent's position") {
     WatchCursor progress = *WatchCursor::after("");
-    CHECK_FALSE(progress.from());
+    CHECK_FALSE(progress.next);
     CHECK(progress.cursor().empty());
     CHECK_FALSE(progress.on_started(begin("j1", 8)));
     CHECK(progress.cursor() == "j1:7");
@@ -46,10 +44,10 @@ TEST_CASE("WatchCursor: a bare number applies to any journal") {
 
 TEST_CASE("WatchCursor: 0 starts at the oldest retained change without a gap") {
     WatchCursor progress = *WatchCursor::after("0");
-    CHECK(progress.from() == 0);
+    CHECK(progress.next == 0);
     CHECK_FALSE(progress.on_started(begin("j1", 31, 31)));
     CHECK(progress.cursor() == "j1:30");
-    CHECK(WatchCursor::after("j1:0")->from() == 1);  // it knows the journal but has seen no change
+    CHECK(WatchCursor::after("j1:0")->next == 1);  // it knows the journal but has seen no change
 }
 
 TEST_CASE("WatchCursor: rejects malformed text") {
@@ -69,11 +67,8 @@ TEST_CASE("WatchCursor: a repeated change is delivered once") {
 
 TEST_CASE("WatchCursor: reports trimmed changes as a gap and resumes after it") {
     WatchCursor progress = *WatchCursor::after("j1:17");
-    const auto news = progress.on_record({.change = {}, .gap = api::WatchRecord::Gap{18, 30}});
-    REQUIRE(news);
-    CHECK(std::get<Gap>(*news).from == 18);
-    CHECK(std::get<Gap>(*news).to == 30);
-    CHECK(progress.from() == 31);
+    CHECK(progress.on_record({.change = {}, .gap = api::WatchRecord::Gap{18, 30}}));
+    CHECK(progress.next == 31);
 }
 
 TEST_CASE("WatchCursor: a progress record moves it forward, never back") {
@@ -86,11 +81,8 @@ TEST_CASE("WatchCursor: a progress record moves it forward, never back") {
 
 TEST_CASE("WatchCursor: a new journal gives an open-ended gap, then its oldest change") {
     WatchCursor progress = *WatchCursor::after("j1:17");
-    const std::optional<Gap> gap = progress.on_started(begin("j2", 5, 3));
-    REQUIRE(gap);
-    CHECK(gap->from == 18);
-    CHECK_FALSE(gap->to);
-    CHECK(progress.from() == 3);
+    CHECK(progress.on_started(begin("j2", 5, 3)) == 18);
+    CHECK(progress.next == 3);
     CHECK_FALSE(progress.on_started(begin("j2", 3, 3)));
 }
 
