@@ -5,8 +5,10 @@
 
 #include <poll.h>
 #include <signal.h>
+#include <spdlog/logger.h>
 #include <spdlog/pattern_formatter.h>
-#include <time.h>
+#include <spdlog/sinks/sink.h>
+#include <syslog.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -28,42 +30,29 @@ constexpr std::size_t max_line = 2048;
 // Within a Batch, wake the writer at this many waiting lines, so that it works in parallel.
 constexpr std::size_t max_batch_lines = 64;
 
-struct Line {
-    LogLevel level = LogLevel::Info;
-    std::uint32_t text_size = 0;
-    std::int64_t wall_ns = 0;
-    std::string text;  // text_size bytes of message, then the encoded journald fields
+constexpr char text_pattern[] = "%Y-%m-%dT%H:%M:%S.%eZ %l %v";
+constexpr char json_pattern[] = R"({"time":"%Y-%m-%dT%H:%M:%S.%eZ","level":"%l","text":%v})";
+// Indexed by level.
+constexpr int syslog_priorities[] = {LOG_DEBUG, LOG_DEBUG, LOG_INFO, LOG_WARNING, LOG_ERR};
 
-    std::string_view message() const { return std::string_view(text).substr(0, text_size); }
-    std::string_view fields() const { return std::string_view(text).substr(text_size); }
+// spdlog has no structured fields, so the payload holds the escaped message, a newline and the
+// encoded journald fields.
+struct Line {
+    spdlog::level::level_enum level = spdlog::level::info;
+    spdlog::log_clock::time_point time;
+    std::string payload;
+
+    std::string_view message() const {
+        return std::string_view(payload).substr(0, payload.find('\n'));
+    }
+    void report_to(const Log::Listener& listener) const {
+        const std::chrono::nanoseconds wall = time.time_since_epoch();
+        listener(static_cast<LogLevel>(level), wall.count(), message());
+    }
 };
 
-// Returns the syslog priority of `level`.
-int priority_of(LogLevel level) {
-    switch (level) {
-        case LogLevel::Trace:
-        case LogLevel::Debug:
-            return 7;
-        case LogLevel::Info:
-            return 6;
-        case LogLevel::Warn:
-            return 4;
-        case LogLevel::Err:
-            break;
-    }
-    return 3;
-}
-
-Line make_line(LogLevel level, std::int64_t wall_ns, std::string text) {
-    Line line{level, static_cast<std::uint32_t>(text.size()), wall_ns, {}};
-    line.text = std::move(text);
-    return line;
-}
-
-std::int64_t wall_now() {
-    timespec now{};
-    clock_gettime(CLOCK_REALTIME, &now);
-    return static_cast<std::int64_t>(now.tv_sec) * 1'000'000'000 + now.tv_nsec;
+spdlog::level::level_enum to_spdlog(LogLevel level) {
+    return static_cast<spdlog::level::level_enum>(level);
 }
 
 // Writes all of `bytes`, and waits if `fd` is non-blocking and full. Gives up silently on an error,
@@ -82,31 +71,29 @@ void write_all(int fd, std::string_view bytes) {
     }
 }
 
-spdlog::pattern_formatter make_formatter(LogFormat format) {
-    using spdlog::pattern_time_type;
-    return format == LogFormat::Text
-               ? spdlog::pattern_formatter("%Y-%m-%dT%H:%M:%S.%eZ %l %v", pattern_time_type::utc)
-               : spdlog::pattern_formatter(
-                     "{\"time\":\"%Y-%m-%dT%H:%M:%S.%eZ\",\"level\":\"%l\","
-                     "\"text\":%v}",
-                     pattern_time_type::utc);
-}
-
 }  // namespace
 
-// The ring buffer and the writer thread's state. Lines [written, next) are waiting to be written.
-// Earlier lines stay in the ring until their slots are reused.
-struct Log::Shared {
-    explicit Shared(LogConfig a_config)
-        : config(std::move(a_config)), ring(config.ring), formatter(make_formatter(config.format)) {
+// The logger's sink: the ring buffer and the writer thread's state. Lines [written, next) are
+// waiting to be written. Earlier lines stay in the ring until their slots are reused.
+struct Log::Queue final : spdlog::sinks::sink {
+    explicit Queue(LogConfig a_config) : config(std::move(a_config)), ring(config.ring) {
         if (!config.journal.empty())
             journal.emplace(config.journal);
     }
 
+    void log(const spdlog::details::log_msg& message) override;
+    void flush() override { wake.notify_one(); }
+    // REQUIRES, for both: run() has not started.
+    void set_pattern(const std::string& pattern) override {
+        formatter = std::make_unique<spdlog::pattern_formatter>(pattern);
+    }
+    void set_formatter(std::unique_ptr<spdlog::formatter> to) override {
+        formatter = std::move(to);
+    }
+
     void run();
-    void put(LogLevel level, std::string_view text, std::int64_t wall_ns, const LogFields& fields);
     void emit(const Line& line);
-    void flush();
+    void write_pending();
     void resize(std::size_t size);
 
     const LogConfig config;
@@ -122,7 +109,7 @@ struct Log::Shared {
     bool exited = false;
 
     // Used only by the writer thread.
-    spdlog::pattern_formatter formatter;
+    std::unique_ptr<spdlog::formatter> formatter;
     std::string json;
     spdlog::memory_buf_t bytes;  // one formatted line
     std::string pending_output;  // complete lines for the next write
@@ -130,19 +117,15 @@ struct Log::Shared {
     std::string entry;
 };
 
-void Log::Shared::put(LogLevel level, std::string_view text, std::int64_t wall_ns,
-                      const LogFields& fields) {
+void Log::Queue::log(const spdlog::details::log_msg& message) {
     {
         const std::lock_guard lock(mutex);
         if (next - written == ring.size() && ring.size() < config.burst)
             resize(std::min(2 * ring.size(), config.burst));
         Line& slot = ring[next % ring.size()];
-        slot.level = level;
-        slot.wall_ns = wall_ns;
-        slot.text.assign(text);
-        slot.text_size = static_cast<std::uint32_t>(text.size());
-        if (!config.journal.empty())
-            append_journal_fields(fields, slot.text);
+        slot.level = message.level;
+        slot.time = message.time;
+        slot.payload.assign(message.payload.data(), message.payload.size());
         ++next;
         if (next - written > ring.size()) {
             ++written;
@@ -155,7 +138,7 @@ void Log::Shared::put(LogLevel level, std::string_view text, std::int64_t wall_n
 }
 
 // Resizes the ring and keeps the newest lines that fit.
-void Log::Shared::resize(std::size_t size) {
+void Log::Queue::resize(std::size_t size) {
     std::vector<Line> lines(size);
     const auto kept = std::min<std::uint64_t>({next, ring.size(), size});
     for (std::uint64_t at = next - kept; at < next; ++at)
@@ -163,7 +146,7 @@ void Log::Shared::resize(std::size_t size) {
     ring = std::move(lines);
 }
 
-void Log::Shared::run() {
+void Log::Queue::run() {
     // Leave signals to other threads. Blocking SIGPIPE also turns a broken pipe into a write()
     // error.
     sigset_t all;
@@ -178,37 +161,33 @@ void Log::Shared::run() {
             break;
         const std::uint64_t newly_dropped = dropped - reported;
         reported = dropped;
-        const Line& oldest = ring[written % ring.size()];
-        line.level = oldest.level;
-        line.text_size = oldest.text_size;
-        line.wall_ns = oldest.wall_ns;
-        line.text.assign(oldest.text);
+        line = ring[written % ring.size()];
         ++written;
         const bool is_last = written == next;
         if (is_last && ring.size() > config.ring)
             resize(config.ring);
         lock.unlock();
         if (newly_dropped > 0) {
-            emit(make_line(LogLevel::Warn, line.wall_ns,
-                           std::to_string(newly_dropped) +
-                               " log lines were dropped because the log reader was too slow"));
+            emit({spdlog::level::warn, line.time,
+                  fmt::format("{} log lines were dropped because the log reader was too slow\n",
+                              newly_dropped)});
         }
         emit(line);
         if (is_last)
-            flush();
+            write_pending();
         lock.lock();
     }
     exited = true;
     idle.notify_all();
 }
 
-void Log::Shared::emit(const Line& line) {
+void Log::Queue::emit(const Line& line) {
     std::string_view text = line.message();
     if (journal) {
-        flush();  // earlier lines that journald did not accept
+        write_pending();  // earlier lines that journald did not accept
         entry.clear();
-        append_journal_message(priority_of(line.level), text, entry);
-        entry.append(line.fields());
+        append_journal_message(syslog_priorities[line.level], text, entry);
+        entry.append(line.payload, text.size() + 1);
         if (journal->send(entry))
             return;
     }
@@ -217,95 +196,88 @@ void Log::Shared::emit(const Line& line) {
         format::append_json_string(text, json);
         text = json;
     }
-    spdlog::details::log_msg message(
-        spdlog::log_clock::time_point(std::chrono::duration_cast<spdlog::log_clock::duration>(
-            std::chrono::nanoseconds(line.wall_ns))),
-        spdlog::source_loc{}, "", static_cast<spdlog::level::level_enum>(line.level),
-        spdlog::string_view_t(text.data(), text.size()));
     bytes.clear();
-    formatter.format(message, bytes);
+    formatter->format({line.time, {}, "", line.level, text}, bytes);
     // A write of up to PIPE_BUF bytes to a pipe is atomic, so other writers cannot split a line.
     if (pending_output.size() + bytes.size() > PIPE_BUF)
-        flush();
+        write_pending();
     pending_output.append(bytes.data(), bytes.size());
 }
 
-void Log::Shared::flush() {
+void Log::Queue::write_pending() {
     write_all(config.fd, pending_output);
     pending_output.clear();
 }
 
 const char* to_string(LogLevel level) {
-    switch (level) {
-        case LogLevel::Trace:
-            return "trace";
-        case LogLevel::Debug:
-            return "debug";
-        case LogLevel::Info:
-            return "info";
-        case LogLevel::Warn:
-            return "warn";
-        case LogLevel::Err:
-            return "error";
-    }
-    return "?";
+    return spdlog::level::to_string_view(to_spdlog(level)).data();
 }
 
 std::optional<LogLevel> parse_log_level(std::string_view text) {
     const std::string word = format::keyword(text);
-    for (const LogLevel level :
-         {LogLevel::Trace, LogLevel::Debug, LogLevel::Info, LogLevel::Warn, LogLevel::Err}) {
-        if (word == to_string(level))
-            return level;
-    }
-    if (word == "warning")
-        return LogLevel::Warn;
-    if (word == "err")  // Serf's spelling
-        return LogLevel::Err;
-    return std::nullopt;
+    // spdlog also accepts "err", which is Serf's spelling.
+    const auto level = spdlog::level::from_str(word == "warning" ? "warn" : word);
+    if (level > spdlog::level::err)
+        return std::nullopt;
+    return static_cast<LogLevel>(level);
 }
 
 Log::Log(LogConfig config)
-    : shared_(std::make_shared<Shared>(std::move(config))), level_(shared_->config.level) {
-    std::thread([shared = shared_] { shared->run(); }).detach();
+    : queue_(std::make_shared<Queue>(std::move(config))),
+      logger_(std::make_unique<spdlog::logger>("", queue_)) {
+    set_level(queue_->config.level);
+    logger_->set_pattern(queue_->config.format == LogFormat::Text ? text_pattern : json_pattern,
+                         spdlog::pattern_time_type::utc);
+    // The default handler writes to stderr, which may block. Only an allocation can fail.
+    logger_->set_error_handler([](const std::string&) { throw std::bad_alloc(); });
+    std::thread([queue = queue_] { queue->run(); }).detach();
 }
 
-// The thread may be stuck in a write, so the wait is bounded. The thread co-owns the shared state
+// The thread may be stuck in a write, so the wait is bounded. The thread co-owns the queue
 // and can safely outlive the Log.
 Log::~Log() {
-    std::unique_lock lock(shared_->mutex);
-    shared_->stopping = true;
-    shared_->wake.notify_one();
-    shared_->idle.wait_for(lock, shared_->config.shutdown_timeout,
-                           [this] { return shared_->exited; });
+    std::unique_lock lock(queue_->mutex);
+    queue_->stopping = true;
+    queue_->wake.notify_one();
+    queue_->idle.wait_for(lock, queue_->config.shutdown_timeout, [this] { return queue_->exited; });
 }
 
-Log::Batch::Batch(Log& log) : shared_(*log.shared_) {
-    const std::lock_guard lock(shared_.mutex);
-    ++shared_.open_batches;
+Log::Batch::Batch(Log& log) : queue_(*log.queue_) {
+    const std::lock_guard lock(queue_.mutex);
+    ++queue_.open_batches;
 }
 
 Log::Batch::~Batch() {
     {
-        const std::lock_guard lock(shared_.mutex);
-        if (--shared_.open_batches > 0 || shared_.written == shared_.next)
+        const std::lock_guard lock(queue_.mutex);
+        if (--queue_.open_batches > 0 || queue_.written == queue_.next)
             return;
     }
-    shared_.wake.notify_one();
+    queue_.wake.notify_one();
 }
 
 bool Log::is_enabled(LogLevel level) const {
-    return level >= level_;
+    return logger_->should_log(to_spdlog(level));
+}
+
+LogLevel Log::level() const {
+    return static_cast<LogLevel>(logger_->level());
+}
+
+void Log::set_level(LogLevel level) {
+    logger_->set_level(to_spdlog(level));
 }
 
 void Log::write(LogLevel level, std::string_view text, const LogFields& fields) {
     if (!is_enabled(level))
         return;
-    const std::string safe = format::printable(text.substr(0, max_line));
-    const std::int64_t now = wall_now();
-    shared_->put(level, safe, now, fields);
+    Line line{to_spdlog(level), spdlog::log_clock::now(),
+              format::printable(text.substr(0, max_line)) + '\n'};
+    if (queue_->journal)
+        append_journal_fields(fields, line.payload);
+    logger_->log(line.time, {}, line.level, line.payload);
     if (listener_)
-        listener_(level, now, safe);
+        line.report_to(listener_);
 }
 
 void Log::set_listener(Listener listener) {
@@ -315,20 +287,20 @@ void Log::set_listener(Listener listener) {
 void Log::recent(const Listener& visit) const {
     std::vector<Line> lines;
     {
-        const std::lock_guard lock(shared_->mutex);
-        const std::uint64_t size = shared_->ring.size();
-        const std::uint64_t kept = std::min<std::uint64_t>(size, shared_->config.ring);
-        const std::uint64_t first = shared_->next > kept ? shared_->next - kept : 0;
-        for (std::uint64_t at = first; at < shared_->next; ++at)
-            lines.push_back(shared_->ring[at % size]);
+        const std::lock_guard lock(queue_->mutex);
+        const std::uint64_t size = queue_->ring.size();
+        const std::uint64_t kept = std::min<std::uint64_t>(size, queue_->config.ring);
+        const std::uint64_t first = queue_->next > kept ? queue_->next - kept : 0;
+        for (std::uint64_t at = first; at < queue_->next; ++at)
+            lines.push_back(queue_->ring[at % size]);
     }
     for (const Line& line : lines)
-        visit(line.level, line.wall_ns, line.message());
+        line.report_to(visit);
 }
 
 std::uint64_t Log::dropped() const {
-    const std::lock_guard lock(shared_->mutex);
-    return shared_->dropped;
+    const std::lock_guard lock(queue_->mutex);
+    return queue_->dropped;
 }
 
 }  // namespace muster

@@ -1,6 +1,6 @@
 // Log writes lines to stderr as text or JSON, or to journald with structured fields.
 //
-// write() copies the line into a ring buffer, which a background thread writes out. A stalled
+// write() calls an spdlog logger. Its sink is a ring buffer that a thread writes out. A stalled
 // reader of stderr therefore never delays a probe. The ring grows up to a limit while lines are
 // waiting. At the limit the oldest line is dropped, and the number of dropped lines is logged when
 // output resumes. The ring also provides the recent lines for Serf's `monitor`.
@@ -12,7 +12,6 @@
 // After that, call write() only on the listener's thread.
 #pragma once
 
-#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -23,6 +22,10 @@
 
 #include "agent/log/journald.h"
 #include "swim/base/notice.h"
+
+namespace spdlog {
+class logger;
+}
 
 namespace muster {
 
@@ -46,7 +49,7 @@ struct LogConfig {
 };
 
 class Log {
-    struct Shared;
+    struct Queue;
 
 public:
     // Batches the lines that are logged during its lifetime. The writer thread is woken only when
@@ -60,7 +63,7 @@ public:
         Batch& operator=(const Batch&) = delete;
 
     private:
-        Shared& shared_;
+        Queue& queue_;
     };
 
     explicit Log(LogConfig config);
@@ -70,8 +73,8 @@ public:
     Log& operator=(const Log&) = delete;
 
     bool is_enabled(LogLevel level) const;
-    LogLevel level() const { return level_; }
-    void set_level(LogLevel level) { level_ = level; }
+    LogLevel level() const;
+    void set_level(LogLevel level);
     void write(LogLevel level, std::string_view text, const LogFields& fields = {});
     void info(std::string_view text) { write(LogLevel::Info, text); }
     void warn(std::string_view text) { write(LogLevel::Warn, text); }
@@ -87,8 +90,8 @@ public:
     std::uint64_t dropped() const;  // the number of lines lost to overflow
 
 private:
-    std::shared_ptr<Shared> shared_;
-    std::atomic<LogLevel> level_;
+    std::shared_ptr<Queue> queue_;
+    std::unique_ptr<spdlog::logger> logger_;
     Listener listener_;
 };
 
