@@ -148,10 +148,13 @@ add_library(muster_msgpack INTERFACE)
 target_compile_definitions(muster_msgpack INTERFACE MSGPACK_NO_BOOST)
 target_include_directories(muster_msgpack SYSTEM INTERFACE ${MUSTER_MSGPACK_INCLUDE})
 
+add_library(muster_fmt STATIC swim/base/fmt.cpp)
+target_link_libraries(muster_fmt PRIVATE muster_options)
+
 # Debian's CMake targets for spdlog would link libfmt and libspdlog as shared libraries.
 add_library(muster_spdlog INTERFACE)
-target_compile_definitions(muster_spdlog INTERFACE SPDLOG_FMT_EXTERNAL FMT_HEADER_ONLY)
-target_link_libraries(muster_spdlog INTERFACE Threads::Threads)
+target_compile_definitions(muster_spdlog INTERFACE SPDLOG_FMT_EXTERNAL)
+target_link_libraries(muster_spdlog INTERFACE muster_fmt Threads::Threads)
 
 # AES-GCM. A C library, shared.
 find_library(MUSTER_NETTLE_LIBRARY nettle REQUIRED)

@@ -40,7 +40,7 @@ add_library(muster_swim STATIC
     wire/seal.cpp
     wire/stream.cpp
     wire/stream_reader.cpp)
-target_link_libraries(muster_swim PUBLIC muster_options PRIVATE muster_nettle)
+target_link_libraries(muster_swim PUBLIC muster_options muster_fmt PRIVATE muster_nettle)
 target_include_directories(muster_swim SYSTEM PRIVATE ${MUSTER_XXHASH})
 # The purity lint grants these files exceptions by the names of their objects.
 set_source_files_properties(base/assert.cpp base/hash.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
