@@ -1,20 +1,27 @@
 #include "daemon/config/toml_text.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 
-#include "swim/base/bytes.h"
+#include "agent/format/escape.h"
+#include "swim/wire/keyring.h"
 
 namespace muster {
 
 namespace {
 
-// Returns the position after the string whose opening quote is at `at`.
-std::size_t skip_toml_string(std::string_view text, std::size_t at) {
-    const char quote = text[at];
+// Returns the size of the string, comment or other character at the start of `text`. It may exceed
+// the text if the token has no end.
+std::size_t toml_token_size(std::string_view text) {
+    const char quote = text[0];
+    if (quote != '"' && quote != '\'') {
+        return quote == '#' ? text.find('\n')
+                            : std::max<std::size_t>(format::utf8_length(text, 0), 1);
+    }
     const std::string_view triple = quote == '"' ? R"(""")" : "'''";
-    const std::string_view delimiter =
-        text.substr(at).starts_with(triple) ? triple : triple.substr(2);
-    at += delimiter.size();
+    const std::string_view delimiter = text.starts_with(triple) ? triple : triple.substr(2);
+    std::size_t at = delimiter.size();
     while (at < text.size() && !text.substr(at).starts_with(delimiter))
         at += text[at] == '\\' && quote == '"' ? 2U : 1U;
     at += delimiter.size();
@@ -24,49 +31,72 @@ std::size_t skip_toml_string(std::string_view text, std::size_t at) {
     return at;
 }
 
+// Rewrites a 'literal' string as a "basic" one, which can contain escapes.
+std::string to_basic_string(std::string_view literal) {
+    const std::size_t quotes = literal.starts_with("'''") ? 3 : 1;
+    std::string basic;
+    for (std::size_t at = 0; at < literal.size(); ++at) {
+        const char c = literal[at];
+        if (c == '\\' || c == '"')
+            basic += '\\';
+        basic += c == '\'' && (at < quotes || at + quotes >= literal.size()) ? '"' : c;
+    }
+    return basic;
+}
+
+// Where no escape is possible, a non-ASCII character becomes '?', which TOML allows in the same
+// places. Invalid UTF-8 is kept, so that toml++ reports it.
+void append_as_ascii(std::string_view token, std::string& out) {
+    bool follows_backslash = false;
+    for (std::size_t at = 0, size = 0; at < token.size(); at += size) {
+        size = std::max<std::size_t>(format::utf8_length(token, at), 1);
+        unsigned code_point = octet(token[at]) & (0x7fU >> size);
+        for (const char byte : token.substr(at + 1, size - 1))
+            code_point = (code_point << 6U) | (octet(byte) & 0x3fU);
+        if (size > 1 && token[0] == '"' && !follows_backslash)
+            out += fmt::format("\\U{:08x}", code_point);
+        else
+            out += size > 1 ? '?' : token[at];
+        follows_backslash = token[at] == '\\' && !follows_backslash;
+    }
+}
+
 }  // namespace
 
-TomlText::TomlText(std::string_view text) : text_(text) {
+TomlText::TomlText(std::string_view text) {
     constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
-    if (text_.starts_with(byte_order_mark))
-        text_.remove_prefix(byte_order_mark.size());
-}
-
-// Outside strings and comments, only a key can have several dots between two separators.
-std::optional<unsigned> TomlText::line_of_overlong_key() const {
+    if (text.starts_with(byte_order_mark))
+        text.remove_prefix(byte_order_mark.size());
+    text_.reserve(2 * text.size());
     std::size_t parts = 1;
-    for (std::size_t at = 0; at < text_.size();) {
-        const char c = text_[at];
-        if (c == '.' && ++parts > max_key_parts) {
-            const std::string_view before = text_.substr(0, at);
-            return static_cast<unsigned>(std::count(before.begin(), before.end(), '\n') + 1);
-        }
+    while (!text.empty()) {
+        // Outside strings and comments, only a key can have several dots between two separators.
+        const char c = text[0];
+        if (c == '.' && ++parts > max_key_parts && !overlong_key_)
+            overlong_key_ = static_cast<unsigned>(std::count(text_.begin(), text_.end(), '\n') + 1);
         if (c == '=' || c == ',' || c == '\n')
             parts = 1;
-        if (c == '"' || c == '\'')
-            at = skip_toml_string(text_, at);
-        else
-            at = c == '#' ? text_.find('\n', at) : at + 1;
+        const std::string_view token = text.substr(0, toml_token_size(text));
+        text.remove_prefix(token.size());
+        if (c == '\'' &&
+            std::any_of(token.begin(), token.end(), [](char b) { return octet(b) > 127; })) {
+            append_as_ascii(to_basic_string(token), text_);
+        } else {
+            append_as_ascii(token, text_);
+        }
     }
-    return std::nullopt;
-}
-
-std::string_view TomlText::token_at(std::size_t line, std::size_t column) {
-    if (line_starts_.empty())
-        build_index();
-    const std::string_view rest = text_.substr(offsets_.at(line_starts_.at(line - 1) + column - 1));
-    return rest.substr(0, rest.find_first_of(" \t\r\n,]}#"));
-}
-
-void TomlText::build_index() {
-    line_starts_.push_back(0);
-    for (std::uint32_t at = 0; at < text_.size(); ++at) {
-        const bool is_continuation = (octet(text_[at]) & 0xc0U) == 0x80U;
-        if (!is_continuation)
-            offsets_.push_back(at);
+    for (std::size_t at = 0; at < text_.size(); ++at)
         if (text_[at] == '\n')
-            line_starts_.push_back(static_cast<std::uint32_t>(offsets_.size()));
-    }
+            line_starts_.push_back(at + 1);
+}
+
+TomlText::~TomlText() {
+    swim::wipe(text_);
+}
+
+std::string_view TomlText::token_at(std::size_t line, std::size_t column) const {
+    const std::string_view rest = ascii().substr(line_starts_.at(line - 1) + column - 1);
+    return rest.substr(0, rest.find_first_of(" \t\r\n,]}#"));
 }
 
 }  // namespace muster

@@ -1,8 +1,8 @@
-// TomlText answers the questions about a TOML document's source text that toml++ does not. Pure.
+// TomlText prepares a document for toml++, and keeps the source text that toml++ discards. Pure.
 #pragma once
 
-#include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -13,23 +13,22 @@ inline constexpr std::size_t max_key_parts = 8;
 
 class TomlText {
 public:
-    // REQUIRES: `text` outlives this object and is smaller than 4 GiB.
+    // `text` need not be valid TOML.
     explicit TomlText(std::string_view text);
+    ~TomlText();  // wipes the text, which may hold a key
 
-    // Returns the line of the first key with more than max_key_parts parts, or nullopt. The text
-    // need not be valid TOML.
-    std::optional<unsigned> line_of_overlong_key() const;
-
-    // Returns the unquoted value that starts at this position. As in toml++, both numbers start at
-    // 1 and columns count code points.
-    std::string_view token_at(std::size_t line, std::size_t column);
+    // Returns an equivalent document with the same line numbers, in which escapes replace all
+    // non-ASCII characters. toml++ 3.3 and 3.4 have undefined behaviour for an umlaut in a key.
+    std::string_view ascii() const { return text_; }
+    // Returns the line of the first key with more than max_key_parts parts, or nullopt.
+    std::optional<unsigned> line_of_overlong_key() const { return overlong_key_; }
+    // Returns the unquoted value that starts at this position of ascii(). Both numbers start at 1.
+    std::string_view token_at(std::size_t line, std::size_t column) const;
 
 private:
-    void build_index();
-
-    std::string_view text_;
-    std::vector<std::uint32_t> offsets_;      // the byte offset of each code point
-    std::vector<std::uint32_t> line_starts_;  // indexes into offsets_; empty until first needed
+    std::string text_;
+    std::vector<std::size_t> line_starts_{0};
+    std::optional<unsigned> overlong_key_;
 };
 
 }  // namespace muster

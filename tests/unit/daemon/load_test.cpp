@@ -302,6 +302,28 @@ TEST_CASE("load: rejects an unreadable file and invalid TOML") {
     CHECK_THAT(with_file("bind = i\n").errors(), Catch::EndsWith("saw 'i\\x0a'"));
 }
 
+TEST_CASE("load: non-ASCII text keeps its meaning in every kind of TOML string") {
+    const World world = with_file(R"(# it's für "tags
+[tag]
+"ä" = "\\ö\"😀"  # é
+'ü\' = 'C:\ß"'
+basic = """\
+    あ"""""
+literal = ''''é\
+"""'''''
+)");
+    CHECK(world.settings().agent.node.tags == cluster::Tags{{"ä", "\\ö\"😀"},
+                                                            {"ü\\", "C:\\ß\""},
+                                                            {"basic", "あ\"\""},
+                                                            {"literal", "'é\\\n\"\"\"''"}});
+    for (const std::string line : {"ä = 1", "node = “a”", "node = 1ä", "node = 1'ä'", "node = 'ä",
+                                   "node = \"\\ä\"", "[ä]", "[/"}) {
+        CAPTURE(line);
+        CHECK_THAT(with_file("# é\n" + line).errors(), Catch::StartsWith("m.toml:2: invalid TOML"));
+    }
+    CHECK_THAT(with_file("node = 'ä\xff'").errors(), Catch::Contains("invalid TOML"));
+}
+
 TEST_CASE("load: MUSTER_CONFIG selects the file") {
     World world;
     world.file = "node = \"of-file\"";
@@ -367,6 +389,8 @@ TEST_CASE("load: reports command line errors") {
         {{"--join", "a", "--join", ""}, "--join has no value (check for an empty shell variable)"},
         {{"--config=a", "--config=b"}, "--config can be given only once (see --help)"},
         {{"rehearse", "--format=xml"}, "--format: must be text or json, got 'xml' (see --help)"},
+        {{"rehearse", "--seed=1", "--seed=2"}, "--seed can be given only once (see --help)"},
+        {{"--validate", "--validate", "--node=a", "--node=b", "--tag"}, "--tag requires a value"},
         {{"--colour"}, "unknown flag --colour (see --help)"},
         {{"start"}, "unexpected argument 'start' (see --help)"},
         {{"--rpc-auth", "x"},
