@@ -37,8 +37,8 @@ struct Level {
     std::string_view name() const { return spec != nullptr ? spec->name : ""; }
 };
 
-// CLI11 only sorts the arguments. Conversions and checks follow in apply_flags(), so that all
-// error messages are ours.
+// CLI11 only sorts the arguments. Conversions and checks follow in apply_flags(). CLI11 would run
+// them before --help and split_at_separator(), and cannot give an argument a name like KEY=VALUE.
 void bind_flags(Level& level) {
     for (const Flag& flag : level.flags.all()) {
         const std::string name = flag.name.empty() ? "arg" + std::to_string(level.options.size())
@@ -53,16 +53,16 @@ void bind_flags(Level& level) {
     }
 }
 
-// Stores the values of one flag. Returns a usage error, or an empty string.
-std::string apply_values(const Flag& flag, const std::vector<std::string>& values,
-                         const std::vector<std::string>& arguments) {
+// Stores the values of one flag.
+Result<void> apply_values(const Flag& flag, const std::vector<std::string>& values,
+                          const std::vector<std::string>& arguments) {
     const std::string label(flag.label());
     if (values.size() > 1 && !flag.is_repeatable)
-        return label + " can be given only once";
+        return Error{label + " can be given only once"};
     // CLI11 takes whatever follows an option as its value, even another option.
-    if (std::string error = format::missing_value_error(arguments, label, values);
-        !error.empty() && !flag.name.empty()) {
-        return error;
+    if (auto result = format::check_has_value(arguments, label, values);
+        !result && !flag.name.empty()) {
+        return result;
     }
     for (const std::string& value : values) {
         const std::string text = unmarked(value);
@@ -71,17 +71,17 @@ std::string apply_values(const Flag& flag, const std::vector<std::string>& value
             error = error.empty() ? check(text) : error;
         error = error.empty() ? flag.assign(text) : error;
         if (!error.empty())
-            return error.insert(0, label + ": ");
+            return Error{error.insert(0, label + ": ")};
     }
     return {};
 }
 
 // In `COMMAND NAME -- CMD`, CLI11 fills NAME and CMD in order and ignores where `--` stands. This
 // gives CMD exactly the words after it, so that a missing NAME cannot take the program's name and a
-// stray word is never executed. Returns a usage error, or an empty string.
-std::string split_at_separator(const std::deque<Flag>& flags,
-                               const std::vector<std::string>& arguments,
-                               std::vector<std::vector<std::string>>& values) {
+// stray word is never executed.
+Result<void> split_at_separator(const std::deque<Flag>& flags,
+                                const std::vector<std::string>& arguments,
+                                std::vector<std::vector<std::string>>& values) {
     std::vector<std::size_t> positions;
     for (std::size_t i = 0; i < flags.size(); ++i)
         if (flags[i].name.empty())
@@ -94,8 +94,10 @@ std::string split_at_separator(const std::deque<Flag>& flags,
     const auto words_after = separator == arguments.end()
                                  ? 0
                                  : static_cast<std::size_t>(arguments.end() - separator - 1);
-    if (command.size() > words_after)
-        return "unexpected argument '" + unmarked(command.front()) + "'; a command must follow --";
+    if (command.size() > words_after) {
+        return Error{"unexpected argument '" + unmarked(command.front()) +
+                     "'; a command must follow --"};
+    }
     if (command.size() < words_after) {
         command.insert(command.begin(), name.begin(), name.end());
         name.clear();
@@ -103,14 +105,14 @@ std::string split_at_separator(const std::deque<Flag>& flags,
     return {};
 }
 
-std::string apply_flags(const Level& level, const std::vector<std::string>& arguments) {
+Result<void> apply_flags(const Level& level, const std::vector<std::string>& arguments) {
     const std::deque<Flag>& flags = level.flags.all();
     std::vector<std::vector<std::string>> values;
     values.reserve(flags.size());
     for (const CLI::Option* option : level.options)
         values.push_back(option->results());
-    if (auto error = split_at_separator(flags, arguments, values); !error.empty())
-        return error;
+    if (auto result = split_at_separator(flags, arguments, values); !result)
+        return result;
     std::set<std::string_view> given;
     for (std::size_t i = 0; i < flags.size(); ++i) {
         if (values[i].empty())
@@ -118,22 +120,22 @@ std::string apply_flags(const Level& level, const std::vector<std::string>& argu
         given.insert(flags[i].label());
         if (flags[i].toggle != nullptr)
             continue;
-        if (auto error = apply_values(flags[i], values[i], arguments); !error.empty())
-            return error;
+        if (auto result = apply_values(flags[i], values[i], arguments); !result)
+            return result;
     }
     for (const Flag& flag : flags) {
         std::string label(flag.label());
         if (!given.contains(label)) {
             if (flag.is_required)
-                return label + " is required";
+                return Error{label + " is required"};
             continue;
         }
         for (const std::string_view other : flag.needed)
             if (!given.contains(other))
-                return label.append(" requires ").append(other);
+                return Error{label.append(" requires ").append(other)};
         for (const std::string_view other : flag.excluded)
             if (given.contains(other))
-                return label.append(" cannot be combined with ").append(other);
+                return Error{label.append(" cannot be combined with ").append(other)};
     }
     return {};
 }
@@ -238,12 +240,11 @@ Level& Parser::selected() {
 }
 
 std::string Parser::unexpected(const Level& level, const std::string& argument) const {
-    if (argument.size() > 1 && argument.starts_with('-')) {
+    if (const std::string name = format::option_name(argument); !name.empty()) {
         std::vector<std::string> known{"--help", "--version"};
         for (const Level* each : {&level, &levels_.front()})
             for (const Flag& flag : each->flags.all())
                 known.emplace_back(flag.name);
-        const std::string name = argument.substr(0, argument.find('='));
         return with_suggestion("unknown option '" + name + "'", name, known);
     }
     const auto is_child = [&](const CommandSpec& spec) { return spec.parent() == level.name(); };
@@ -295,9 +296,9 @@ std::variant<Invocation, Usage> Parser::parse() {
         return help_command();
     Level& level = selected();
     for (const Level& each : levels_) {
-        const std::string error = each.app->parsed() ? apply_flags(each, arguments_) : "";
-        if (!error.empty())
-            return usage_error(level.name(), error);
+        const auto result = each.app->parsed() ? apply_flags(each, arguments_) : Result<void>();
+        if (!result)
+            return usage_error(level.name(), result.error().text);
     }
     if (version_)
         return parse_command_line(table_, {"version", "--format", options_.format});

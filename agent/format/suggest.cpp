@@ -1,5 +1,7 @@
 #include "agent/format/suggest.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <array>
 
@@ -47,31 +49,32 @@ std::string closest_match(std::string_view word, const std::vector<std::string>&
     return found;
 }
 
-std::string missing_value_error(const std::vector<std::string>& arguments,
-                                const std::string& option, const std::vector<std::string>& values) {
+std::string option_name(const std::string& argument) {
+    return argument.size() > 1 && argument[0] == '-' ? argument.substr(0, argument.find('=')) : "";
+}
+
+Result<void> check_has_value(const std::vector<std::string>& arguments, const std::string& option,
+                             const std::vector<std::string>& values) {
     // Given `--option=` with nothing after the equals sign, CLI11 uses the next argument as the
     // value.
     const auto options_end = std::find(arguments.begin(), arguments.end(), "--");
     if (!values.empty() && std::find(arguments.begin(), options_end, option + "=") != options_end)
-        return option + "= has no value (check for an empty shell variable)";
+        return Error{option + "= has no value (check for an empty shell variable)"};
     for (const std::string& value : values) {
         const std::array<std::string, 2> pair{option, value};
         if (!value.starts_with("--") || std::search(arguments.begin(), arguments.end(),
                                                     pair.begin(), pair.end()) == arguments.end()) {
             continue;
         }
-        std::string error = option;
-        error.append(" has no value before ").append(value);
-        error.append(" (to use that as the value, write ").append(option).append("=").append(value);
-        return error.append(")");
+        return Error{
+            fmt::format("{0} has no value before {1} (to use that as the value, write {0}={1})",
+                        option, value)};
     }
     return {};
 }
 
 std::string whole_number_error(const std::string& text) {
-    return parse_uint(text)
-               ? std::string()
-               : std::string("'").append(text).append("' is not a non-negative integer");
+    return parse_uint(text) ? "" : fmt::format("'{}' is not a non-negative integer", text);
 }
 
 }  // namespace muster::format

@@ -5,6 +5,8 @@
 #include <string_view>
 #include <vector>
 
+#include "swim/base/result.h"
+
 namespace muster::format {
 
 // Returns the number of substitutions, insertions, deletions and adjacent transpositions that turn
@@ -14,13 +16,15 @@ std::size_t edit_distance(std::string_view a, std::string_view b);
 // Returns the element of `words` closest to `word`, or an empty string if none is close enough.
 std::string closest_match(std::string_view word, const std::vector<std::string>& words);
 
-// Returns an error message if `option` was given without a value and consumed the next argument
-// instead, as in `--join --voter`. Otherwise returns an empty string. `values` holds the values
-// that were parsed for the option.
-std::string missing_value_error(const std::vector<std::string>& arguments,
-                                const std::string& option, const std::vector<std::string>& values);
+// Returns "--name" for "--name" or "--name=value", and an empty string if `argument` is no option.
+std::string option_name(const std::string& argument);
 
-// Returns an empty string if `text` is a non-negative integer, or an error message otherwise.
+// Fails if `option` was given without a value and consumed the next argument instead, as in
+// `--join --voter`. `values` holds the values that were parsed for the option.
+Result<void> check_has_value(const std::vector<std::string>& arguments, const std::string& option,
+                             const std::vector<std::string>& values);
+
+// A CLI11 validator: returns an error message unless `text` is a non-negative integer.
 std::string whole_number_error(const std::string& text);
 
 }  // namespace muster::format

@@ -14,19 +14,15 @@ namespace muster {
 
 namespace {
 
-bool is_flag(const std::string& argument) {
-    return argument.size() > 1 && argument.front() == '-';
-}
-
 // Returns the error for an unrecognized argument, with a suggestion if there is one.
 std::string unknown_argument_error(const std::string& argument,
                                    const std::vector<Option>& options) {
     if (argument == "agent")
         return "unexpected argument 'agent' (musterd is the agent, so omit it)";
-    if (!is_flag(argument))
+    const std::string written = format::option_name(argument);
+    if (written.empty())
         return "unexpected argument '" + argument + "' (see --help)";
     // Serf and Consul write long flags with one dash.
-    const std::string written = argument.substr(0, argument.find('='));
     const std::string flag = written.starts_with("--") ? written : "-" + written;
     if (const std::string_view hint = foreign_flag_hint(flag.substr(2)); !hint.empty())
         return "unknown flag " + written + " (" + std::string(hint) + ")";
@@ -55,17 +51,16 @@ std::vector<std::string> unknown_argument_errors(const std::vector<std::string>&
     bool may_be_value = false;
     for (std::string argument : unknown) {
         // CLI11 reads -http-port as -h followed by -ttp-port.
-        if (is_flag(argument) &&
+        if (!format::option_name(argument).empty() &&
             std::count(arguments.begin(), arguments.end(), "-h" + argument.substr(1)) > 0) {
             argument.insert(1, "h");
         }
-        if (is_import && is_flag(argument)) {
-            errors.push_back("unknown flag " + argument.substr(0, argument.find('=')) +
-                             " (put Serf's flags after --)");
-        } else if (!may_be_value || is_flag(argument)) {
+        const std::string flag = format::option_name(argument);
+        if (is_import && !flag.empty())
+            errors.push_back("unknown flag " + flag + " (put Serf's flags after --)");
+        else if (!may_be_value || !flag.empty())
             errors.push_back(unknown_argument_error(argument, options));
-        }
-        may_be_value = is_flag(argument) && argument.find('=') == std::string::npos;
+        may_be_value = !flag.empty() && flag == argument;
     }
     return errors;
 }
@@ -76,41 +71,34 @@ std::string empty_value_error(const std::string& flag) {
     return flag + " has no value (check for an empty shell variable)";
 }
 
-// Rewords the errors in which CLI11 uses its own terms.
-std::string parse_error_text(const std::string& text) {
-    constexpr std::string_view conversion = "Could not convert: ";
-    const std::string flag = text.substr(0, text.find(':'));
-    if (text.ends_with(" missing"))
-        return flag + " requires a value";
-    if (text.starts_with(flag + ": At Most"))
-        return flag + " can be given only once";
-    if (text.starts_with(conversion))
-        return "invalid value: " + text.substr(conversion.size());
-    return text;
+// Explains a CLI::ArgumentMismatch: a single flag was repeated, or the last flag has no value.
+std::string mismatch_error(const CLI::App& rehearse, const std::string& last_argument) {
+    for (const CLI::App* command : {rehearse.get_parent(), &rehearse}) {
+        for (const CLI::Option* flag : command->get_options()) {
+            if (flag->count() > 1 &&
+                flag->get_multi_option_policy() == CLI::MultiOptionPolicy::Throw) {
+                return flag->get_name() + " can be given only once";
+            }
+        }
+    }
+    return format::option_name(last_argument) + " requires a value";
 }
 
-std::string report_format_error(const std::string& text) {
+// A CLI11 transformer that turns the value of --format into a boolean.
+std::string is_json_format(const std::string& text) {
     const std::string word = format::keyword(text);
-    return word == "text" || word == "json" ? "" : "must be text or json, got '" + text + "'";
+    if (word != "text" && word != "json")
+        throw CLI::ValidationError("must be text or json, got '" + text + "'");
+    return word == "json" ? "true" : "false";
 }
 
 // `rehearse` also accepts all other flags. They define the configuration to simulate.
-CLI::App* add_rehearse_command(CLI::App& app, RehearseFlags& rehearse_flags, std::string& format) {
+CLI::App* add_rehearse_command(CLI::App& app, RehearseFlags& flags) {
     CLI::App* const command = app.add_subcommand("rehearse");
-    command->fallthrough();
-    command->set_help_flag();
-    command->add_option("--scenario", rehearse_flags.scenario);
-    command->add_option("--nodes", rehearse_flags.nodes)->check(format::whole_number_error);
-    command->add_option("--seed", rehearse_flags.seed)->check(format::whole_number_error);
-    command->add_option("--format", format)->check(report_format_error);
-    return command;
-}
-
-CLI::App* add_import_command(CLI::App& app, std::vector<std::string>& files) {
-    CLI::App* const command = app.add_subcommand("import-serf");
-    command->fallthrough();
-    command->set_help_flag();
-    command->add_option("files", files);
+    command->add_option("--scenario", flags.scenario);
+    command->add_option("--nodes", flags.nodes)->check(format::whole_number_error);
+    command->add_option("--seed", flags.seed)->check(format::whole_number_error);
+    command->add_option("--format", flags.json)->transform(is_json_format);
     return command;
 }
 
@@ -120,10 +108,9 @@ FlagValues read_flags(const std::vector<std::string>& arguments,
                       const std::vector<Option>& options) {
     FlagValues out;
     CLI::App app{"", "musterd"};
-    app.allow_extras();
+    app.allow_extras()->fallthrough()->set_help_flag();  // subcommands inherit all three
     std::vector<std::vector<std::string>> values(options.size());
     bool help = false;
-    app.set_help_flag();
     const CLI::Option* const config_flag = app.add_option("--config", out.config);
     std::vector<CLI::Option*> flags(options.size(), nullptr);
     for (std::size_t i = 0; i < options.size(); ++i) {
@@ -146,27 +133,29 @@ FlagValues read_flags(const std::vector<std::string>& arguments,
     app.add_flag("--version", out.version);
     app.add_flag("--help,-h", help);
     RehearseFlags rehearse_flags;
-    std::string format;
-    const CLI::App* const rehearse = add_rehearse_command(app, rehearse_flags, format);
+    const CLI::App* const rehearse = add_rehearse_command(app, rehearse_flags);
     // In `import-serf ... -- ARGUMENTS`, the arguments are Serf's, and CLI11 must not see them.
     const auto own_end = std::find(std::find(arguments.begin(), arguments.end(), "import-serf"),
                                    arguments.end(), "--");
     SerfSources serf_sources;
     if (own_end != arguments.end())
         serf_sources.command_line.assign(own_end + 1, arguments.end());
-    const CLI::App* const import_command = add_import_command(app, serf_sources.paths);
+    CLI::App* const import_command = app.add_subcommand("import-serf");
+    import_command->add_option("files", serf_sources.paths);
     app.require_subcommand(0, 1);
     try {
         std::vector<std::string> reversed(std::make_reverse_iterator(own_end), arguments.rend());
         app.parse(reversed);
+    } catch (const CLI::ArgumentMismatch&) {
+        out.errors.push_back(mismatch_error(*rehearse, *std::prev(own_end)) + " (see --help)");
+        return out;
     } catch (const CLI::ParseError& error) {
-        out.errors.push_back(parse_error_text(error.what()) + " (see --help)");
+        out.errors.push_back(std::string(error.what()) + " (see --help)");
         return out;
     }
     if (config_flag->count() > 0 && out.config.empty())
         out.errors.push_back(empty_value_error("--config"));
     if (rehearse->parsed()) {
-        rehearse_flags.json = format::keyword(format) == "json";
         out.rehearsal = rehearse_flags;
         for (const std::string flag : {"--nodes", "--seed"}) {
             for (const std::string& text : rehearse->get_option(flag)->results())
@@ -197,11 +186,10 @@ FlagValues read_flags(const std::vector<std::string>& arguments,
             continue;
         if (options[i].value.kind == ValueKind::Switch)
             values[i] = {flags[i]->results().back()};  // "true" unless written as --flag=VALUE
-        std::string error = format::missing_value_error(arguments, options[i].flag(), values[i]);
-        if (error.empty() && std::count(values[i].begin(), values[i].end(), "") > 0)
-            error = empty_value_error(options[i].flag());
-        if (!error.empty())
-            out.errors.push_back(std::move(error));
+        if (auto result = format::check_has_value(arguments, options[i].flag(), values[i]); !result)
+            out.errors.push_back(result.error().text);
+        else if (std::count(values[i].begin(), values[i].end(), "") > 0)
+            out.errors.push_back(empty_value_error(options[i].flag()));
         out.values.push_back({&options[i], std::move(values[i]), {Source::Flag, {}, 0}});
     }
     return out;

@@ -200,8 +200,9 @@ private:
             for (ConfigValue& setting : values_) {
                 if (setting.option != &option)
                     continue;
-                if (const auto error = normalize(setting, out_.warnings)) {
-                    out_.errors.push_back(setting.origin.error_prefix(option) + ": " + *error);
+                const std::string prefix = setting.origin.error_prefix(option) + ": ";
+                if (const auto result = normalize(setting, out_.warnings); !result) {
+                    out_.errors.push_back(prefix + result.error().text);
                     continue;
                 }
                 const std::string key = option.full_key();
@@ -213,8 +214,10 @@ private:
                 out_.value_hashes[key] = hash_of({{before}, setting.values});
                 for (const std::string& pair : accumulates ? setting.values : Values{})
                     origins_[key + "." + pair.substr(0, pair.find('='))] = setting.origin;
-                if (const auto error = option.value.parse(option, out_.settings, setting.values))
-                    out_.errors.push_back(setting.origin.error_prefix(option) + ": " + *error);
+                if (auto result = option.value.parse(option, out_.settings, setting.values);
+                    !result) {
+                    out_.errors.push_back(prefix + result.error().text);
+                }
                 if (option.key == "encrypt_key") {
                     std::for_each(setting.values.begin(), setting.values.end(),
                                   [](std::string& value) { swim::wipe(value); });

@@ -55,7 +55,7 @@ bool is_unset(const Option& option, std::string_view text) {
     return (is_verbatim(option) || is_key ? text : format::trim(text)).empty();
 }
 
-std::optional<std::string> normalize(ConfigValue& setting, std::vector<std::string>& warnings) {
+Result<void> normalize(ConfigValue& setting, std::vector<std::string>& warnings) {
     const Option& option = *setting.option;
     const ValueKind kind = option.value.kind;
     const Source source = setting.origin.source;
@@ -68,12 +68,12 @@ std::optional<std::string> normalize(ConfigValue& setting, std::vector<std::stri
         split_each(setting);
     }
     if (source == Source::Flag && setting.values.empty())
-        return "the list is empty (check for empty shell variables)";
+        return Error{"the list is empty (check for empty shell variables)"};
     for (std::string& text : setting.values) {
         if (kind == ValueKind::Switch) {
             const std::optional<bool> value = format::parse_bool(text);
             if (!value.has_value())
-                return "must be true or false, got '" + text + "'";
+                return Error{"must be true or false, got '" + text + "'"};
             text = *value ? "true" : "false";
         } else if (kind == ValueKind::Pairs) {
             // A flag holds one tag, whose value may contain commas.
@@ -89,7 +89,7 @@ std::optional<std::string> normalize(ConfigValue& setting, std::vector<std::stri
             trim_in_place(text);
         }
     }
-    return std::nullopt;
+    return {};
 }
 
 }  // namespace muster

@@ -1,7 +1,6 @@
 // Brings an option's value, as it was typed, into the form that the option's parser expects. Pure.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,6 +18,6 @@ bool is_unset(const Option& option, std::string_view text);
 // Splits the lists in a flag or variable, removes stray white space, and spells a switch as "true"
 // or "false". Returns an error if a switch is neither. Adds a warning for a value that is kept
 // although it is probably a mistake.
-std::optional<std::string> normalize(ConfigValue& setting, std::vector<std::string>& warnings);
+Result<void> normalize(ConfigValue& setting, std::vector<std::string>& warnings);
 
 }  // namespace muster

@@ -2,6 +2,8 @@
 // row to all_options() at the end of this file.
 #include "daemon/config/options.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <charconv>
 #include <type_traits>
@@ -23,134 +25,116 @@ namespace muster {
 namespace {
 
 using Values = std::vector<std::string>;
-using ParseError = std::optional<std::string>;  // nullopt on success
-
-std::string too_long_error(const std::string& text, std::size_t max) {
-    return "must be at most " + std::to_string(max) + " bytes, got " + std::to_string(text.size());
-}
 
 // Parsers for one field. Each leaves `out` unchanged on error.
 
-ParseError parse_string(const std::string& text, std::string& out) {
+Result<void> parse_string(const std::string& text, std::string& out) {
     out = text;
-    return std::nullopt;
+    return {};
 }
 
-ParseError parse_strings(const Values& values, Values& out) {
+template <std::size_t Max>
+Result<void> parse_short_string(const std::string& text, std::string& out) {
+    if (text.size() > Max)
+        return Error{fmt::format("must be at most {} bytes, got {}", Max, text.size())};
+    return parse_string(text, out);
+}
+
+Result<void> parse_strings(const Values& values, Values& out) {
     out = values;
-    return std::nullopt;
+    return {};
 }
 
 // The TOML reader or normalize() has already made sure that `text` is "true" or "false".
-ParseError parse_bool(const std::string& text, bool& out) {
+Result<void> parse_bool(const std::string& text, bool& out) {
     out = text == "true";
-    return std::nullopt;
-}
-
-// Checks the option's range. `number` is nullopt if `text` is malformed. `unit` follows the range
-// in the error message.
-ParseError check_range(const Option& option, const std::string& text,
-                       std::optional<std::uint64_t> number, const char* unit) {
-    if (number && *number >= option.value.min && *number <= option.value.max)
-        return std::nullopt;
-    return "must be an integer from " + std::to_string(option.value.min) + " to " +
-           std::to_string(option.value.max) + unit + ", got '" + text + "'";
+    return {};
 }
 
 // T is Endpoint or std::optional<Endpoint>.
 template <class T>
-ParseError parse_address(const std::string& text, std::uint16_t fallback_port, T& out,
-                         std::string& name) {
+Result<void> parse_address(const std::string& text, std::uint16_t fallback_port, T& out,
+                           std::string& name) {
     const Result<net::HostPort> address = net::parse_host_port(text, fallback_port);
     if (!address)
-        return address.error().text;
+        return address.error();
     out = address->endpoint;
     name = address->name;
-    return std::nullopt;
+    return {};
 }
 
-ParseError parse_dns_domain(const std::string& text, std::string& out) {
+Result<void> parse_dns_domain(const std::string& text, std::string& out) {
     const Result<std::string> domain = dns::parse_domain(text);
     if (!domain)
-        return domain.error().text;
+        return domain.error();
     out = *domain;
-    return std::nullopt;
+    return {};
 }
 
-ParseError parse_node_name(const std::string& text, Bytes& out) {
+Result<void> parse_node_name(const std::string& text, Bytes& out) {
     if (text.empty())
-        return "must not be empty (omit it to use the host name)";
-    if (text.size() > swim::max_name)
-        return too_long_error(text, swim::max_name);
-    out = text;
-    return std::nullopt;
+        return Error{"must not be empty (omit it to use the host name)"};
+    return parse_short_string<swim::max_name>(text, out);
 }
 
-ParseError parse_interface(const std::string& text, std::string& out) {
+Result<void> parse_interface(const std::string& text, std::string& out) {
     constexpr std::size_t max_interface = 15;  // IFNAMSIZ, without the NUL
-    if (Endpoint::parse(text, 0))
-        return "must be an interface name such as eth0, got the address '" + text + "' (use bind)";
-    if (text.size() > max_interface)
-        return too_long_error(text, max_interface);
-    out = text;
-    return std::nullopt;
+    if (Endpoint::parse(text, 0)) {
+        return Error{"must be an interface name such as eth0, got the address '" + text +
+                     "' (use bind)"};
+    }
+    return parse_short_string<max_interface>(text, out);
 }
 
-ParseError parse_seeds(const Values& values, Values& out) {
+Result<void> parse_seeds(const Values& values, Values& out) {
     for (const std::string& value : values)
         if (const Result<net::Seed> seed = net::parse_seed(value, default_port); !seed)
-            return seed.error().text;
+            return seed.error();
     out = values;
-    return std::nullopt;
+    return {};
 }
 
-ParseError parse_socket_path(const std::string& text, std::string& out) {
+Result<void> parse_socket_path(const std::string& text, std::string& out) {
     constexpr std::size_t max_path = 107;  // sun_path has 108 bytes, including the NUL
     if (text.empty())
-        return "must not be empty (omit it to use the default socket)";
-    if (text.size() > max_path)
-        return too_long_error(text, max_path);
-    out = text;
-    return std::nullopt;
+        return Error{"must not be empty (omit it to use the default socket)"};
+    return parse_short_string<max_path>(text, out);
 }
 
-ParseError parse_label(const std::string& text, Bytes& out) {
+Result<void> parse_label(const std::string& text, Bytes& out) {
     constexpr std::size_t max_label = 255;  // the length is one byte on the wire
-    if (text.size() > max_label)
-        return too_long_error(text, max_label);
-    out = text;
-    return std::nullopt;
+    return parse_short_string<max_label>(text, out);
 }
 
 // Errors must not quote `text`, because it is a secret.
-ParseError parse_encrypt_key(const std::string& text, swim::Keyring& out) {
+Result<void> parse_encrypt_key(const std::string& text, swim::Keyring& out) {
     const Result<swim::Key> key = swim::Key::from_base64(text);
     if (!key)
-        return key.error().text;
+        return key.error();
     swim::Keyring keyring;
     if (auto result = keyring.install(*key); !result)
-        return result.error().text;
+        return result.error();
     out = std::move(keyring);
-    return std::nullopt;
+    return {};
 }
 
-ParseError parse_level(const std::string& text, LogLevel& out) {
+Result<void> parse_level(const std::string& text, LogLevel& out) {
     const std::optional<LogLevel> level = parse_log_level(text);
     if (!level)
-        return "must be trace, debug, info, warn or error, got '" + text + "'";
+        return Error{"must be trace, debug, info, warn or error, got '" + text + "'"};
     out = *level;
-    return std::nullopt;
+    return {};
 }
 
-ParseError parse_log_format(const std::string& text, LogFormat& out) {
+Result<void> parse_log_format(const std::string& text, LogFormat& out) {
     const std::string word = format::keyword(text);
     if (word != "text" && word != "json")
-        return "must be text or json, got '" + text + "'";
+        return Error{"must be text or json, got '" + text + "'"};
     out = word == "json" ? LogFormat::Json : LogFormat::Text;
-    return std::nullopt;
+    return {};
 }
 
-ParseError parse_election_mode(const std::string& text, election::Mode& out) {
+Result<void> parse_election_mode(const std::string& text, election::Mode& out) {
     const std::string word = format::keyword(text);
     if (word == "quorum")
         out = election::Mode::Quorum;
@@ -159,11 +143,11 @@ ParseError parse_election_mode(const std::string& text, election::Mode& out) {
     else if (word == "off")
         out = election::Mode::Off;
     else
-        return "must be quorum, view or off, got '" + text + "'";
-    return std::nullopt;
+        return Error{"must be quorum, view or off, got '" + text + "'"};
+    return {};
 }
 
-ParseError parse_election_timing(const std::string& text, election::Timing& out) {
+Result<void> parse_election_timing(const std::string& text, election::Timing& out) {
     const std::string word = format::keyword(text);
     if (word == "standard")
         out = election::standard_timing;
@@ -172,29 +156,30 @@ ParseError parse_election_timing(const std::string& text, election::Timing& out)
     else if (word == "fast")
         out = election::fast_timing;
     else
-        return "must be standard, steady or fast, got '" + text + "'";
-    return std::nullopt;
+        return Error{"must be standard, steady or fast, got '" + text + "'"};
+    return {};
 }
 
-ParseError parse_voters(const Values& values, Values& out) {
+Result<void> parse_voters(const Values& values, Values& out) {
     if (values.size() > election::max_voters) {
-        return "must list at most " + std::to_string(election::max_voters) + " voters, got " +
-               std::to_string(values.size());
+        return Error{"must list at most " + std::to_string(election::max_voters) + " voters, got " +
+                     std::to_string(values.size())};
     }
     out = values;
-    return std::nullopt;
+    return {};
 }
 
-ParseError parse_cluster_id(const std::string& text, std::optional<election::ClusterId>& out) {
+Result<void> parse_cluster_id(const std::string& text, std::optional<election::ClusterId>& out) {
     constexpr std::size_t digits = 16;
     std::uint64_t id = 0;
     const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), id, 16);
     if (error != std::errc{} || end != text.data() + text.size() || text.size() != digits ||
         id == 0) {
-        return "must be a cluster id of 16 hex digits (see `muster leader`), got '" + text + "'";
+        return Error{"must be a cluster id of 16 hex digits (see `muster leader`), got '" + text +
+                     "'"};
     }
     out = election::ClusterId{id};
-    return std::nullopt;
+    return {};
 }
 
 // Formatters for `muster config`, one per field type.
@@ -312,34 +297,37 @@ auto& field_in(S& s, T Owner::* member) {
 }
 
 template <auto Member, auto Parser>
-ParseError parse_scalar(const Option& /*option*/, Settings& settings, const Values& values) {
+Result<void> parse_scalar(const Option& /*option*/, Settings& settings, const Values& values) {
     return Parser(values.front(), field_in(settings, Member));
 }
 
 template <auto Member, auto Parser>
-ParseError parse_list(const Option& /*option*/, Settings& settings, const Values& values) {
+Result<void> parse_list(const Option& /*option*/, Settings& settings, const Values& values) {
     return Parser(values, field_in(settings, Member));
 }
 
 template <auto Member, bool IsSize = false>
-ParseError parse_number(const Option& option, Settings& settings, const Values& values) {
+Result<void> parse_number(const Option& option, Settings& settings, const Values& values) {
     const std::string& text = values.front();
     const std::optional<std::uint64_t> number =
         IsSize ? format::parse_size(text) : format::parse_uint(text);
-    if (ParseError error = check_range(option, text, number, IsSize ? " (bytes)" : ""))
-        return *error + (IsSize && !number ? " (the units are KB, MB, GB and TB)" : "");
+    if (!number || *number < option.value.min || *number > option.value.max) {
+        return Error{fmt::format("must be an integer from {} to {}{}, got '{}'{}", option.value.min,
+                                 option.value.max, IsSize ? " (bytes)" : "", text,
+                                 IsSize && !number ? " (the units are KB, MB, GB and TB)" : "")};
+    }
     auto& field = field_in(settings, Member);
-    field = static_cast<std::remove_reference_t<decltype(field)>>(number.value_or(0));
-    return std::nullopt;
+    field = static_cast<std::remove_reference_t<decltype(field)>>(*number);
+    return {};
 }
 
 template <auto Member>
-ParseError parse_time(const Option& /*option*/, Settings& settings, const Values& values) {
+Result<void> parse_time(const Option& /*option*/, Settings& settings, const Values& values) {
     const Result<Duration> duration = format::parse_duration(values.front());
     if (!duration)
-        return duration.error().text;
+        return duration.error();
     field_in(settings, Member) = *duration;
-    return std::nullopt;
+    return {};
 }
 
 template <auto Member>
@@ -433,16 +421,16 @@ std::string show_expect(const Settings& settings) {
 
 // Tags are merged across sources: a flag overrides one tag of the file and keeps the others.
 OptionValue tags_value() {
-    const auto parse = [](const Option&, Settings& settings, const Values& values) -> ParseError {
+    const auto parse = [](const Option&, Settings& settings, const Values& values) -> Result<void> {
         for (const std::string& value : values) {
             const std::size_t equals = value.find('=');
             if (equals == std::string::npos || equals == 0)
-                return "must be KEY=VALUE, got '" + value + "'";
+                return Error{"must be KEY=VALUE, got '" + value + "'"};
             if (std::string_view(value).substr(0, equals) == cluster::muster_tag_name)
-                return "the tag 'muster' is reserved for musterd itself";
+                return Error{"the tag 'muster' is reserved for musterd itself"};
             settings.agent.node.tags[value.substr(0, equals)] = value.substr(equals + 1);
         }
-        return std::nullopt;
+        return {};
     };
     return {ValueKind::Pairs, parse};
 }
@@ -450,7 +438,7 @@ OptionValue tags_value() {
 // `Name` receives the host name, if the address is given as one.
 template <auto Member, auto Name, std::uint16_t DefaultPort>
 OptionValue address_value() {
-    const auto parse = [](const Option&, Settings& settings, const Values& values) -> ParseError {
+    const auto parse = [](const Option&, Settings& settings, const Values& values) -> Result<void> {
         return parse_address(values.front(), DefaultPort, field_in(settings, Member),
                              field_in(settings, Name));
     };
@@ -462,12 +450,13 @@ OptionValue address_value() {
 
 OptionValue advertise_value() {
     OptionValue value = address_value<&AgentConfig::advertise, &AddressNames::advertise, 0>();
-    value.parse = [](const Option&, Settings& settings, const Values& values) -> ParseError {
+    value.parse = [](const Option&, Settings& settings, const Values& values) -> Result<void> {
         if (const Result<Endpoint> ip = Endpoint::parse(values.front(), 0);
             ip && ip->is_wildcard()) {
-            return "'" + values.front() +
-                   "' is a wildcard address, which other members cannot connect to (use an address "
-                   "of this host, or omit it)";
+            return Error{
+                "'" + values.front() +
+                "' is a wildcard address, which other members cannot connect to (use an address "
+                "of this host, or omit it)"};
         }
         return parse_address(values.front(), 0, settings.agent.advertise, settings.names.advertise);
     };
@@ -476,13 +465,10 @@ OptionValue advertise_value() {
 
 // Setting the address enables the HTTP server.
 OptionValue http_addr_value() {
-    const auto parse = [](const Option&, Settings& settings, const Values& values) -> ParseError {
-        if (ParseError error = parse_address(values.front(), default_http_port,
-                                             settings.http.listen, settings.names.http)) {
-            return error;
-        }
+    const auto parse = [](const Option&, Settings& settings, const Values& values) -> Result<void> {
         settings.serves_http = true;
-        return std::nullopt;
+        return parse_address(values.front(), default_http_port, settings.http.listen,
+                             settings.names.http);
     };
     const auto show = [](const Settings& settings) -> std::string {
         return settings.serves_http ? show_address(settings.http.listen, settings.names.http) : "";
@@ -492,7 +478,7 @@ OptionValue http_addr_value() {
 
 // Setting the address enables the DNS responder.
 OptionValue dns_addr_value() {
-    const auto parse = [](const Option&, Settings& settings, const Values& values) -> ParseError {
+    const auto parse = [](const Option&, Settings& settings, const Values& values) -> Result<void> {
         settings.serves_dns = true;
         return parse_address(values.front(), dns::default_port, settings.agent.dns.listen,
                              settings.names.dns);
@@ -507,7 +493,7 @@ OptionValue dns_addr_value() {
 // A profile resets every field of swim::Config except the name. The fields' initializers are the
 // lan profile.
 OptionValue profile_value() {
-    const auto parse = [](const Option&, Settings& settings, const Values& values) -> ParseError {
+    const auto parse = [](const Option&, Settings& settings, const Values& values) -> Result<void> {
         using swim::Profile;
         for (const Profile profile : {Profile::Lan, Profile::Wan, Profile::Local, Profile::Fast}) {
             if (format::keyword(values.front()) != show_value(profile))
@@ -516,21 +502,21 @@ OptionValue profile_value() {
             config.name = std::move(settings.agent.node.swim.name);
             settings.agent.node.swim = std::move(config);
             settings.profile = profile;
-            return std::nullopt;
+            return {};
         }
-        return "must be lan, wan, local or fast, got '" + values.front() + "'";
+        return Error{"must be lan, wan, local or fast, got '" + values.front() + "'"};
     };
     return {ValueKind::Text, parse, show_field<&Settings::profile>};
 }
 
 // Serf's event handlers share AgentConfig::hooks with the [[hook]] tables, which are added later.
 OptionValue event_handlers_value() {
-    const auto parse = [](const Option&, Settings& settings, const Values& values) -> ParseError {
+    const auto parse = [](const Option&, Settings& settings, const Values& values) -> Result<void> {
         Result<std::vector<hooks::Spec>> specs = parse_event_handlers(values);
         if (!specs)
-            return specs.error().text;
+            return specs.error();
         settings.agent.hooks = *std::move(specs);
-        return std::nullopt;
+        return {};
     };
     const auto show = [](const Settings& settings) {
         Values handlers;

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -30,8 +29,8 @@ struct Option;
 // Connects an option to its field in Settings.
 struct OptionValue {
     // Stores `values` in `settings`, or returns an error. A scalar has exactly one value.
-    using Parse = std::optional<std::string> (*)(const Option& option, Settings& settings,
-                                                 const std::vector<std::string>& values);
+    using Parse = Result<void> (*)(const Option& option, Settings& settings,
+                                   const std::vector<std::string>& values);
     // Returns the current value as text, or "" if it is unset. Hides secrets.
     using Show = std::string (*)(const Settings& settings);
     using SetDefault = void (*)(Settings& settings, const Environment& environment);

@@ -15,22 +15,23 @@ std::string origin_prefix(const Origin& origin) {
 }
 
 // Stores one value in `text`, or returns an error. The TOML reader has already checked its type.
-std::optional<std::string> store_ring_value(const ConfigValue& setting,
-                                            ring::RawRingSettings& text) {
+Result<void> store_ring_value(const ConfigValue& setting, ring::RawRingSettings& text) {
     const std::string& value = setting.values.empty() ? std::string() : setting.values.front();
     const std::string_view key = setting.option->key;
     if (key == "filter") {
         text.filter.emplace();
         for (const std::string& pair : setting.values) {
             const std::size_t equals = pair.find('=');
-            if (equals == std::string::npos)
-                return "filter: must be a table such as { role = \"web\" }, got '" + pair + "'";
+            if (equals == std::string::npos) {
+                return Error{"filter: must be a table such as { role = \"web\" }, got '" + pair +
+                             "'"};
+            }
             text.filter->emplace_back(pair.substr(0, equals), pair.substr(equals + 1));
         }
     } else if (key == "settle") {
         const Result<Duration> duration = format::parse_duration(value);
         if (!duration)
-            return "settle: " + duration.error().text;
+            return Error{"settle: " + duration.error().text};
         text.settle = *duration;
     } else {
         const std::pair<std::string_view, std::optional<std::string> ring::RawRingSettings::*>
@@ -47,7 +48,7 @@ std::optional<std::string> store_ring_value(const ConfigValue& setting,
             if (field_key == key)
                 text.*member = key == "algorithm" ? format::keyword(value) : value;
     }
-    return std::nullopt;
+    return {};
 }
 
 // Returns the origin of `key`, or that of the table if it does not set the key.
@@ -80,8 +81,8 @@ std::vector<ring::RingSettings> parse_ring_tables(const std::vector<ConfigTable>
         ring::RawRingSettings text;
         const std::size_t before = errors.size();
         for (const ConfigValue& setting : table.values)
-            if (const auto error = store_ring_value(setting, text))
-                errors.push_back(origin_prefix(setting.origin) + "ring." + *error);
+            if (const auto result = store_ring_value(setting, text); !result)
+                errors.push_back(origin_prefix(setting.origin) + "ring." + result.error().text);
         if (errors.size() > before)
             continue;
         std::string_view invalid_key;

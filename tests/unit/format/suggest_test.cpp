@@ -25,12 +25,12 @@ TEST_CASE("edit_distance: counts substitutions, insertions, deletions and transp
     CHECK(muster::format::edit_distance(row.b, row.a) == row.distance);
 }
 
-TEST_CASE("missing_value_error: detects a flag taken as the previous flag's value") {
+TEST_CASE("check_has_value: detects a flag taken as the previous flag's value") {
     const std::vector<std::string> arguments{"--join", "--voter", "--tag=--a", "--node", "n1"};
-    CHECK(muster::format::missing_value_error(arguments, "--join", {"--voter"}) ==
+    CHECK(muster::format::check_has_value(arguments, "--join", {"--voter"}).error().text ==
           "--join has no value before --voter (to use that as the value, write --join=--voter)");
-    CHECK(muster::format::missing_value_error(arguments, "--tag", {"--a"}).empty());
-    CHECK(muster::format::missing_value_error(arguments, "--node", {"n1"}).empty());
+    CHECK(muster::format::check_has_value(arguments, "--tag", {"--a"}).has_value());
+    CHECK(muster::format::check_has_value(arguments, "--node", {"n1"}).has_value());
 }
 
 TEST_CASE("whole_number_error: accepts only digits") {
