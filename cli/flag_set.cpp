@@ -1,5 +1,7 @@
 #include "cli/flag_set.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <cerrno>
 #include <chrono>
@@ -118,8 +120,7 @@ Flag& Flag::range(std::uint64_t min, std::uint64_t max) {
             number <= max) {
             return {};
         }
-        return "expected a number from " + std::to_string(min) + " to " + std::to_string(max) +
-               ", got '" + text + "'";
+        return fmt::format("expected a number from {} to {}, got '{}'", min, max, text);
     });
 }
 

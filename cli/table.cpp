@@ -1,7 +1,8 @@
 #include "cli/table.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
-#include <cstdio>
 
 #include "agent/format/escape.h"
 
@@ -46,10 +47,8 @@ std::string tag_value_text(BytesView value) {
 }
 
 std::string fixed_ms(Duration time, int decimals) {
-    char text[48];
-    std::snprintf(text, sizeof text, "%.*f ms", decimals,
-                  std::chrono::duration<double, std::milli>(time).count());
-    return text;
+    return fmt::format("{:.{}f} ms", std::chrono::duration<double, std::milli>(time).count(),
+                       decimals);
 }
 
 }  // namespace muster::cli

@@ -1,5 +1,7 @@
 #include "daemon/rehearse.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <cmath>
 #include <cstdio>
@@ -132,9 +134,6 @@ private:
     }
 
     void simulation(const sim::Report& r, double events_per_second) {
-        char transcript[17];
-        std::snprintf(transcript, sizeof transcript, "%016llx",
-                      static_cast<unsigned long long>(r.transcript));
         json_.key("simulation");
         json_.begin_map(0);
         float64("time_s", seconds(r.simulated));
@@ -142,7 +141,7 @@ private:
         json_.uint_field("events", r.events);
         json_.uint_field("events_per_second",
                          static_cast<std::uint64_t>(std::max(0.0, events_per_second)));
-        json_.text_field("transcript", transcript);
+        json_.text_field("transcript", hex16(r.transcript));
         json_.end_map();
     }
 
@@ -171,12 +170,12 @@ Result<void> validate_rehearsal(const RehearseFlags& flags, std::size_t voters) 
                      std::string("; choose one of:") + known_scenarios()};
     }
     if (flags.nodes < sim::min_nodes || flags.nodes > sim::max_nodes) {
-        return Error{"--nodes: must be from " + std::to_string(sim::min_nodes) + " to " +
-                     std::to_string(sim::max_nodes) + ", got " + std::to_string(flags.nodes)};
+        return Error{fmt::format("--nodes: must be from {} to {}, got {}", sim::min_nodes,
+                                 sim::max_nodes, flags.nodes)};
     }
     if (voters > flags.nodes) {
-        return Error{"--nodes: must be at least the number of voters (" + std::to_string(voters) +
-                     "), got " + std::to_string(flags.nodes)};
+        return Error{fmt::format("--nodes: must be at least the number of voters ({}), got {}",
+                                 voters, flags.nodes)};
     }
     return {};
 }

@@ -1,5 +1,7 @@
 #include "agent/dns/responder.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <charconv>
 #include <utility>
@@ -186,12 +188,9 @@ void Responder::add_srv_records(std::vector<Zone::Target> targets, ResponseBuild
 
 // Appends HEX.addr.DOMAIN in wire form.
 void Responder::append_target_name(Bytes& out, const Endpoint& address) const {
-    constexpr BytesView digits = "0123456789abcdef";
     out.push_back(static_cast<char>(2 * address.ip().size()));
-    for (const char byte : address.ip()) {
-        out.push_back(digits[octet(byte) >> 4U]);
-        out.push_back(digits[octet(byte) & 15U]);
-    }
+    for (const char byte : address.ip())
+        out += fmt::format("{:02x}", octet(byte));
     out += addr_domain_;
 }
 

@@ -1,5 +1,6 @@
 #include "agent/format/regex.h"
 
+#include <fmt/core.h>
 #include <re2/re2.h>
 
 #include <algorithm>
@@ -41,10 +42,8 @@ Result<Regex> Regex::compile_for(BytesView text, BytesView subject) {
 }
 
 Result<Regex> Regex::compile(BytesView text, Matching matching, Alphabet alphabet) {
-    if (text.size() > max_regex_size) {
-        return Error{"has " + std::to_string(text.size()) + " bytes, the limit is " +
-                     std::to_string(max_regex_size)};
-    }
+    if (text.size() > max_regex_size)
+        return Error{fmt::format("has {} bytes, the limit is {}", text.size(), max_regex_size)};
     re2::RE2::Options options;
     options.set_log_errors(false);
     options.set_max_mem(max_memory);

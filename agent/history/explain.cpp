@@ -1,9 +1,9 @@
 #include "agent/history/explain.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
-#include <array>
 #include <chrono>
-#include <cstdio>
 #include <iterator>
 #include <utility>
 
@@ -32,12 +32,8 @@ std::string shell_quote(BytesView name) {
     if (std::all_of(name.begin(), name.end(), is_plain))
         return word.append(name);
     word += "$'";
-    for (const char c : name) {
-        std::array<char, 5> escaped{};
-        if (!is_plain(c))
-            std::snprintf(escaped.data(), escaped.size(), "\\x%02x", octet(c));
-        word += is_plain(c) ? std::string(1, c) : escaped.data();
-    }
+    for (const char c : name)
+        word += is_plain(c) ? std::string(1, c) : fmt::format("\\x{:02x}", octet(c));
     return word + "'";
 }
 
@@ -338,9 +334,7 @@ private:
 
     void add_distance() {
         const auto ms = [](Duration time) {
-            char text[32];
-            std::snprintf(text, sizeof text, "%.3g ms", static_cast<double>(time.count()) / 1e6);
-            return std::string(text);
+            return fmt::format("{:.3g} ms", static_cast<double>(time.count()) / 1e6);
         };
         if (live_.distance) {
             add_sentence("The round-trip time estimated from network coordinates is " +
@@ -465,12 +459,10 @@ std::string timestamp_text(std::int64_t wall_ns) {
     const auto date = floor<std::chrono::days>(at);
     const std::chrono::year_month_day calendar{date};
     const auto seconds = floor<std::chrono::seconds>(at - date).count();
-    char text[64];
-    std::snprintf(text, sizeof text, "%04d-%02u-%02u %02d:%02d:%02d UTC",
-                  static_cast<int>(calendar.year()), static_cast<unsigned>(calendar.month()),
-                  static_cast<unsigned>(calendar.day()), static_cast<int>(seconds / 3600),
-                  static_cast<int>(seconds / 60 % 60), static_cast<int>(seconds % 60));
-    return text;
+    return fmt::format("{:04}-{:02}-{:02} {:02}:{:02}:{:02} UTC", static_cast<int>(calendar.year()),
+                       static_cast<unsigned>(calendar.month()),
+                       static_cast<unsigned>(calendar.day()), seconds / 3600, seconds / 60 % 60,
+                       seconds % 60);
 }
 
 std::string duration_text(Duration duration) {

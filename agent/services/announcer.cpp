@@ -1,5 +1,7 @@
 #include "agent/services/announcer.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -9,8 +11,7 @@ namespace muster::services {
 namespace {
 
 Bytes counter_text(std::uint8_t counter) {
-    constexpr char digits[] = "0123456789abcdef";
-    return {digits[counter / 16], digits[counter % 16]};
+    return fmt::format("{:02x}", counter);
 }
 
 bool has_up(const std::vector<ServiceTag>& instances, const InstanceName& name) {

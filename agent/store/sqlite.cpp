@@ -1,6 +1,7 @@
 #include "agent/store/sqlite.h"
 
 #include <fcntl.h>
+#include <fmt/core.h>
 #include <sqlite3.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -153,10 +154,8 @@ std::optional<DbFault> Database::open(const std::string& path, Mode mode) {
         // the log, but without it SQLite would try to create a missing one.
         std::string quoted;
         for (const char c : path) {
-            constexpr char digits[] = "0123456789abcdef";
             const bool plain = c > ' ' && c < '\x7f' && c != '%' && c != '?' && c != '#';
-            quoted += plain ? std::string(1, c)
-                            : std::string{'%', digits[octet(c) >> 4U], digits[octet(c) & 15U]};
+            quoted += plain ? std::string(1, c) : fmt::format("%{:02x}", octet(c));
         }
         name = "file:" + quoted + (may_exist(path + "-wal") ? "?vfs=unix-none" : "?immutable=1");
         flags |= SQLITE_OPEN_READONLY | SQLITE_OPEN_URI;

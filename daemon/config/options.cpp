@@ -162,8 +162,8 @@ Result<void> parse_election_timing(const std::string& text, election::Timing& ou
 
 Result<void> parse_voters(const Values& values, Values& out) {
     if (values.size() > election::max_voters) {
-        return Error{"must list at most " + std::to_string(election::max_voters) + " voters, got " +
-                     std::to_string(values.size())};
+        return Error{fmt::format("must list at most {} voters, got {}", election::max_voters,
+                                 values.size())};
     }
     out = values;
     return {};

@@ -1,5 +1,7 @@
 #include "daemon/config/table_reader.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <charconv>
 
@@ -18,8 +20,8 @@ void TableReader::fail(std::string_view key, const std::string& text) {
         std::find_if(table_.values.begin(), table_.values.end(),
                      [&](const ConfigValue& each) { return each.option->key == key; });
     const Origin& origin = setting == table_.values.end() ? table_.origin : setting->origin;
-    errors_.emplace_back(origin.line, origin.file + ":" + std::to_string(origin.line) + ": " +
-                                          label_ + ": " + std::string(key) + ": " + text);
+    errors_.emplace_back(
+        origin.line, fmt::format("{}:{}: {}: {}: {}", origin.file, origin.line, label_, key, text));
 }
 
 void TableReader::append_errors(std::vector<std::string>& out) {
@@ -46,8 +48,7 @@ std::optional<std::uint64_t> TableReader::number_of(std::string_view key, std::u
     const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
     if (error == std::errc{} && end == text.data() + text.size() && number >= min && number <= max)
         return number;
-    fail(key, "must be an integer from " + std::to_string(min) + " to " + std::to_string(max) +
-                  ", got '" + text + "'");
+    fail(key, fmt::format("must be an integer from {} to {}, got '{}'", min, max, text));
     return std::nullopt;
 }
 

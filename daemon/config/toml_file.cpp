@@ -1,5 +1,7 @@
 #include "daemon/config/toml_file.h"
 
+#include <fmt/core.h>
+
 #include <cassert>
 
 #define TOML_EXCEPTIONS 0
@@ -273,13 +275,10 @@ private:
             const std::string name(key.str());
             if (find_option(options_, "", name) == nullptr)
                 continue;
-            std::string error = "'" + name + "' in [" + std::string(section);
-            error.append("] (it belongs at the top of the file, before any [table]; ")
-                .append("to set a tag with this name, write ")
-                .append(section)
-                .append(" = { ")
-                .append(name)
-                .append(" = \"...\" } there)");
+            const std::string error = fmt::format(
+                "'{0}' in [{1}] (it belongs at the top of the file, before any [table]; to set a "
+                "tag with this name, write {1} = {{ {0} = \"...\" }} there)",
+                name, section);
             const auto line = static_cast<unsigned>(key.source().begin.line);
             if (may_be_tag(name))
                 warn(line, "this sets a tag, not the option: " + error);

@@ -1,5 +1,7 @@
 #include "daemon/lifecycle/status_reporter.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -40,8 +42,8 @@ std::string status_text(const AgentStatus& agent_status) {
         text += "; no leader";
     }
     if (agent_status.mode == election::Mode::Quorum && agent_status.voters_needed > 0) {
-        text += "; " + std::to_string(agent_status.voters_reachable) + " voters reachable, " +
-                std::to_string(agent_status.voters_needed) + " needed";
+        text += fmt::format("; {} voters reachable, {} needed", agent_status.voters_reachable,
+                            agent_status.voters_needed);
     }
     return text;
 }

@@ -1,5 +1,6 @@
 #include "cli/commands/keys/fingerprint.h"
 
+#include <fmt/core.h>
 #include <nettle/sha2.h>
 
 #include <array>
@@ -32,13 +33,7 @@ std::string fingerprint(BytesView base64_key) {
     if (!key || key->empty())
         return "?";
     const auto digest = sha256_of({*key});
-    std::string text;
-    for (std::size_t i = 0; i < 4; ++i) {
-        constexpr char digits[] = "0123456789abcdef";
-        text += digits[digest[i] >> 4];
-        text += digits[digest[i] & 0xf];
-    }
-    return text;
+    return fmt::format("{:02x}{:02x}{:02x}{:02x}", digest[0], digest[1], digest[2], digest[3]);
 }
 
 bool follows(BytesView next_base64, BytesView previous_base64) {

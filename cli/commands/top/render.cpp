@@ -1,8 +1,9 @@
 #include "cli/commands/top/render.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <array>
-#include <cstdio>
 #include <optional>
 #include <utility>
 
@@ -101,15 +102,13 @@ Line leader_line(const Model& model, std::size_t columns) {
     if (leader.mode != "quorum")
         return line.add(" (unfenced)").take();
     line.add(", term " + std::to_string(leader.term.value_or(0)));
-    char time[32];
-    std::snprintf(time, sizeof time, "%.1f s",
-                  static_cast<double>(leader.self ? leader.lease_ms : leader.age_ms) / 1000);
-    line.add(leader.self ? ", lease ends in " + std::string(time)
-                         : ", seen " + std::string(time) + " ago");
+    const double seconds =
+        static_cast<double>(leader.self ? leader.lease_ms : leader.age_ms) / 1000;
+    line.add(leader.self ? fmt::format(", lease ends in {:.1f} s", seconds)
+                         : fmt::format(", seen {:.1f} s ago", seconds));
     return line
-        .add("; " + std::to_string(leader.reachable) + " of " +
-                 std::to_string(leader.voters.size()) + " voters reachable, " +
-                 std::to_string(leader.needed) + " needed",
+        .add(fmt::format("; {} of {} voters reachable, {} needed", leader.reachable,
+                         leader.voters.size(), leader.needed),
              leader.reachable < leader.needed ? Style::Bad : Style::Plain)
         .take();
 }
@@ -126,11 +125,8 @@ Line ring_line(const Model& model, std::size_t columns) {
         return line.add(", stable").take();
     std::string text =
         ", changes in " + coarse_duration(ring.pending_in.value_or(Duration()).count());
-    if (ring.moving) {
-        char share[32];
-        std::snprintf(share, sizeof share, ": %.1f%% of keys move", 100 * *ring.moving);
-        text += share;
-    }
+    if (ring.moving)
+        text += fmt::format(": {:.1f}% of keys move", 100 * *ring.moving);
     if (!ring.leaving.empty())
         text += "; removing " + name_list(ring.leaving);
     if (!ring.joining.empty())

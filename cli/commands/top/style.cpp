@@ -1,7 +1,8 @@
 #include "cli/commands/top/style.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
-#include <cstdio>
 
 #include "agent/format/timestamp.h"
 
@@ -20,9 +21,7 @@ std::string milliseconds_text(double ms) {
     constexpr double precise_below = 10;
     if (ms < min_ms)
         return "<0.1 ms";
-    char text[32];
-    std::snprintf(text, sizeof text, "%.*f ms", ms < precise_below ? 1 : 0, ms);
-    return text;
+    return fmt::format("{:.{}f} ms", ms, ms < precise_below ? 1 : 0);
 }
 
 std::string coarse_duration(std::int64_t ns) {
