@@ -15,7 +15,8 @@ namespace muster::sim {
 // How much faster than world time a clock runs, in parts per billion. Negative values are slower. A
 // typical quartz oscillator is off by about 50,000, and a poor one in the heat by 500,000.
 using DriftPpb = std::int64_t;
-inline constexpr DriftPpb drift_max = 100'000'000;  // 10%
+inline constexpr DriftPpb drift_max =
+    100'000'000;  // 10%, the most that whole nodes are tested with
 
 class Clock {
 public:
@@ -42,9 +43,9 @@ public:
     }
 
     DriftPpb drift() const { return drift_; }
-    // Changes the rate from `now` on. REQUIRES: |drift| <= drift_max
+    // Changes the rate from `now` on. REQUIRES: |drift| < 100%
     void set_drift(TimePoint now, DriftPpb drift) {
-        MUSTER_ASSERT(drift >= -drift_max && drift <= drift_max);
+        MUSTER_ASSERT(drift > -billion && drift < billion);
         rebase(now);
         drift_ = drift;
     }

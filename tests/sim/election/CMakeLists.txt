@@ -1,6 +1,6 @@
 # The election in its own simulator. MUSTER_SIM_SEEDS=N runs more seeds, MUSTER_SIM_SEED=N one.
 add_library(muster_election_sim STATIC invariants.cpp storm.cpp world.cpp)
-target_link_libraries(muster_election_sim PUBLIC muster_election muster_test_main)
+target_link_libraries(muster_election_sim PUBLIC muster_election muster_sim muster_test_main)
 muster_test(election_sim_tests
     basics_test.cpp
     explore_test.cpp

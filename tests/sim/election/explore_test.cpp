@@ -13,6 +13,7 @@
 #include <unordered_set>
 
 #include "agent/election/election.h"
+#include "tests/support/voter_file.h"
 
 namespace muster::election {
 namespace {
@@ -21,6 +22,10 @@ using namespace std::chrono_literals;
 
 constexpr Duration clock_step = 4ms;
 constexpr std::uint32_t lease_ms = 8;
+
+std::string voter_name(std::size_t index) {
+    return std::string(1, static_cast<char>('a' + index));
+}
 
 struct InFlight {
     std::size_t to = 0;
@@ -32,7 +37,7 @@ struct InFlight {
 
 struct ModelVoter {
     std::optional<Election> election;
-    Bytes slots[2];
+    VoterFile file;
     std::optional<Write> write;
 };
 
@@ -61,23 +66,11 @@ public:
     static ModelState beginning() {
         ModelState scene;
         scene.now = 1h;
-        Record record;
-        record.key = {1, 1};
-        record.cluster = ClusterId{7};
-        record.target = 3;
-        record.lease_ms = lease_ms;
-        record.drift_ppm = 0;
+        Record record = bootstrap_record(ClusterId{7}, 3, {lease_ms, 0, 0});
         for (std::uint64_t i = 0; i < 3; ++i)
-            record.voters.push_back({std::string(1, static_cast<char>('a' + i)), VoterId{i + 1}});
-        for (const Voter& voter : record.voters) {
-            HardState state;
-            state.name = voter.name;
-            state.id = voter.id;
-            state.term = 1;
-            state.record = record;
-            ModelVoter& seat = scene.voters.emplace_back();
-            seat.slots[0] = seat.slots[1] = encode_slot(state, 1);
-        }
+            record.voters.push_back({voter_name(i), VoterId{i + 1}});
+        for (const Voter& voter : record.voters)
+            scene.voters.emplace_back().file = VoterFile::bootstrapped(record, voter);
         for (std::size_t i = 0; i < 3; ++i)
             restart(scene, i);
         return scene;
@@ -107,9 +100,9 @@ public:
         take(scene, who, out);
     }
     static void end_write(ModelState& scene, std::size_t who) {
-        ModelVoter& seat = scene.voters[who];
-        const Write write = *std::exchange(seat.write, std::nullopt);
-        seat.slots[0] = seat.slots[1] = write.slot;
+        ModelVoter& voter = scene.voters[who];
+        const Write write = *std::exchange(voter.write, std::nullopt);
+        voter.file.apply(write);
         give(scene, who, [&](Election& election, TimePoint now, Output& out) {
             election.stored(now, write.ticket, out);
         });
@@ -117,13 +110,12 @@ public:
 
 private:
     static void restart(ModelState& scene, std::size_t who) {
-        ModelVoter& seat = scene.voters[who];
+        ModelVoter& voter = scene.voters[who];
         Config config;
-        config.name = std::string(1, static_cast<char>('a' + who));
+        config.name = voter_name(who);
         config.candidate = true;
         config.timing = {lease_ms, 0, 0};
-        const LoadedState found = choose_slot(seat.slots[0], seat.slots[1], config.name);
-        seat.election.emplace(config, found, clock(scene), Random(1));
+        voter.election.emplace(config, voter.file.load(config.name), clock(scene), Random(1));
         give(scene, who,
              [](Election& election, TimePoint now, Output& out) { election.start(now, out); });
     }
@@ -137,14 +129,13 @@ private:
 
     static std::uint64_t hash(const ModelState& scene) {
         Digest digest(clock(scene));
-        for (const ModelVoter& seat : scene.voters) {
-            digest.add(std::uint64_t{seat.election.has_value()});
-            if (seat.election) {
-                digest.add(seat.election->digest(clock(scene)));
-            } else {
-                digest.add(choose_slot(seat.slots[0], seat.slots[1], "").problem);
-                digest.add(decode_slot(seat.slots[0])->state);
-            }
+        for (std::size_t i = 0; i < scene.voters.size(); ++i) {
+            const ModelVoter& voter = scene.voters[i];
+            digest.add(std::uint64_t{voter.election.has_value()});
+            if (voter.election)
+                digest.add(voter.election->digest(clock(scene)));
+            else
+                digest.add(voter.file.state(voter_name(i)));
         }
         for (const InFlight& letter : scene.mail) {
             digest.add(letter.to);
@@ -170,10 +161,10 @@ private:
     // Checks I1, I3 and I4, and that a leader commits only in its own term (I2 for a fixed set).
     void check(ModelState& scene) {
         unsigned acting = 0;
-        for (const ModelVoter& seat : scene.voters) {
-            if (!seat.election)
+        for (const ModelVoter& voter : scene.voters) {
+            if (!voter.election)
                 continue;
-            const Election& election = *seat.election;
+            const Election& election = *voter.election;
             acting += election.is_leader(clock(scene)) ? 1U : 0U;
             if (const Term term = election.lease_term(); term != 0) {
                 const auto [leader, first] = scene.leaders.emplace(term, election.state().id);
@@ -222,22 +213,22 @@ private:
     }
 
     void act(const ModelState& scene, std::size_t who, unsigned depth, Open& open) {
-        const ModelVoter& seat = scene.voters[who];
-        if (!seat.election) {
+        const ModelVoter& voter = scene.voters[who];
+        if (!voter.election) {
             ModelState next = scene;
             restart(next, who);
             return visit(std::move(next), depth + 1, open);
         }
-        if (seat.election->next_deadline() <= clock(scene)) {
+        if (voter.election->next_deadline() <= clock(scene)) {
             ModelState next = scene;
-            const bool stands = seat.election->lease_term() == 0;
+            const bool stands = voter.election->lease_term() == 0;
             next.campaigns += stands ? 1U : 0U;
             give(next, who,
                  [](Election& election, TimePoint now, Output& out) { election.tick(now, out); });
             if (next.campaigns <= limits_.campaigns && next.mail.size() <= limits_.mail)
                 visit(std::move(next), depth + 1, open);
         }
-        if (seat.write) {
+        if (voter.write) {
             ModelState next = scene;
             end_write(next, who);
             visit(std::move(next), depth + 1, open);
@@ -252,11 +243,11 @@ private:
                 continue;
             ModelState next = scene;
             ++next.crashes;
-            ModelVoter& seat = next.voters[who];
+            ModelVoter& voter = next.voters[who];
             if (written)
-                seat.slots[0] = seat.slots[1] = seat.write->slot;
-            seat.write.reset();
-            seat.election.reset();
+                voter.file.apply(*voter.write);
+            voter.write.reset();
+            voter.election.reset();
             visit(std::move(next), depth + 1, open);
         }
     }
@@ -278,9 +269,9 @@ ModelState led(std::size_t who) {
     Explorer::give(scene, who,
                    [](Election& election, TimePoint now, Output& out) { election.tick(now, out); });
     for (unsigned i = 0; i < 40; ++i) {
-        for (std::size_t seat = 0; seat < 3; ++seat)
-            if (scene.voters[seat].write)
-                Explorer::end_write(scene, seat);
+        for (std::size_t voter = 0; voter < 3; ++voter)
+            if (scene.voters[voter].write)
+                Explorer::end_write(scene, voter);
         if (!scene.mail.empty()) {
             const InFlight letter = *scene.mail.begin();
             scene.mail.erase(scene.mail.begin());

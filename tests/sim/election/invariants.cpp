@@ -123,7 +123,7 @@ void Invariants::check_overlap() {
     };
     for (HostId id = 0; id < world_.hosts().size(); ++id) {
         const Host& host = world_[id];
-        const TimePoint now = host.clock.at(world_.now());
+        const TimePoint now = world_.local(id);
         if (host.election && host.election->is_leader(now))
             act(id, host.election->state().record->cluster, host.election->lease_term(), "lease");
         if (host.runner && host.runner->term != 0 && now < host.runner->end)

@@ -92,7 +92,7 @@ Storm::Storm(StormOptions options)
     }
     if (options_.instant) {
         world_.network().delay_min = 0ns;
-        world_.network().delay_spread = 1ns;
+        world_.network().delay_mean = 0ns;
     }
     world_.finished = [this](HostId, const RequestDone& done) {
         changes_done_ += done.error.empty() ? 1U : 0U;
@@ -171,14 +171,14 @@ void Storm::stop_faults() {
     world_.network() = Network{};
     if (options_.instant) {
         world_.network().delay_min = 0ns;
-        world_.network().delay_spread = 1ns;
+        world_.network().delay_mean = 0ns;
     }
     for (HostId id = 0; id < world_.hosts().size(); ++id) {
         Host& host = world_[id];
         host.disk.failing = false;
         host.disk.latency = options_.instant ? 0ns : 2ms;
         const auto rho = static_cast<std::int64_t>(options_.world.timing.drift_ppm);
-        host.clock.set_rate(world_.now(), random_.chance(0.5) ? rho : -rho);
+        world_.set_drift(id, random_.chance(0.5) ? rho : -rho);
         world_.resume(id);
         if (world_.up(id) && world_[id].election->write_failed())
             world_.crash(id);
@@ -272,7 +272,7 @@ void Storm::change_network() {
     network.loss = up_to(0.3, random_);
     network.duplication = up_to(0.5, random_);
     if (!options_.instant)
-        network.delay_spread = 1ms + random_.below(Duration(random_.chance(0.3) ? 200ms : 10ms));
+        network.delay_mean = 700us + random_.below(Duration(random_.chance(0.3) ? 100ms : 5ms));
 }
 
 void Storm::change_disk() {
@@ -292,8 +292,8 @@ void Storm::change_clock() {
     const std::int64_t rates[] = {
         rho, -rho,
         static_cast<std::int64_t>(random_.below(static_cast<std::uint64_t>(2 * rho))) - rho};
-    Host& host = world_[random_.below(world_.hosts().size())];
-    host.clock.set_rate(world_.now(), rates[random_.below(std::uint64_t{3})]);
+    const HostId id = random_.below(world_.hosts().size());
+    world_.set_drift(id, rates[random_.below(std::uint64_t{3})]);
 }
 
 void Storm::give_up() {

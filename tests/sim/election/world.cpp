@@ -1,31 +1,11 @@
 #include "tests/sim/election/world.h"
 
 #include <algorithm>
-#include <tuple>
 #include <utility>
 
 #include "swim/base/assert.h"
 
 namespace muster::election::sim {
-
-// ---- clocks ----
-
-Moment DriftingClock::when(TimePoint local) const {
-    if (local <= local_)
-        return since_;
-    __extension__ using Wide = __int128;
-    const Wide span = static_cast<Wide>((local - local_).count()) * million;
-    Moment moment = since_ + Duration(static_cast<Duration::rep>(span / (million + ppm_)));
-    while (at(moment) < local)
-        moment += 1ns;
-    return moment;
-}
-
-void DriftingClock::set_rate(Moment now, std::int64_t ppm) {
-    local_ = at(now);
-    since_ = now;
-    ppm_ = ppm;
-}
 
 // ---- setup ----
 
@@ -43,30 +23,17 @@ HostId World::add_host() {
     host.config.name = host.name;
     host.config.candidate = true;
     host.config.timing = options_.timing;
-    host.disk.slots[0].assign(slot_size, '\0');
-    host.disk.slots[1].assign(slot_size, '\0');
     return id;
 }
 
 void World::bootstrap(const std::vector<HostId>& members, std::uint8_t target) {
-    Record record;
-    record.key = {1, 1};
-    record.cluster = ClusterId{random_.next() | 1U};
-    record.target = target;
-    record.lease_ms = options_.timing.lease_ms;
-    record.drift_ppm = options_.timing.drift_ppm;
+    Record record = bootstrap_record(ClusterId{random_.next() | 1U}, target, options_.timing);
     for (const HostId member : members) {
         record.voters.push_back(
             {hosts_[member].name, VoterId{random_.next() | 1U}, hosts_[member].config.priority});
     }
     for (std::size_t i = 0; i < members.size(); ++i) {
-        HardState state;
-        state.name = record.voters[i].name;
-        state.id = record.voters[i].id;
-        state.term = 1;
-        state.record = record;
-        Disk& disk = hosts_[members[i]].disk;
-        disk.slots[0] = disk.slots[1] = disk.acknowledged = encode_slot(state, 1);
+        hosts_[members[i]].disk.file = VoterFile::bootstrapped(record, record.voters[i]);
         reread(members[i]);
     }
 }
@@ -79,17 +46,14 @@ void World::boot(HostId id) {
     host.backlog.clear();
     host.disk.running.reset();
     const TimePoint start = local(id);
-    host.election.emplace(host.config,
-                          choose_slot(host.disk.slots[0], host.disk.slots[1], host.name), start,
-                          random_.split());
+    host.election.emplace(host.config, host.disk.file.load(host.name), start, random_.split());
     host.election->start(start, host.out);
     perform(id);
 }
 
 void World::reread(HostId id) {
     Disk& disk = hosts_[id].disk;
-    LoadedState found = choose_slot(disk.slots[0], disk.slots[1], hosts_[id].name);
-    disk.held = found.slot ? std::move(found.slot->state) : HardState{};
+    disk.held = disk.file.state(hosts_[id].name);
 }
 
 // ---- faults ----
@@ -99,16 +63,8 @@ void World::crash(HostId id) {
     if (!host.election)
         return;
     if (host.disk.running) {
-        const Bytes& slot = host.disk.running->slot;
-        const std::uint64_t fate = random_.below(std::uint64_t{4});
-        Bytes& first = host.disk.slots[host.disk.running->first];
-        Bytes& second = host.disk.slots[1 - host.disk.running->first];
-        if (fate >= 1 && second != slot)
-            first = slot;
-        if (fate == 1 && second != slot)
-            first.replace(2048, 2048, 2048, '\x55');
-        if (fate == 3)
-            second = slot;
+        const auto progress = static_cast<VoterFile::Progress>(random_.below(std::uint64_t{4}));
+        host.disk.file.apply(*host.disk.running, progress);
         host.disk.running.reset();
         reread(id);
     }
@@ -143,17 +99,19 @@ void World::resume(HostId id) {
 
 void World::wipe(HostId id) {
     MUSTER_ASSERT(!up(id));
-    Disk& disk = hosts_[id].disk;
-    disk.slots[0].assign(slot_size, '\0');
-    disk.slots[1].assign(slot_size, '\0');
-    disk.acknowledged.clear();
-    disk.held = HardState{};
+    hosts_[id].disk.file = {};
+    reread(id);
+}
+
+void World::set_drift(HostId id, std::int64_t ppm) {
+    hosts_[id].clock.set_drift(TimePoint(now_), ppm * 1000);
 }
 
 // ---- time ----
 
 void World::schedule(Moment at, std::function<void()> what) {
-    queue_.emplace(Due{std::max(at, now_), order_++}, std::move(what));
+    calls_.emplace(++last_call_, std::move(what));
+    queue_.push({.at = TimePoint(std::max(at, now_)), .item = last_call_});
 }
 
 void World::at_host(HostId id, Moment at, std::function<void()> what) {
@@ -170,15 +128,15 @@ void World::at_host(HostId id, Moment at, std::function<void()> what) {
 }
 
 bool World::step(Moment end) {
-    if (queue_.empty() || queue_.begin()->first.at > end) {
+    if (queue_.empty() || queue_.next().at > TimePoint(end)) {
         now_ = std::max(now_, end);
         return false;
     }
-    auto next = queue_.extract(queue_.begin());
-    at_once_ = next.key().at == now_ ? at_once_ + 1 : 0;
+    const muster::sim::Event next = queue_.pop();
+    at_once_ = next.at.time_since_epoch() == now_ ? at_once_ + 1 : 0;
     MUSTER_ASSERT(at_once_ < 100000);  // catches a livelock
-    now_ = next.key().at;
-    next.mapped()();
+    now_ = next.at.time_since_epoch();
+    calls_.extract(next.item).mapped()();
     return true;
 }
 
@@ -230,7 +188,7 @@ void World::arm(HostId id) {
         host.tick_at = Moment::max();
         return;
     }
-    const Moment at = std::max(host.clock.when(deadline), now_);
+    const Moment at = std::max(host.clock.world(deadline).time_since_epoch(), now_);
     if (at >= host.tick_at && host.tick_at > now_)
         return;  // an earlier timer is pending and will rearm
     host.tick_at = at;
@@ -257,16 +215,18 @@ void World::transmit(HostId from, const Outgoing& outgoing) {
     const HostId to = find(outgoing);
     if (to == hosts_.size() || to == from || network_.blocked.count({from, to}) != 0)
         return;
-    unsigned copies = random_.chance(network_.loss) ? 0 : 1;
-    while (copies < 3 && random_.chance(network_.duplication))
-        ++copies;
+    links_.link() = static_cast<const muster::sim::Link&>(network_);
+    const muster::sim::Fate fate =
+        links_.datagram(static_cast<muster::sim::HostId>(from),
+                        static_cast<muster::sim::HostId>(to), outgoing.bytes.size());
+    if (fate.verdict != muster::sim::Fate::Verdict::Arrives)
+        return;
     const auto clogged = network_.clogged.find({from, to});
     const Moment free = clogged == network_.clogged.end() ? now_ : std::max(now_, clogged->second);
     const Bytes ip{10, 0, 0, static_cast<char>(from + 1)};
     const Endpoint source = *Endpoint::from_bytes(ip, 7946);
-    for (; copies > 0; --copies) {
-        const Moment arrival = free + network_.delay_min + random_.below(network_.delay_spread);
-        schedule(arrival, [this, to, source, bytes = outgoing.bytes] {
+    for (unsigned copy = 0; copy < fate.copies; ++copy) {
+        schedule(free + fate.delay[copy], [this, to, source, bytes = outgoing.bytes] {
             Host& host = hosts_[to];
             if (!host.election)
                 return;
@@ -298,27 +258,19 @@ void World::start_write(HostId id) {
         if (host.life != life || !host.disk.running || host.disk.running->ticket != ticket)
             return;
         const bool failed = host.disk.failing;
-        if (!failed || random_.chance(0.5))  // a failed write may still reach the disk
-            host.disk.slots[host.disk.running->first] = host.disk.running->slot;
         if (!failed)
-            host.disk.slots[1 - host.disk.running->first] = host.disk.running->slot;
+            host.disk.file.apply(*host.disk.running);
+        else if (random_.chance(0.5))  // a failed write may still reach the disk
+            host.disk.file.apply(*host.disk.running, VoterFile::Progress::FirstSlot);
         reread(id);
         at_host(id, now_, [this, id, ticket, failed] { end_write(id, ticket, failed); });
     });
 }
 
 void World::end_write(HostId id, std::uint64_t ticket, bool failed) {
-    Host& host = hosts_[id];
-    const Write done = std::move(*std::exchange(host.disk.running, std::nullopt));
-    if (failed) {
-        input(id, [&](Election& election, TimePoint now, Output& out) {
-            election.store_failed(now, ticket, out);
-        });
-        return;
-    }
-    host.disk.acknowledged = done.slot;
+    hosts_[id].disk.running.reset();
     input(id, [&](Election& election, TimePoint now, Output& out) {
-        election.stored(now, ticket, out);
+        failed ? election.store_failed(now, ticket, out) : election.stored(now, ticket, out);
     });
 }
 

@@ -3,6 +3,9 @@
 //
 // It only executes Election's output. Every message passes through the codec, and every state
 // through the two slots. After each step it calls `observe`, which checks the invariants.
+//
+// The clocks, the links and the event queue are those of agent/sim. Its disk is not used, because
+// it never tears a write or keeps one that failed.
 #pragma once
 
 #include <array>
@@ -15,7 +18,11 @@
 #include <vector>
 
 #include "agent/election/election.h"
+#include "agent/sim/clock.h"
+#include "agent/sim/event_queue.h"
+#include "agent/sim/network.h"
 #include "swim/base/random.h"
+#include "tests/support/voter_file.h"
 
 namespace muster::election::sim {
 
@@ -25,42 +32,21 @@ using HostId = std::size_t;
 // True time, which no host can read.
 using Moment = Duration;
 
-// A clock with its own rate, which can change while it runs.
-class DriftingClock {
-public:
-    TimePoint at(Moment now) const {
-        return local_ + Duration((now - since_).count() / million * (million + ppm_) +
-                                 (now - since_).count() % million * (million + ppm_) / million);
-    }
-    // Returns the earliest true time at which the clock reads at least `local`.
-    Moment when(TimePoint local) const;
-    void set_rate(Moment now, std::int64_t ppm);
-    void jump(Duration by) { local_ += by; }
+// The behaviour of every link, and the exceptions to it.
+struct Network : muster::sim::Link {
+    Network() : Link{.delay_min = 200us, .delay_mean = 700us} {}
 
-private:
-    static constexpr std::int64_t million = 1000000;
-    Moment since_{};
-    TimePoint local_ = TimePoint{} + std::chrono::hours(1);
-    std::int64_t ppm_ = 0;
-};
-
-struct Network {
-    double loss = 0;
-    double duplication = 0;
-    Duration delay_min = 200us;
-    Duration delay_spread = 1ms;
     std::set<std::pair<HostId, HostId>> blocked;  // from, to
     std::map<std::pair<HostId, HostId>, Moment> clogged;
 };
 
 struct Disk {
-    Bytes slots[2];
+    VoterFile file;
     Duration latency = 2ms;
     bool failing = false;
     HardState held;  // the decoded slots, as a restart would load them
     // The write in progress. A crash decides at random which slots it has reached.
     std::optional<Write> running;
-    Bytes acknowledged;  // the last slot whose ticket was reported
 };
 
 // A client that holds its host's leadership, as `muster run` does. It tracks its deadline on its
@@ -78,7 +64,7 @@ struct Runner {
 struct Host {
     Bytes name;
     Config config;
-    DriftingClock clock;
+    muster::sim::Clock clock{1h};
     Disk disk;
     std::optional<Election> election;  // nullopt if the host is down
     bool paused = false;
@@ -118,6 +104,7 @@ public:
     void crash(HostId id);
     void pause(HostId id);
     void resume(HostId id);
+    void set_drift(HostId id, std::int64_t ppm);
     void wipe(HostId id);  // empties the data directory. REQUIRES: the host is down
 
     // ---- time ----
@@ -137,7 +124,7 @@ public:
     const std::vector<Host>& hosts() const { return hosts_; }
     Host& operator[](HostId host) { return hosts_[host]; }
     bool up(HostId host) const { return hosts_[host].election.has_value(); }
-    TimePoint local(HostId host) const { return hosts_[host].clock.at(now_); }
+    TimePoint local(HostId host) const { return hosts_[host].clock.local(TimePoint(now_)); }
     bool leads(HostId id) const;
     std::optional<HostId> leader() const;
     const HardState& on_disk(HostId host) const { return hosts_[host].disk.held; }
@@ -155,13 +142,6 @@ public:
     std::function<void(HostId, const Message&)> delivering = [](HostId, const Message&) {};
 
 private:
-    struct Due {
-        Moment at;
-        std::uint64_t order;
-        bool operator<(const Due& other) const {
-            return std::tie(at, order) < std::tie(other.at, other.order);
-        }
-    };
     void schedule(Moment at, std::function<void()> what);
     // Schedules a call in the host's current run. It is deferred while the host is paused.
     void at_host(HostId id, Moment at, std::function<void()> what);
@@ -178,11 +158,13 @@ private:
     WorldOptions options_;
     Random random_;
     Moment now_{};
-    std::uint64_t order_ = 0;
+    std::uint64_t last_call_ = 0;
     unsigned at_once_ = 0;  // steps since time last advanced
-    std::map<Due, std::function<void()>> queue_;
+    muster::sim::EventQueue queue_;
+    std::map<std::uint64_t, std::function<void()>> calls_;  // by the `item` of their event
     std::vector<Host> hosts_;
     Network network_;
+    muster::sim::Network links_{random_.split(), {}};
     std::uint64_t messages_ = 0;
     HolderId next_holder_ = 1;
 };

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "agent/election/election.h"
+#include "tests/support/voter_file.h"
 
 namespace muster::election::test {
 
@@ -39,7 +40,7 @@ struct SentMessage {
 struct TestVoter {
     Config config;
     std::optional<Election> election;
-    Bytes slots[2] = {Bytes(slot_size, '\0'), Bytes(slot_size, '\0')};
+    VoterFile file;
     std::optional<Write> write;
     bool slow_disk = false;  // writes wait for end_write()
     std::int64_t ppm = 0;    // clock drift
@@ -67,33 +68,21 @@ public:
 
     // Starts the voters with the same record, as if they had bootstrapped a cluster.
     void bootstrap(const std::vector<std::string>& names) {
-        Record record;
-        record.key = {1, 1};
-        record.cluster = ClusterId{77};
-        record.target = static_cast<std::uint8_t>(names.size());
-        record.lease_ms = timing_.lease_ms;
-        record.drift_ppm = timing_.drift_ppm;
+        Record record = bootstrap_record(ClusterId{77}, names.size(), timing_);
         for (const std::string& name : names)
             record.voters.push_back({name, VoterId{100 + names_++}, host(name).config.priority});
         for (const Voter& voter : record.voters) {
-            HardState state;
-            state.name = voter.name;
-            state.id = voter.id;
-            state.term = 1;
-            state.record = record;
-            put(voter.name, state);
+            host(voter.name).file = VoterFile::bootstrapped(record, voter);
             start(voter.name);
         }
     }
     void put(const std::string& name, const HardState& state) {
-        TestVoter& at = host(name);
-        at.slots[0] = at.slots[1] = encode_slot(state, 1);
+        host(name).file = VoterFile(state);
     }
     void start(const std::string& name) {
         TestVoter& at = host(name);
         at.write.reset();
-        at.election.emplace(at.config, choose_slot(at.slots[0], at.slots[1], name), local(name),
-                            Random(++seed_));
+        at.election.emplace(at.config, at.file.load(name), local(name), Random(++seed_));
         Output out;
         at.election->start(local(name), out);
         take(name, out);
@@ -101,7 +90,7 @@ public:
     void crash(const std::string& name) { host(name).election.reset(); }
     void wipe(const std::string& name) {
         crash(name);
-        host(name).slots[0] = host(name).slots[1] = Bytes(slot_size, '\0');
+        host(name).file = {};
         start(name);
     }
     // Delivers every candidate tag to every running voter.
@@ -172,7 +161,7 @@ public:
     void end_write(const std::string& name, bool works = true) {
         const Write write = *std::exchange(host(name).write, std::nullopt);
         if (works)
-            host(name).slots[0] = host(name).slots[1] = write.slot;
+            host(name).file.apply(write);
         apply_input(name, [&](Election& election, TimePoint now, Output& out) {
             works ? election.stored(now, write.ticket, out)
                   : election.store_failed(now, write.ticket, out);
@@ -199,10 +188,7 @@ public:
         return TimePoint{} + 1h + now_ + now_ * host(name).ppm / 1000000;
     }
     Duration now() const { return now_; }
-    HardState on_disk(const std::string& name) {
-        LoadedState found = choose_slot(host(name).slots[0], host(name).slots[1], name);
-        return found.slot ? found.slot->state : HardState{};
-    }
+    HardState on_disk(const std::string& name) { return host(name).file.state(name); }
     std::map<std::string, TestVoter>& hosts() { return hosts_; }
 
 private:

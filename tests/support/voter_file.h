@@ -1,0 +1,62 @@
+// VoterFile models a voter's `election.state` for every test driver of the election. The driver
+// decides when a write ends and how far it gets.
+#pragma once
+
+#include <cstdint>
+
+#include "agent/election/election.h"
+
+namespace muster::election {
+
+class VoterFile {
+public:
+    enum class Progress : std::uint8_t { None, TornFirstSlot, FirstSlot, Complete };
+
+    VoterFile() = default;
+    explicit VoterFile(const HardState& state) { slots_[0] = slots_[1] = encode_slot(state, 1); }
+
+    // Returns the file of `voter` just after the bootstrap that created `record`.
+    static VoterFile bootstrapped(const Record& record, const Voter& voter) {
+        HardState state;
+        state.name = voter.name;
+        state.id = voter.id;
+        state.term = 1;
+        state.record = record;
+        return VoterFile(state);
+    }
+
+    void apply(const Write& write, Progress progress = Progress::Complete) {
+        Bytes& first = slots_[write.first];
+        Bytes& second = slots_[1 - write.first];
+        if (progress != Progress::None)
+            first = write.slot;
+        // A crash cannot tear a write that has already completed.
+        if (progress == Progress::TornFirstSlot && second != write.slot)
+            first.replace(slot_size / 2, slot_size / 2, slot_size / 2, '\x55');
+        if (progress == Progress::Complete)
+            second = write.slot;
+    }
+
+    // These return what the voter called `name` would read if it started now.
+    LoadedState load(BytesView name) const { return choose_slot(slots_[0], slots_[1], name); }
+    HardState state(BytesView name) const {
+        const LoadedState loaded = load(name);
+        return loaded.slot ? loaded.slot->state : HardState{};
+    }
+
+private:
+    Bytes slots_[2] = {Bytes(slot_size, '\0'), Bytes(slot_size, '\0')};
+};
+
+// Returns the first record of a cluster with `target` voters. The caller adds the voters.
+inline Record bootstrap_record(ClusterId cluster, std::size_t target, const Timing& timing) {
+    Record record;
+    record.key = {1, 1};
+    record.cluster = cluster;
+    record.target = static_cast<std::uint8_t>(target);
+    record.lease_ms = timing.lease_ms;
+    record.drift_ppm = timing.drift_ppm;
+    return record;
+}
+
+}  // namespace muster::election
