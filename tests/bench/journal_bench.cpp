@@ -20,6 +20,7 @@
 #include "agent/history/explain.h"
 #include "agent/journal/journal_db.h"
 #include "swim/base/random.h"
+#include "tests/support/temp_dir.h"
 
 namespace {
 
@@ -195,11 +196,8 @@ int main(int argc, char** argv) {
         else
             give_up("unknown flag " + flag);
     }
-    char directory[] = "/var/tmp/journal_bench-XXXXXX";
-    if (mkdtemp(directory) == nullptr)
-        give_up("cannot make a directory in /var/tmp");
+    const muster::TempDir directory("/var/tmp");
     Figures figures(json);
-    run(std::string(directory) + "/journal.db", rows, figures);
-    std::filesystem::remove_all(directory);
+    run(directory / "journal.db", rows, figures);
     return 0;
 }

@@ -14,37 +14,15 @@
 #include "agent/store/keyring_file.h"
 #include "agent/store/state_db.h"
 #include "swim/base/assert.h"
+#include "tests/support/temp_dir.h"
 
 using namespace muster;
 
 namespace {
 
-class Directory {
-public:
-    Directory() : path_(std::filesystem::temp_directory_path() / "muster-fuzz-XXXXXX") {
-        MUSTER_ASSERT(mkdtemp(path_.data()) != nullptr);
-    }
-    ~Directory() { std::filesystem::remove_all(path_); }
-    Directory(const Directory&) = delete;
-    Directory& operator=(const Directory&) = delete;
-
-    std::string holding(const char* name, BytesView content) const {
-        std::string path = path_ + "/" + name;
-        const int fd = open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-        MUSTER_ASSERT(fd >= 0);
-        MUSTER_ASSERT(write(fd, content.data(), content.size()) ==
-                      static_cast<ssize_t>(content.size()));
-        close(fd);
-        return path;
-    }
-
-private:
-    std::string path_;
-};
-
 void keyring(BytesView content) {
-    const Directory directory;
-    const std::string path = directory.holding("keyring", content);
+    const TempDir directory(std::filesystem::temp_directory_path());
+    const std::string path = directory.put("keyring", content);
     const Result<swim::Keyring> read = store::load_keyring(path);
     if (!read) {
         MUSTER_ASSERT(!read.error().text.empty());
@@ -56,8 +34,8 @@ void keyring(BytesView content) {
 }
 
 void state(BytesView content) {
-    const Directory directory;
-    const std::string path = directory.holding("state.db", content);
+    const TempDir directory(std::filesystem::temp_directory_path());
+    const std::string path = directory.put("state.db", content);
     {
         const Result<store::StateDb::Opened> opened = store::StateDb::open(path, 0);
         if (!opened) {
@@ -86,8 +64,8 @@ void state(BytesView content) {
 }
 
 void journal_db(BytesView content) {
-    const Directory directory;
-    const std::string path = directory.holding("journal.db", content);
+    const TempDir directory(std::filesystem::temp_directory_path());
+    const std::string path = directory.put("journal.db", content);
     journal::Batch batch;
     history::Change& change = batch.changes.emplace_back();
     change.kind = history::Kind::Conflict;

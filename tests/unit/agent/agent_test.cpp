@@ -18,6 +18,7 @@
 #include "swim/wire/packet.h"
 #include "swim/wire/seal.h"
 #include "tests/support/keys.h"
+#include "tests/support/temp_dir.h"
 
 using namespace muster;
 using namespace std::chrono_literals;
@@ -27,16 +28,12 @@ namespace {
 // An agent with a temporary directory and a log that writes to /dev/null.
 struct Fixture {
     Fixture() {
-        char path[] = "/tmp/muster-agent-XXXXXX";
-        REQUIRE(mkdtemp(path) != nullptr);
-        directory = path;
         config.node.swim.name = "n1";
         config.node.cluster.leave_propagate_delay = 1ms;
         config.bind = *Endpoint::parse("127.0.0.1:0", 0);
-        config.api.path = directory + "/muster.sock";
+        config.api.path = directory / "muster.sock";
         config.version = "test";
     }
-    ~Fixture() { std::filesystem::remove_all(directory); }
 
     static LogConfig quiet() {
         LogConfig config;
@@ -73,7 +70,7 @@ struct Fixture {
         return found;
     }
 
-    std::string directory;
+    TempDir directory;
     AgentConfig config;
     Log log{quiet()};
     std::optional<Agent> agent;
@@ -190,7 +187,7 @@ TEST_CASE("Agent: a failed join reports each seed as given, with its error") {
 
 TEST_CASE("Agent: the journal gets a new ID when the node name changes") {
     Fixture f;
-    f.config.data_dir = f.directory + "/data";
+    f.config.data_dir = f.directory / "data";
     std::filesystem::create_directory(f.config.data_dir);
     const auto journal_of = [&](const char* name) {
         f.config.node.swim.name = name;

@@ -12,6 +12,7 @@
 
 #include "agent/store/keyring_file.h"
 #include "tests/support/keys.h"
+#include "tests/support/temp_dir.h"
 #include "tests/unit/net/loop.h"
 
 using namespace muster;
@@ -22,13 +23,7 @@ using muster::test::ring_of;
 namespace {
 
 struct Fixture {
-    explicit Fixture(std::string_view fills) : ring(ring_of(fills)) {
-        char path[] = "/tmp/muster-keys-XXXXXX";
-        REQUIRE(mkdtemp(path) != nullptr);
-        directory = path;
-        file = directory + "/ring";
-    }
-    ~Fixture() { std::filesystem::remove_all(directory); }
+    explicit Fixture(std::string_view fills) : ring(ring_of(fills)) {}
 
     void start(bool with_file) {
         if (with_file)
@@ -64,8 +59,8 @@ struct Fixture {
     test::Loop loop;
     swim::Seal seal;
     swim::Keyring ring;
-    std::string directory;
-    std::string file;
+    TempDir directory;
+    std::string file = directory / "ring";
     std::optional<KeyringUpdater> keys;
     std::uint64_t last = 0;
     std::vector<cluster::KeyResult> answers;

@@ -4,20 +4,6 @@
 
 namespace muster::api {
 
-TemporaryDirectory::TemporaryDirectory() {
-    char name[] = "/tmp/muster-api-XXXXXX";
-    REQUIRE(::mkdtemp(name) != nullptr);
-    path_ = name;
-}
-
-TemporaryDirectory::~TemporaryDirectory() {
-    std::filesystem::remove_all(path_);
-}
-
-std::string TemporaryDirectory::operator/(const char* name) const {
-    return path_ + "/" + name;
-}
-
 Peer::Peer(const std::string& path) : socket_(::socket(AF_UNIX, SOCK_STREAM, 0)) {
     sockaddr_un address{};
     address.sun_family = AF_UNIX;

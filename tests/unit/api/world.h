@@ -18,19 +18,10 @@
 #include <vector>
 
 #include "agent/api/server/server.h"
+#include "tests/support/temp_dir.h"
 #include "tests/unit/api/fake_backend.h"
 
 namespace muster::api {
-
-class TemporaryDirectory {
-public:
-    TemporaryDirectory();
-    ~TemporaryDirectory();
-    std::string operator/(const char* name) const;
-
-private:
-    std::string path_;
-};
 
 // A client socket that reads only when the test calls it.
 class Peer {
@@ -71,7 +62,7 @@ struct World {
     std::uint64_t refused(const char* reason) const;
     void add_members(int count);
 
-    TemporaryDirectory directory;
+    TempDir directory;
     asio::io_context loop;
     FakeBackend backend;
     ServerConfig config;

@@ -33,10 +33,7 @@ bool RecordingTerminal::is_interactive() const {
 }
 
 Agent::Agent() {
-    char name[] = "/tmp/muster-cli-XXXXXX";
-    REQUIRE(::mkdtemp(name) != nullptr);
-    directory_ = name;
-    config.path = directory_ + "/muster.sock";
+    config.path = directory_ / "muster.sock";
     backend.add("n1", "10.0.0.1:7946", {{"role", "web"}});
     backend.add("n2", "10.0.0.2:7946", {{"role", "db"}});
     backend.name = "n1";
@@ -51,7 +48,6 @@ Agent::~Agent() {
         thread_.join();
     }
     server_.reset();
-    std::filesystem::remove_all(directory_);
 }
 
 void Agent::start() {

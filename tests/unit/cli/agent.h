@@ -17,6 +17,7 @@
 
 #include "agent/api/server/server.h"
 #include "cli/cli.h"
+#include "tests/support/temp_dir.h"
 #include "tests/unit/api/fake_backend.h"
 
 namespace muster::cli {
@@ -59,7 +60,7 @@ private:
     asio::executor_work_guard<asio::io_context::executor_type> work_{loop.get_executor()};
     std::unique_ptr<api::Server> server_;
     std::thread thread_;
-    std::string directory_;
+    TempDir directory_;
 };
 
 // Blocks the agent's loop until end() is called, for at most 30 s.

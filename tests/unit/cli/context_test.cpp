@@ -3,6 +3,7 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 
+#include "tests/support/temp_dir.h"
 #include "tests/unit/cli/agent.h"
 
 using namespace muster;
@@ -57,9 +58,8 @@ TEST_CASE("CLI: RPC over TCP requires the token") {
 }
 
 TEST_CASE("CLI: a peer that is not an agent is an error") {
-    char name[] = "/tmp/muster-cli-XXXXXX";
-    REQUIRE(::mkdtemp(name) != nullptr);
-    const std::string path = std::string(name) + "/other.sock";
+    const TempDir directory;
+    const std::string path = directory / "other.sock";
     sockaddr_un address{};
     address.sun_family = AF_UNIX;
     path.copy(address.sun_path, sizeof address.sun_path - 1);
@@ -76,5 +76,4 @@ TEST_CASE("CLI: a peer that is not an agent is an error") {
     other.join();
     ::close(listener);
     CHECK_THAT(terminal.errors, StartsWith("muster: "));
-    std::filesystem::remove_all(name);
 }

@@ -7,6 +7,7 @@
 #include <catch2/catch.hpp>
 #include <filesystem>
 #include <fstream>
+#include "tests/support/temp_dir.h"
 
 using namespace muster;
 using namespace muster::cli;
@@ -15,27 +16,6 @@ using Catch::Matchers::StartsWith;
 
 namespace {
 
-struct Folder {
-    Folder() {
-        char name[] = "/tmp/muster-cursor-XXXXXX";
-        REQUIRE(::mkdtemp(name) != nullptr);
-        path = name;
-    }
-    ~Folder() { std::filesystem::remove_all(path); }
-    std::string operator/(const char* name) const { return path + "/" + name; }
-    std::size_t files() const {
-        return static_cast<std::size_t>(
-            std::distance(std::filesystem::directory_iterator(path), {}));
-    }
-
-    std::string path;
-};
-
-std::string content(const std::string& path) {
-    std::ifstream file(path);
-    return {std::istreambuf_iterator<char>(file), {}};
-}
-
 void fill(const std::string& path, const std::string& text) {
     std::ofstream(path) << text;
 }
@@ -43,7 +23,7 @@ void fill(const std::string& path, const std::string& text) {
 }  // namespace
 
 TEST_CASE("Cursor: is read back as written, and leaves no other file") {
-    const Folder folder;
+    const TempDir folder;
     const std::string path = folder / "cursor";
     const auto none = read_cursor(path);
     REQUIRE(none);
@@ -55,22 +35,22 @@ TEST_CASE("Cursor: is read back as written, and leaves no other file") {
         CHECK(**read == Cursor{.journal = "5f0c", .seq = seq});
     }
     REQUIRE(write_cursor(path, {.journal = "5f0c", .seq = 17}));
-    CHECK(content(path) == "{\"journal\":\"5f0c\",\"seq\":17}\n");
-    CHECK(folder.files() == 1);
+    CHECK(file_content(path) == "{\"journal\":\"5f0c\",\"seq\":17}\n");
+    CHECK(folder.count() == 1);
 }
 
 TEST_CASE("Cursor: a temporary file left by a crash is harmless") {
-    const Folder folder;
+    const TempDir folder;
     fill(folder / "cursor", R"({"journal":"a","seq":1})");
     fill(folder / "cursor.new", "{\"jour");
     CHECK((*read_cursor(folder / "cursor"))->seq == 1);
     REQUIRE(write_cursor(folder / "cursor", {.journal = "a", .seq = 2}));
     CHECK((*read_cursor(folder / "cursor"))->seq == 2);
-    CHECK(folder.files() == 1);
+    CHECK(folder.count() == 1);
 }
 
 TEST_CASE("Cursor: writing through a symbolic link keeps the link") {
-    const Folder folder;
+    const TempDir folder;
     fill(folder / "real", R"({"journal":"a","seq":1})");
     REQUIRE(::symlink("real", (folder / "link").c_str()) == 0);
     REQUIRE(write_cursor(folder / "link", {.journal = "a", .seq = 2}));
@@ -79,7 +59,7 @@ TEST_CASE("Cursor: writing through a symbolic link keeps the link") {
 }
 
 TEST_CASE("Cursor: a malformed file is an error that names it") {
-    const Folder folder;
+    const TempDir folder;
     const auto text = GENERATE(values<std::string>({
         "",
         "17\n",
@@ -102,7 +82,7 @@ TEST_CASE("Cursor: a malformed file is an error that names it") {
 }
 
 TEST_CASE("Cursor: system errors name the file") {
-    const Folder folder;
+    const TempDir folder;
     const std::string nowhere = folder / "no/cursor";
     const auto written = write_cursor(nowhere, {.journal = "a", .seq = 2});
     REQUIRE_FALSE(written);

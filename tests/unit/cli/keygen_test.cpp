@@ -7,6 +7,7 @@
 #include <fstream>
 #include <sstream>
 
+#include "tests/support/temp_dir.h"
 #include "tests/unit/cli/agent.h"
 
 using namespace muster;
@@ -16,23 +17,6 @@ using Catch::Matchers::EndsWith;
 using Catch::Matchers::StartsWith;
 
 namespace {
-
-struct Directory {
-    Directory() {
-        char name[] = "/tmp/muster-keygen-XXXXXX";
-        REQUIRE(::mkdtemp(name) != nullptr);
-        path = name;
-    }
-    ~Directory() { std::filesystem::remove_all(path); }
-    std::string path;
-};
-
-std::string content(const std::string& path) {
-    std::ifstream file(path);
-    std::ostringstream text;
-    text << file.rdbuf();
-    return text.str();
-}
 
 constexpr char key[] = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=";
 
@@ -44,24 +28,24 @@ TEST_CASE("random_key: returns 32 bytes that differ each time") {
 }
 
 TEST_CASE("write_new_keyring: uses mode 0600 and Serf's format") {
-    Directory directory;
+    TempDir directory;
     const std::string path = directory.path + "/keyring";
     REQUIRE(write_new_keyring(path, key));
-    CHECK(content(path) == "[\n  \"" + std::string(key) + "\"\n]");
+    CHECK(file_content(path) == "[\n  \"" + std::string(key) + "\"\n]");
     struct stat found{};
     REQUIRE(::stat(path.c_str(), &found) == 0);
     CHECK((found.st_mode & 0777) == 0600);
 }
 
 TEST_CASE("write_new_keyring: never overwrites a file or follows a symlink") {
-    Directory directory;
+    TempDir directory;
     const std::string path = directory.path + "/keyring";
     std::ofstream(path) << "precious";
     const Result<void> result = write_new_keyring(path, key);
     REQUIRE(!result);
     CHECK_THAT(result.error().text, StartsWith("cannot create the keyring file " + path) &&
                                         Contains("a keyring is never overwritten"));
-    CHECK(content(path) == "precious");
+    CHECK(file_content(path) == "precious");
     const std::string link = directory.path + "/link";
     REQUIRE(::symlink((directory.path + "/elsewhere").c_str(), link.c_str()) == 0);
     CHECK_FALSE(write_new_keyring(link, key));
@@ -81,14 +65,12 @@ TEST_CASE("keygen: prints the key or writes a new keyring file") {
     CHECK(run({"keygen"}, {}, printed) == ExitStatus::Done);
     REQUIRE(printed.output.size() == 45);
     CHECK(format::decode_base64(printed.output.substr(0, 44))->size() == 32);
-    char name[] = "/tmp/muster-keygen-XXXXXX";
-    REQUIRE(::mkdtemp(name) != nullptr);
-    const std::string path = std::string(name) + "/keyring";
+    const TempDir directory;
+    const std::string path = directory / "keyring";
     RecordingTerminal written;
     CHECK(run({"keygen", "--keyring", path}, {}, written) == ExitStatus::Done);
     CHECK_THAT(written.output, StartsWith("wrote new key ") && EndsWith(" to " + path + "\n"));
     RecordingTerminal again;
     CHECK(run({"keygen", "--keyring", path}, {}, again) == ExitStatus::Error);
     CHECK_THAT(again.errors, Contains("a keyring is never overwritten"));
-    std::filesystem::remove_all(name);
 }

@@ -7,6 +7,7 @@
 #include "agent/api/protocol/history.h"
 #include "cli/commands/history.h"
 #include "cli/commands/watch/cursor.h"
+#include "tests/support/temp_dir.h"
 #include "tests/unit/cli/agent.h"
 
 using namespace muster;
@@ -79,18 +80,6 @@ Outcome until_write(const Agent& agent, int writes, const Lines& arguments) {
     const ExitStatus status = run(arguments, {.muster_api = path.c_str()}, terminal);
     return {status, terminal.output, terminal.errors};
 }
-
-struct Folder {
-    Folder() {
-        char name[] = "/tmp/muster-watch-XXXXXX";
-        REQUIRE(::mkdtemp(name) != nullptr);
-        path = name;
-    }
-    ~Folder() { std::filesystem::remove_all(path); }
-    std::string operator/(const char* name) const { return path + "/" + name; }
-
-    std::string path;
-};
 
 Lines lines_of(const std::string& path) {
     Lines all;
@@ -178,7 +167,7 @@ TEST_CASE("watch: an existing cursor overrides --from") {
     Journal journal(agent);
     journal.newest = 9;
     agent.start();
-    const Folder folder;
+    const TempDir folder;
     const Lines asked{"watch", "--cursor", folder / "c", "--from", "4"};
     // An event that could not be printed does not advance the cursor.
     CHECK(until_write(agent, 3, asked).output == lines(4, 6));
@@ -191,7 +180,7 @@ TEST_CASE("watch: saves the cursor before the first event") {
     Journal journal(agent);
     journal.newest = 9;
     agent.start();
-    const Folder folder;
+    const TempDir folder;
     journal.on_read = [&](const history::Query&) {
         agent.later([&] { agent.backend.publish_written(journal.newest = 10); });
     };
@@ -206,7 +195,7 @@ TEST_CASE("watch: a cursor from another journal gives a gap, then the oldest cha
     journal.oldest = 2;
     journal.newest = 3;
     agent.start();
-    const Folder folder;
+    const TempDir folder;
     REQUIRE(write_cursor(folder / "c", {.journal = "j1", .seq = 2}));
     const Outcome watched =
         until_write(agent, 3, {"watch", "--format=json", "--cursor", folder / "c"});
@@ -221,7 +210,7 @@ TEST_CASE("watch: a cursor beyond the journal's end gives a warning and starts a
     Journal journal(agent);
     journal.newest = 5;
     agent.start();
-    const Folder folder;
+    const TempDir folder;
     REQUIRE(write_cursor(folder / "c", {.journal = "j1", .seq = 8}));
     journal.on_read = [&](const history::Query&) {
         agent.later([&] { agent.backend.publish_written(journal.newest = 6); });
@@ -237,7 +226,7 @@ TEST_CASE("watch: an invalid or unwritable cursor fails before the command runs"
     Journal journal(agent);
     journal.newest = 1;
     agent.start();
-    const Folder folder;
+    const TempDir folder;
     std::ofstream(folder / "c") << "hello\n";
     const Outcome odd = muster_at(agent, {"watch", "--cursor", folder / "c"});
     CHECK(odd.status == ExitStatus::Error);
@@ -257,7 +246,7 @@ TEST_CASE("watch: runs the command with a hook's variables for each event, until
     Journal journal(agent);
     journal.newest = 50;
     agent.start();
-    const Folder folder;
+    const TempDir folder;
     const std::string note =
         "$MUSTER_KEY $MUSTER_EVENT $MUSTER_USER_EVENT $MUSTER_ATTEMPT $SERF_EVENT $SERF_SELF_NAME "
         "$SERF_SELF_ROLE $MUSTER_HOOK $MUSTER_QUORUM $OUR_OWN${MUSTER_SECRET-}";
@@ -290,7 +279,7 @@ TEST_CASE("watch: retries a failed command with the same key") {
     Journal journal(agent);
     journal.newest = 3;
     agent.start();
-    const Folder folder;
+    const TempDir folder;
     const Outcome watched = muster_at(
         agent,
         Lines{"watch", "--cursor", folder / "c", "--name", "page", "--from=2", "--retries=1"} +
@@ -308,7 +297,7 @@ TEST_CASE("watch: --on-failure skip continues after the last retry") {
     Journal journal(agent);
     journal.newest = 3;
     agent.start();
-    const Folder folder;
+    const TempDir folder;
     // The command removes the cursor's folder at the last event, which makes the watch exit.
     const std::string away = "echo $MUSTER_SEQ >> " + folder / "record" +
                              "; test $MUSTER_SEQ != 3 || rm -r " + folder / "state" +
@@ -329,7 +318,7 @@ TEST_CASE("watch: the command gets the member list and a distinct key for a gap"
     journal.oldest = 13;
     journal.newest = 13;
     agent.start();
-    const Folder folder;
+    const TempDir folder;
     const Outcome watched = muster_at(
         agent,
         Lines{"watch", "--from=7", "--retries=0", "--on=user"} +
@@ -355,7 +344,7 @@ TEST_CASE("watch: a start list includes recorded members that the agent has not 
     recorded.members["n3"].endpoint = *Endpoint::from_bytes(Bytes{10, 0, 0, 3}, 7946);
     agent.backend.past_members = recorded;
     agent.start();
-    const Folder folder;
+    const TempDir folder;
     muster_at(agent,
               Lines{"watch", "--from=4", "--retries=0"} +
                   recording_command(folder / "record", "$(cut -f1,3 | tr '\\t\\n' '  ')", "4"));
@@ -367,7 +356,7 @@ TEST_CASE("watch: the command gets the member list for a start event") {
     Journal journal(agent);
     journal.newest = journal.start = 4;
     agent.start();
-    const Folder folder;
+    const TempDir folder;
     (void)muster_at(agent, Lines{"watch", "--from=4", "--retries=0"} +
                                recording_command(folder / "record",
                                                  "$MUSTER_EVENT $(cut -f1 | tr '\\n' ' ')", "4"));

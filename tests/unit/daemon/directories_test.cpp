@@ -5,20 +5,11 @@
 #include <catch2/catch.hpp>
 #include <filesystem>
 #include <fstream>
+#include "tests/support/temp_dir.h"
 
 using namespace muster;
 
 namespace {
-
-struct Scratch {
-    Scratch() {
-        char path[] = "/tmp/muster-daemon-XXXXXX";
-        REQUIRE(mkdtemp(path) != nullptr);
-        root = path;
-    }
-    ~Scratch() { std::filesystem::remove_all(root); }
-    std::string root;
-};
 
 unsigned mode(const std::string& path) {
     struct stat found{};
@@ -29,8 +20,8 @@ unsigned mode(const std::string& path) {
 }  // namespace
 
 TEST_CASE("make_directory: creates missing parents and accepts an existing directory") {
-    Scratch scratch;
-    const std::string path = scratch.root + "/a/b/c";
+    TempDir scratch;
+    const std::string path = scratch.path + "/a/b/c";
     CHECK(make_directory(path, 0700, "hint"));
     CHECK(std::filesystem::is_directory(path));
     CHECK(mode(path) == 0700);
@@ -40,8 +31,8 @@ TEST_CASE("make_directory: creates missing parents and accepts an existing direc
 }
 
 TEST_CASE("make_directory: fails with a hint if the path is a file") {
-    Scratch scratch;
-    const std::string path = scratch.root + "/file";
+    TempDir scratch;
+    const std::string path = scratch.path + "/file";
     std::ofstream(path) << "x";
     const Result<void> result = make_directory(path, 0700, "see --data-dir");
     REQUIRE(!result);

@@ -14,8 +14,8 @@
 #include <string>
 #include <vector>
 
+#include "tests/support/temp_dir.h"
 #include "tests/unit/journal/journal_world.h"
-#include "tests/unit/store/directory.h"
 #include "tests/unit/store/full_disk.h"
 
 namespace muster::test {
@@ -138,7 +138,7 @@ std::vector<std::string> lines_of(const std::filesystem::path& path) {
 }
 
 TEST_CASE("Dispatcher: delivers an event only to the matching hook") {
-    const store::Directory directory;
+    const TempDir directory;
     const std::string out = directory.path + "/out";
     HookWorld world(directory.path, {shell_hook("h", "member-failed",
                                                 "echo $MUSTER_EVENT $MUSTER_MEMBER >> " + out),
@@ -154,7 +154,7 @@ TEST_CASE("Dispatcher: delivers an event only to the matching hook") {
 }
 
 TEST_CASE("Dispatcher: a failing delivery is retried, dead-lettered and replayed") {
-    const store::Directory directory;
+    const TempDir directory;
     const std::string out = directory.path + "/out";
     Spec spec = shell_hook("h", "member-failed",
                            "echo try $MUSTER_ATTEMPT $MUSTER_KEY >> " + out +
@@ -189,7 +189,7 @@ TEST_CASE("Dispatcher: a failing delivery is retried, dead-lettered and replayed
 }
 
 TEST_CASE("Dispatcher: the dead letter count stays accurate across a restart") {
-    const store::Directory directory;
+    const TempDir directory;
     Spec spec = shell_hook("h", "user", "exit 1");
     spec.retries = 0;
     {
@@ -208,7 +208,7 @@ TEST_CASE("Dispatcher: the dead letter count stays accurate across a restart") {
 }
 
 TEST_CASE("Dispatcher: an unfinished delivery runs after a restart with the same key") {
-    const store::Directory directory;
+    const TempDir directory;
     const std::string out = directory.path + "/out";
     const std::string ready = directory.path + "/ready";
     const std::vector<Spec> specs{
@@ -230,7 +230,7 @@ TEST_CASE("Dispatcher: an unfinished delivery runs after a restart with the same
 }
 
 TEST_CASE("Dispatcher: a handler that the agent's exit interrupts becomes a dead letter") {
-    const store::Directory directory;
+    const TempDir directory;
     const std::string out = directory.path + "/out";
     Spec spec = shell_hook("h", "user", "echo $MUSTER_ATTEMPT >> " + out + "; exec sleep 1000");
     spec.serf = true;
@@ -246,7 +246,7 @@ TEST_CASE("Dispatcher: a handler that the agent's exit interrupts becomes a dead
 }
 
 TEST_CASE("Dispatcher: a hook does not start until its attempt can be stored") {
-    const store::Directory directory;
+    const TempDir directory;
     const std::string out = directory.path + "/out";
     const Spec spec = shell_hook("h", "user", "echo $MUSTER_ATTEMPT >> " + out);
     HookWorld world(directory.path, {spec});
@@ -266,7 +266,7 @@ TEST_CASE("Dispatcher: a hook does not start until its attempt can be stored") {
 }
 
 TEST_CASE("Dispatcher: the list at start has the members that are not yet reached again") {
-    const store::Directory directory;
+    const TempDir directory;
     const std::string out = directory.path + "/out";
     HookWorld world(directory.path, {shell_hook("h", "start", "cut -f1 > " + out)});
     world.publish(joined("n1"));
@@ -276,7 +276,7 @@ TEST_CASE("Dispatcher: the list at start has the members that are not yet reache
 }
 
 TEST_CASE("Dispatcher: a timeout kills a hook's processes without blocking other hooks") {
-    const store::Directory directory;
+    const TempDir directory;
     const std::string out = directory.path + "/out";
     Spec slow = shell_hook("slow", "member-failed",
                            "trap '' TERM; sleep 1000 & echo $! > " + out + "; wait; wait");
@@ -300,7 +300,7 @@ TEST_CASE("Dispatcher: a timeout kills a hook's processes without blocking other
 }
 
 TEST_CASE("Dispatcher: the children of a hook's shell also get the grace period") {
-    const store::Directory directory;
+    const TempDir directory;
     const std::string out = directory.path + "/out";
     Spec slow =
         shell_hook("slow", "member-failed",
@@ -319,7 +319,7 @@ TEST_CASE("Dispatcher: the children of a hook's shell also get the grace period"
 }
 
 TEST_CASE("Dispatcher: two hooks that time out together are killed with their children") {
-    const store::Directory directory;
+    const TempDir directory;
     const std::string out = directory.path + "/out";
     std::vector<Spec> specs;
     for (const char* name : {"a", "b"}) {
@@ -343,7 +343,7 @@ TEST_CASE("Dispatcher: two hooks that time out together are killed with their ch
 }
 
 TEST_CASE("Dispatcher: a hook's background process can keep writing output") {
-    const store::Directory directory;
+    const TempDir directory;
     const std::string out = directory.path + "/out";
     HookWorld world(directory.path, {shell_hook("deploy", "user",
                                                 "(while ! [ -e " + out +
@@ -360,7 +360,7 @@ TEST_CASE("Dispatcher: a hook's background process can keep writing output") {
 }
 
 TEST_CASE("Dispatcher: a reload reruns nothing and forgets removed hooks") {
-    const store::Directory directory;
+    const TempDir directory;
     const std::string out = directory.path + "/out";
     const Spec stays = shell_hook("stays", "user", "echo stays >> " + out);
     HookWorld world(directory.path, {stays, shell_hook("goes", "user", "exit 1")});
@@ -379,7 +379,7 @@ TEST_CASE("Dispatcher: a reload reruns nothing and forgets removed hooks") {
 }
 
 TEST_CASE("Dispatcher: skips queued events that no longer match after a reload") {
-    const store::Directory directory;
+    const TempDir directory;
     const std::string out = directory.path + "/out";
     HookWorld world(directory.path, {shell_hook("h", "user", "exit 1")});
     for (const char* const name : {"a", "b", "a"})
@@ -402,7 +402,7 @@ TEST_CASE("Dispatcher: skips queued events that no longer match after a reload")
 }
 
 TEST_CASE("Dispatcher: a hook's output answers a query if the hook succeeds in time") {
-    const store::Directory directory;
+    const TempDir directory;
     Spec spec = shell_hook("h", "query:load", "cat; echo; echo $MUSTER_QUERY_NAME $SERF_EVENT");
     HookWorld world(directory.path, {spec, shell_hook("bad", "query:bad", "echo no; exit 3"),
                                      shell_hook("slow", "query:slow", "exec sleep 1000")});
@@ -429,7 +429,7 @@ TEST_CASE("Dispatcher: a hook's output answers a query if the hook succeeds in t
 }
 
 TEST_CASE("Dispatcher: a test run ignores the hook's filters") {
-    const store::Directory directory;
+    const TempDir directory;
     HookWorld world(directory.path, {shell_hook("h", "member-failed",
                                                 "echo $MUSTER_EVENT of $MUSTER_MEMBER; exit 4")});
     std::optional<Result<hooks::HookTest>> end;
@@ -448,7 +448,7 @@ TEST_CASE("Dispatcher: a test run ignores the hook's filters") {
 }
 
 TEST_CASE("Dispatcher: a test run uses an event that the hook subscribes to") {
-    const store::Directory directory;
+    const TempDir directory;
     const auto [on, told] = GENERATE(table<std::string, std::string>({
         {"user:deploy,user:build", "user build"},
         {"user", "user test"},
@@ -469,7 +469,7 @@ TEST_CASE("Dispatcher: a test run uses an event that the hook subscribes to") {
 }
 
 TEST_CASE("Dispatcher: starts a burst of concurrent runs without failures") {
-    const store::Directory directory;
+    const TempDir directory;
     const std::string out = directory.path + "/out";
     Spec spec = shell_hook("h", "user", "echo runs >> " + out + "; exec sleep 1000");
     spec.concurrency = 64;
@@ -484,7 +484,7 @@ TEST_CASE("Dispatcher: starts a burst of concurrent runs without failures") {
 }
 
 TEST_CASE("Dispatcher: resource exhaustion at spawn is not a hook failure") {
-    const store::Directory directory;
+    const TempDir directory;
     Spec spec = shell_hook("h", "user", "exit 0");
     spec.retries = 0;
     HookWorld world(directory.path, {spec});
@@ -507,7 +507,7 @@ TEST_CASE("Dispatcher: resource exhaustion at spawn is not a hook failure") {
 }
 
 TEST_CASE("Dispatcher: a missing program is a failure with a clear error") {
-    const store::Directory directory;
+    const TempDir directory;
     Spec spec = shell_hook("h", "user", "");
     spec.arguments = {"/no/such/program"};
     spec.retries = 0;

@@ -10,8 +10,8 @@
 
 #include "agent/store/sqlite.h"
 #include "swim/base/random.h"
+#include "tests/support/temp_dir.h"
 #include "tests/unit/journal/outbox_steps.h"
-#include "tests/unit/store/directory.h"
 
 namespace muster::journal {
 
@@ -161,7 +161,7 @@ std::uint64_t check_journal(const std::string& path) {
 }  // namespace
 
 TEST_CASE("JournalDb: changes and their deliveries stay consistent after SIGKILL") {
-    const store::Directory directory;
+    const TempDir directory;
     const std::string path = directory.file("journal.db");
     const auto seed = static_cast<std::uint64_t>(getpid());
     CAPTURE(seed);

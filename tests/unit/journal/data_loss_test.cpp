@@ -2,9 +2,9 @@
 // nothing.
 #include <filesystem>
 
+#include "tests/support/temp_dir.h"
 #include "tests/unit/journal/journal_world.h"
 #include "tests/unit/journal/outbox_steps.h"
-#include "tests/unit/store/directory.h"
 #include "tests/unit/store/failing_read.h"
 #include "tests/unit/store/full_disk.h"
 
@@ -14,8 +14,8 @@ namespace {
 
 // Leaves in `directory` the files of a killed agent. Change 1 is in the database and change 2 only
 // in the log. Both have a delivery. Returns the journal's id.
-std::string leave_crashed_journal(const store::Directory& directory) {
-    const store::Directory running;
+std::string leave_crashed_journal(const TempDir& directory) {
+    const TempDir running;
     append(*open(running.file("journal.db")), batch(routes({all_to("a")}), {event("x")}));
     const auto db = open(running.file("journal.db"));
     append(*db, batch(routes({all_to("a")}), {event("y")}));
@@ -26,12 +26,12 @@ std::string leave_crashed_journal(const store::Directory& directory) {
 }  // namespace
 
 TEST_CASE("JournalDb: one failed read at startup or in a write loses nothing") {
-    const store::Directory original;
+    const TempDir original;
     const std::string id = leave_crashed_journal(original);
     for (int nth = 1;; ++nth) {
         CAPTURE(nth);
         REQUIRE(nth < 1000);
-        const store::Directory directory;
+        const TempDir directory;
         std::filesystem::copy(original.path, directory.path);
         const store::FailingRead failing(nth);
         const Result<JournalDb::Opened> opened = JournalDb::open(directory.file("journal.db"), {});
@@ -52,7 +52,7 @@ TEST_CASE("JournalDb: one failed read at startup or in a write loses nothing") {
 }
 
 TEST_CASE("JournalDb: a journal that lost changes reports it once and gets a new id") {
-    const store::Directory directory;
+    const TempDir directory;
     const std::string path = directory.file("journal.db");
     const std::string old_id = leave_crashed_journal(directory);
     const std::string fault = GENERATE("was rolled back", "is empty", "is missing");
@@ -77,7 +77,7 @@ TEST_CASE("JournalDb: a journal that lost changes reports it once and gets a new
 }
 
 TEST_CASE("JournalDb: lowering the size limit frees disk space and keeps pending deliveries") {
-    const store::Directory directory;
+    const TempDir directory;
     const std::string path = directory.file("journal.db");
     history::Change large = event("large");
     large.payload = Bytes(4000, 'x');
@@ -117,7 +117,7 @@ TEST_CASE("Journal: a resync after a loss waits until the member list has settle
 }
 
 TEST_CASE("Journal: when_written reports the result of the write") {
-    const store::Directory directory;
+    const TempDir directory;
     test::World world(directory.path);
     world.open();
     Words results;

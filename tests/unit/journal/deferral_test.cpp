@@ -2,8 +2,8 @@
 #include <catch2/catch.hpp>
 
 #include "agent/journal/journal_db.h"
+#include "tests/support/temp_dir.h"
 #include "tests/unit/journal/journal_world.h"
-#include "tests/unit/store/directory.h"
 
 using namespace muster;
 using namespace std::chrono_literals;
@@ -88,7 +88,7 @@ TEST_CASE("Journal: a deferrable change does not postpone an awaited one") {
 }
 
 TEST_CASE("Journal: a user event that the final write fails to save remains unwritten") {
-    const store::Directory directory;
+    const TempDir directory;
     const bool is_writable = GENERATE(true, false);
     DeferringWorld world(is_writable ? directory.path : directory.file("missing"));
     world.add("a");
@@ -128,7 +128,7 @@ TEST_CASE("Journal: a hook's new filter does not apply to changes that were defe
 }
 
 TEST_CASE("Journal: shutdown writes the deferred changes") {
-    const store::Directory directory;
+    const TempDir directory;
     {
         DeferringWorld world(directory.path);
         world.add("a");

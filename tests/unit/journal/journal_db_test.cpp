@@ -8,8 +8,8 @@
 #include <limits>
 
 #include "agent/cluster/tags/tags.h"
+#include "tests/support/temp_dir.h"
 #include "tests/unit/journal/outbox_steps.h"
-#include "tests/unit/store/directory.h"
 
 namespace muster::journal {
 
@@ -60,7 +60,7 @@ history::Page page(JournalDb& db, const history::Query& question) {
 }  // namespace
 
 TEST_CASE("JournalDb: a new id restarts watchers' positions and keeps the history") {
-    const store::Directory directory;
+    const TempDir directory;
     const std::string path = directory.file("journal.db");
     {
         const auto db = open(path);
@@ -80,7 +80,7 @@ TEST_CASE("JournalDb: a new id restarts watchers' positions and keeps the histor
 }
 
 TEST_CASE("JournalDb: reads only a member's newest changes, in order") {
-    const store::Directory directory;
+    const TempDir directory;
     const auto db = open(directory.file("journal.db"));
     append_changes(*db, {member_join("n1", 10), member_join("n2", 11), fail("n1", 20),
                          member_join("n1", 30), fail("n2", 31), fail("n1", 40)});
@@ -97,7 +97,7 @@ TEST_CASE("JournalDb: reads only a member's newest changes, in order") {
 }
 
 TEST_CASE("JournalDb: all changes survive a restart") {
-    const store::Directory directory;
+    const TempDir directory;
     const std::string path = directory.file("journal.db");
     append_changes(*open(path), {member_join("n1", 10), fail("n1", 20)});
     const auto db = open(path);
@@ -263,7 +263,7 @@ TEST_CASE("JournalDb: changes with a backdated clock do not expire earlier chang
 }
 
 TEST_CASE("JournalDb: a forward clock jump expires nothing for a day") {
-    const store::Directory directory;
+    const TempDir directory;
     const std::string path = directory.file("journal.db");
     // Starts an agent on `day`, and returns the oldest change that it retains.
     int starts = 0;
@@ -282,7 +282,7 @@ TEST_CASE("JournalDb: a forward clock jump expires nothing for a day") {
 }
 
 TEST_CASE("JournalDb: skips only changes of an unknown kind") {
-    const store::Directory directory;
+    const TempDir directory;
     const std::string path = directory.file("journal.db");
     append_changes(*open(path), {member_join("n1", 1), member_join("n2", 2), member_join("n3", 3),
                                  member_join("n4", 4)});
@@ -304,7 +304,7 @@ TEST_CASE("JournalDb: skips only changes of an unknown kind") {
 }
 
 TEST_CASE("JournalDb: sets aside a corrupt file, rejects a newer one, reports open errors") {
-    const store::Directory directory;
+    const TempDir directory;
     const std::string path = directory.file("journal.db");
     std::ofstream(path) << "this is no database, and long enough to be looked at as one";
     Result<JournalDb::Opened> opened = JournalDb::open(path, {});
@@ -329,7 +329,7 @@ TEST_CASE("JournalDb: sets aside a corrupt file, rejects a newer one, reports op
 }
 
 TEST_CASE("JournalDb: sets aside a writable but unreadable journal at startup") {
-    const store::Directory directory;
+    const TempDir directory;
     const std::string path = directory.file("journal.db");
     append_changes(*open(path), {member_join("n1", 10), member_join("n2", 20)});
     std::string reason;

@@ -6,9 +6,9 @@
 
 #include "agent/journal/journal.h"
 #include "agent/journal/journal_db.h"
+#include "tests/support/temp_dir.h"
 #include "tests/unit/journal/journal_world.h"
 #include "tests/unit/journal/outbox_steps.h"
-#include "tests/unit/store/directory.h"
 #include "tests/unit/store/full_disk.h"
 
 using namespace muster;
@@ -193,7 +193,7 @@ TEST_CASE("Journal: a hook that is removed and re-added before a write starts em
 }
 
 TEST_CASE("Journal: a copy of another agent's journal gets new keys for its deliveries") {
-    const store::Directory directory;
+    const TempDir directory;
     std::string before;
     {
         Hooks hooks(directory.path);
@@ -216,7 +216,7 @@ TEST_CASE("Journal: a copy of another agent's journal gets new keys for its deli
 }
 
 TEST_CASE("Journal: accepts routes before it is opened") {
-    const store::Directory directory;
+    const TempDir directory;
     {
         Hooks before(directory.path);
         before.journaling->set_routes(routes({"old", "a"}));
@@ -232,7 +232,7 @@ TEST_CASE("Journal: accepts routes before it is opened") {
 }
 
 TEST_CASE("Journal: a full disk delays deliveries without losing them") {
-    const store::Directory directory;
+    const TempDir directory;
     Hooks hooks(directory.path);
     hooks.journaling->set_routes(routes({"a"}));
     hooks.record(event("x"));
@@ -264,7 +264,7 @@ TEST_CASE("Journal: a full disk delays deliveries without losing them") {
 }
 
 TEST_CASE("Journal: refilling a replaced journal does not redeliver known members") {
-    const store::Directory directory;
+    const TempDir directory;
     Hooks hooks(directory.path);
     hooks.view = {{"n1", {}}, {"n2", {}}};
     hooks.journaling->set_routes(routes({"a"}));
@@ -345,7 +345,7 @@ TEST_CASE("Journal: reads abandoned during a stall do not block writes") {
 }
 
 TEST_CASE("Journal: shutdown writes pending outcomes") {
-    const store::Directory directory;
+    const TempDir directory;
     Hooks hooks(directory.path);
     hooks.journaling->set_routes(routes({"a"}));
     hooks.record(event("x"));
@@ -369,7 +369,7 @@ TEST_CASE("Journal: shutdown writes pending outcomes") {
 }
 
 TEST_CASE("Journal: shutdown completes, retries or reports a write in progress") {
-    const store::Directory directory;
+    const TempDir directory;
     const std::string later = directory.file("later");
     Hooks hooks(later);
     REQUIRE(hooks.errors.size() == 1);  // there is no such directory

@@ -7,8 +7,8 @@
 #include <fstream>
 
 #include "agent/journal/journal_db.h"
+#include "tests/support/temp_dir.h"
 #include "tests/unit/journal/journal_world.h"
-#include "tests/unit/store/directory.h"
 #include "tests/unit/store/full_disk.h"
 
 using namespace muster;
@@ -74,7 +74,7 @@ std::vector<Change> written_in(const std::string& directory) {
 }  // namespace
 
 TEST_CASE("Journal: writes changes in order with their original timestamps") {
-    const store::Directory directory;
+    const TempDir directory;
     World world(directory.path);
     world.open();
     CHECK(world.journaling->path() == directory.file("journal.db"));
@@ -207,7 +207,7 @@ TEST_CASE("Journal: a second gap is counted and logged separately") {
 }
 
 TEST_CASE("Journal: retries a failed open with backoff and loses nothing") {
-    const store::Directory directory;
+    const TempDir directory;
     World world(directory.file("later"));
     world.open();
     const std::string words = "cannot write " + directory.file("later/journal.db") + ": ";
@@ -253,7 +253,7 @@ TEST_CASE("Journal: retries a failed open with backoff and loses nothing") {
 }
 
 TEST_CASE("Journal: reports a stalled write and fails history reads promptly") {
-    const store::Directory directory;
+    const TempDir directory;
     World world(directory.path);
     world.open();
     world.record(event("a"));
@@ -298,7 +298,7 @@ TEST_CASE("Journal: reports a stalled write and fails history reads promptly") {
 }
 
 TEST_CASE("Journal: resumes without loss after a full disk") {
-    const store::Directory directory;
+    const TempDir directory;
     World world(directory.path);
     world.open();
     world.record(event("a"));
@@ -341,7 +341,7 @@ TEST_CASE("Journal: resumes without loss after a full disk") {
 }
 
 TEST_CASE("Journal: an overflow during a write failure becomes a gap after recovery") {
-    const store::Directory directory;
+    const TempDir directory;
     World world(directory.file("later"));
     world.open();
     world.record(of_member(Kind::MemberJoin, MemberState::Alive, "n1"));
@@ -427,7 +427,7 @@ TEST_CASE("Journal: stores nothing and fails reads immediately if it is not open
 }
 
 TEST_CASE("Journal: after a restart, reconciles members once and writes only differences") {
-    const store::Directory directory;
+    const TempDir directory;
     {
         World before(directory.path);
         before.open();
@@ -454,7 +454,7 @@ TEST_CASE("Journal: after a restart, reconciles members once and writes only dif
 }
 
 TEST_CASE("Journal: shutdown writes all pending changes, including a failed batch") {
-    const store::Directory directory;
+    const TempDir directory;
     const std::string later = directory.file("later");
     World world(later);
     world.open();
@@ -478,7 +478,7 @@ TEST_CASE("Journal: shutdown writes all pending changes, including a failed batc
 }
 
 TEST_CASE("Journal: shutdown writes a pending gap") {
-    const store::Directory directory;
+    const TempDir directory;
     World world(directory.path);
     world.open();
     for (std::size_t i = 0; i < journal::Journal::max_pending_changes + 3; ++i)
@@ -495,7 +495,7 @@ TEST_CASE("Journal: shutdown writes a pending gap") {
 }
 
 TEST_CASE("Journal: sets aside, reports and replaces a corrupt file") {
-    const store::Directory directory;
+    const TempDir directory;
     std::ofstream(directory.file("journal.db")) << std::string(5000, 'x');
     World world(directory.path);
     world.open();
@@ -509,7 +509,7 @@ TEST_CASE("Journal: sets aside, reports and replaces a corrupt file") {
 }
 
 TEST_CASE("Journal: corruption at runtime starts a new file with the current members") {
-    const store::Directory directory;
+    const TempDir directory;
     {
         World before(directory.path);
         before.open();

@@ -4,8 +4,8 @@
 #include <catch2/catch.hpp>
 
 #include "agent/journal/journal_schema.h"
+#include "tests/support/temp_dir.h"
 #include "tests/unit/journal/outbox_steps.h"
-#include "tests/unit/store/directory.h"
 #include "tests/unit/store/full_disk.h"
 
 namespace muster::journal {
@@ -73,7 +73,7 @@ constexpr char whole_schema[] = "SELECT sql FROM sqlite_master WHERE sql IS NOT 
 }  // namespace
 
 TEST_CASE("JournalDb: migrating version 1 keeps the history and adds an outbox") {
-    const store::Directory directory;
+    const TempDir directory;
     const std::string path = directory.file("journal.db");
     make_version_1(path);
     std::string id;
@@ -105,7 +105,7 @@ TEST_CASE("JournalDb: migrating version 1 keeps the history and adds an outbox")
 }
 
 TEST_CASE("JournalDb: migrated and new journals have the same schema") {
-    const store::Directory directory;
+    const TempDir directory;
     make_version_1(directory.file("old.db"));
     open(directory.file("old.db"));
     open(directory.file("new.db"));
@@ -120,7 +120,7 @@ TEST_CASE("JournalDb: migrated and new journals have the same schema") {
 }
 
 TEST_CASE("JournalDb: a failed migration leaves the journal unchanged") {
-    const store::Directory directory;
+    const TempDir directory;
     const std::string path = directory.file("journal.db");
     make_version_1(path);
     {

@@ -5,8 +5,8 @@
 #include <filesystem>
 #include <fstream>
 
+#include "tests/support/temp_dir.h"
 #include "tests/unit/journal/outbox_steps.h"
-#include "tests/unit/store/directory.h"
 #include "tests/unit/store/full_disk.h"
 
 namespace muster::journal {
@@ -30,7 +30,7 @@ struct TestJournal {
         db = open(path, keep);
     }
 
-    const store::Directory directory;
+    const TempDir directory;
     const std::string path;
     const history::Retention keep;
     std::unique_ptr<JournalDb> db;

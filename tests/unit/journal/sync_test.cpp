@@ -3,8 +3,8 @@
 
 #include <catch2/catch.hpp>
 
+#include "tests/support/temp_dir.h"
 #include "tests/unit/journal/outbox_steps.h"
-#include "tests/unit/store/directory.h"
 
 namespace muster::journal {
 
@@ -53,7 +53,7 @@ struct CountedSyncs {
 
 TEST_CASE("JournalDb: syncs exactly the writes that consumers can observe") {
     const CountedSyncs counted;
-    const store::Directory directory;
+    const TempDir directory;
     const auto db = open(directory.file("journal.db"));
     const auto to = routes({all_to("a", 1)});
     const auto syncs_of = [&](const Batch& batch) {

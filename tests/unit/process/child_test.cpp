@@ -24,6 +24,7 @@
 #include <vector>
 
 #include "agent/process/tail.h"
+#include "tests/support/temp_dir.h"
 
 namespace muster::process {
 namespace {
@@ -122,24 +123,6 @@ std::ptrdiff_t open_descriptors() {
     return std::distance(std::filesystem::directory_iterator("/proc/self/fd"), {});
 }
 
-class Folder {
-public:
-    Folder() { REQUIRE(mkdtemp(path_.data()) != nullptr); }
-    ~Folder() { std::filesystem::remove_all(path_); }
-    Folder(const Folder&) = delete;
-    Folder& operator=(const Folder&) = delete;
-    std::string file(const std::string& name, const std::string& text, mode_t mode) const {
-        std::string path = path_ + "/" + name;
-        std::ofstream(path) << text;
-        chmod(path.c_str(), mode);
-        return path;
-    }
-    const std::string& path() const { return path_; }
-
-private:
-    std::string path_ = (std::filesystem::temp_directory_path() / "muster-child.XXXXXX").string();
-};
-
 TEST_CASE("Child: passes arguments without shell expansion") {
     const std::string word = GENERATE("", "two words", "'\"`\\", "$(touch x)", "line\nline\n", "*",
                                       "-n", "\xff\xfe", "; rm -rf x", "$HOME", "a=b");
@@ -159,10 +142,10 @@ TEST_CASE("Child: gets only the specified environment") {
 }
 
 TEST_CASE("Child: searches the command's PATH for the program") {
-    const Folder folder;
-    folder.file("muster-probe", "#!/bin/sh\necho found\n", 0755);
+    const TempDir folder;
+    folder.put("muster-probe", "#!/bin/sh\necho found\n", 0755);
     Command command = words({"muster-probe"});
-    command.environment = {"PATH=/nonexistent:" + folder.path() + ":/bin"};
+    command.environment = {"PATH=/nonexistent:" + folder.path + ":/bin"};
     CHECK(run(command).output == "found\n");
     command.environment = {"PATH=/nonexistent:/bin"};
     const ExitResult end = run(command);
@@ -183,7 +166,7 @@ TEST_CASE("Child: starts in the requested directory") {
 }
 
 TEST_CASE("Child: an exec failure gives the shell's exit code and a message") {
-    const Folder folder;
+    const TempDir folder;
     struct Case {
         std::string path;
         int status;
@@ -191,10 +174,10 @@ TEST_CASE("Child: an exec failure gives the shell's exit code and a message") {
     };
     const Case cases[] = {
         {"/nonexistent/muster", 127, "No such file or directory"},
-        {folder.file("text", "hello", 0644), 126,
+        {folder.put("text", "hello", 0644), 126,
          "Permission denied (check that it is a file that this user can execute)"},
         {"/", 126, "Permission denied (check that it is a file that this user can execute)"},
-        {folder.file("script", "#!/nonexistent/shell\n", 0755), 127,
+        {folder.put("script", "#!/nonexistent/shell\n", 0755), 127,
          "No such file or directory (the file exists, but its interpreter does not)"},
         {"/bin/sh/x", 126, "Not a directory"},
     };
@@ -208,8 +191,8 @@ TEST_CASE("Child: an exec failure gives the shell's exit code and a message") {
 }
 
 TEST_CASE("Child: runs a script without a shebang through the shell") {
-    const Folder folder;
-    const ExitResult end = run(words({folder.file("script", "echo \"$1\"; exit 5", 0755), "a b"}));
+    const TempDir folder;
+    const ExitResult end = run(words({folder.put("script", "echo \"$1\"; exit 5", 0755), "a b"}));
     CHECK(end.output == "a b\n");
     CHECK(end.status == 5);
 }

@@ -6,13 +6,13 @@
 #include <filesystem>
 #include <fstream>
 
-#include "tests/unit/store/directory.h"
+#include "tests/support/temp_dir.h"
 
 namespace muster::store {
 namespace {
 
 TEST_CASE("DataDir: a second lock fails and names the holder") {
-    const Directory directory;
+    const TempDir directory;
     {
         const Result<DataDir> first = DataDir::lock(directory.path);
         REQUIRE(first);
@@ -27,7 +27,7 @@ TEST_CASE("DataDir: a second lock fails and names the holder") {
 }
 
 TEST_CASE("DataDir: the lock is released when its holder dies") {
-    const Directory directory;
+    const TempDir directory;
     int ready[2];
     REQUIRE(pipe(ready) == 0);
     const pid_t child = fork();
@@ -52,7 +52,7 @@ TEST_CASE("DataDir: the lock is released when its holder dies") {
 }
 
 TEST_CASE("DataDir: the lock file's content only affects the error message") {
-    const Directory directory;
+    const TempDir directory;
     std::ofstream(directory.file("lock")) << "\x1b[31m12abc34 and much more than a number has";
     const Result<DataDir> first = DataDir::lock(directory.path);
     REQUIRE(first);
@@ -71,7 +71,7 @@ TEST_CASE("DataDir: the error for a missing directory has its path and a hint") 
 }
 
 TEST_CASE("DataDir: detects that the directory was deleted or moved") {
-    const Directory parent;
+    const TempDir parent;
     const std::string path = parent.file("data");
     std::filesystem::create_directory(path);
     const Result<DataDir> directory = DataDir::lock(path);

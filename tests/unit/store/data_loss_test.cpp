@@ -9,7 +9,7 @@
 #include "agent/store/state_rows.h"
 #include "agent/store/store.h"
 #include "agent/store/write_throttle.h"
-#include "tests/unit/store/directory.h"
+#include "tests/support/temp_dir.h"
 #include "tests/unit/store/failing_read.h"
 #include "tests/unit/store/full_disk.h"
 
@@ -18,8 +18,8 @@ namespace muster::store {
 namespace {
 
 // Leaves in `directory` the files of an agent "n1" that was killed: all commits are in the log.
-void leave_crashed_state(const Directory& directory) {
-    const Directory running;
+void leave_crashed_state(const TempDir& directory) {
+    const TempDir running;
     const Result<StateDb::Opened> opened = StateDb::open(running.file("state.db"), 0);
     SnapshotDelta delta;
     delta.full = true;
@@ -31,7 +31,7 @@ void leave_crashed_state(const Directory& directory) {
 }
 
 // Opens election.state as at a start, optionally writes it, and returns the reported loss.
-std::string election_loss(const Directory& directory, bool candidate, bool writes = false) {
+std::string election_loss(const TempDir& directory, bool candidate, bool writes = false) {
     ElectionStore store([](const std::function<void()>&) {}, {});
     REQUIRE(store.open(directory.path, "n1", candidate));
     if (writes) {
@@ -52,7 +52,7 @@ TEST_CASE("StateDb: one failed read at startup loses nothing") {
     for (int nth = 1;; ++nth) {
         CAPTURE(nth);
         REQUIRE(nth < 1000);
-        const Directory directory;
+        const TempDir directory;
         leave_crashed_state(directory);
         const FailingRead failing(nth);
         const Result<StateDb::Opened> opened = StateDb::open(directory.file("state.db"), 0);
@@ -65,7 +65,7 @@ TEST_CASE("StateDb: one failed read at startup loses nothing") {
 }
 
 TEST_CASE("Database: a read-only connection sees the commits in the log and leaves it alone") {
-    const Directory directory;
+    const TempDir directory;
     leave_crashed_state(directory);
     const auto log_size = std::filesystem::file_size(directory.file("state.db-wal"));
     {
@@ -80,7 +80,7 @@ TEST_CASE("Database: a read-only connection sees the commits in the log and leav
 }
 
 TEST_CASE("Store: an empty or missing state.db is not a first start") {
-    const Directory directory;
+    const TempDir directory;
     leave_crashed_state(directory);
     std::ofstream(directory.file("journal.db")).close();
     const std::string fault = GENERATE("truncated", "log deleted", "deleted");
@@ -99,7 +99,7 @@ TEST_CASE("Store: an empty or missing state.db is not a first start") {
 }
 
 TEST_CASE("ElectionStore: lost state is reported once") {
-    const Directory directory;
+    const TempDir directory;
     const std::string path = directory.file("election.state");
     CHECK(election_loss(directory, /*candidate=*/true).empty());
     CHECK(election_loss(directory, /*candidate=*/true, /*writes=*/true).empty());
@@ -117,7 +117,7 @@ TEST_CASE("ElectionStore: lost state is reported once") {
 }
 
 TEST_CASE("LossLog: losses survive restarts until the file is removed") {
-    const Directory directory;
+    const TempDir directory;
     {
         LossLog log;
         log.open(directory.path);
@@ -141,7 +141,7 @@ TEST_CASE("LossLog: losses survive restarts until the file is removed") {
 }
 
 TEST_CASE("LossLog: a loss that cannot be saved is still reported") {
-    const Directory directory;
+    const TempDir directory;
     LossLog log;
     SECTION("until exit, if the file cannot be created") {
         log.open(directory.file("absent"));

@@ -12,7 +12,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "tests/unit/store/directory.h"
+#include "tests/support/temp_dir.h"
 #include "tests/unit/store/full_disk.h"
 
 namespace {
@@ -44,12 +44,12 @@ HardState state(election::Term term) {
     return state;
 }
 
-ElectionFile::Opened open_election_file(const Directory& directory, BytesView name = "n1") {
+ElectionFile::Opened open_election_file(const TempDir& directory, BytesView name = "n1") {
     return ElectionFile::open(directory.file("election.state"), name);
 }
 
 // Overwrites bytes of the file, as a torn write or a bad sector does.
-void damage(const Directory& directory, std::size_t at, std::size_t size) {
+void damage(const TempDir& directory, std::size_t at, std::size_t size) {
     std::fstream file(directory.file("election.state"),
                       std::ios::in | std::ios::out | std::ios::binary);
     file.seekp(static_cast<std::streamoff>(at));
@@ -58,7 +58,7 @@ void damage(const Directory& directory, std::size_t at, std::size_t size) {
 }
 
 TEST_CASE("ElectionFile: a new file is preallocated and holds no state") {
-    const Directory directory;
+    const TempDir directory;
     CHECK_FALSE(ElectionFile::exists(directory.file("election.state")));
     const auto opened = open_election_file(directory);
     CHECK_FALSE(opened.failure);
@@ -71,7 +71,7 @@ TEST_CASE("ElectionFile: a new file is preallocated and holds no state") {
 }
 
 TEST_CASE("ElectionFile: writes are synchronous") {
-    const Directory directory;
+    const TempDir directory;
     const auto opened = open_election_file(directory);
     int flags = 0;
     for (const auto& each : std::filesystem::directory_iterator("/proc/self/fd")) {
@@ -83,7 +83,7 @@ TEST_CASE("ElectionFile: writes are synchronous") {
 }
 
 TEST_CASE("ElectionFile: both slots hold the written state after a restart") {
-    const Directory directory;
+    const TempDir directory;
     REQUIRE(open_election_file(directory).file->write(1, election::encode_slot(state(4), 9)));
     const auto again = open_election_file(directory);
     REQUIRE(again.found.slot);
@@ -95,7 +95,7 @@ TEST_CASE("ElectionFile: both slots hold the written state after a restart") {
 TEST_CASE("ElectionFile: survives and reports one torn or corrupt slot (F22)") {
     const std::size_t bad = GENERATE(0U, 1U);
     const std::size_t where = GENERATE(0U, 20U, 100U, 4095U);
-    const Directory directory;
+    const TempDir directory;
     REQUIRE(open_election_file(directory).file->write(0, election::encode_slot(state(4), 9)));
     damage(directory, bad * slot_size + where, 1);
     const auto again = open_election_file(directory);
@@ -108,7 +108,7 @@ TEST_CASE("ElectionFile: survives and reports one torn or corrupt slot (F22)") {
 
 TEST_CASE("ElectionFile: uses the other slot if one is unreadable") {
     const std::size_t bad = GENERATE(0U, 1U);
-    const Directory directory;
+    const TempDir directory;
     REQUIRE(open_election_file(directory).file->write(0, election::encode_slot(state(4), 9)));
     for (int starts = 0; starts < 2; ++starts) {
         unreadable_at = static_cast<off_t>(bad * slot_size);
@@ -122,7 +122,7 @@ TEST_CASE("ElectionFile: uses the other slot if one is unreadable") {
 }
 
 TEST_CASE("ElectionFile: two corrupt slots are reported and reset the voter") {
-    const Directory directory;
+    const TempDir directory;
     REQUIRE(open_election_file(directory).file->write(0, election::encode_slot(state(4), 9)));
     damage(directory, 50, 1);
     damage(directory, slot_size + 50, 1);
@@ -133,7 +133,7 @@ TEST_CASE("ElectionFile: two corrupt slots are reported and reset the voter") {
 }
 
 TEST_CASE("ElectionFile: ignores state that belongs to another node") {
-    const Directory directory;
+    const TempDir directory;
     REQUIRE(open_election_file(directory).file->write(0, election::encode_slot(state(4), 9)));
     const auto again = open_election_file(directory, "n2");
     CHECK_FALSE(again.found.slot);
@@ -145,7 +145,7 @@ TEST_CASE("ElectionFile: ignores state that belongs to another node") {
 TEST_CASE("ElectionFile: a torn write leaves the old or the new state") {
     const std::size_t first = GENERATE(0U, 1U);
     const std::size_t written = GENERATE(0U, 1U, 30U, 4095U, 4096U, 4097U, 4130U, 8191U, 8192U);
-    const Directory directory;
+    const TempDir directory;
     REQUIRE(open_election_file(directory).file->write(0, election::encode_slot(state(4), 9)));
     const Bytes next = election::encode_slot(state(5), 10);
     {
@@ -168,7 +168,7 @@ TEST_CASE("ElectionFile: a torn write leaves the old or the new state") {
 }
 
 TEST_CASE("ElectionFile: SIGKILL during a write loses no acknowledged state") {
-    const Directory directory;
+    const TempDir directory;
     REQUIRE(open_election_file(directory).file->write(0, election::encode_slot(state(1), 1)));
     int progress[2];
     REQUIRE(pipe(progress) == 0);
@@ -198,7 +198,7 @@ TEST_CASE("ElectionFile: SIGKILL during a write loses no acknowledged state") {
 }
 
 TEST_CASE("ElectionFile: preallocation lets writes succeed on a full disk") {
-    const Directory directory;
+    const TempDir directory;
     const auto opened = open_election_file(directory);
     const FullDisk full(2 * slot_size);
     CHECK(opened.file->write(0, election::encode_slot(state(4), 9)));
@@ -209,7 +209,7 @@ TEST_CASE("ElectionFile: preallocation lets writes succeed on a full disk") {
 }
 
 TEST_CASE("ElectionFile: rejects all writes after one has failed") {
-    const Directory directory;
+    const TempDir directory;
     const auto opened = open_election_file(directory);
     REQUIRE(opened.file->write(0, election::encode_slot(state(4), 9)));
     {
@@ -236,7 +236,7 @@ TEST_CASE("ElectionFile: writes fail if the file cannot be created") {
 }
 
 TEST_CASE("ElectionFile: extends a partially created file") {
-    const Directory directory;
+    const TempDir directory;
     std::ofstream(directory.file("election.state")) << std::string(5000, '\0');
     const auto opened = open_election_file(directory);
     CHECK_FALSE(opened.failure);

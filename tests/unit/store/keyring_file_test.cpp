@@ -12,6 +12,7 @@
 
 #include "tests/support/keys.h"
 #include "tests/support/skip.h"
+#include "tests/support/temp_dir.h"
 
 using namespace muster;
 using muster::test::order;
@@ -21,29 +22,6 @@ namespace {
 
 constexpr const char* two_keys =
     "[\n  \"YWFhYWFhYWFhYWFhYWFhYQ==\",\n  \"YmJiYmJiYmJiYmJiYmJiYg==\"\n]";
-
-struct Directory {
-    Directory() {
-        char path[] = "/tmp/muster-keys-XXXXXX";
-        REQUIRE(mkdtemp(path) != nullptr);
-        name = path;
-    }
-    ~Directory() { std::filesystem::remove_all(name); }
-
-    std::string put(const std::string& file, const std::string& content, mode_t mode = 0600) const {
-        std::string path = name + "/" + file;
-        std::ofstream(path) << content;
-        REQUIRE(chmod(path.c_str(), mode) == 0);
-        return path;
-    }
-
-    std::string name;
-};
-
-std::string content_of(const std::string& path) {
-    std::ifstream file(path);
-    return {std::istreambuf_iterator<char>(file), {}};
-}
 
 mode_t mode_of(const std::string& path) {
     struct stat is{};
@@ -64,7 +42,7 @@ std::size_t files_in(const std::string& directory) {
 }  // namespace
 
 TEST_CASE("load_keyring: loads a file that only its owner can access") {
-    Directory dir;
+    TempDir dir;
     const mode_t mode = GENERATE(0600U, 0400U, 0700U);
     const std::string path = dir.put("ring", two_keys, mode);
     const Result<swim::Keyring> ring = store::load_keyring(path);
@@ -73,7 +51,7 @@ TEST_CASE("load_keyring: loads a file that only its owner can access") {
 }
 
 TEST_CASE("load_keyring: accepts bare keys, a byte order mark and any line ending") {
-    Directory dir;
+    TempDir dir;
     const auto [text, keys] = GENERATE(table<std::string, std::string>({
         {"YWFhYWFhYWFhYWFhYWFhYQ==", "a"},
         {"YmJiYmJiYmJiYmJiYmJiYg==\r\n\r\nYWFhYWFhYWFhYWFhYWFhYQ==\r\n", "ba"},
@@ -87,7 +65,7 @@ TEST_CASE("load_keyring: accepts bare keys, a byte order mark and any line endin
 }
 
 TEST_CASE("load_keyring: rejects a file that others can access, with a hint") {
-    Directory dir;
+    TempDir dir;
     const auto [mode, text] = GENERATE(table<mode_t, std::string>({
         {0644, "0644"},
         {0640, "0640"},
@@ -105,8 +83,8 @@ TEST_CASE("load_keyring: rejects a file that others can access, with a hint") {
 TEST_CASE("load_keyring: rejects another user's file and names both users") {
     if (geteuid() != 0)
         return muster::test::skip("only root can become another user");
-    Directory dir;
-    REQUIRE(chmod(dir.name.c_str(), 0755) == 0);
+    TempDir dir;
+    REQUIRE(chmod(dir.path.c_str(), 0755) == 0);
     const std::string path = dir.put("ring", two_keys);
     REQUIRE(seteuid(65534) == 0);
     const std::string said = load_error(path);
@@ -118,12 +96,12 @@ TEST_CASE("load_keyring: rejects another user's file and names both users") {
 }
 
 TEST_CASE("load_keyring: an error names the invalid file without quoting its content") {
-    Directory dir;
-    const std::string absent = dir.name + "/absent";
+    TempDir dir;
+    const std::string absent = dir.path + "/absent";
     CHECK(load_error(absent) ==
           "cannot use the keyring " + absent + ": No such file or directory (see --keyring)");
-    CHECK(load_error(dir.name) == "cannot use the keyring " + dir.name + ": it is not a file");
-    const std::string pipe = dir.name + "/pipe";
+    CHECK(load_error(dir.path) == "cannot use the keyring " + dir.path + ": it is not a file");
+    const std::string pipe = dir.path + "/pipe";
     REQUIRE(mkfifo(pipe.c_str(), 0600) == 0);
     CHECK(load_error(pipe) == "cannot use the keyring " + pipe + ": it is not a file");
     const std::string empty = dir.put("empty", "");
@@ -137,44 +115,44 @@ TEST_CASE("load_keyring: an error names the invalid file without quoting its con
 }
 
 TEST_CASE("save_keyring: writes a private file in Serf's format and leaves no temporary") {
-    Directory dir;
+    TempDir dir;
     const std::string path = dir.put("ring", "[\"YmJiYmJiYmJiYmJiYmJiYg==\"]", 0400);
     // Simulate a temporary file left by a crash, and a permissive umask.
     dir.put("ring.new", "half of a keyr", 0644);
     const mode_t before = umask(0);
     CHECK(store::save_keyring(path, ring_of("ab")));
     umask(before);
-    CHECK(content_of(path) == two_keys);
+    CHECK(file_content(path) == two_keys);
     CHECK(mode_of(path) == 0600);
-    CHECK(files_in(dir.name) == 1);
+    CHECK(files_in(dir.path) == 1);
     const Result<swim::Keyring> back = store::load_keyring(path);
     REQUIRE(back);
     CHECK(order(*back) == "ab");
 }
 
 TEST_CASE("save_keyring: writes to the target of a symlink") {
-    Directory dir;
+    TempDir dir;
     const std::string path = dir.put("real", "[]");
-    const std::string link = dir.name + "/link";
+    const std::string link = dir.path + "/link";
     std::filesystem::create_symlink(path, link);
     CHECK(store::save_keyring(link, ring_of("ab")));
     CHECK(std::filesystem::is_symlink(link));
-    CHECK(content_of(path) == two_keys);
+    CHECK(file_content(path) == two_keys);
 }
 
 TEST_CASE("save_keyring: does not follow a symlink at the temporary path") {
-    Directory dir;
+    TempDir dir;
     const std::string path = dir.put("ring", "[]");
     const std::string victim = dir.put("victim", "of others", 0644);
     std::filesystem::create_symlink(victim, path + ".new");
     CHECK(store::save_keyring(path, ring_of("ab")));
-    CHECK(content_of(victim) == "of others");
-    CHECK(content_of(path) == two_keys);
+    CHECK(file_content(victim) == "of others");
+    CHECK(file_content(path) == two_keys);
 }
 
 TEST_CASE("save_keyring: a failure keeps the old file and reports the cause") {
-    Directory dir;
-    const std::string nowhere = dir.name + "/absent/ring";
+    TempDir dir;
+    const std::string nowhere = dir.path + "/absent/ring";
     const Result<void> result = store::save_keyring(nowhere, ring_of("ab"));
     REQUIRE(!result);
     CHECK(result.error().text == "cannot create " + nowhere + ".new: No such file or directory");
@@ -185,5 +163,5 @@ TEST_CASE("save_keyring: a failure keeps the old file and reports the cause") {
     const Result<void> blocked = store::save_keyring(path, ring_of("ab"));
     REQUIRE(!blocked);
     CHECK(blocked.error().text == "cannot create " + path + ".new: File exists");
-    CHECK(content_of(path) == "before");
+    CHECK(file_content(path) == "before");
 }

@@ -7,8 +7,8 @@
 #include "agent/node/node.h"
 #include "swim/wire/codec.h"
 #include "swim/wire/message.h"
+#include "tests/support/temp_dir.h"
 #include "tests/unit/journal/journal_world.h"
-#include "tests/unit/store/directory.h"
 #include "tests/unit/store/full_disk.h"
 
 namespace muster::test {
@@ -58,7 +58,7 @@ struct SnapshotFixture {
 };
 
 TEST_CASE("Snapshotter: logs a failed final write") {
-    const store::Directory directory;
+    const TempDir directory;
     SnapshotFixture fixture(directory.path);
     const FullDisk full;
     fixture.snapshotter.finish(fixture.node);
@@ -71,7 +71,7 @@ TEST_CASE("Snapshotter: logs a failed final write") {
 }
 
 TEST_CASE("Snapshotter: an unjournaled event is not saved as delivered") {
-    const store::Directory directory;
+    const TempDir directory;
     const bool is_written = GENERATE(true, false);
     {
         SnapshotFixture fixture(directory.path);
@@ -86,7 +86,7 @@ TEST_CASE("Snapshotter: an unjournaled event is not saved as delivered") {
 }
 
 TEST_CASE("Snapshotter: a write that leaves out unjournaled events is repeated") {
-    const store::Directory directory;
+    const TempDir directory;
     SnapshotFixture fixture(directory.path);
     REQUIRE(fixture.node.user_event(fixture.clock.now(), 1, "deploy", "", false));
     const bool is_journaled = GENERATE(true, false);
@@ -99,7 +99,7 @@ TEST_CASE("Snapshotter: a write that leaves out unjournaled events is repeated")
 }
 
 TEST_CASE("Snapshotter: rewrites the state after the wall clock is set") {
-    const store::Directory directory;
+    const TempDir directory;
     {
         SnapshotFixture fixture(directory.path);
         fixture.source.wall_error = -since_1970;
@@ -116,7 +116,7 @@ TEST_CASE("Snapshotter: rewrites the state after the wall clock is set") {
 }
 
 TEST_CASE("Snapshotter: a stalled write fails every waiter") {
-    const store::Directory directory;
+    const TempDir directory;
     SnapshotFixture fixture(directory.path);
     std::vector<std::string> told;
     const auto wait = [&] {
@@ -144,7 +144,7 @@ TEST_CASE("Snapshotter: a stalled write fails every waiter") {
 }
 
 TEST_CASE("Snapshotter: the final write includes the changes of a failed write") {
-    const store::Directory directory;
+    const TempDir directory;
     {
         SnapshotFixture fixture(directory.path);
         fixture.receive_alive("n2");

@@ -8,7 +8,7 @@
 #include <set>
 
 #include "tests/support/skip.h"
-#include "tests/unit/store/directory.h"
+#include "tests/support/temp_dir.h"
 #include "tests/unit/store/full_disk.h"
 
 namespace muster::store {
@@ -47,7 +47,7 @@ SnapshotDelta everything() {
     return change;
 }
 
-StateDb::Opened open(const Directory& directory) {
+StateDb::Opened open(const TempDir& directory) {
     Result<StateDb::Opened> opened = StateDb::open(directory.file("state.db"), offset);
     INFO((opened ? "" : opened.error().text));
     REQUIRE(opened);
@@ -84,13 +84,8 @@ void run_sql(const std::string& path, const std::string& sql) {
     sqlite3_close(db);
 }
 
-std::string contents(const std::string& path) {
-    std::ifstream file(path, std::ios::binary);
-    return {std::istreambuf_iterator<char>(file), {}};
-}
-
 TEST_CASE("StateDb: saved checks are read back unless they are invalid or outdated") {
-    const Directory directory;
+    const TempDir directory;
     SnapshotDelta change = everything();
     change.state.service_counter = 255;
     change.state.checks =
@@ -117,7 +112,7 @@ TEST_CASE("StateDb: saved checks are read back unless they are invalid or outdat
 }
 
 TEST_CASE("StateDb: a new file has an empty snapshot") {
-    const Directory directory;
+    const TempDir directory;
     const StateDb::Opened opened = open(directory);
     CHECK(opened.snapshot.empty());
     CHECK(opened.warnings.empty());
@@ -125,14 +120,14 @@ TEST_CASE("StateDb: a new file has an empty snapshot") {
 }
 
 TEST_CASE("StateDb: restores the exact snapshot after an unclean exit") {
-    const Directory directory;
+    const TempDir directory;
     const SnapshotDelta change = everything();
     save(*open(directory).db, change);
     check_same(open(directory).snapshot, change.state);
 }
 
 TEST_CASE("StateDb: seen events that are missing, stale or malformed are ignored") {
-    const Directory directory;
+    const TempDir directory;
     save(*open(directory).db, everything());
     // An older version has no such table, or advances the clock without updating it.
     run_sql(directory.file("state.db"),
@@ -149,7 +144,7 @@ TEST_CASE("StateDb: seen events that are missing, stale or malformed are ignored
 }
 
 TEST_CASE("StateDb: stores wall clock times and converts them after a reboot") {
-    const Directory directory;
+    const TempDir directory;
     save(*open(directory).db, everything());
     const Result<StateDb::Opened> later =
         StateDb::open(directory.file("state.db"), offset + 1'000'000'000);
@@ -159,7 +154,7 @@ TEST_CASE("StateDb: stores wall clock times and converts them after a reboot") {
 }
 
 TEST_CASE("StateDb: a delta keeps other members, and a full snapshot removes them") {
-    const Directory directory;
+    const TempDir directory;
     SnapshotDelta change = everything();
     StateDb::Opened opened = open(directory);
     save(*opened.db, change);
@@ -188,7 +183,7 @@ TEST_CASE("StateDb: a delta keeps other members, and a full snapshot removes the
 TEST_CASE("StateDb: stores the drain state and its deadline") {
     const auto until = GENERATE(as<std::optional<TimePoint>>(), std::nullopt, never,
                                 TimePoint(1234567ns), TimePoint(-5s));
-    const Directory directory;
+    const TempDir directory;
     SnapshotDelta change = everything();
     change.state.drained_until = until;
     save(*open(directory).db, change);
@@ -197,7 +192,7 @@ TEST_CASE("StateDb: stores the drain state and its deadline") {
 
 TEST_CASE("StateDb: stores the time before which failures are settled") {
     const auto time = GENERATE(as<std::optional<TimePoint>>(), std::nullopt, TimePoint(1234567ns));
-    const Directory directory;
+    const TempDir directory;
     SnapshotDelta change = everything();
     change.state.failures_settled_before = time;
     save(*open(directory).db, change);
@@ -205,7 +200,7 @@ TEST_CASE("StateDb: stores the time before which failures are settled") {
 }
 
 TEST_CASE("StateDb: migrates schema 1 as not drained") {
-    const Directory directory;
+    const TempDir directory;
     const std::string path = directory.file("state.db");
     save(*open(directory).db, everything());
     run_sql(path, "ALTER TABLE self DROP COLUMN drained_until; PRAGMA user_version = 1;");
@@ -222,22 +217,22 @@ TEST_CASE("StateDb: migrates schema 1 as not drained") {
 }
 
 TEST_CASE("StateDb: rejects a newer schema without changing the file") {
-    const Directory directory;
+    const TempDir directory;
     const std::string path = directory.file("state.db");
     run_sql(path, "CREATE TABLE t (x); PRAGMA user_version = 3;");
-    const std::string before = contents(path);
+    const std::string before = file_content(path);
     const Result<StateDb::Opened> opened = StateDb::open(path, offset);
     REQUIRE_FALSE(opened);
     CHECK(opened.error().text ==
           "cannot use " + path +
               ": its schema is version 3, but this musterd supports up to version 2 (run the "
               "musterd version that wrote it, or use a different --data-dir)");
-    CHECK(contents(path) == before);
+    CHECK(file_content(path) == before);
     CHECK(directory.count("state.db") == 1);
 }
 
 TEST_CASE("StateDb: only the owner can access the files") {
-    const Directory directory;
+    const TempDir directory;
     const StateDb::Opened opened = open(directory);
     save(*opened.db, everything());
     for (const char* name : {"state.db", "state.db-wal"}) {
@@ -247,7 +242,7 @@ TEST_CASE("StateDb: only the owner can access the files") {
 }
 
 TEST_CASE("StateDb: sets aside, reports and replaces a corrupt file") {
-    const Directory directory;
+    const TempDir directory;
     const std::string path = directory.file("state.db");
     SnapshotDelta change = everything();
     for (int i = 0; i < 500; ++i)
@@ -256,7 +251,7 @@ TEST_CASE("StateDb: sets aside, reports and replaces a corrupt file") {
     const std::string how = GENERATE("no database at all", "an empty header", "a page of noise",
                                      "cut short", "a table that is missing");
     CAPTURE(how);
-    std::string bytes = contents(path);
+    std::string bytes = file_content(path);
     REQUIRE(bytes.size() > 20000);
     if (how == "no database at all")
         bytes = "This is no database, it is a text that somebody has put here by mistake.";
@@ -287,7 +282,7 @@ TEST_CASE("StateDb: sets aside, reports and replaces a corrupt file") {
 }
 
 TEST_CASE("StateDb: skips invalid rows and keeps the rest") {
-    const Directory directory;
+    const TempDir directory;
     const std::string path = directory.file("state.db");
     save(*open(directory).db, everything());
     const std::string wrong =
@@ -303,7 +298,7 @@ TEST_CASE("StateDb: skips invalid rows and keeps the rest") {
 }
 
 TEST_CASE("StateDb: extreme timestamps do not overflow") {
-    const Directory directory;
+    const TempDir directory;
     save(*open(directory).db, everything());
     run_sql(directory.file("state.db"),
             "UPDATE members SET since = -9223372036854775807 - 1; "
@@ -314,7 +309,7 @@ TEST_CASE("StateDb: extreme timestamps do not overflow") {
 }
 
 TEST_CASE("StateDb: a full disk keeps earlier state, and the write can be retried") {
-    const Directory directory;
+    const TempDir directory;
     StateDb::Opened opened = open(directory);
     save(*opened.db, everything());
     SnapshotDelta change = everything();
@@ -334,7 +329,7 @@ TEST_CASE("StateDb: a full disk keeps earlier state, and the write can be retrie
 }
 
 TEST_CASE("StateDb: sets aside a file that is corrupt when reopened") {
-    const Directory directory;
+    const TempDir directory;
     const std::string path = directory.file("state.db");
     StateDb::Opened opened = open(directory);
     save(*opened.db, everything());
@@ -355,8 +350,8 @@ TEST_CASE("StateDb: sets aside a file that is corrupt when reopened") {
 }
 
 TEST_CASE("StateDb: restores the snapshot on a full disk") {
-    const Directory directory;
-    const Directory restarted;
+    const TempDir directory;
+    const TempDir restarted;
     const SnapshotDelta change = everything();
     {
         const StateDb::Opened opened = open(directory);
@@ -370,7 +365,7 @@ TEST_CASE("StateDb: restores the snapshot on a full disk") {
 }
 
 TEST_CASE("StateDb: failing to create the file does not prevent startup") {
-    const Directory directory;
+    const TempDir directory;
     StateDb::Opened opened = [&] {
         const FullDisk full(0);
         return open(directory);
@@ -387,7 +382,7 @@ TEST_CASE("StateDb: failing to create the file does not prevent startup") {
 TEST_CASE("StateDb: restores the snapshot from a read-only file") {
     if (geteuid() == 0)
         return muster::test::skip("root ignores file permissions");
-    const Directory directory;
+    const TempDir directory;
     save(*open(directory).db, everything());
     std::filesystem::permissions(directory.file("state.db"), std::filesystem::perms::owner_read);
     std::filesystem::permissions(

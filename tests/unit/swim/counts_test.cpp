@@ -6,33 +6,11 @@ using namespace muster;
 using namespace muster::swim;
 using namespace muster::swim::script;
 
-namespace {
-
-Config config_that_probes() {
-    Config config = quiet();
-    config.probe_interval = 1s;
-    return config;
-}
-
-// Waits for the next outgoing ping. Returns its destination and sequence number.
-std::pair<Endpoint, std::uint32_t> next_ping(Script& s) {
-    for (int i = 0; i < 2000; ++i) {
-        const auto pings = s.sent_of<Ping>();
-        if (!pings.empty())
-            return {pings[0].first, pings[0].second.sequence};
-        s.pass(1ms);
-    }
-    FAIL("no probe within two seconds");
-    return {};
-}
-
-}  // namespace
-
 TEST_CASE("ProbeCounts: counts each probe once by outcome, and times direct acks") {
-    Script s(config_that_probes());
+    Script s(only_probes());
     s.add_members(2);
     const auto counts = [&] { return s.swim().prober().counts(); };
-    auto sequence = next_ping(s).second;
+    auto sequence = next_probe(s).second;
     CHECK(counts().begun == 1);
     s.pass(7ms);
     s.receive(Ack{sequence, {}});
@@ -41,24 +19,24 @@ TEST_CASE("ProbeCounts: counts each probe once by outcome, and times direct acks
     CHECK(counts().round_trips[6] == 1);
     CHECK(ProbeCounts::bounds[6] == 10ms);
     CHECK(counts().round_trips_sum >= 7ms);
-    sequence = next_ping(s).second;
+    sequence = next_probe(s).second;
     s.pass(300ms);  // indirect probes start after a tenth of the interval
     s.receive(Ack{sequence, {}});
     CHECK(counts().relayed == 1);
     CHECK(counts().direct == 1);
     // After a late ack, the member gets a longer timeout, so its next ack counts as direct.
-    sequence = next_ping(s).second;
+    sequence = next_probe(s).second;
     s.pass(300ms);
     s.receive(Ack{sequence, {}});
     CHECK(counts().relayed == 1);
     CHECK(counts().direct == 2);
     s.out.opens.clear();
-    const auto [target, last] = next_ping(s);
+    const auto [target, last] = next_probe(s);
     s.pass(600ms);
     s.swim().receive_stream(s.now, s.out.opens.at(0).id, target, Ack{last, {}}, s.out);
     CHECK(counts().streamed == 1);
     CHECK(counts().failed == 0);
-    next_ping(s);
+    next_probe(s);
     s.pass(1100ms);
     CHECK(counts().failed == 1);
     CHECK(counts().forgiven == 0);
@@ -89,7 +67,7 @@ TEST_CASE("ProbeCounts: a round trip is counted in the first bucket that fits") 
 }
 
 TEST_CASE("MessageCounts: counts sent and received messages by type, except malformed ones") {
-    Script s(config_that_probes());
+    Script s(only_probes());
     s.add_members(2);
     const MessageCounts before = s.swim().messages_in();
     const MessageCounts sent = s.swim().sender().counts();

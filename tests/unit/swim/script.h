@@ -160,4 +160,22 @@ inline Config quiet() {
     return config;
 }
 
+inline Config only_probes() {
+    Config config = quiet();
+    config.probe_interval = 1s;
+    return config;
+}
+
+// Waits for the next probe. Returns its target and sequence number.
+inline std::pair<Endpoint, std::uint32_t> next_probe(Script& s) {
+    for (int i = 0; i < 2000; ++i) {
+        const auto pings = s.sent_of<Ping>();
+        if (!pings.empty())
+            return {pings[0].first, pings[0].second.sequence};
+        s.pass(1ms);
+    }
+    FAIL("no probe within two seconds");
+    return {};
+}
+
 }  // namespace muster::swim::script

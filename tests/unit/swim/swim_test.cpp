@@ -12,28 +12,10 @@ using namespace muster::swim::script;
 
 namespace {
 
-Config only_probes() {
-    Config config = quiet();
-    config.probe_interval = 1s;
-    return config;
-}
-
 Config only_gossip() {
     Config config = quiet();
     config.gossip_interval = 200ms;
     return config;
-}
-
-// Waits for the next probe. Returns its target and sequence number.
-std::pair<Endpoint, std::uint32_t> next_probe(Script& s) {
-    for (int i = 0; i < 2000; ++i) {
-        const auto pings = s.sent_of<Ping>();
-        if (!pings.empty())
-            return {pings[0].first, pings[0].second.sequence};
-        s.pass(1ms);
-    }
-    FAIL("no probe within two seconds");
-    return {};
 }
 
 }  // namespace
