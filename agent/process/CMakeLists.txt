@@ -1,10 +1,13 @@
-# Child processes, for hooks, `muster watch` and `muster run`. No Asio.
+# Child processes, for hooks, health checks, `muster watch` and `muster run`. No Asio.
 add_library(muster_process STATIC
     child.cpp
     command_cgroup.cpp
     descendants.cpp
+    environment.cpp
     exit_watch.cpp
     kill_switch.cpp
+    orphan_pipes.cpp
+    process_pool.cpp
     program.cpp
     supervisor.cpp
     unsignallable.cpp)

@@ -1,7 +1,5 @@
 # Runs hooks as child processes.
 add_library(muster_hook_runner STATIC
     command.cpp
-    dispatcher.cpp
-    orphan_pipes.cpp
-    process_pool.cpp)
+    dispatcher.cpp)
 target_link_libraries(muster_hook_runner PUBLIC muster_hooks muster_journal muster_process)

@@ -25,13 +25,13 @@ std::string seconds_text(Duration duration) {
     return std::to_string(std::chrono::ceil<std::chrono::seconds>(duration).count()) + " s";
 }
 
-std::string failure_reason(const ProcessPool::Completion& completion, Duration timeout) {
+std::string failure_reason(const process::ProcessPool::Completion& completion, Duration timeout) {
     if (completion.timed_out)
         return "timed out after " + seconds_text(timeout);
     return process::describe_failure(completion.end);
 }
 
-RunResult to_run_result(const ProcessPool::Completion& completion, Duration timeout) {
+RunResult to_run_result(const process::ProcessPool::Completion& completion, Duration timeout) {
     RunResult result;
     result.why = failure_reason(completion, timeout);
     result.ok = result.why.empty();
@@ -327,7 +327,7 @@ void Dispatcher::invoke(const Scheduler::Start& start, Call call) {
     const Duration timeout = start.spec->timeout;
     const Result<void> outcome =
         run(*start.spec, make_invocation(call, *start.spec, deps_.caller()), timeout,
-            [this, run = start.run, timeout](const ProcessPool::Completion& result) {
+            [this, run = start.run, timeout](const process::ProcessPool::Completion& result) {
                 on_run_finished(run, to_run_result(result, timeout));
             });
     if (!outcome)
@@ -350,9 +350,9 @@ void Dispatcher::on_run_finished(Scheduler::RunId run, const RunResult& result) 
 }
 
 Result<void> Dispatcher::run(const Spec& spec, Invocation invocation, Duration timeout,
-                             ProcessPool::Done done) {
-    const auto log_output = [this, name = spec.name,
-                             done = std::move(done)](const ProcessPool::Completion& completion) {
+                             process::ProcessPool::Done done) {
+    const auto log_output = [this, name = spec.name, done = std::move(done)](
+                                const process::ProcessPool::Completion& completion) {
         if (!completion.end.output.empty()) {
             deps_.log(Notice::Level::Debug, "hook " + name + " wrote: " + completion.end.output,
                       name);
@@ -411,7 +411,7 @@ void Dispatcher::handle_query(const cluster::IncomingQuery& query) {
         const Result<void> result =
             run(*hook.spec, make_invocation(call, *hook.spec, deps_.caller()), timeout,
                 [this, hook_name = name, handle = query.handle, query_name = query.name,
-                 timeout](const ProcessPool::Completion& completion) {
+                 timeout](const process::ProcessPool::Completion& completion) {
                     const auto found = hooks_.find(hook_name);
                     if (found != hooks_.end() && found->second.running_queries > 0)
                         --found->second.running_queries;
@@ -491,7 +491,7 @@ void Dispatcher::test(const std::string& name,
     const Spec& spec = *found->second.spec;
     const Caller caller = deps_.caller();
     const Duration timeout = std::min(spec.timeout, max_test_timeout);
-    const auto on_done = [done, timeout](const ProcessPool::Completion& result) {
+    const auto on_done = [done, timeout](const process::ProcessPool::Completion& result) {
         done(HookTest{result.end.status, failure_reason(result, timeout), result.end.output});
     };
     if (auto outcome = run(spec, make_test_invocation(spec, caller), timeout, on_done); !outcome)

@@ -20,11 +20,11 @@
 #include "agent/history/outbox.h"
 #include "agent/hooks/filter.h"
 #include "agent/hooks/invocation.h"
-#include "agent/hooks/runner/process_pool.h"
 #include "agent/hooks/scheduler.h"
 #include "agent/hooks/spec.h"
 #include "agent/journal/journal.h"
 #include "agent/os/clock.h"
+#include "agent/process/process_pool.h"
 #include "swim/base/notice.h"
 #include "swim/base/result.h"
 
@@ -102,14 +102,14 @@ private:
     void on_run_finished(Scheduler::RunId run, const RunResult& result);
     Invocation make_test_invocation(const Spec& spec, const Caller& caller) const;
     Result<void> run(const Spec& spec, Invocation invocation, Duration timeout,
-                     ProcessPool::Done done);
+                     process::ProcessPool::Done done);
     Scheduler::Timestamp timestamp() const;
 
     os::Clock& clock_;
     journal::Journal& journal_;
     const Dependencies deps_;
     Scheduler scheduler_;
-    ProcessPool processes_;
+    process::ProcessPool processes_;
     std::deque<Scheduler::Start> starts_;  // runs whose changes are not yet read
     std::size_t pending_reads_ = 0;
     bool starting_ = false;

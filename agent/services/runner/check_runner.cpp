@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "agent/hooks/runner/command.h"
+#include "agent/process/environment.h"
 #include "agent/services/http_check.h"
 
 namespace muster::services {
@@ -43,16 +43,14 @@ void CheckRunner::start(TimePoint now, const Spec& spec, const Endpoint& target,
 
 Result<void> CheckRunner::start_command(TimePoint now, const Spec& spec, const Endpoint& target,
                                         const CheckDone& done) {
-    hooks::Spec program;
-    program.arguments = spec.arguments;
-    hooks::Invocation invocation;
-    invocation.environment = {"MUSTER_SERVICE=" + spec.name.service,
-                              "MUSTER_SERVICE_ID=" + spec.name.id,
-                              "MUSTER_ADDR=" + target.to_string()};
-    process::Command command = hooks::make_command(program, std::move(invocation));
+    process::Command command;
+    command.arguments = spec.arguments;
+    command.environment = process::child_environment({"MUSTER_SERVICE=" + spec.name.service,
+                                                      "MUSTER_SERVICE_ID=" + spec.name.id,
+                                                      "MUSTER_ADDR=" + target.to_string()});
     command.output_limit = command_output_size;
     return pool_.start(command, now, spec.timeout,
-                       [done](const hooks::ProcessPool::Completion& run) {
+                       [done](const process::ProcessPool::Completion& run) {
                            done(run.timed_out ? std::nullopt : std::optional(result_of(run.end)));
                        });
 }

@@ -7,7 +7,7 @@
 #include <array>
 #include <optional>
 
-#include "agent/hooks/runner/process_pool.h"
+#include "agent/process/process_pool.h"
 #include "agent/services/runner/socket_checks.h"
 
 namespace muster::services {
@@ -33,7 +33,7 @@ private:
                                const CheckDone& done);
 
     SocketChecks sockets_;
-    hooks::ProcessPool pool_;
+    process::ProcessPool pool_;
 };
 
 }  // namespace muster::services

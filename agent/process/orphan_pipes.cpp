@@ -1,4 +1,4 @@
-#include "agent/hooks/runner/orphan_pipes.h"
+#include "agent/process/orphan_pipes.h"
 
 #include <sys/epoll.h>
 #include <unistd.h>
@@ -10,7 +10,7 @@
 
 #include "swim/base/errno_text.h"
 
-namespace muster::hooks {
+namespace muster::process {
 
 namespace {
 
@@ -21,8 +21,10 @@ constexpr Duration read_interval = std::chrono::milliseconds(100);
 
 Result<void> OrphanPipes::open() {
     epoll_ = os::Descriptor(epoll_create1(EPOLL_CLOEXEC));
-    if (!epoll_)
-        return Error{"cannot create an epoll instance for hook output: " + errno_text(errno)};
+    if (!epoll_) {
+        return Error{"cannot create an epoll instance for the output of commands: " +
+                     errno_text(errno)};
+    }
     return {};
 }
 
@@ -72,4 +74,4 @@ void OrphanPipes::tick(TimePoint now) {
             watch(output, true);
 }
 
-}  // namespace muster::hooks
+}  // namespace muster::process

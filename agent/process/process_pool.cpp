@@ -1,4 +1,4 @@
-#include "agent/hooks/runner/process_pool.h"
+#include "agent/process/process_pool.h"
 
 #include <sys/epoll.h>
 #include <unistd.h>
@@ -12,7 +12,7 @@
 
 #include "swim/base/errno_text.h"
 
-namespace muster::hooks {
+namespace muster::process {
 
 namespace {
 
@@ -33,7 +33,7 @@ ProcessPool::~ProcessPool() {
 Result<void> ProcessPool::open() {
     epoll_ = epoll_create1(EPOLL_CLOEXEC);
     if (epoll_ < 0)
-        return Error{"cannot create an epoll instance for hooks: " + errno_text(errno)};
+        return Error{"cannot create an epoll instance for commands: " + errno_text(errno)};
     if (auto result = orphan_pipes_.open(); !result)
         return result;
     epoll_event event{};
@@ -57,9 +57,9 @@ void ProcessPool::unwatch(const Run& run) const {
         (void)epoll_ctl(epoll_, EPOLL_CTL_DEL, fd, nullptr);
 }
 
-Result<void> ProcessPool::start(const process::Command& command, TimePoint now, Duration timeout,
+Result<void> ProcessPool::start(const Command& command, TimePoint now, Duration timeout,
                                 Done done) {
-    Result<process::Child> child = process::Child::start(command);
+    Result<Child> child = Child::start(command);
     if (!child)
         return child.error();
     const std::uint64_t id = ++last_id_;
@@ -139,4 +139,4 @@ TimePoint ProcessPool::next_deadline() const {
     return next;
 }
 
-}  // namespace muster::hooks
+}  // namespace muster::process

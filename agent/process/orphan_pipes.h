@@ -1,6 +1,6 @@
-// OrphanPipes reads and discards the output of processes that outlive their hook. Without a reader,
-// their next write would kill them. Each pipe is read about ten times a second at most, which
-// bounds the cost however much is written.
+// OrphanPipes reads and discards the output of processes that outlive their parent. Without a
+// reader, their next write would kill them. Each pipe is read about ten times a second at most,
+// which bounds the cost however much is written.
 //
 // Thread safety: call all methods on the event loop's thread.
 #pragma once
@@ -13,7 +13,7 @@
 #include "swim/base/result.h"
 #include "swim/base/time.h"
 
-namespace muster::hooks {
+namespace muster::process {
 
 class OrphanPipes {
 public:
@@ -43,4 +43,4 @@ private:
     TimePoint resume_at_ = never;
 };
 
-}  // namespace muster::hooks
+}  // namespace muster::process

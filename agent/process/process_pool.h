@@ -1,4 +1,4 @@
-// ProcessPool runs hook processes and enforces their timeouts. The Dispatcher decides what to run.
+// ProcessPool runs the processes of hooks and health checks, and enforces their timeouts.
 //
 // One descriptor covers all processes. Call on_readable() when it is readable.
 //
@@ -11,17 +11,17 @@
 #include <optional>
 #include <string>
 
-#include "agent/hooks/runner/orphan_pipes.h"
 #include "agent/process/child.h"
+#include "agent/process/orphan_pipes.h"
 #include "swim/base/result.h"
 #include "swim/base/time.h"
 
-namespace muster::hooks {
+namespace muster::process {
 
 class ProcessPool {
 public:
     struct Completion {
-        process::ExitResult end;
+        ExitResult end;
         bool timed_out = false;
     };
     using Done = std::function<void(const Completion&)>;
@@ -38,7 +38,7 @@ public:
 
     // Starts a process. Unless this returns an error, `done` is called once, from on_readable() or
     // tick().
-    Result<void> start(const process::Command& command, TimePoint now, Duration timeout, Done done);
+    Result<void> start(const Command& command, TimePoint now, Duration timeout, Done done);
     void on_readable(TimePoint now);
     // Sends SIGTERM to each process group that has timed out, and SIGKILL after the grace period.
     // The whole group gets the grace period, even if its leader exits at once.
@@ -50,13 +50,13 @@ public:
 
 private:
     struct Run {
-        process::Child child;
+        Child child;
         Done done;
         TimePoint deadline;
         bool timed_out = false;
         bool killed = false;
         // Set when the leader has exited but the rest of its group has not.
-        std::optional<process::ExitResult> end = {};
+        std::optional<ExitResult> end = {};
     };
     void finish(std::map<std::uint64_t, Run>::iterator run);
     void watch(std::uint64_t id, const Run& run) const;
@@ -68,4 +68,4 @@ private:
     OrphanPipes orphan_pipes_;
 };
 
-}  // namespace muster::hooks
+}  // namespace muster::process
