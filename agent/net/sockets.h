@@ -1,5 +1,5 @@
 // Socket helpers: conversions of addresses and errors to and from Asio's types, and binding. This
-// header includes Asio, so use it only within agent/net.
+// header includes Asio, so no header outside agent/net may include it.
 #pragma once
 
 #include <asio/error.hpp>

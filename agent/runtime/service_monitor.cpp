@@ -123,16 +123,14 @@ TimePoint ServiceMonitor::next_deadline() const {
 }
 
 Result<void> ServiceMonitor::open_runner() {
-    auto runner = std::make_unique<services::CheckRunner>();
+    auto runner = std::make_unique<services::CheckRunner>(loop_.io());
     if (auto result = runner->open(); !result)
         return result;
     runner_ = std::move(runner);
-    for (const int descriptor : runner_->descriptors()) {
-        loop_.watch(descriptor, [this] {
-            runner_->poll(loop_.now());
-            publish();
-        });
-    }
+    loop_.watch(runner_->descriptor(), [this] {
+        runner_->poll(loop_.now());
+        publish();
+    });
     return {};
 }
 
@@ -140,7 +138,8 @@ void ServiceMonitor::run(TimePoint now, const LocalInstances::Run& check) {
     ++counters_.runs;
     const auto done = [this, ticket = check.ticket](std::optional<services::CheckResult> result) {
         counters_.passes += result && result->passed ? 1U : 0U;
-        instances_.finish(loop_.now(), ticket, std::move(result));
+        publish_at_ = loop_.now();
+        instances_.finish(publish_at_, ticket, std::move(result));
     };
     if (auto outcome = runner_ ? Result<void>() : open_runner(); !outcome)
         return done(services::CheckResult{false, outcome.error().text});

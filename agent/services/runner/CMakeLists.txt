@@ -2,4 +2,4 @@
 add_library(muster_check_runner STATIC
     check_runner.cpp
     socket_checks.cpp)
-target_link_libraries(muster_check_runner PUBLIC muster_process muster_services)
+target_link_libraries(muster_check_runner PUBLIC muster_process muster_services PRIVATE muster_asio muster_net)

@@ -22,22 +22,13 @@ CheckResult result_of(const process::ExitResult& end) {
 
 }  // namespace
 
-Result<void> CheckRunner::open() {
-    if (auto result = sockets_.open(); !result)
-        return result;
-    return pool_.open();
-}
-
 void CheckRunner::start(TimePoint now, const Spec& spec, const Endpoint& target,
                         const CheckDone& done) {
-    Result<void> result;
-    if (spec.check == CheckKind::Command) {
-        result = start_command(now, spec, target, done);
-    } else {
+    if (spec.check != CheckKind::Command) {
         std::string request = spec.check == CheckKind::Http ? http_request(target, spec.path) : "";
-        result = sockets_.start(target, std::move(request), now + spec.timeout, done);
+        return sockets_.start(target, std::move(request), now + spec.timeout, done);
     }
-    if (!result)
+    if (const Result<void> result = start_command(now, spec, target, done); !result)
         done(CheckResult{false, result.error().text});
 }
 
@@ -56,7 +47,7 @@ Result<void> CheckRunner::start_command(TimePoint now, const Spec& spec, const E
 }
 
 void CheckRunner::poll(TimePoint now) {
-    sockets_.on_readable();
+    sockets_.poll();
     pool_.on_readable(now);
 }
 

@@ -4,7 +4,6 @@
 // Thread safety: call all methods on the event loop's thread.
 #pragma once
 
-#include <array>
 #include <optional>
 
 #include "agent/process/process_pool.h"
@@ -14,13 +13,15 @@ namespace muster::services {
 
 class CheckRunner {
 public:
+    explicit CheckRunner(asio::io_context& io) : sockets_(io) {}
+
     // Call once, before any other method.
-    Result<void> open();
-    // Call poll() when one of these is readable.
-    std::array<int, 2> descriptors() const { return {sockets_.descriptor(), pool_.descriptor()}; }
+    Result<void> open() { return pool_.open(); }
+    // Call poll() when this is readable.
+    int descriptor() const { return pool_.descriptor(); }
 
     // Starts the check of the instance at `target`. `done` is called once, possibly during this
-    // call, and must not call this object. REQUIRES: is_polled(spec.check)
+    // call, and may call only next_deadline(). REQUIRES: is_polled(spec.check)
     void start(TimePoint now, const Spec& spec, const Endpoint& target, const CheckDone& done);
     // Delivers the results that are available.
     void poll(TimePoint now);

@@ -8,3 +8,4 @@ muster_test(services_tests
     saved_state_test.cpp
     service_changes_test.cpp
     LIBS muster_history muster_services)
+muster_test(check_runner_tests socket_checks_test.cpp LIBS muster_asio muster_check_runner)
