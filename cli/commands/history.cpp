@@ -279,15 +279,25 @@ struct ExplainMember final : Command {
 }  // namespace
 
 void add_history_commands(CommandTable& table) {
-    table.add<ShowHistory>({"history", Topic::Diagnostics,
-                            "List the changes that this agent has observed",
-                            "history --since 1h\nhistory --since 2h --until 1h\nhistory --member "
-                            "web-5\nhistory --follow",
-                            "Each agent keeps its own history and numbers the changes itself. "
-                            "Times are in UTC."});
-    table.add<ExplainMember>({"explain", Topic::Diagnostics,
-                              "Explain a member's status and what to do about it",
-                              "explain web-5"});
+    table.add<ShowHistory>(
+        {"history", Topic::Diagnostics, "List the changes that this agent has observed",
+         "history --since 1h\nhistory --since 2h --until 1h\nhistory --member "
+         "web-5\nhistory --follow",
+         "Each agent keeps its own history and numbers the changes itself. Times are in "
+         "UTC. Expired changes are printed as a gap, as by `muster watch`.\n\n"
+         "--since and --until take no change number. --follow cannot be combined with "
+         "--until, and fails when the agent exits.\n\n"
+         R"(JSON: {"seq":2, "time":"...", "event":"member-join", "member":"n1", )"
+         R"("from":"none", "to":"alive", "cause": {"kind":"alive", ...}, ...})"});
+    table.add<ExplainMember>(
+        {"explain", Topic::Diagnostics, "Explain a member's status and what to do about it",
+         "explain web-5",
+         "Covers who suspected the member, its refutations, flapping, recent probes and "
+         "this agent's own health. This is only what this agent observed, so compare it "
+         "with another agent's. A name that is in neither the member list nor the history "
+         "is an error. The evidence has the format of `muster history`.\n\n"
+         R"(JSON: {"member":"n3", "status":"failed", "since":"...", "sentences":["..."], )"
+         R"("evidence":[...]})"});
 }
 
 std::string change_description(const ChangeRecord& change) {

@@ -276,22 +276,38 @@ void add_hook_commands(CommandTable& table) {
     constexpr Topic topic = Topic::Hooks;
     table.add_group({"hooks", topic, "Inspect, test and replay the agent's hooks",
                      "hooks status\nhooks replay page --all"});
-    table.add<HooksShow, HooksShow::List>({"hooks list", topic,
-                                           "List the hooks, or their dead letters",
-                                           "hooks list\nhooks list --dead page"});
-    table.add<HooksShow, HooksShow::Status>({"hooks status", topic,
-                                             "Show each hook's queue, counters and last failure",
-                                             "hooks status\nhooks status page"});
+    table.add<HooksShow, HooksShow::List>(
+        {"hooks list", topic, "List the hooks, or their dead letters",
+         "hooks list\nhooks list --dead page",
+         "A dead letter has the reason and the end of the hook's output.\n\n"
+         R"(JSON: {"name":"page", "on":"member-failed", "run":["/bin/page"], "shell":false, )"
+         R"("waiting":0, "running":0, "done":3, "failed":1, "dead":1, "breaker":"closed", )"
+         R"("last_status":3, "last_why":"...", ...}, or with --dead {"hook":"page", )"
+         R"("seq":17, "event":"member-failed", "subject":"n3", "time":"...", "attempts":6, )"
+         R"("status":3, "why":"...", "output":"no route", "at":"..."})"});
+    table.add<HooksShow, HooksShow::Status>(
+        {"hooks status", topic, "Show each hook's queue, counters and last failure",
+         "hooks status\nhooks status page",
+         "Also shows whether repeated failures have paused a hook. The JSON is that of "
+         "`muster hooks list`."});
     table.add<HooksChangeLetters, HooksChangeLetters::Replay>(
         {"hooks replay", topic, "Run a hook again for its dead letters",
          "hooks replay page 17 18\nhooks replay page --all",
-         "Exits with code 4 if one of the numbers is not a dead letter."});
+         "Exits with code 4 if one of the numbers is not a dead letter. Replayed events "
+         "ignore `only`, get a full set of retries, and run one by one ahead of queued "
+         "events about the same member. With `debounce`, a later event about that member "
+         "replaces them.\n\n"
+         R"(JSON: {"hook":"page", "replayed":1, "not_dead":[]})"});
     table.add<HooksChangeLetters, HooksChangeLetters::Drop>(
         {"hooks drop", topic, "Discard dead letters or queued events",
-         "hooks drop page 17\nhooks drop page --all"});
-    table.add<HooksTest>({"hooks test", topic, "Run a hook once with a synthetic event",
-                          "hooks test page",
-                          "Prints the hook's output. Exits with code 4 if the hook fails."});
+         "hooks drop page 17\nhooks drop page --all",
+         "A dropped event that is running is not retried.\n\n"
+         R"(JSON: {"hook":"page", "dropped":1, "not_dead":[]})"});
+    table.add<HooksTest>(
+        {"hooks test", topic, "Run a hook once with a synthetic event", "hooks test page",
+         "Prints the hook's output. Exits with code 4 if the hook fails. A test ignores "
+         "the hook's filters and times out after at most a minute.\n\n"
+         R"(JSON: {"hook":"page", "ok":false, "status":3, "why":"...", "output":"..."})"});
 }
 
 }  // namespace muster::cli

@@ -330,24 +330,47 @@ void add_leader_commands(CommandTable& table) {
     table.add<LeaderShow>(
         {"leader", topic, "Show the leader, or change it",
          "leader\nleader --am-i\nleader --wait --timeout 30s",
-         "Exits with code 4 if there is no leader or, with --am-i, if this host is not the leader. "
-         "Exits with code 3 if --timeout expires. The result may be out of date at once, so use "
-         "`muster run` to act as the leader."});
-    table.add<LeaderResign>({"leader resign", topic, "Resign, so that a new leader is elected",
-                             "leader resign --hold-off 1m", on_leader});
-    table.add<LeaderTransfer>({"leader transfer", topic, "Hand leadership over to another voter",
-                               "leader transfer db-2", on_leader});
+         "Exits with code 4 if there is no leader or, with --am-i, if this host is not the"
+         " leader. Exits with code 3 if --timeout expires. The result may be out of date "
+         "at once, so use `muster run` to act as the leader.\n\n"
+         "Without a leader, `leader` is null in the JSON and `reason` says why. `conflict`"
+         " lists any other voter sets that the agent has seen.\n\n"
+         R"(JSON: {"mode":"quorum", "fenced":true, "leader":"n1", "addr":"10.0.0.1:7946", )"
+         R"("self":false, "term":7, "lease_ms":812, "needed":2, "reachable":3, )"
+         R"("cluster_id":"...", "age_ms":0, "voters":[{"name":"n1", "reachable":true}, ...]})"});
+    table.add<LeaderResign>(
+        {"leader resign", topic, "Resign, so that a new leader is elected",
+         "leader resign --hold-off 1m",
+         "Run this on the leader. On any other host it exits with code 4. It prints the "
+         "term that ended.\n\n"
+         R"(JSON: {"term":7})"});
+    table.add<LeaderTransfer>(
+        {"leader transfer", topic, "Hand leadership over to another voter", "leader transfer db-2",
+         "Run this on the leader. On any other host it exits with code 4. It fails without"
+         " any change if the voter does not respond, has just started, is drained or has "
+         "priority 0. The JSON is that of `muster leader resign`."});
     table.add<LeaderCheckToken>(
         {"leader check-token", topic, "Check whether a fencing token is the newest",
          "leader check-token 7",
-         "Exits with code 4 if the token is stale, and with code 3 if no leader confirms it."});
-    table.add<LeaderReset>({"leader reset", topic, "Make this host forget its voter set",
-                            "leader reset --force",
-                            "If `muster leader` reports a conflict between two voter sets, run "
-                            "this on each voter of one set. They become spares of the other."});
-    table.add_group({"voters", topic, "List or change voters (run changes on the leader)",
-                     "voters list\nvoters replace db-3 db-4"});
-    table.add<VotersList>({"voters list", topic, "List the voters", "voters list"});
+         "Exits with code 4 if the token is stale, and with code 3 if no leader confirms "
+         "it. In the last case, `newest` is null.\n\n"
+         R"(JSON: {"newest":true, "term":8})"});
+    table.add<LeaderReset>(
+        {"leader reset", topic, "Make this host forget its voter set", "leader reset --force",
+         "If `muster leader` reports a conflict between two voter sets, run this on each "
+         "voter of one set. They become spares of the other. Each takes a new voter id, "
+         "and their set's committed state is lost with its last voter. With --force, the "
+         "set's leader may lose its majority.\n\n"
+         R"(JSON: {"id":"e111b4e72d689026", "waits_ms":818})"});
+    table.add_group(
+        {"voters", topic, "List or change voters (run changes on the leader)",
+         "voters list\nvoters replace db-3 db-4",
+         "A spare is an agent that was started as a voter but is not in the set. A change "
+         "prints the list of voters once it is committed. The leader pauses for 10s "
+         "between changes, so a second change takes that much longer."});
+    table.add<VotersList>({"voters list", topic, "List the voters", "voters list",
+                           R"(JSON: {"version":4, "target":3, "voters":[{"name":"n1", "id":"...", )"
+                           R"("reachable":true}, ...]})"});
     table.add<VotersChange, VotersChange::Add>(
         {"voters add", topic, "Make a spare an additional voter", "voters add db-4", on_leader});
     table.add<VotersChange, VotersChange::Remove>({"voters remove", topic,
@@ -361,8 +384,9 @@ void add_leader_commands(CommandTable& table) {
     table.add<VotersRecover>(
         {"voters recover", topic, "Form a new voter set after the majority is lost",
          "voters recover db-1 db-2",
-         "Use this only if the other voters are permanently lost. If they are still running, two "
-         "leaders can act at once."});
+         "Use this only if the other voters are permanently lost. If they are still "
+         "running, two leaders can act at once. All survivors must be running and have no "
+         "leader."});
 }
 
 }  // namespace muster::cli

@@ -302,28 +302,53 @@ void add_member_commands(CommandTable& table) {
     table.add<ListMembers>(
         {"members", Topic::Members, "List the members that this agent knows",
          "members\nmembers --status alive --tag role=web\nmembers --at 10m",
-         "A regex must match the whole value. The statuses are alive, suspect, leaving, left and "
-         "failed. --status also takes a list, such as left,failed."});
-    table.add<JoinCluster>({"join", Topic::Members, "Join a cluster through one or more members",
-                            "join 10.0.0.1 10.0.0.2:7946",
-                            "The join succeeds if at least one address is reached."});
-    table.add<LeaveCluster>({"leave", Topic::Members,
-                             "Leave the cluster gracefully and stop the agent",
-                             "leave\nleave --for-good"});
+         "A regex must match the whole value. The statuses are alive, suspect, leaving, "
+         "left and failed. --status also takes a list, such as left,failed. A value that "
+         "matches no status is an error. As in Serf, a missing tag counts as empty, so use"
+         " .+ to require a value. The table quotes a tag value that contains a comma.\n\n"
+         "The filters also apply with --at, which cannot be combined with --watch. A watch"
+         " fails when the agent exits.\n\n"
+         R"(JSON: {"index":41, "members":[{"name":"n1", "addr":"10.0.0.1", "port":7946, )"
+         R"("status":"alive", "tags": {"role":"web"}, "incarnation":3, ...}]})"});
+    table.add<JoinCluster>(
+        {"join", Topic::Members, "Join a cluster through one or more members",
+         "join 10.0.0.1 10.0.0.2:7946",
+         "The join succeeds if at least one other member is reached. A seed may also be "
+         ":PORT for an agent on this host, or the name of an SRV record. The configured "
+         "seeds do not change.\n\n"
+         "--replay affects only the first join, so it does nothing once the agent has "
+         "joined through its seeds. An agent that rejoins receives the events that it "
+         "missed in any case.\n\n"
+         R"(JSON: {"joined":2, "failed":[{"seed":"10.0.0.3", "error":"..."}]})"});
+    table.add<LeaveCluster>(
+        {"leave", Topic::Members, "Leave the cluster gracefully and stop the agent",
+         "leave\nleave --for-good",
+         "A voter that leaves remains a voter, unless --for-good is given and there is a "
+         "spare.\n\n"
+         R"(JSON: {"left":true})"});
     table.add<ForceLeave>({"force-leave", Topic::Members, "Mark a failed member as left",
-                           "force-leave web-3\nforce-leave web-3 --prune"});
-    table.add<ReleaseHold>({"release", Topic::Members, "End the hold of a held-out member",
-                            "release web-3\nrelease",
-                            "The member is held out again if its problem recurs."});
+                           "force-leave web-3\nforce-leave web-3 --prune",
+                           "A live or unknown member is an error.\n\n"
+                           R"(JSON: {"left":true})"});
+    table.add<ReleaseHold>(
+        {"release", Topic::Members, "End the hold of a held-out member", "release web-3\nrelease",
+         "The hold ends on all agents. The member is held out again if its problem recurs."
+         " An unknown member is an error, and so is one that has failed or left and is not"
+         " held out.\n\n"
+         R"(JSON: {"released":true})"});
     table.add_group({"tags", Topic::Members, "Change this agent's tags", "tags set role=web"});
-    table.add<ChangeTags, true>(
-        {"tags set", Topic::Members, "Add or change tags", "tags set role=web zone=eu-1"});
-    table.add<ChangeTags, false>(
-        {"tags delete", Topic::Members, "Delete tags", "tags delete zone"});
+    table.add<ChangeTags, true>({"tags set", Topic::Members, "Add or change tags",
+                                 "tags set role=web zone=eu-1",
+                                 "Prints all resulting tags.\n\n"
+                                 R"(JSON: {"tags": {"role":"web"}, "index":42})"});
+    table.add<ChangeTags, false>({"tags delete", Topic::Members, "Delete tags", "tags delete zone",
+                                  "Prints all resulting tags.\n\n"
+                                  R"(JSON: {"tags": {"role":"web"}, "index":42})"});
     table.add<EstimateRtt>(
         {"rtt", Topic::Diagnostics, "Estimate the round-trip time between two members",
          "rtt web-1\nrtt web-1 db-2",
-         "The estimate comes from network coordinates, not from a new measurement."});
+         "The estimate comes from network coordinates, not from a new measurement.\n\n"
+         R"(JSON: {"a":"n1", "b":"n2", "rtt_ms":0.64})"});
 }
 
 }  // namespace muster::cli

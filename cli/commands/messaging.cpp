@@ -247,14 +247,25 @@ std::string reachability_json(const Reachability& result) {
 
 void add_messaging_commands(CommandTable& table) {
     table.add<SendEvent>(
-        {"event", Topic::Messages, "Send a user event to all members", "event deploy v1.4.2"});
-    table.add<SendQuery>({"query", Topic::Messages, "Send a query and print the responses",
-                          "query uptime\nquery load 15m --filter-tag role=web --timeout 2s"});
+        {"event", Topic::Messages, "Send a user event to all members", "event deploy v1.4.2",
+         "Identical events that several hosts send at the same time can merge into one. "
+         "Make the payload unique if each one matters.\n\n"
+         R"(JSON: {"ltime":17})"});
+    table.add<SendQuery>(
+        {"query", Topic::Messages, "Send a query and print the responses",
+         "query uptime\nquery load 15m --filter-tag role=web --timeout 2s",
+         "Prints the responses as they arrive, until the timeout expires. --filter-tag "
+         "matches anywhere in the value, and a missing tag counts as empty. Relays help to"
+         " tolerate packet loss. JSON payloads are in base64.\n\n"
+         R"(JSON: {"type":"ack", "from":"n2"} or {"type":"response", "from":"n2", )"
+         R"("payload":"MS4wMgo="}, and finally {"type":"done", "acks":5, "responses":5, )"
+         R"("lost":0})"});
     table.add<CheckReachability>(
         {"reachability", Topic::Diagnostics, "Check that every live member responds",
          "reachability",
-         "Exits with code 4 if a live member does not respond, or if this host reaches fewer than "
-         "half of the members that have not left."});
+         "Exits with code 4 if a live member does not respond, or if this host reaches "
+         "fewer than half of the members that have not left.\n\n"
+         R"(JSON: {"total":5, "live":5, "acks":5, "missing":[], "unexpected":[]})"});
 }
 
 }  // namespace muster::cli

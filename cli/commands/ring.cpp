@@ -354,26 +354,52 @@ void add_ring_commands(CommandTable& table) {
     constexpr Topic topic = Topic::Rings;
     table.add_group({"ring", topic, "Map keys to members by consistent hashing",
                      "ring owners user:42\nring show"});
-    table.add<RingOwners>({"ring owners", topic, "Print the members that own each key",
-                           "ring owners user:42\nring owners -n 2 --distinct-zones user:42 user:43",
-                           "Exits with code 4 if a key has no owner."});
-    table.add<RingShow>({"ring show", topic, "List a ring's members and their shares of the keys",
-                         "ring show\nring show --ring cache --at 10m"});
-    table.add<RingExport>({"ring export", topic, "Print a ring's members and points as JSON",
-                           "ring export --ring cache"});
-    table.add<RingDiff>({"ring diff", topic, "Show which keys a change would move, or has moved",
-                         "ring diff --without web-2\nring diff --with web-5:2\nring diff --at 1h"});
-    table.add<RingStatus>({"ring status", topic, "Check that all agents use the same ring",
-                           "ring status --timeout 2s",
-                           "Exits with code 4 if an agent uses a different ring or does not "
-                           "respond."});
+    table.add<RingOwners>(
+        {"ring owners", topic, "Print the members that own each key",
+         "ring owners user:42\nring owners -n 2 --distinct-zones user:42 user:43",
+         "Exits with code 4 if a key has no owner. The first owner is the primary. Agents "
+         "with the same ring fingerprint give the same result.\n\n"
+         R"(JSON: {"ring":"default", "fingerprint":"9f0c3d2a51b87e64", "key":"user:42", )"
+         R"("owners":["n2", "n5"]})"});
+    table.add<RingShow>(
+        {"ring show", topic, "List a ring's members and their shares of the keys",
+         "ring show\nring show --ring cache --at 10m",
+         "Also shows the fingerprint, weights, zones, any pending change and the members "
+         "that are held out. A past ring is built with the current settings from the "
+         "members that were alive or suspect at that time.\n\n"
+         R"(JSON: {"ring":"default", "fingerprint":"9f0c...", "pending":null, ..., )"
+         R"("members":[{"name":"n1", "weight":1, "zone":"", "share":0.34, ...}]})"});
+    table.add<RingExport>(
+        {"ring export", topic, "Print a ring's members and points as JSON",
+         "ring export --ring cache",
+         "A point is a position and an index into `members`.\n\n"
+         R"(JSON: {"ring":"default", "fingerprint":"9f0c...", "algorithm":"vnodes", )"
+         R"("vnodes":448, "members":[...], "points":[[277632214028,0], ...]})"});
+    table.add<RingDiff>(
+        {"ring diff", topic, "Show which keys a change would move, or has moved",
+         "ring diff --without web-2\nring diff --with web-5:2\nring diff --at 1h",
+         "Give one of --without, --with and --at. A weight is from 0 to 100.\n\n"
+         R"(JSON: {"ring":"default", "moved":0.25, "exact":true, ..., "moves":[{"from":"n1",)"
+         R"( "to":"n4", "share":0.08}, ...]})"});
+    table.add<RingStatus>(
+        {"ring status", topic, "Check that all agents use the same ring",
+         "ring status --timeout 2s",
+         "Exits with code 4 if an agent uses a different ring or does not respond.\n\n"
+         R"(JSON: {"fingerprint":"9f0c...", "agree":["n1"], "differ":[], "silent":[], ...})"});
     table.add_group({"drain", topic, "Take this host out of services, rings and leadership",
                      "drain on --for 10m\ndrain off"});
-    table.add<DrainOn>({"drain on", topic, "Drain this host", "drain on\ndrain on --for 10m",
-                        "The drain survives restarts of an agent that has a data directory."});
+    table.add<DrainOn>(
+        {"drain on", topic, "Drain this host", "drain on\ndrain on --for 10m",
+         "Takes this host out of rings and leadership, and all of its service instances "
+         "out of use. The drain survives restarts of an agent that has a data directory. "
+         "--for is at most 365 days, and counts wall-clock time even while the agent is "
+         "down."});
     table.add<DrainOff>({"drain off", topic, "End the drain", "drain off"});
-    table.add<DrainStatus>({"drain status", topic, "Show whether this host is drained",
-                            "drain status", "Exits with code 4 if it is not drained."});
+    table.add<DrainStatus>(
+        {"drain status", topic, "Show whether this host is drained", "drain status",
+         "Exits with code 4 if it is not drained. All drain commands print the same JSON."
+         "\n\n"
+         R"(JSON: {"draining":true, "until":null})"});
 }
 
 }  // namespace muster::cli

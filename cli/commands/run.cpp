@@ -343,14 +343,26 @@ void add_run_command(CommandTable& table) {
         {"run", Topic::Leader, "Run a command only while this host is the leader",
          "run --as-leader -- /usr/local/bin/scheduler\n"
          "run --as-leader --no-wait --once backup-2026-01-31 -- /usr/local/bin/backup",
-         "Waits until this host is the leader, runs the command, and resigns when it exits. If "
-         "leadership is lost, the command is terminated before the lease expires. With voters, "
-         "$MUSTER_TERM holds its fencing token.\n\n"
-         "Exits with the command's exit code (126 or 127 if it cannot be started, 128+N after "
-         "signal N), or with --lost-status if leadership is lost. Exits with code 4 if the command "
-         "did not run because this host was not the leader, the name was in use, or the --once key "
-         "was already claimed. Exits with code 1 if the key could not be recorded, or if a process "
-         "of the command could not be killed."});
+         "Waits until this host is the leader, runs the command, and resigns when it "
+         "exits. If leadership is lost, the command is terminated before the lease "
+         "expires. With voters, $MUSTER_TERM holds its fencing token.\n\n"
+         "Exits with the command's exit code (126 or 127 if it cannot be started, 128+N "
+         "after signal N), or with --lost-status if leadership is lost. Exits with code 4 "
+         "if the command did not run because this host was not the leader, the name was in"
+         " use, or the --once key was already claimed. Exits with code 1 if the key could "
+         "not be recorded, or if a process of the command could not be killed.\n\n"
+         "The wait continues while no agent is running. A leader that runs no such command"
+         " hands over to a host where one is waiting, and a leader does not resign while "
+         "another command holds its lease. Restarting the agent hands leadership over, "
+         "which terminates the command. $MUSTER_CLUSTER holds the voter set's id.\n\n"
+         "--no-wait prints nothing if another host is the leader, so cron sends no mail. "
+         "--grace must fit into the lease. --hold-off, at most 24h, moves a failing "
+         "service to another host. Two scripts that are started through the same "
+         "interpreter each need a --name.\n\n"
+         "--once requires voters, which commit the key before the command starts. A "
+         "program that is missing or not executable does not use up the key. Only a few "
+         "keys can be in use at a time, so set --lasts just above the interval of a "
+         "frequent job, or use `muster once`."});
 }
 
 }  // namespace muster::cli

@@ -207,22 +207,47 @@ struct ShowVersion final : Command {
 }  // namespace
 
 void add_status_commands(CommandTable& table) {
-    table.add<ShowInfo>({"info", Topic::Diagnostics, "Show this agent's status and warnings",
-                         "info\ninfo --all",
-                         "The JSON output always has every counter, including the message counts "
-                         "and round-trip times that the text omits."});
-    table.add<RunDoctor>({"doctor", Topic::Diagnostics,
-                          "Check this agent for problems and suggest remedies", "doctor",
-                          "Exits with code 4 if it finds a problem."});
-    table.add<MonitorLog>(
-        {"monitor", Topic::Diagnostics, "Stream the agent's log", "monitor --log-level debug"});
-    table.add<ReloadConfig>({"reload", Topic::Agent, "Reload the agent's configuration", "reload",
-                             "Lists the changes that were applied and those that need a restart. "
-                             "If the configuration is invalid, the agent keeps its current one."});
+    table.add<ShowInfo>(
+        {"info", Topic::Diagnostics, "Show this agent's status and warnings", "info\ninfo --all",
+         "The JSON output always has every counter, including the message counts and "
+         "round-trip times that the text omits.\n\n"
+         R"(JSON: {"node":"n1", "version":"...", "index":41, "members": {"alive":3, ...}, )"
+         R"("rejected": {"decrypt":0, ...}, "health":0, "warnings":[], ...})"});
+    table.add<RunDoctor>(
+        {"doctor", Topic::Diagnostics, "Check this agent for problems and suggest remedies",
+         "doctor",
+         "Checks the last few minutes, and exits with code 4 if it finds a problem.\n\n"
+         "On this host, it looks for stalls, a poor health score, clock steps, service "
+         "instances that are down or damped, failing hooks, and state, history or logs "
+         "that cannot be written. It reports lost data until you remove the file data-loss"
+         " from the data directory.\n\n"
+         "In the network, it looks for blocked UDP, a small MTU, one-way packet loss, "
+         "packets that cannot be decrypted, an unreachable address, two hosts with one "
+         "address or name, and fewer than half of the known members being reachable.\n\n"
+         "It also reports voters that cannot elect a leader, two voter sets, locks that "
+         "were lost or refused or are near their limits, and, on a voter, a kept hold "
+         "whose member is down.\n\n"
+         R"(JSON: {"findings":[{"finding":"...", "evidence":"...", "remedy":"..."}]})"});
+    table.add<MonitorLog>({"monitor", Topic::Diagnostics, "Stream the agent's log",
+                           "monitor --log-level debug",
+                           "The level err is the same as error.\n\n"
+                           R"(JSON: {"time":"...", "level":"info", "text":"..."})"});
+    table.add<ReloadConfig>(
+        {"reload", Topic::Agent, "Reload the agent's configuration", "reload",
+         "Lists the changes that were applied and those that need a restart. If the "
+         "configuration is invalid, the agent keeps its current one.\n\n"
+         R"(JSON: {"changed":["..."], "needs_restart":[]})"});
     table.add<ShowConfig>(
-        {"config", Topic::Agent, "Show each setting in effect and its source", "config"});
+        {"config", Topic::Agent, "Show each setting in effect and its source", "config",
+         "The source is default, profile, file, environment or flag. Secrets are hidden. A"
+         " reloaded value that needs a restart is not in effect, so it is not shown.\n\n"
+         R"(JSON: {"key":"bind", "value":"0.0.0.0:7946", "source":"file", )"
+         R"("where":"/etc/muster/musterd.toml:3"})"});
     table.add<ShowVersion>(
-        {"version", Topic::Agent, "Print the version of this program", "version"});
+        {"version", Topic::Agent, "Print the version of this program", "version",
+         "If it was built from a git checkout, the commit goes to standard error. An "
+         "unknown commit is null in the JSON.\n\n"
+         R"(JSON: {"version":"...", "commit":"..."})"});
 }
 
 std::string info_leader(const api::LeaderReply& reply) {

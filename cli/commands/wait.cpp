@@ -253,8 +253,14 @@ void add_wait_command(CommandTable& table) {
         {"wait", Topic::Members, "Wait until the cluster meets the given conditions",
          "wait --members 3 --leader --timeout 30s\nwait --member web-3=left --timeout 1m\n"
          "wait --service web --on web-3 --timeout 1m",
-         "All conditions must hold at once. If no agent is running yet, the command waits for it. "
-         "Exits with code 3 if the timeout expires."});
+         "All conditions must hold at once. If no agent is running yet, the command waits "
+         "for it. Exits with code 3 if the timeout expires. The JSON then has the unmet "
+         "conditions in `missing`. The command fails if the agent exits, because a "
+         "restarted agent may list live members as failed until it reaches them.\n\n"
+         "--members also counts suspects, and --count is at most 65535. Check --voters "
+         "before you stop the next voter, because a host with an emptied data directory "
+         "rejoins long before it votes again.\n\n"
+         R"(JSON: {"reached":true, "after_ms":812})"});
 }
 
 }  // namespace muster::cli

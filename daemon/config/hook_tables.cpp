@@ -276,15 +276,82 @@ private:
 const std::vector<Option>& hook_options() {
     using enum ValueKind;
     static const std::vector<Option> options{
-        {"hook", "name", {Text}},          {"hook", "on", {Words}},
-        {"hook", "run", {Command}},        {"hook", "shell", {Text}},
-        {"hook", "member", {Text}},        {"hook", "tags", {Pairs}},
-        {"hook", "whose", {Text}},         {"hook", "only", {Text}},
-        {"hook", "timeout", {Time}},       {"hook", "retries", {Number}},
-        {"hook", "concurrency", {Number}}, {"hook", "queue", {Number}},
-        {"hook", "batch", {Time}},         {"hook", "debounce", {Time}},
-        {"hook", "json", {Text}},          {"hook", "environment", {Pairs}},
-        {"hook", "directory", {Text}},
+        {"hook",
+         "name",
+         {Text},
+         "Required and unique: 1 to 64 letters, digits, hyphens, underscores or dots, not starting "
+         "with a hyphen, a dot or `event-handler-`. Pending deliveries are stored under the name, "
+         "so renaming a hook creates a new one."},
+        {"hook", "on", {Words}, "Required: the events, as a list or a comma-separated string."},
+        {"hook",
+         "run",
+         {Command},
+         "The program and its arguments as a list, run without a shell. A program without "
+         "arguments may be one string. Exactly one of `run` and `shell` is required."},
+        {"hook", "shell", {Text}, "A command for `/bin/sh -c`."},
+        {"hook",
+         "member",
+         {Text},
+         "A regular expression for the member's name. It applies to member events, service events "
+         "and `conflict`, so `on` must include one of them. Other events pass."},
+        {"hook",
+         "tags",
+         {Pairs},
+         "A table of up to 16 regular expressions for the member's tags. A missing tag counts as "
+         "empty. A change also matches if the member was live and its previous tags match. A "
+         "service event has the tags from while its instance was healthy. `on` must include a "
+         "member or service event, and other events pass."},
+        {"hook",
+         "whose",
+         {Text},
+         "Which members' events to accept: `anybody`, `self` or `others`. It applies to the same "
+         "events as `member`. Default: `anybody`."},
+        {"hook",
+         "only",
+         {Text},
+         "A condition that is checked just before each run: `always`, `leader` (this agent is the "
+         "leader), `quorum` (it reaches a majority of the voters) or `majority` (at least half of "
+         "the known members are alive). `leader` is rejected with the election mode `off`, or with "
+         "a `batch` or `debounce` of a minute or more. `quorum` is rejected with the modes `view` "
+         "and `off`. Default: `always`."},
+        {"hook",
+         "timeout",
+         {Time},
+         "Time after which the command is killed and counts as failed, 1ms to 24h. Default: "
+         "`60s`."},
+        {"hook", "retries", {Number}, "Retries after a failed attempt, 0 to 100. Default: `5`."},
+        {"hook",
+         "concurrency",
+         {Number},
+         "Calls that may run at once, 1 to 64. Calls for the same member always run in order. "
+         "Default: `1`."},
+        {"hook", "queue", {Number}, "Limit on pending events, 1 to 1000000. Default: `10000`."},
+        {"hook",
+         "batch",
+         {Time},
+         "Group the member events and user events that arrive within this time of the first, at "
+         "most 1h. Each call gets up to 200 events of one kind, and each member's events stay in "
+         "order. By default, each event gets its own call. Not allowed with `debounce` or "
+         "queries."},
+        {"hook",
+         "debounce",
+         {Time},
+         "Merge a member's events into one, delivered once it has had none for this long, at most "
+         "1h. It must apply to one of the events in `on`, and is not allowed with queries. "
+         "Default: `0s`."},
+        {"hook",
+         "json",
+         {Text},
+         "Also pass events as JSON lines on descriptor 3 with `fd3`, or replace Serf's input "
+         "format with `stdin`. Not allowed with queries."},
+        {"hook",
+         "environment",
+         {Pairs},
+         "A table of extra environment variables. Names must not start with `SERF_` or `MUSTER_`."},
+        {"hook",
+         "directory",
+         {Text},
+         "The working directory, as an absolute path. Defaults to the agent's."},
     };
     return options;
 }

@@ -539,8 +539,13 @@ std::string to_upper(std::string_view text) {
 }  // namespace
 
 Option::Option(const char* section_name, const char* key_name, const OptionValue& binding,
-               const FlagHelp& flag_help, const char* alias_name)
-    : section(section_name), key(key_name), value(binding), help(flag_help), alias(alias_name) {}
+               const char* manual_text, const FlagHelp& flag_help, const char* alias_name)
+    : section(section_name),
+      key(key_name),
+      value(binding),
+      description(manual_text),
+      help(flag_help),
+      alias(alias_name) {}
 
 std::string Option::flag() const {
     std::string out = "--" + std::string(key);
@@ -585,9 +590,8 @@ std::string quote_list(const std::vector<std::string>& values) {
     return text + "]";
 }
 
-// Each row is {section, key, value[, flag[, alias]]}. The default is the field's initializer unless
-// the row has with_default(). docs/muster.toml.5 describes the keys. tests/lint/example.sh reads
-// the section and key from the first line of each row.
+// Each row is {section, key, value, description[, flag[, alias]]}. The default is the field's
+// initializer unless the row has with_default(). After a change, build the target `reference`.
 std::vector<Option> all_options() {
     using ApiConfig = api::ServerConfig;
     using ClusterConfig = cluster::Config;
@@ -597,164 +601,332 @@ std::vector<Option> all_options() {
         {"", "node",
          with_default(default_node_name,
                       text_field<&SwimConfig::name, parse_node_name>(show_node_name)),
+         "The member's name, unique in the cluster, at most 255 bytes. Defaults to the host name.",
          with_flag(FlagGroup::Cluster, "NAME", "the name of this member (default: host name)")},
         {"", "bind",
          with_default(default_bind,
                       address_value<&AgentConfig::bind, &AddressNames::bind, default_port>()),
+         "The address for gossip, over UDP and TCP. Without a host, the agent listens on all IPv4 "
+         "and IPv6 addresses. `0.0.0.0` listens on IPv4 only.",
          with_flag(FlagGroup::Cluster, "ADDR[:PORT]",
                    "gossip address, UDP and TCP (default: :7946, all addresses)")},
         {"", "interface", text_field<&AddressNames::interface, parse_interface>(),
+         "The name of a network interface, at most 15 bytes. The agent binds and advertises the "
+         "address that the interface has at startup, with the port of `bind`. If `bind` is a "
+         "specific address, the interface must have it. It prefers a stable address, and then the "
+         "preferred IP version. It exits with code 1 if the interface is missing, is down or has "
+         "no address.",
          with_flag(FlagGroup::Cluster, "NAME", "bind and advertise this interface's address")},
         {"", "advertise", advertise_value(),
+         "The address that other members connect to. Defaults to the bind address. If that is a "
+         "wildcard, the agent chooses an address that leads to its cluster, keeps it across "
+         "restarts, and replaces it if the host loses it. `:PORT` sets only the port.",
          with_flag(FlagGroup::Cluster, "ADDR[:PORT]",
                    "address that other members connect to (default: automatic)")},
         {"", "join", list_field<&AgentConfig::seeds, parse_seeds>(),
+         "A list of seeds, each `HOST[:PORT]`, `:PORT` for an agent on this host, or the name of "
+         "an SRV record such as `_gossip._tcp.example.org`. A seed is any member, given by address "
+         "or DNS name. All hosts can share one list, because an agent skips itself. Seeds are "
+         "retried until each has responded, and again while known members are unreachable.",
          with_flag(FlagGroup::Cluster, "HOST[:PORT]",
                    "join the cluster through this seed (repeatable)")},
         {"", "tag", tags_value(),
+         "A table of this member's tags, with string keys and values that all members see. Their "
+         "total size is limited; see limits.md.",
          with_flag(FlagGroup::Cluster, "KEY=VALUE", "set a tag on this member (repeatable)"),
          "tags"},
         {"", "api",
          with_default(default_socket_path, text_field<&ApiConfig::path, parse_socket_path>()),
+         "The path of the Unix socket for clients, at most 107 bytes. A user other than root "
+         "defaults to `$XDG_RUNTIME_DIR/muster.sock` if that variable is set.",
          with_flag(FlagGroup::Clients, "PATH", "Unix socket for muster and the client libraries")},
         {"", "rpc_addr", address_value<&ApiConfig::rpc, &AddressNames::rpc, default_rpc_port>(),
+         "Also serve Serf's RPC on this TCP address, for Serf's tools. The default port is 7373. "
+         "An address other than loopback, or a name other than localhost, requires `rpc_auth`.",
          with_flag(FlagGroup::Clients, "ADDR[:PORT]",
                    "also serve Serf's RPC over TCP (default port: 7373)")},
-        {"", "rpc_auth", text_field<&ApiConfig::auth_key>(show_rpc_auth)},
-        {"", "serf_stats", bool_field<&ApiConfig::serf_stats>()},
+        {"", "rpc_auth", text_field<&ApiConfig::auth_key>(show_rpc_auth),
+         "The secret token that clients on `rpc_addr` must send."},
+        {"", "serf_stats", bool_field<&ApiConfig::serf_stats>(),
+         "Send only Serf's five sections of `stats` to RPC clients that do not request muster's "
+         "extensions. Some of Serf's clients cannot decode more. muster(1) and the client "
+         "libraries always get all sections."},
         {"", "http_addr", http_addr_value(),
+         "Serve metrics, health checks, JSON and the web page on this address. The default port is "
+         "7374. The server is read-only and has no authentication, so any client that reaches it "
+         "can read members, tags and history.",
          with_flag(FlagGroup::Clients, "ADDR[:PORT]",
                    "serve metrics, JSON and the web page (default port: 7374)")},
-        {"", "http_names", list_field<&http::Config::names>()},
-        {"", "http_files", text_field<&http::Config::files>()},
+        {"", "http_names", list_field<&http::Config::names>(),
+         "A list of host names to accept in the HTTP Host header, in addition to IP addresses and "
+         "localhost."},
+        {"", "http_files", text_field<&http::Config::files>(),
+         "Serve the web page and `/v1/openapi.yaml` from this directory, instead of the files that "
+         "are embedded in musterd(8). To change the page, start with a copy of `share/muster/page` "
+         "under the installation prefix. If the directory does not exist, the agent logs a warning "
+         "and serves no page."},
         {"", "dns_addr", dns_addr_value(),
+         "Answer DNS queries for services on this address, over UDP and TCP. The default port is "
+         "8600. Any client that reaches it can read the addresses and ports of services.",
          with_flag(FlagGroup::Clients, "ADDR[:PORT]",
                    "answer DNS queries for services (default port: 8600)")},
-        {"", "dns_domain", text_field<&dns::Config::domain, parse_dns_domain>()},
-        {"", "event_rate", number_field<&TokenBucket::Limits::rate>(0, 1'000'000)},
-        {"", "event_burst", number_field<&TokenBucket::Limits::burst>(1, 1'000'000)},
+        {"", "dns_domain", text_field<&dns::Config::domain, parse_dns_domain>(),
+         "The domain in which `dns_addr` answers, of at most 200 characters. The service web has "
+         "the name `web.service.DOMAIN`."},
+        {"", "event_rate", number_field<&TokenBucket::Limits::rate>(0, 1'000'000),
+         "User events per second that clients may send through this agent; 0 removes the limit. "
+         "Events are also rejected while too many are waiting to be broadcast; see limits.md."},
+        {"", "event_burst", number_field<&TokenBucket::Limits::burst>(1, 1'000'000),
+         "User events that clients may send in one burst."},
         // The defaults of these two depend on each other, so load.cpp sets them.
         {"", "data_dir", text_field<&AgentConfig::data_dir>(),
+         "The directory for state that survives a restart. It is created if missing, and only one "
+         "agent can use it. The default applies to root, unless systemd sets `$STATE_DIRECTORY`. "
+         "For other users the agent is ephemeral by default.",
          with_flag(FlagGroup::Storage, "DIR",
                    "data directory (default for root: /var/lib/muster)")},
-        {"", "ephemeral", bool_field<&Settings::ephemeral>(),
+        {"", "ephemeral", bool_field<&Settings::ephemeral>(), "Keep no state across restarts.",
          with_flag(FlagGroup::Storage, "", "keep no state across restarts")},
         // Must precede the [swim] rows, which override it.
         {"", "profile", profile_value(),
+         "Sets the defaults of `[swim]`. Use `lan` on a local network, `wan` on slow or lossy "
+         "links, and `local` for agents on one host. `fast` detects failures four times sooner "
+         "than `lan` and sends four times as many packets; a pause of one second instead of four "
+         "can then count as a failure. Use the same profile on all members.",
          with_flag(FlagGroup::Cluster, "lan|wan|local|fast",
                    "probe and gossip timing (default: lan)")},
         {"", "label", text_field<&AgentConfig::label, parse_label>(show_label),
+         "A cluster label of at most 255 bytes. Packets with a different label or none are "
+         "rejected, which keeps clusters on one network apart.",
          with_flag(FlagGroup::Security, "LABEL",
                    "accept only packets that carry this cluster label")},
         {"", "keyring", text_field<&AgentConfig::keyring_file>(),
+         "The path of the keyring file, which enables encryption; see ENCRYPTION in musterd(8). "
+         "Defaults to `keyring` in the data directory if that file exists.",
          with_flag(FlagGroup::Security, "FILE", "encrypt gossip with the keys in this file"),
          "keyring_file"},
-        {"", "encrypt_key", text_field<&AgentConfig::keyring, parse_encrypt_key>(show_encrypt_key)},
-        {"", "allow_unencrypted", bool_field<&Settings::allow_unencrypted>()},
+        {"", "encrypt_key", text_field<&AgentConfig::keyring, parse_encrypt_key>(show_encrypt_key),
+         "A single secret key of 16, 24 or 32 bytes in base64, instead of `keyring`. Key changes "
+         "are saved to `keyring-FINGERPRINT` in the data directory, where the fingerprint is this "
+         "key's. The agent then uses that file until `encrypt_key` is changed. After a rotation, "
+         "set `encrypt_key` to the first key in that file, so that a host with an empty data "
+         "directory can join. An agent without a data directory rejects a rotation, which stops "
+         "before any key is used or removed."},
+        {"", "allow_unencrypted", bool_field<&Settings::allow_unencrypted>(),
+         "Start without keys even though the last run used this data directory's keyring. "
+         "Otherwise the agent refuses to start, so that a lost keyring never turns encryption off. "
+         "Set it for one start. It has no effect while keys are configured."},
         {"", "event_handler", event_handlers_value(),
+         "A list of Serf-style handlers, each `[EVENT[,EVENT...]=]COMMAND` and run by `/bin/sh`. "
+         "The environment variable holds a single handler. For filters and retries, use "
+         "`[[hook]]`. A handler is split at the first `=`, so a command that contains one needs an "
+         "event list: `*=FOO=1 cmd`.",
          with_flag(FlagGroup::Clients, "SPEC",
                    "run a shell command on events: [EVENTS=]COMMAND (repeatable)"),
          "event_handlers"},
         {"", "log_level", text_field<&LogConfig::level, parse_level>(),
+         "One of `trace`, `debug`, `info`, `warn` or `error`.",
          with_flag(FlagGroup::Logging, "LEVEL",
                    "trace, debug, info, warn or error (default: info)")},
         {"", "log_format", text_field<&LogConfig::format, parse_log_format>(),
+         "Either `text`, or `json` for one object per line.",
          with_flag(FlagGroup::Logging, "text|json", "log format (default: text)")},
 
         // Leader election. See docs/internals/election.md.
         {"", "voter", bool_field<&ElectionConfig::candidate>(),
+         "Vote and run in leader elections. Requires a data directory and a name of at most 64 "
+         "bytes. To stop being a voter, unset this key, run `muster voters remove` and restart the "
+         "agent.",
          with_flag(FlagGroup::Election, "",
                    "vote and run in leader elections; requires a data directory")},
         {"", "expect", number_field<&ElectionConfig::expect>(1, election::max_voters, show_expect),
+         "Bootstrap the voter set once this many agents with `voter` and the same `expect` have "
+         "joined. This happens only once, and later candidates become spares. Three voters "
+         "tolerate one failure, five tolerate two, and two tolerate none.",
          with_flag(FlagGroup::Election, "N", "bootstrap the voter set once N voters have joined")},
-        {"election", "mode", text_field<&ElectionConfig::mode, parse_election_mode>()},
-        {"election", "timing", text_field<&ElectionConfig::timing, parse_election_timing>()},
-        {"election", "voters", list_field<&ElectionConfig::list, parse_voters>()},
-        {"election", "priority", number_field<&ElectionConfig::priority>(0, UINT8_MAX)},
-        {"election", "replace_after", duration_field<&ElectionConfig::replace_after>()},
-        {"election", "cluster", text_field<&ElectionConfig::cluster, parse_cluster_id>()},
+        {"election", "mode", text_field<&ElectionConfig::mode, parse_election_mode>(),
+         "With `quorum`, a majority of the voters elects at most one leader. With `view`, each "
+         "agent picks the member with the highest priority and lowest name that it sees, so agents "
+         "may disagree. `off` disables elections. Defaults to `quorum` if there are voters, and to "
+         "`view` otherwise."},
+        {"election", "timing", text_field<&ElectionConfig::timing, parse_election_timing>(),
+         "The lease to bootstrap with: `standard` (800 ms), `steady` (5 s, for hosts that stall) "
+         "or `fast` (150 ms)."},
+        {"election", "voters", list_field<&ElectionConfig::list, parse_voters>(),
+         "A list of at most 9 member names to bootstrap with, instead of `expect`."},
+        {"election", "priority", number_field<&ElectionConfig::priority>(0, UINT8_MAX),
+         "The member with the highest priority is preferred as leader. A voter with priority 0 is "
+         "a witness, which votes but never leads."},
+        {"election", "replace_after", duration_field<&ElectionConfig::replace_after>(),
+         "Let the leader replace a failed voter with a spare once the voter has been silent for "
+         "this long. By default, silence alone never replaces a voter. leader.md lists the other "
+         "automatic replacements."},
+        {"election", "cluster", text_field<&ElectionConfig::cluster, parse_cluster_id>(),
+         "Accept only the voter set with this id: 16 hex digits, as shown by `muster leader`. An "
+         "agent that already belongs to a voter set stays in it until `muster leader reset`."},
 
-        {"journal", "keep", duration_field<&history::Retention::keep>()},
+        {"journal", "keep", duration_field<&history::Retention::keep>(),
+         "How long changes are kept. Age is measured from the newest change that is at least a day "
+         "old, or half of this value if that is shorter. A clock that jumps ahead therefore "
+         "deletes nothing if it is corrected within that time."},
         // An empty journal already takes up most of the minimum size.
         {"journal", "max_size",
          size_field<&history::Retention::max_size>(std::uint64_t{64} << 10U,
-                                                   std::uint64_t{1} << 40U)},
+                                                   std::uint64_t{1} << 40U),
+         "Size in bytes above which the oldest changes are deleted. Expired changes that a hook or "
+         "a ring still needs count towards it. If you lower it, the next start prunes the history "
+         "and shrinks a file that exceeds the limit by a sixteenth or more. That needs temporary "
+         "space of up to the new limit, both in the data directory and in `/var/tmp` (or "
+         "`$TMPDIR`)."},
 
-        {"service", "ready_timeout", duration_field<&ServiceSettings::ready_timeout>()},
-        {"service", "leave_on_shutdown", bool_field<&ServiceSettings::leave_on_shutdown>()},
+        {"service", "ready_timeout", duration_field<&ServiceSettings::ready_timeout>(),
+         "An agent with seeds reports readiness to systemd when it reaches another member, or "
+         "after this timeout. An agent with no seed but itself is ready at once."},
+        {"service", "leave_on_shutdown", bool_field<&ServiceSettings::leave_on_shutdown>(),
+         "Leave the cluster on SIGTERM and SIGINT. If false, they act like SIGUSR1, and other "
+         "members report a stopped agent as failed."},
 
         // The fields are documented in swim/config.h and swim/wire/seal.h.
-        {"swim", "tcp_timeout", duration_field<&SwimConfig::tcp_timeout>()},
-        {"swim", "indirect_checks", number_field<&SwimConfig::indirect_checks>(0, 64)},
-        {"swim", "retransmit_mult", number_field<&SwimConfig::retransmit_mult>(1, 64)},
-        {"swim", "suspicion_mult", number_field<&SwimConfig::suspicion_mult>(1, 64)},
+        {"swim", "tcp_timeout", duration_field<&SwimConfig::tcp_timeout>(),
+         "Timeout for a whole TCP exchange."},
+        {"swim", "indirect_checks", number_field<&SwimConfig::indirect_checks>(0, 64),
+         "Members asked to probe indirectly."},
+        {"swim", "retransmit_mult", number_field<&SwimConfig::retransmit_mult>(1, 64),
+         "Each update is sent this value * ceil(log10(N + 1)) times."},
+        {"swim", "suspicion_mult", number_field<&SwimConfig::suspicion_mult>(1, 64),
+         "The minimum suspicion timeout is this value * max(1, log10(N)) * `probe_interval`."},
         {"swim", "suspicion_max_timeout_mult",
-         number_field<&SwimConfig::suspicion_max_timeout_mult>(1, 64)},
-        {"swim", "push_pull_interval", duration_field<&SwimConfig::push_pull_interval>()},
-        {"swim", "probe_timeout", duration_field<&SwimConfig::probe_timeout>()},
-        {"swim", "probe_interval", duration_field<&SwimConfig::probe_interval>()},
-        {"swim", "stream_pings", bool_field<&SwimConfig::stream_pings>()},
-        {"swim", "awareness_max", number_field<&SwimConfig::awareness_max>(1, 64)},
-        {"swim", "gossip_nodes", number_field<&SwimConfig::gossip_nodes>(1, 64)},
-        {"swim", "gossip_interval", duration_field<&SwimConfig::gossip_interval>()},
-        {"swim", "gossip_to_the_dead_time", duration_field<&SwimConfig::gossip_to_the_dead_time>()},
-        {"swim", "compression", bool_field<&SwimConfig::compression>()},
+         number_field<&SwimConfig::suspicion_max_timeout_mult>(1, 64),
+         "The maximum suspicion timeout, as a multiple of the minimum."},
+        {"swim", "push_pull_interval", duration_field<&SwimConfig::push_pull_interval>(),
+         "Time between full state exchanges; 0s disables them."},
+        {"swim", "probe_timeout", duration_field<&SwimConfig::probe_timeout>(),
+         "Wait for a direct ack before probing indirectly. Must be shorter than `probe_interval`."},
+        {"swim", "probe_interval", duration_field<&SwimConfig::probe_interval>(),
+         "Time between probes; 0s disables probing."},
+        {"swim", "stream_pings", bool_field<&SwimConfig::stream_pings>(),
+         "Also probe over TCP when a UDP probe times out."},
+        {"swim", "awareness_max", number_field<&SwimConfig::awareness_max>(1, 64),
+         "The maximum factor by which an unhealthy agent slows its own probes."},
+        {"swim", "gossip_nodes", number_field<&SwimConfig::gossip_nodes>(1, 64),
+         "Members gossiped to in each round."},
+        {"swim", "gossip_interval", duration_field<&SwimConfig::gossip_interval>(),
+         "Time between gossip rounds; 0s disables them."},
+        {"swim", "gossip_to_the_dead_time", duration_field<&SwimConfig::gossip_to_the_dead_time>(),
+         "How long a failed member still receives gossip."},
+        {"swim", "compression", bool_field<&SwimConfig::compression>(),
+         "Compress messages if that makes them smaller."},
         // The minimum fits a member with maximal tags and a long name. UDP limits the maximum.
-        {"swim", "packet_budget", size_field<&SwimConfig::packet_budget>(1024, 65000)},
-        {"swim", "dead_node_reclaim_time", duration_field<&SwimConfig::dead_node_reclaim_time>()},
-        {"swim", "max_members", number_field<&SwimConfig::max_members>(2, 1048576)},
-        {"swim", "buddy_system", bool_field<&SwimConfig::buddy_system>()},
-        {"swim", "confirm_suspicions", bool_field<&SwimConfig::confirm_suspicions>()},
-        {"swim", "broadcast_at_once", bool_field<&SwimConfig::broadcast_at_once>()},
-        {"swim", "exchange_floods", bool_field<&SwimConfig::exchange_floods>()},
-        {"swim", "accuse_first", bool_field<&SwimConfig::accuse_first>()},
-        {"swim", "second_opinion", bool_field<&SwimConfig::second_opinion>()},
-        {"swim", "notice_own_stall", bool_field<&SwimConfig::notice_own_stall>()},
-        {"swim", "correct_stale", bool_field<&SwimConfig::correct_stale>()},
-        {"swim", "probe_slots", bool_field<&SwimConfig::probe_slots>()},
-        {"swim", "measured_timeout", bool_field<&SwimConfig::measured_timeout>()},
-        {"swim", "repair", bool_field<&SwimConfig::repair>()},
-        {"swim", "verify_incoming", bool_field<&swim::Verify::incoming>()},
-        {"swim", "verify_outgoing", bool_field<&swim::Verify::outgoing>()},
+        {"swim", "packet_budget", size_field<&SwimConfig::packet_budget>(1024, 65000),
+         "Target size of a UDP packet in bytes."},
+        {"swim", "dead_node_reclaim_time", duration_field<&SwimConfig::dead_node_reclaim_time>(),
+         "How long a member must be failed before another address may take its name. With 0s, the "
+         "name is free only after `gossip_to_the_dead_time`."},
+        {"swim", "max_members", number_field<&SwimConfig::max_members>(2, 1048576),
+         "Limit on the SWIM member table. Further members are rejected."},
+        {"swim", "buddy_system", bool_field<&SwimConfig::buddy_system>(),
+         "Notify a suspected member when probing it."},
+        {"swim", "confirm_suspicions", bool_field<&SwimConfig::confirm_suspicions>(),
+         "Shorten the suspicion timeout as other members confirm the suspicion."},
+        {"swim", "broadcast_at_once", bool_field<&SwimConfig::broadcast_at_once>(),
+         "Send new updates without waiting for the next gossip round."},
+        {"swim", "exchange_floods", bool_field<&SwimConfig::exchange_floods>(),
+         "Use push/pull and direct messages when gossip is overloaded."},
+        {"swim", "accuse_first", bool_field<&SwimConfig::accuse_first>(),
+         "Notify a suspected member directly, so that it can refute sooner."},
+        {"swim", "second_opinion", bool_field<&SwimConfig::second_opinion>(),
+         "Extend an unconfirmed suspicion while other members still respond. Also verify an "
+         "unexpected verdict, and broadcast none that was reached in isolation."},
+        {"swim", "notice_own_stall", bool_field<&SwimConfig::notice_own_stall>(),
+         "Suspect no member for one probe interval after this agent has stalled. Also catch up by "
+         "push/pull after a period without packets."},
+        {"swim", "correct_stale", bool_field<&SwimConfig::correct_stale>(),
+         "Send corrections directly to members that act on outdated state."},
+        {"swim", "probe_slots", bool_field<&SwimConfig::probe_slots>(),
+         "Probe on a schedule that all agents share, instead of in random order."},
+        {"swim", "measured_timeout", bool_field<&SwimConfig::measured_timeout>(),
+         "Shorten the probe timeout according to the measured round-trip time."},
+        {"swim", "repair", bool_field<&SwimConfig::repair>(),
+         "List recent broadcasts in probes, and request those that gossip did not deliver."},
+        {"swim", "verify_incoming", bool_field<&swim::Verify::incoming>(),
+         "If keys are configured, reject unencrypted messages."},
+        {"swim", "verify_outgoing", bool_field<&swim::Verify::outgoing>(),
+         "If keys are configured, encrypt outgoing messages."},
 
         // The fields are documented in agent/cluster/config.h.
-        {"cluster", "broadcast_timeout", duration_field<&ClusterConfig::broadcast_timeout>()},
+        {"cluster", "broadcast_timeout", duration_field<&ClusterConfig::broadcast_timeout>(),
+         "Timeout for broadcasting a leave, at least 1s."},
         {"cluster", "leave_propagate_delay",
-         duration_field<&ClusterConfig::leave_propagate_delay>()},
-        {"cluster", "reap_interval", duration_field<&ClusterConfig::reap_interval>()},
+         duration_field<&ClusterConfig::leave_propagate_delay>(),
+         "How long a leaving agent keeps responding after that broadcast."},
+        {"cluster", "reap_interval", duration_field<&ClusterConfig::reap_interval>(),
+         "Time between checks for members to remove from the member list."},
         {"cluster", "recent_intent_timeout",
-         duration_field<&ClusterConfig::recent_intent_timeout>()},
-        {"cluster", "reconnect_timeout", duration_field<&ClusterConfig::reconnect_timeout>()},
-        {"cluster", "tombstone_timeout", duration_field<&ClusterConfig::tombstone_timeout>()},
-        {"cluster", "leaving_timeout", duration_field<&ClusterConfig::leaving_timeout>()},
-        {"cluster", "forget_after", duration_field<&ClusterConfig::forget_after>()},
-        {"cluster", "rejoin_after_leave", bool_field<&ClusterConfig::rejoin_after_leave>()},
-        {"cluster", "retry_first", duration_field<&ClusterConfig::retry_first>()},
-        {"cluster", "retry_max", duration_field<&ClusterConfig::retry_max>()},
-        {"cluster", "seed_retry_max", duration_field<&ClusterConfig::seed_retry_max>()},
-        {"cluster", "event_buffer", number_field<&ClusterConfig::event_buffer>(1, 65536)},
-        {"cluster", "query_buffer", number_field<&ClusterConfig::query_buffer>(1, 65536)},
-        {"cluster", "queue_max", number_field<&ClusterConfig::queue_max>(16, 1048576)},
+         duration_field<&ClusterConfig::recent_intent_timeout>(),
+         "How long to buffer join and leave intents for unknown members."},
+        {"cluster", "reconnect_timeout", duration_field<&ClusterConfig::reconnect_timeout>(),
+         "How long failed members stay in the member list."},
+        {"cluster", "tombstone_timeout", duration_field<&ClusterConfig::tombstone_timeout>(),
+         "How long members that left stay in the member list."},
+        {"cluster", "leaving_timeout", duration_field<&ClusterConfig::leaving_timeout>(),
+         "How long a member can stay in the status leaving before it counts as alive again."},
+        {"cluster", "forget_after", duration_field<&ClusterConfig::forget_after>(),
+         "How long to keep reconnecting to a failed member."},
+        {"cluster", "rejoin_after_leave", bool_field<&ClusterConfig::rejoin_after_leave>(),
+         "Reconnect to the saved members at startup, even after a graceful leave."},
+        {"cluster", "retry_first", duration_field<&ClusterConfig::retry_first>(),
+         "Initial interval between reconnect attempts. With up to 16 live members, it stays the "
+         "same for ten minutes. Otherwise it doubles with each attempt and is scaled by the number "
+         "of live members."},
+        {"cluster", "retry_max", duration_field<&ClusterConfig::retry_max>(),
+         "Maximum interval between reconnect attempts."},
+        {"cluster", "seed_retry_max", duration_field<&ClusterConfig::seed_retry_max>(),
+         "Maximum interval between attempts to join the seeds, before scaling by the number of "
+         "live members. An agent that is alone starts to back off after ten minutes, or at once if "
+         "it has lost more than 16 members."},
+        {"cluster", "event_buffer", number_field<&ClusterConfig::event_buffer>(1, 65536),
+         "Lamport times remembered to deduplicate user events. Older events are dropped."},
+        {"cluster", "query_buffer", number_field<&ClusterConfig::query_buffer>(1, 65536),
+         "Lamport times remembered to deduplicate queries."},
+        {"cluster", "queue_max", number_field<&ClusterConfig::queue_max>(16, 1048576),
+         "Limit on messages queued for broadcast."},
         {"cluster", "user_event_size_limit",
-         size_field<&ClusterConfig::user_event_size_limit>(64, cluster::user_event_size_ceiling)},
-        {"cluster", "user_coalesce_period", duration_field<&ClusterConfig::user_coalesce_period>()},
+         size_field<&ClusterConfig::user_event_size_limit>(64, cluster::user_event_size_ceiling),
+         "Size limit in bytes for user events that this agent sends."},
+        {"cluster", "user_coalesce_period", duration_field<&ClusterConfig::user_coalesce_period>(),
+         "Maximum delay for coalescing user events; 0s disables coalescing."},
         {"cluster", "user_quiescent_period",
-         duration_field<&ClusterConfig::user_quiescent_period>()},
-        {"cluster", "query_size_limit", size_field<&ClusterConfig::query_size_limit>(128, 65000)},
+         duration_field<&ClusterConfig::user_quiescent_period>(),
+         "Deliver coalesced events once none has arrived for this long; 0s disables coalescing."},
+        {"cluster", "query_size_limit", size_field<&ClusterConfig::query_size_limit>(128, 65000),
+         "Size limit in bytes for queries that this agent sends."},
         {"cluster", "query_response_size_limit",
-         size_field<&ClusterConfig::query_response_size_limit>(128, 65000)},
-        {"cluster", "query_timeout_mult",
-         number_field<&ClusterConfig::query_timeout_mult>(1, 1024)},
-        {"cluster", "beacon_interval", duration_field<&ClusterConfig::beacon_interval>()},
+         size_field<&ClusterConfig::query_response_size_limit>(128, 65000),
+         "Size limit in bytes for this agent's query responses."},
+        {"cluster", "query_timeout_mult", number_field<&ClusterConfig::query_timeout_mult>(1, 1024),
+         "The default query timeout is this value * ceil(log10(N + 1)) * `gossip_interval`."},
+        {"cluster", "beacon_interval", duration_field<&ClusterConfig::beacon_interval>(),
+         "Time between the beacons that measure `muster_convergence_lag_seconds`; 0s disables "
+         "them. Agents that serve HTTP send them, one agent at a time."},
         {"cluster", "name_conflict_resolution",
-         bool_field<&ClusterConfig::name_conflict_resolution>()},
-        {"cluster", "hold_out", bool_field<&ClusterConfig::hold_out>()},
-        {"cluster", "hold_time", duration_field<&ClusterConfig::hold_time>()},
-        {"cluster", "max_queries", number_field<&ClusterConfig::max_queries>(1, 1048576)},
-        {"cluster", "max_members", number_field<&ClusterConfig::max_members>(2, 1048576)},
-        {"cluster", "max_remembered", number_field<&ClusterConfig::max_remembered>(0, 1048576)},
+         bool_field<&ClusterConfig::name_conflict_resolution>(),
+         "Exit if another host claims this member's name and most members side with it."},
+        {"cluster", "hold_out", bool_field<&ClusterConfig::hold_out>(),
+         "Report a member that keeps failing as failed until it has been healthy for `hold_time`. "
+         "A first failure, a failure of the network and a planned stop do not hold a member out."},
+        {"cluster", "hold_time", duration_field<&ClusterConfig::hold_time>(),
+         "The shortest hold. A member that stayed up for longer between its failures is held for "
+         "that long, up to 50 seconds. A crash loop is held for at most 55 seconds after its last "
+         "start."},
+        {"cluster", "max_queries", number_field<&ClusterConfig::max_queries>(1, 1048576),
+         "Limit on open queries, applied separately to outgoing and incoming ones."},
+        {"cluster", "max_members", number_field<&ClusterConfig::max_members>(2, 1048576),
+         "Limit on the member list, including failed and left members."},
+        {"cluster", "max_remembered", number_field<&ClusterConfig::max_remembered>(0, 1048576),
+         "Limit on failed members to reconnect to."},
         {"cluster", "max_intents_size",
-         size_field<&ClusterConfig::max_intents_size>(1024, 1073741824)},
+         size_field<&ClusterConfig::max_intents_size>(1024, 1073741824),
+         "Limit on buffered intents, in bytes."},
     };
 }
 

@@ -1,5 +1,5 @@
-// The option table. Flags, environment variables, TOML keys, --help and `muster config` are all
-// derived from it, so they cannot drift apart. Pure.
+// The option table. Flags, environment variables, TOML keys, --help, `muster config` and the man
+// pages are all derived from it, so they cannot drift apart. Pure.
 #pragma once
 
 #include <cstdint>
@@ -58,11 +58,13 @@ struct Option {
     // Deliberately not constexpr. A constant table would be full of relocated pointers, and would
     // therefore stay resident for the life of the process.
     Option(const char* section_name, const char* key_name, const OptionValue& binding,
-           const FlagHelp& flag_help = {}, const char* alias_name = "");
+           const char* manual_text, const FlagHelp& flag_help = {}, const char* alias_name = "");
 
     std::string_view section;  // the TOML table; empty for the top level
     std::string_view key;
     OptionValue value;
+    // For muster.toml(5), which adds the range, default and alias of a bound value.
+    const char* description;
     FlagHelp help;
     std::string_view alias;  // another key for this option; empty if there is none
 

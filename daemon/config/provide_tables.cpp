@@ -141,13 +141,68 @@ private:
 const std::vector<Option>& provide_options() {
     using enum ValueKind;
     static const std::vector<Option> options{
-        {"provide", "name", {Text}},     {"provide", "id", {Text}},
-        {"provide", "port", {Number}},   {"provide", "address", {Text}},
-        {"provide", "weight", {Number}}, {"provide", "check", {Text}},
-        {"provide", "path", {Text}},     {"provide", "run", {ValueKind::Command}},
-        {"provide", "interval", {Time}}, {"provide", "timeout", {Time}},
-        {"provide", "rise", {Number}},   {"provide", "fall", {Number}},
-        {"provide", "ttl", {Time}},      {"provide", "user", {Text}},
+        {"provide",
+         "name",
+         {Text},
+         "Required. The service's name: 1 to 32 lower-case letters, digits or hyphens, with no "
+         "hyphen at either end."},
+        {"provide",
+         "id",
+         {Text},
+         "Distinguishes several instances of one service on this host. It has the same form as a "
+         "name."},
+        {"provide", "port", {Number}, "Required. From 1 to 65535."},
+        {"provide",
+         "address",
+         {Text},
+         "The instance's IP address. Defaults to the advertised address."},
+        {"provide",
+         "weight",
+         {Number},
+         "The instance's share of the traffic; 0 gets none. From 0 to 100. Default: `1`."},
+        {"provide",
+         "check",
+         {Text},
+         "`tcp` connects to the instance. `http` expects a 2xx status. `command` expects exit code "
+         "0. `ttl` expects regular calls of `muster service pass`. `attached` passes while `muster "
+         "service run` is attached. `none` always passes. Default: `tcp`."},
+        {"provide",
+         "path",
+         {Text},
+         "For `http`, the path to request: at most 1024 printable ASCII characters without spaces. "
+         "Default: `/`."},
+        {"provide",
+         "run",
+         {ValueKind::Command},
+         "Required for `command`: the program and its arguments, as a list. No shell is used."},
+        {"provide",
+         "interval",
+         {Time},
+         "For `tcp`, `http` and `command`, the time between checks, from 200ms to 24h. Default: "
+         "`2s`."},
+        {"provide",
+         "timeout",
+         {Time},
+         "For the same checks, the time after which a run fails, from 10ms to 24h. Default: `1s`."},
+        {"provide",
+         "rise",
+         {Number},
+         "For the same checks, the passes in a row that bring the instance up again. From 1 to "
+         "100. Default: `2`."},
+        {"provide",
+         "fall",
+         {Number},
+         "For the same checks, the failures in a row that take the instance down. From 1 to 100. "
+         "Default: `2`."},
+        {"provide",
+         "ttl",
+         {Time},
+         "Required for `ttl`: how long a pass is valid, from 200ms to 24h."},
+        {"provide",
+         "user",
+         {Text},
+         "For `ttl` and `attached`, a user who may report or attach for this instance, besides "
+         "root and the agent's user. It is a string with a name or a numeric ID."},
     };
     return options;
 }

@@ -64,11 +64,40 @@ const Origin& origin_of_key(std::string_view key, const ConfigTable& table) {
 const std::vector<Option>& ring_options() {
     using enum ValueKind;
     static const std::vector<Option> options{
-        {"ring", "name", {Text}},       {"ring", "filter", {Pairs}},
-        {"ring", "algorithm", {Text}},  {"ring", "vnodes", {Number}},
-        {"ring", "replicas", {Number}}, {"ring", "zone_tag", {Text}},
-        {"ring", "weight_tag", {Text}}, {"ring", "settle", {Time}},
-        {"ring", "service", {Text}},
+        {"ring",
+         "name",
+         {Text},
+         "Required and unique: 1 to 64 letters, digits, hyphens, underscores or dots."},
+        {"ring",
+         "filter",
+         {Pairs},
+         "A table of tags. Only members with these exact values are in the ring. A missing tag "
+         "counts as empty."},
+        {"ring", "algorithm", {Text}, "Either `vnodes` or `rendezvous`. Default: `vnodes`."},
+        {"ring",
+         "vnodes",
+         {Number},
+         "Virtual nodes per unit of weight, 1 to 65536. Not allowed with `rendezvous`. Default: "
+         "`448`."},
+        {"ring",
+         "replicas",
+         {Number},
+         "Owners per key, unless the request specifies a number. From 1 to 64. Default: `1`."},
+        {"ring", "zone_tag", {Text}, "The tag that holds a member's zone. Default: `zone`."},
+        {"ring",
+         "weight_tag",
+         {Text},
+         "The tag that holds a member's weight, 0 to 100. A member without it has weight 1. "
+         "Default: `weight`."},
+        {"ring",
+         "settle",
+         {Time},
+         "How long membership must be stable before the ring changes, at most 1m. Default: `3s`."},
+        {"ring",
+         "service",
+         {Text},
+         "Admit only members with an instance of this service that is up. Their weights still come "
+         "from `weight_tag`, and `settle` still applies."},
     };
     return options;
 }

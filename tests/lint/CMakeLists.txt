@@ -9,7 +9,7 @@ function(muster_lint name)
 endfunction()
 muster_lint(selftest bash tests/lint/selftest.sh ${CMAKE_CXX_COMPILER})
 muster_lint(runner python3 -B -m unittest discover -s tests/runner -t tests -p *_test.py)
-foreach(lint shell words layers toplevel links dependencies api mutants manuals)
+foreach(lint shell words layers toplevel links dependencies mutants manuals)
     muster_lint(${lint} bash tests/lint/${lint}.sh)
 endforeach()
 
@@ -20,9 +20,7 @@ set(archives muster_swim muster_cluster muster_election muster_ring muster_servi
 list(TRANSFORM archives REPLACE ".+" "$<TARGET_FILE:\\0>")
 add_test(NAME lint_purity COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/purity.sh ${archives})
 
-# Compares the programs' help output with the manual and the example.
-add_test(NAME lint_flags COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/flags.sh
-    $<TARGET_FILE:musterd> $<TARGET_FILE:muster>)
+# These run the programs.
 add_test(NAME lint_completions COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/completions.sh
     $<TARGET_FILE:musterd> $<TARGET_FILE:muster>)
 add_test(NAME lint_example COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/example.sh $<TARGET_FILE:musterd>)

@@ -61,18 +61,6 @@ said=$(bash "$lints/dependencies.sh" "$tree")
 expect "a package without a reason" 'dependency\] cmake is not there' "$said"
 expect "a reason without a package" 'dependency\] libfoo-dev is there' "$said"
 
-# ---- api ----
-clean
-plant agent/api/protocol/members.h 'inline constexpr Command<NoBody, MembersReply> members{"members", Read};'
-plant agent/api/protocol/members.h 'inline constexpr Command<NoBody, NoBody> leave{"leave", Write, Serf};'
-plant docs/api.md '## Every command'
-plant docs/api.md '| `leave`, `dance` | | | all |'
-plant docs/api.md '## Errors'
-said=$(bash "$lints/api.sh" "$tree")
-expect "a command without a line" 'members \(all\) is not there' "$said"
-expect "a command whose right is told wrongly" 'leave \(change\) is not there' "$said"
-expect "a line without a command" 'dance \(all\) is there' "$said"
-
 # ---- layers ----
 clean
 while read -r file include; do
@@ -198,7 +186,7 @@ archive gives 'namespace muster { int g() { return 1; } } extern "C" void* memcp
 expect "what a sister defines is pure" 'of 2 archives, all pure' \
     "$(bash "$lints/purity.sh" "$tree/libneeds.a" "$tree/libgives.a")"
 
-# ---- flags and completions: both must descend into subcommands ----
+# ---- completions: the lint must descend into subcommands ----
 clean
 cat >"$tree/program" <<'PLANTED'
 #!/bin/sh
@@ -209,12 +197,6 @@ case $* in
 esac
 PLANTED
 chmod +x "$tree/program"
-said=$(bash "$lints/flags.sh" "$tree/program" "$tree/program")
-expect "an undocumented subcommand" 'muster has ring spin, but the page does not' "$said"
-expect "an undocumented option of a subcommand" 'muster has --planted, but the page does not' "$said"
-expect "an undocumented option of musterd" 'musterd has --planted, but the page does not' "$said"
-expect "a documented subcommand that does not exist" 'the page has ring owners, but muster does not' "$said"
-expect "a documented option that does not exist" 'the page has --prune, but muster does not' "$said"
 said=$(bash "$lints/completions.sh" "$tree/program" "$tree/program")
 expect "an option that bash does not complete" "muster: 'ring spin --misplaced' is in only one" "$said"
 expect "an option that zsh does not complete" 'muster: the zsh completions lack --misplaced' "$said"

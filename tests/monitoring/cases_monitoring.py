@@ -74,15 +74,15 @@ def the_tables_of_the_manual_are_those_of_the_agent_and_of_the_rules(run):
     alerts = [f"| {rule['alert']} | {rule['labels']['severity']} | {rule.get('for', 'at once')} "
               f"| {rule['annotations']['description']} | {rule['annotations']['action']} |".replace("{{ $value }}", "N")
               for rule in rules()]
-    tables = {"metrics": ["| metric | type | labels | what it says |", "| --- | --- | --- | --- |", *sorted(metrics)],
-              "alerts": ["| alert | severity | after | what it says | what to do |", "| --- | --- | --- | --- | --- |", *alerts]}
+    tables = {"metrics": ["| Metric | Type | Labels | Description |", "| --- | --- | --- | --- |", *sorted(metrics)],
+              "alerts": ["| Alert | Severity | After | Meaning | Action |", "| --- | --- | --- | --- | --- |", *alerts]}
     manual = shipped("README.md")
     for name, lines in tables.items():
-        pattern = rf"(<!-- {name}: a test compares this table -->\n\n)((?:\|.*\n)*)"
+        pattern = rf"(<!-- BEGIN GENERATED {name} -->\n\n)((?:\|.*\n)*)"
         check(re.search(pattern, manual), f"README.md has a table of {name}")
         if os.environ.get("WRITE"):
             manual = re.sub(pattern, lambda found, kept=lines: found[1] + "\n".join(kept) + "\n", manual)
-        check_equal(re.search(pattern, manual)[2].splitlines(), lines, f"the table of {name} (WRITE=1 writes it anew)")
+        check_equal(re.search(pattern, manual)[2].splitlines(), lines, f"the table of {name} (WRITE=1 regenerates it)")
     if os.environ.get("WRITE"):
         with open(os.path.join(SHIPPED, "README.md"), "w") as file:
             file.write(manual)

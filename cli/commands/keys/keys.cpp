@@ -172,16 +172,23 @@ std::string key_status_json(std::span<const MemberKeys> members) {
 
 void add_key_commands(CommandTable& table) {
     constexpr std::string_view exit_codes =
-        "Exits with code 3 if a live member does not respond and no member reports an error.";
+        "Exits with code 1 if a member reports an error, or else with code 3 if a live "
+        "member does not respond.\n\n"
+        R"(JSON: {"ok":3, "total":4, "keys":null, "errors": {"n4":"..."}, "silent":[], ...})";
     table.add_group(
-        {"keys", Topic::Agent, "Manage the cluster's encryption keys", "keys status\nkeys rotate"});
+        {"keys", Topic::Agent, "Manage the cluster's encryption keys", "keys status\nkeys rotate",
+         "`muster keys list` prints the keys themselves, and how many members encrypt with"
+         " each. Pass a key as - to keep it out of process listings."});
     table.add<KeyOperation>({"keys list", Topic::Agent,
                              "List the keys and how many members have each", "keys list",
                              exit_codes});
-    table.add<KeyStatus>({"keys status", Topic::Agent,
-                          "Show each member's primary key by fingerprint", "keys status",
-                          "Exits with code 4 unless all members that have not left report the same "
-                          "primary key."});
+    table.add<KeyStatus>(
+        {"keys status", Topic::Agent, "Show each member's primary key by fingerprint",
+         "keys status",
+         "Exits with code 4 unless all members that have not left report the same primary "
+         "key. A fingerprint is the first 8 hexadecimal digits of the key's SHA-256.\n\n"
+         R"(JSON: {"agree":true, "members":[{"name":"n1", "status":"alive", )"
+         R"("primary":"1a2b3c4d", "keys":1, "asked":true, "answered":true}]})"});
     add_rotate_command(table);
     table.add<KeyOperation, &commands::install_key>({"keys install", Topic::Agent,
                                                      "Add a key to every member's keyring",

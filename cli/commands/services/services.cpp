@@ -243,36 +243,53 @@ void add_service_commands(CommandTable& table) {
          "services\n"
          "services web --healthy --format json\n"
          "services web --format nginx --write web.conf --watch -- nginx -s reload",
-         "The nginx and haproxy formats print an upstream block or a backend section in which "
-         "unhealthy instances are disabled.\n\n"
-         "With --watch, the command waits for an agent that is down or has not joined, and FILE "
-         "stays as it is meanwhile. The proxy formats also keep their servers while the agent is "
-         "cut off from all other members. CMD runs at most once a second, and is retried until it "
-         "succeeds."});
-    table.add<PickInstance>({"pick", topic, "Print the address of a healthy instance",
-                             "pick web\npick cache --key user:42 -n 2\npick db --by nearest",
-                             "Prints ADDRESS:PORT. Exits with code 4 if no instance is healthy."});
+         "The nginx and haproxy formats print an upstream block or a backend section in "
+         "which unhealthy instances are disabled.\n\n"
+         "With --watch, the command waits for an agent that is down or has not joined, and"
+         " FILE stays as it is meanwhile. The proxy formats also keep their servers while "
+         "the agent is cut off from all other members. CMD runs at most once a second, and"
+         " is retried until it succeeds.\n\n"
+         "CMD needs --write and --watch. After an error, FILE is unchanged. --local works "
+         "before the agent has joined, and cannot be combined with --write or --watch.\n\n"
+         R"(JSON: {"index":41, "instances":[{"service":"web", "id":"", "member":"n2", )"
+         R"("addr":"10.0.0.2", "port":8080, "weight":1, "healthy":true, "reason":null, )"
+         R"("suspect":false, "tags": {"zone":"a"}, ...}]})"});
+    table.add<PickInstance>(
+        {"pick", topic, "Print the address of a healthy instance",
+         "pick web\npick cache --key user:42 -n 2\npick db --by nearest",
+         "Prints ADDRESS:PORT. Exits with code 4 if no instance is healthy. The JSON has "
+         "the `instances` of `muster services`."});
     table.add_group({"service", topic, "Offer an instance on this host, or report its health",
                      "service run web --port 8080 -- /usr/local/bin/web\nservice pass worker"});
     table.add<RunService>(
         {"service run", topic, "Offer an instance while a command runs",
          "service run web --port 8080 -- /usr/local/bin/web\n"
          "service run web.b --linger 5s -- /usr/local/bin/web",
-         "Runs the command, and announces the instance once its port accepts connections. The "
-         "instance goes down as soon as the command exits. The command keeps running while the "
-         "agent is down.\n\n"
-         "On SIGTERM, SIGINT or SIGQUIT, the instance goes down first and the command gets the "
-         "signal after --linger, when other hosts have stopped using it. A second signal ends the "
-         "wait.\n\n"
-         "Exits with the command's exit code (126 or 127 if it cannot be started, 128+N after "
-         "signal N)."});
-    table.add<ReportService, true>({"service pass", topic, "Report that an instance works",
-                                    "service pass worker",
-                                    "The instance must be declared with check = \"ttl\". It goes "
-                                    "down unless the next report arrives within its ttl."});
+         "Runs the command, and announces the instance once its port accepts connections. "
+         "The instance goes down as soon as the command exits. The command keeps running "
+         "while the agent is down.\n\n"
+         "On SIGTERM, SIGINT or SIGQUIT, the instance goes down first and the command gets"
+         " the signal after --linger, when other hosts have stopped using it. A second "
+         "signal ends the wait.\n\n"
+         "Exits with the command's exit code (126 or 127 if it cannot be started, 128+N "
+         "after signal N).\n\n"
+         "--linger is at most 1h. SIGHUP, SIGUSR1 and SIGUSR2 are passed on at once. "
+         "Signals go to all descendants of the command. If muster is killed or the command"
+         " exits, the remaining processes get SIGTERM, and SIGKILL 10s later.\n\n"
+         "An undeclared instance needs --port, may have a --weight from 0 to 100, and is "
+         "listed only while it is attached. If the options contradict a declaration, "
+         "muster exits with code 1 without starting the command. If the agent is down or "
+         "refuses the instance, muster prints the reason and retries. It looks for a "
+         "restarted agent every 50ms."});
+    table.add<ReportService, true>(
+        {"service pass", topic, "Report that an instance works", "service pass worker",
+         R"(The instance must be declared with check = "ttl". It goes down unless the next )"
+         "report arrives within its ttl.\n\n"
+         R"(JSON: {"passing":true})"});
     table.add<ReportService, false>({"service fail", topic, "Report that an instance has failed",
                                      "service fail worker --note overloaded",
-                                     "The instance must be declared with check = \"ttl\"."});
+                                     "The instance must be declared with check = \"ttl\".\n\n"
+                                     R"(JSON: {"passing":false})"});
 }
 
 }  // namespace muster::cli

@@ -194,8 +194,18 @@ struct ShowTop final : Command {
 }  // namespace
 
 void add_top_command(CommandTable& table) {
-    table.add<ShowTop>({"top", Topic::Diagnostics, "Show a live view of the cluster",
-                        "top\ntop --once", "Press ? for the keys and columns, and q to quit."});
+    table.add<ShowTop>(
+        {"top", Topic::Diagnostics, "Show a live view of the cluster", "top\ntop --once",
+         "Shows the members, suspicions, leader, ring and recent changes, and keeps "
+         "running while the agent restarts. Set $NO_COLOR to disable colours. There is no "
+         "JSON output.\n\n"
+         "Press s to change the sort column, r to reverse the order, / to search, m for a "
+         "map of round-trip times, ? for help and q to quit. The arrow keys, Page Up, Page"
+         " Down, Home and End select a member. Enter shows its tags and its explanation, "
+         "which is updated every second, and Escape returns to the list.\n\n"
+         "A narrow terminal hides the columns FAILED, TAGS, RTT and FOR in this order, "
+         "except for the sort column. Names and statuses are shortened next, and addresses"
+         " last. --once prints all members."});
 }
 
 }  // namespace muster::cli

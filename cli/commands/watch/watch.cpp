@@ -403,10 +403,24 @@ void add_watch_command(CommandTable& table) {
         {"watch", Topic::Hooks, "Print events in order, or run a command for each",
          "watch --on member-failed,member-leave --format json\n"
          "watch --on user:deploy --cursor /var/lib/deploy/cursor -- /usr/local/bin/deploy",
-         "The watch reconnects if the agent restarts. With --cursor it also resumes after its own "
-         "restart.\n\n"
-         "CMD runs at least once for each event, with a hook's variables and input. It may run "
-         "again after a failure or an interruption, so use $MUSTER_KEY to detect repeats."});
+         "The watch reconnects if the agent restarts. With --cursor it also resumes after "
+         "its own restart.\n\n"
+         "CMD runs at least once for each event, with a hook's variables and input. It may"
+         " run again after a failure or an interruption, so use $MUSTER_KEY to detect "
+         "repeats.\n\n"
+         "Events are printed as by `muster history`. Queries are not in the journal and "
+         "need a hook. The watch exits with code 1 if no agent is running when it starts. "
+         "SIGTERM, SIGINT and SIGHUP stop CMD as a timeout does, and the watch exits with "
+         "code 0.\n\n"
+         "--name, --retries, --timeout (at most 24h) and --on-failure need CMD. Retries "
+         "have a hook's delays and block all later events. The cursor is replaced "
+         "atomically after each success, so a watch that stopped tries the failed event "
+         "again at its next start. Give each watch its own cursor.\n\n"
+         "If events have expired from the journal, the watch prints a gap, or runs CMD "
+         "with MUSTER_EVENT=resync and the member list. If the journal's id has changed, "
+         "the gap's `to` is null and $MUSTER_LOST is 0. The events of the new journal "
+         "follow.\n\n"
+         R"(JSON of a gap: {"gap": {"from":7, "to":12}})"});
 }
 
 }  // namespace muster::cli

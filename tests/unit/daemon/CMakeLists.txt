@@ -10,7 +10,6 @@ muster_test(daemon_tests
     keyring_source_test.cpp
     load_test.cpp
     sd_notify_test.cpp
-    manual_test.cpp
     options_test.cpp
     provide_tables_test.cpp
     rehearse_test.cpp
@@ -18,9 +17,6 @@ muster_test(daemon_tests
     effective_config_test.cpp
     spec_warnings_test.cpp
     LIBS muster_daemon muster_rehearse muster_json)
-if(TARGET daemon_tests)
-    target_compile_definitions(daemon_tests PRIVATE MUSTER_MANUAL="${PROJECT_SOURCE_DIR}/docs/muster.toml.5")
-endif()
 
 # Runs musterd on the example configuration that is shipped.
 add_test(NAME rehearse_example COMMAND musterd rehearse
