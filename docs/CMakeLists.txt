@@ -3,9 +3,9 @@ install(FILES muster.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
 install(FILES muster.toml.5 DESTINATION ${CMAKE_INSTALL_MANDIR}/man5)
 install(FILES muster-hooks.7 DESTINATION ${CMAKE_INSTALL_MANDIR}/man7)
 
-# The manual keeps this folder's layout, so that the links between its pages work.
-install(DIRECTORY ./ DESTINATION ${CMAKE_INSTALL_DOCDIR}
-    PATTERN CMakeLists.txt EXCLUDE PATTERN examples EXCLUDE PATTERN ".?*" EXCLUDE)
+install(CODE "set(manual_source [[${CMAKE_CURRENT_SOURCE_DIR}]])
+    set(manual_destination [[${CMAKE_INSTALL_DOCDIR}]])")
+install(SCRIPT install.cmake)
 
 set(examples ${CMAKE_INSTALL_DOCDIR}/examples)
 install(FILES examples/vip/README.md examples/vip/vip.service DESTINATION ${examples}/vip)
@@ -15,5 +15,5 @@ install(FILES examples/locks/README.md examples/locks/singleton.service examples
     examples/locks/rolling-reboot.timer examples/locks/rolling-reboot-unlock.service DESTINATION ${examples}/locks)
 install(FILES examples/clients/CMakeLists.txt examples/clients/worker.cpp DESTINATION ${examples}/clients)
 install(PROGRAMS examples/clients/worker.py examples/clients/worker.sh DESTINATION ${examples}/clients)
-install(FILES monitoring/README.md monitoring/alerts.yaml monitoring/alerts_test.yaml
+install(FILES examples/monitoring/README.md monitoring/alerts.yaml monitoring/alerts_test.yaml
     monitoring/dashboard.json DESTINATION ${examples}/monitoring)

@@ -83,7 +83,8 @@ def _console(step):
 def markdown(name, text):
     """The steps of a page, and its Mistakes."""
     steps, mistakes, lines = [], [], text.splitlines()
-    at = 0
+    at, blocks = 0, 0
+    deferred = dict(re.findall(r"(?m)^<!-- test block (\d+): (.*) -->$", text))
     while at < len(lines):
         line = lines[at]
         number = at + 1
@@ -101,8 +102,10 @@ def markdown(name, text):
                 body.append(lines[at][indent:])
                 at += 1
             at += 1
+            blocks += 1
+            words = fence[2].split() + deferred.get(str(blocks), "").split()
             try:
-                steps += _block(name, number + 1, fence[2].split(), "\n".join(body), steps)
+                steps += _block(name, number + 1, words, "\n".join(body), steps)
             except Mistake as mistake:
                 mistakes.append(str(mistake))
         elif line.startswith("    ") and COMMAND.match(line):
@@ -182,7 +185,7 @@ def scenes_of(root, path):
         if step.kind == "not-run":
             continue
         if not scenes:
-            if step.kind == "toml":         # needs no place: it is only checked
+            if step.kind == "toml" or step.on == "tree":        # needs no hosts
                 scenes.append(Scene(f"{path}:{step.line}", []))
             else:
                 mistakes.append(f"{path}:{step.line}: say before it on which hosts: <!-- test: place N [voters] -->")

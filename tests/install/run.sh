@@ -52,6 +52,17 @@ for page in man8/musterd.8 man1/muster.1 man5/muster.toml.5 man7/muster-hooks.7;
     expect "$page" test -s "$root/share/man/$page"
 done
 
+# Prints the relative links of the installed pages that lead nowhere.
+dead_links() {
+    local page link
+    grep -roP --include='*.md' '\]\(\K[^)#:]+(?=[)#])' "$root/share/doc/muster" | while IFS=: read -r page link; do
+        [ -e "${page%/*}/$link" ] || echo "$page: $link"
+    done
+}
+expect "the installed manual has no dead links" diff /dev/null <(dead_links)
+expect "the installed manual has no test markers" \
+    diff /dev/null <(grep -rE --include='*.md' '<!--|```[a-z]+ ' "$root/share/doc/muster")
+
 # Check that an external program can find and use the installed client library.
 library=$(dirname "$(find "$root" -name muster-client.pc)")
 warnings="-std=c++17 -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Werror"

@@ -1,12 +1,13 @@
 #!/bin/bash
-# Checks that docs/dependencies.md lists exactly the Debian packages used to build and test this
-# repository. The page gives the reason for each.
+# Checks that docs/dependencies.md and tests/README.md list exactly the Debian packages used to build
+# and test this repository. They give the reason for each.
 source "$(dirname "$0")/lint.sh"
 source tests/support/packages.sh
 
 page=docs/dependencies.md
 mapfile -t wanted < <(xargs -n 1 <<<"${package_sets[*]} ${debian_13_packages[*]}" | sort -u)
-mapfile -t told < <(grep -oP '^\| \K.*?(?= \|)' "$page" | grep -oP '`\K[a-z0-9.+-]+(?=`)' | sort -u)
+mapfile -t told < <({ cat "$page"; sed -n '/^## Packages/,$p' tests/README.md; } |
+    grep -oP '^\| \K.*?(?= \|)' | grep -oP '`\K[a-z0-9.+-]+(?=`)' | sort -u)
 for name in $(comm -23 <(printf '%s\n' "${wanted[@]}") <(printf '%s\n' "${told[@]}")); do
     complain dependency "$page" 1 "$name is not there" "say what it is for"
 done

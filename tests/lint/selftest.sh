@@ -56,7 +56,8 @@ clean
 mkdir -p "$tree/tests/support"
 cp "$repository/tests/support/packages.sh" "$tree/tests/support/"
 plant docs/dependencies.md '| `g++` | it builds | |'
-plant docs/dependencies.md '| `libfoo-dev` | nothing | |'
+plant tests/README.md '## Packages'
+plant tests/README.md '| `libfoo-dev` | nothing | |'
 said=$(bash "$lints/dependencies.sh" "$tree")
 expect "a package without a reason" 'dependency\] cmake is not there' "$said"
 expect "a reason without a package" 'dependency\] libfoo-dev is there' "$said"

@@ -14,7 +14,8 @@ PROTOCOL = ("swim/*", "agent/cluster/*", "agent/node/*")
 THREADED = ("agent/client/*", "agent/http/*.cpp", "agent/journal/*", "agent/log/*", "agent/net/*", "agent/os/*",
             "agent/process/*", "agent/hooks/runner/*", "agent/runtime/*", "agent/controllers/*", "agent/store/*",
             "cli/commands/top/*")
-INSTALLED = ("CMakeLists.txt", "systemd/*", "cli/completions.sh", "docs/CMakeLists.txt", "docs/*.[1578]")
+INSTALLED = ("CMakeLists.txt", "systemd/*", "cli/completions.sh", "docs/CMakeLists.txt", "docs/install.cmake",
+             "docs/*.[1578]")
 
 
 def bash(command: str) -> tuple[str, ...]:

@@ -1,0 +1,20 @@
+# Installs the operator's pages from `manual_source` to `manual_destination`, in the same layout.
+# Test markers are removed, and a link to a contributor's page becomes its path in the source tree.
+set(for_contributors "(internals/[a-z_-]+|protocol/[a-z_-]+|architecture|contributing|dependencies)\\.md")
+cmake_path(ABSOLUTE_PATH manual_destination BASE_DIRECTORY "${CMAKE_INSTALL_PREFIX}/")
+
+file(GLOB_RECURSE pages RELATIVE "${manual_source}" "${manual_source}/*")
+list(FILTER pages EXCLUDE REGEX
+    "^(${for_contributors}|examples/|CMakeLists\\.txt|install\\.cmake|page\\.png)|(^|/)\\.")
+foreach(page IN LISTS pages)
+    cmake_path(GET page PARENT_PATH folder)
+    file(INSTALL "${manual_source}/${page}" DESTINATION "${manual_destination}/${folder}")
+    if(page MATCHES "\\.md$")
+        file(READ "${manual_source}/${page}" text)
+        string(REGEX REPLACE "<!--([^-]+|-[^-]|--[^>])*-->\n" "" text "${text}")
+        string(REGEX REPLACE "(```[a-z]+) [^\n]*" "\\1" text "${text}")
+        string(REGEX REPLACE "\\[([^]]*)\\]\\([./]*${for_contributors}[^)]*\\)"
+            "\\1 (`docs/\\2.md` in the source)" text "${text}")
+        file(WRITE "$ENV{DESTDIR}${manual_destination}/${page}" "${text}")
+    endif()
+endforeach()
