@@ -8,7 +8,8 @@
 // restart, no vote is granted until every promise of the previous run has expired.
 //
 // The rules change `state` in memory only. The caller must store `state` before it sends a
-// response, and must not apply a rule while a write is running.
+// response, and must not change it while a write is running. A promise alone does not depend on the
+// record (WriteGate::covers_promise).
 //
 // INVARIANT: term, key and longest_promise_ms never decrease. The end of a promise moves earlier
 // only when the promise's own term is released.

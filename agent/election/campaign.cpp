@@ -12,9 +12,22 @@ constexpr Duration min_spread = std::chrono::milliseconds(1);
 constexpr unsigned failures_per_doubling = 4;
 constexpr unsigned max_spread_doublings = 3;  // 2^3 = 8
 constexpr unsigned spreads_if_drained = 4;
+// One write that hung says little about the next, and must not delay another election for long.
+constexpr Duration max_expected_write = std::chrono::seconds(2);
 
 bool contains_id(const std::vector<VoterId>& ids, VoterId id) {
     return std::find(ids.begin(), ids.end(), id) != ids.end();
+}
+
+void add_id(std::vector<VoterId>& ids, VoterId id) {
+    if (!contains_id(ids, id))
+        ids.push_back(id);
+}
+
+bool tally(std::vector<VoterId>& ids, VoterId from, bool granted, const Record& record) {
+    if (granted)
+        add_id(ids, from);
+    return majority(record, [&ids](VoterId id) { return contains_id(ids, id); });
 }
 
 // Returns this node's entry in the record, or null if it is not a voter or is prepared.
@@ -34,7 +47,7 @@ void Campaign::digest(const Ballot& ballot, Digest& digest) const {
     digest.add_deadline(due(ballot));
     digest.add(transfer_of_);
     digest.add(failures_);
-    for (const auto* ids : {&granted_, &responded_}) {
+    for (const auto* ids : {&granted_, &votes_, &responded_}) {
         digest.add(ids->size());
         for (const VoterId id : *ids)
             digest.add(id);
@@ -68,7 +81,7 @@ void Campaign::begin(TimePoint now, const HardState& state, Random& random) {
 }
 
 void Campaign::begin_transfer(TimePoint now, Term transfer_of, Random& random) {
-    phase_ = Phase::StoringVote;
+    begin_vote();
     transfer_of_ = transfer_of;
     jitter_ = random.below(current_spread());
     retry_ = now + current_spread() + jitter_;
@@ -76,16 +89,18 @@ void Campaign::begin_transfer(TimePoint now, Term transfer_of, Random& random) {
 
 void Campaign::on_own_vote_stored(VoterId self) {
     phase_ = Phase::Voting;
-    granted_ = {self};
+    votes_ = {self};
     responded_before_ = std::exchange(responded_, {self});
 }
 
 bool Campaign::count(VoterId from, bool granted, const Record& record) {
-    if (!contains_id(responded_, from))
-        responded_.push_back(from);
-    if (granted && !contains_id(granted_, from))
-        granted_.push_back(from);
-    return majority(record, [this](VoterId id) { return contains_id(granted_, id); });
+    add_id(responded_, from);
+    return tally(granted_, from, granted, record);
+}
+
+bool Campaign::count_vote(VoterId from, bool granted, const Record& record) {
+    add_id(responded_, from);
+    return tally(votes_, from, granted, record);
 }
 
 bool Campaign::reached(VoterId id) const {
@@ -96,10 +111,17 @@ bool Campaign::majority_responded(const Record& record) const {
     return majority(record, [this](VoterId id) { return contains_id(responded_, id); });
 }
 
+// The other voters' writes are expected to take as long.
+void Campaign::allow_for_write(Duration took) {
+    if (retry_ != TimePoint::min())
+        retry_ += took + std::min(took, max_expected_write);
+}
+
 void Campaign::reset_election_timer(TimePoint now, bool long_wait, Random& random) {
     phase_ = Phase::Waiting;
     transfer_of_ = 0;
     granted_.clear();
+    votes_.clear();
     responded_.clear();
     responded_before_.clear();
     if (!long_wait)

@@ -7,7 +7,8 @@
 //
 // An attempt is a pre-vote and then, if a majority grants it, a vote in a new term. A failed
 // attempt is retried after J + U[0, J]. J doubles after every 4 failures, up to 8 J, to separate
-// candidates that keep colliding.
+// candidates that keep colliding. Votes still count during the next pre-vote, because the voters
+// may have slower disks than the candidate.
 //
 // A voter with priority 0 also sends pre-votes, but goes no further. That tells it whether a
 // majority is reachable.
@@ -56,11 +57,18 @@ public:
     // Begins an attempt without a pre-vote, because the leader has transferred leadership.
     void begin_transfer(TimePoint now, Term transfer_of, Random& random);
     // Call when the pre-vote has a majority. This node's own vote must be stored next.
-    void begin_vote() { phase_ = Phase::StoringVote; }
+    void begin_vote() {
+        phase_ = Phase::StoringVote;
+        votes_.clear();
+    }
     // Call when this node's own vote has been stored.
     void on_own_vote_stored(VoterId self);
-    // Counts a response in the current phase. Returns true if a majority has granted the request.
+    // These count a response to a pre-vote and to a vote. They return true if a majority has
+    // granted the request.
     bool count(VoterId from, bool granted, const Record& record);
+    bool count_vote(VoterId from, bool granted, const Record& record);
+    // Returns true if this node has requested votes in its current term, and can still win it.
+    bool awaits_votes() const { return !votes_.empty(); }
     // Returns true if the voter has responded in this round or the previous one. Used only for
     // status output.
     bool reached(VoterId id) const;
@@ -72,8 +80,12 @@ public:
     // Ends any attempt and restarts the timer, for example after hearing a leader or granting a
     // vote. With `long_wait`, waits as long as after a first failure.
     void reset_election_timer(TimePoint now, bool long_wait, Random& random);
+    // Extends the timeout of an election in which this node's vote took this long to write.
+    void allow_for_write(Duration took);
     // Prevents attempts before `until`.
     void hold_off(TimePoint until) { hold_off_ = std::max(hold_off_, until); }
+    // Like hold_off(), but also shortens an earlier hold-off.
+    void set_hold_off(TimePoint until) { hold_off_ = until; }
     // Sets whether another voter in the record has a higher priority.
     void set_others_preferred(bool others) { others_preferred_ = others; }
     // Sets whether this node is drained. A drained node campaigns late, so that others go first.
@@ -92,7 +104,8 @@ private:
     bool drained_ = false;
     Phase phase_ = Phase::Waiting;
     Term transfer_of_ = 0;
-    std::vector<VoterId> granted_;
+    std::vector<VoterId> granted_;  // pre-votes
+    std::vector<VoterId> votes_;
     std::vector<VoterId> responded_;
     std::vector<VoterId> responded_before_;
 };

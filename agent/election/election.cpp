@@ -97,7 +97,7 @@ void Election::start(TimePoint now, Output& out) {
 
 void Election::receive(TimePoint now, const Endpoint& from, BytesView bytes, Output& out) {
     catch_up(now, out);
-    const Result<Message> message = decode_message(bytes);
+    Result<Message> message = decode_message(bytes);
     const bool is_credible = message && !has_implausible_term(state(), *message);
     if (!is_credible || !is_for_this_node(*message)) {
         ++out.refused;
@@ -106,12 +106,24 @@ void Election::receive(TimePoint now, const Endpoint& from, BytesView bytes, Out
         return;
     }
     mailbox_.remember_address(now, message->header.from, from);
-    if (write_gate_.busy() && !bypasses_write_queue(message->body)) {
-        write_gate_.queue(*message);
-        return;
-    }
-    dispatch(now, *message, out);
+    admit(now, *std::move(message), out);
     persist(now, out);
+}
+
+// Handles a message, or queues it until the write has completed. Of an Append from the current
+// leader only the record has to wait, so that a slow disk does not end the lease.
+void Election::admit(TimePoint now, Message message, Output& out) {
+    if (write_gate_.busy() && !bypasses_write_queue(message.body)) {
+        auto* append = std::get_if<Append>(&message.body);
+        if (append == nullptr ||
+            !write_gate_.covers_promise(now, state(), message.header.term, append->promise_ms)) {
+            return write_gate_.queue(message);
+        }
+        if (append->key > state().key())
+            write_gate_.queue(message);
+        append->record.reset();
+    }
+    dispatch(now, message, out);
 }
 
 void Election::dispatch(TimePoint now, const Message& message, Output& out) {
@@ -178,11 +190,17 @@ void Election::update_clusters(const MemberHint& member, Output& out) {
 
 void Election::stored(TimePoint now, std::uint64_t ticket, Output& out) {
     catch_up(now, out);
+    const bool is_vote =
+        stored_state().term != state().term || stored_state().voted_for != state().voted_for;
     if (!write_gate_.complete_write(ticket))
         return;
+    if (is_vote)
+        campaign_.allow_for_write(now - write_gate_.write_began());
     mailbox_.send_deferred(state(), out);
     if (campaign_.phase() == Phase::StoringVote)
         request_votes(now, out);
+    else if (lease_ && !lease_->acquired)
+        renew(now, out);  // its own promise may count only now
     if (lease_)
         advance(now, out);
     handle_queued(now, out);
@@ -244,7 +262,7 @@ void Election::tick(TimePoint now, Output& out) {
         step_down(now, "the disk is not responding", out);
     }
     if (is_leader(now) && handover_.all_vanished(now))
-        (void)resign(now, {}, out);
+        yield(now, out);
     if (lease_ && handover_.resigning() && !handover_.any_active(now))
         finish_resigning(now, out);
     if (lease_ && now >= renewal_due())
@@ -384,7 +402,14 @@ void Election::handle(TimePoint now, const Message& message, const Append& body,
     response.wants = wants_to_lead_;
     response.departing = departing_;
     response.wall = wall_clock_;
-    reply(message, response, out);
+    if (!write_gate_.busy())
+        reply(message, response, out);
+    // The promise need not wait for the record, but must not acknowledge it (F25).
+    if (!write_gate_.is_durable(state()) &&
+        write_gate_.covers_promise(now, state(), message.header.term, body.promise_ms)) {
+        response.key = stored_state().key();
+        send({message.header.from, message.header.from_name, std::move(response)}, out);
+    }
 }
 
 void Election::on_leader_append(TimePoint now, const Message& message, const Append& body,
@@ -476,8 +501,8 @@ void Election::vote_for_self(TimePoint now) {
 
 void Election::request_votes(TimePoint now, Output& out) {
     campaign_.on_own_vote_stored(state().id);
-    if (campaign_.count(state().id, /*granted=*/true, *state().record))
-        return become_leader(now);
+    if (campaign_.count_vote(state().id, /*granted=*/true, *state().record))
+        return become_leader(now, out);
     const Vote vote{state().key(), campaign_.transfer_of()};
     for (const Voter& voter : state().record->electorate())
         if (voter.id != state().id)
@@ -486,12 +511,12 @@ void Election::request_votes(TimePoint now, Output& out) {
 
 void Election::handle(TimePoint now, const Message& message, const VoteResponse& body,
                       Output& out) {
-    if (campaign_.phase() != Phase::Voting || body.asked != state().term) {
+    if (!campaign_.awaits_votes() || body.asked != state().term) {
         ++out.refused;
         return;
     }
-    if (campaign_.count(message.header.from, body.granted, *state().record))
-        return become_leader(now);
+    if (campaign_.count_vote(message.header.from, body.granted, *state().record))
+        return become_leader(now, out);
     if (!body.granted)
         on_vote_rejected(now, message, body.record, out);
 }
@@ -532,7 +557,7 @@ void Election::update_priority_delay() {
 
 // A record from an older term is never committed by counting. A new leader therefore first proposes
 // the same contents in its own term (F4, F5).
-void Election::become_leader(TimePoint now) {
+void Election::become_leader(TimePoint now, Output& out) {
     campaign_.reset_election_timer(now, /*long_wait=*/false, random_);
     inherited_term_ = state().record->key.term;
     lease_.emplace(state().term, now);
@@ -540,7 +565,7 @@ void Election::become_leader(TimePoint now) {
     reconfigurator_.begin_term();
     Record record = *state().record;
     record.key = {state().term, record.key.index + 1};
-    propose(std::move(record));
+    propose_and_send(now, std::move(record), out);
 }
 
 // Makes `record` this node's record. It is committed once a majority has stored it.
@@ -554,14 +579,15 @@ void Election::propose(Record record) {
 }
 
 TimePoint Election::renewal_due() const {
-    if (lease_->last_round() == TimePoint::min())
-        return never;  // the first record is still being written
     return lease_->last_round() + renewal_interval(state().record->counted_lease_ms());
 }
 
-// Returns when a newly elected leader steps down if it has not acquired the lease.
+// Returns when a newly elected leader steps down if it has not acquired the lease. It waits longer
+// while a majority promises, because only their disks are slow then.
 TimePoint Election::acquisition_due() const {
-    return lease_->began() + 3 * milliseconds(state().record->requested_promise_ms());
+    const Duration promise = milliseconds(state().record->requested_promise_ms());
+    return std::max(lease_->began() + 3 * promise,
+                    std::min(lease_->began() + write_timeout, lease_end()));
 }
 
 // Sends a round of Appends. The leader also makes the promise to itself (F7), so that it does not
@@ -617,11 +643,6 @@ void Election::handle(TimePoint now, const Message& message, const AppendRespons
 // Commits the record and acquires the lease when a majority allows it. Called after each response
 // to an Append and after each completed write.
 void Election::advance(TimePoint now, Output& out) {
-    if (lease_->last_round() == TimePoint::min()) {
-        if (!write_gate_.is_durable(state()))
-            return;
-        renew(now, out);
-    }
     const Record& record = *state().record;
     if (lease_->committed != record.key &&
         lease_->accepted(record, state().id, write_gate_.stored().key())) {
@@ -699,6 +720,13 @@ Result<void> Election::resign(TimePoint now, const Resignation& resignation, Out
     return {};
 }
 
+void Election::yield(TimePoint now, Output& out) {
+    Resignation resignation;
+    resignation.target = waiting_successor(now, leader_context()).value_or(no_voter);
+    resignation.yields = true;
+    (void)resign(now, resignation, out);
+}
+
 // Releases the voters from their promises. REQUIRES: no holder is acting. Otherwise the next leader
 // could start a command while the previous one is still running (F13).
 void Election::finish_resigning(TimePoint now, Output& out) {
@@ -717,7 +745,11 @@ void Election::finish_resigning(TimePoint now, Output& out) {
         send({resignation.target, record.voter(resignation.target)->name, TransferNow{}}, out);
     const Duration promise = milliseconds(record.requested_promise_ms());
     ballot_.release(now, state().id, lease_->term());
-    campaign_.hold_off(now + std::max(resignation.hold_off, 2 * (promise + spread())));
+    // Another voter campaigns within two spreads, even if it has a lower priority.
+    if (resignation.yields)
+        campaign_.set_hold_off(best_successor(now, leader_context()) ? now + 3 * spread() : now);
+    else
+        campaign_.hold_off(now + std::max(resignation.hold_off, 2 * (promise + spread())));
     step_down(now, "it resigned", out);
 }
 

@@ -18,8 +18,9 @@
 // Gossip provides hints, such as addresses and which members are alive. It never counts as a vote.
 //
 // One write of the hard state runs at a time. While it runs, messages that could change the state
-// wait in a bounded queue. A leader's own renewals, the responses to them, and leader queries do
-// not wait. Messages that depend on a write are sent from stored().
+// wait in a bounded queue. A leader's own renewals, the responses to them, leader queries and a
+// voter's promises to its current leader do not wait. Messages that depend on a write are sent from
+// stored().
 //
 // Election is pure, deterministic and not thread-safe. It is a value: a copy behaves exactly like
 // the original, which the state explorer in the tests relies on. `now` must never decrease, and the
@@ -81,6 +82,9 @@ public:
     void released(TimePoint now, HolderId holder, Output& out);
     // Resigns as soon as no holder is acting. Leader only.
     Result<void> resign(TimePoint now, const Resignation& resignation, Output& out);
+    // Ends the term after its last command has ended, in favour of a voter with a waiting client.
+    // See Resignation::yields. REQUIRES: is_leader(now)
+    void yield(TimePoint now, Output& out);
 
     // Requests a change of the record. The outcome is reported in Output::done. Leader only.
     Result<void> change(TimePoint now, RequestId request, const Change& change, Output& out);
@@ -164,6 +168,7 @@ public:
 private:
     // Inputs
     void catch_up(TimePoint now, Output& out);
+    void admit(TimePoint now, Message message, Output& out);
     void dispatch(TimePoint now, const Message& message, Output& out);
     void persist(TimePoint now, Output& out);
     void handle_queued(TimePoint now, Output& out);
@@ -200,7 +205,7 @@ private:
     void update_priority_delay();
 
     // As the leader
-    void become_leader(TimePoint now);
+    void become_leader(TimePoint now, Output& out);
     void propose(Record record);
     void renew(TimePoint now, Output& out);
     void send_append(TimePoint now, const Voter& peer, std::uint64_t seq, Output& out);

@@ -59,6 +59,11 @@ std::vector<HolderId> Handover::holders() const {
     return all;
 }
 
+std::optional<Bytes> Handover::name_of(HolderId holder) const {
+    const auto known = holders_.find(holder);
+    return known == holders_.end() ? std::nullopt : std::optional(known->second.name);
+}
+
 std::vector<Bytes> Handover::held_names(TimePoint now) const {
     std::vector<Bytes> names;
     for (const auto& [id, holder] : holders_)

@@ -26,6 +26,9 @@ struct Resignation {
     std::optional<RequestId> request;
     VoterId target = no_voter;  // the voter to transfer to; no_voter for an ordinary election
     Duration hold_off{};        // do not campaign again for at least this long
+    // The leader resigns only because its command has ended. It lets other voters go first, but is
+    // elected again if none of them is. `hold_off` is ignored.
+    bool yields = false;
 };
 
 class Handover {
@@ -52,6 +55,8 @@ public:
     // Returns true if the hold on `name` has expired without being released.
     bool vanished(BytesView name, TimePoint now) const;
     std::vector<HolderId> holders() const;
+    // Returns the name that `holder` has in this term, or nullopt.
+    std::optional<Bytes> name_of(HolderId holder) const;
     // Returns the names of the active holders.
     std::vector<Bytes> held_names(TimePoint now) const;
 

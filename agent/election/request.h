@@ -37,7 +37,8 @@ struct LeaseClaim {
     bool one_off = false;   // the client runs a job, so it is not a standby (standbys.h)
 };
 // Reports that everything the holder started has stopped. With `resign`, the leader also resigns if
-// it has no other holder, and does not campaign for `hold_off`.
+// it has no other holder, and the holder's name is refused on this node for `hold_off`. The node
+// itself may be elected again, so that locks and other commands keep a leader.
 struct Released {
     HolderId holder = 0;
     bool resign = false;

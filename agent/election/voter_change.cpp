@@ -30,6 +30,21 @@ bool may_lead(const LeaderContext& context, const Voter& voter) {
     return voter.priority > 0 && (hint == nullptr || !hint->drained);
 }
 
+std::optional<VoterId> find_successor(TimePoint now, const LeaderContext& context, bool must_want) {
+    const Duration window = milliseconds(context.record.counted_lease_ms()) / 2;
+    const Voter* best = nullptr;
+    for (const Voter& voter : context.record.voters) {
+        const LeaderLease::Peer* peer = context.lease.peer(voter.id);
+        const bool suitable = voter.id != context.self && peer != nullptr && peer->ready &&
+                              !peer->departing && (peer->wants || !must_want) &&
+                              may_lead(context, voter) &&
+                              context.lease.responded_within(voter.id, now, window);
+        if (suitable && (best == nullptr || voter.priority > best->priority))
+            best = &voter;
+    }
+    return best == nullptr ? std::nullopt : std::optional(best->id);
+}
+
 // Returns a ready spare, preferably from a zone that has no other voter.
 std::optional<Voter> pick_spare(TimePoint now, const LeaderContext& context, VoterId leaving) {
     const std::vector<Voter> candidates = ready_spares(now, context);
@@ -170,6 +185,9 @@ bool safe_to_begin(TimePoint now, const LeaderContext& context, const Change& ch
     const Duration lease = milliseconds(record.counted_lease_ms());
     if (change.add && !context.lease.responded_within(change.add->id, now, lease / 4))
         return false;
+    // A response alone does not show that the new voter can store a record.
+    if (change.add && context.lease.peer(change.add->id)->key.term != record.key.term)
+        return false;
     const Record next = with_change(record, change, record.key.term);
     const Duration next_lease = milliseconds(next.counted_lease_ms());
     return context.lease.lease_end(record, context.self) >= now + lease / 2 &&
@@ -225,17 +243,11 @@ std::optional<VoterId> preferred_successor(TimePoint now, const LeaderContext& c
 }
 
 std::optional<VoterId> best_successor(TimePoint now, const LeaderContext& context) {
-    const Duration window = milliseconds(context.record.counted_lease_ms()) / 2;
-    const Voter* best = nullptr;
-    for (const Voter& voter : context.record.voters) {
-        const LeaderLease::Peer* peer = context.lease.peer(voter.id);
-        const bool suitable = voter.id != context.self && peer != nullptr && peer->ready &&
-                              !peer->departing && may_lead(context, voter) &&
-                              context.lease.responded_within(voter.id, now, window);
-        if (suitable && (best == nullptr || voter.priority > best->priority))
-            best = &voter;
-    }
-    return best == nullptr ? std::nullopt : std::optional(best->id);
+    return find_successor(now, context, /*must_want=*/false);
+}
+
+std::optional<VoterId> waiting_successor(TimePoint now, const LeaderContext& context) {
+    return find_successor(now, context, /*must_want=*/true);
 }
 
 std::optional<Change> automatic_change(TimePoint now, const LeaderContext& context) {

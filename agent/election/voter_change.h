@@ -68,6 +68,9 @@ std::optional<VoterId> preferred_successor(TimePoint now, const LeaderContext& c
 // Returns a responding voter that could take over from the leader, or nullopt.
 std::optional<VoterId> best_successor(TimePoint now, const LeaderContext& context);
 
+// Returns such a voter that also has a client waiting to lead, or nullopt.
+std::optional<VoterId> waiting_successor(TimePoint now, const LeaderContext& context);
+
 // Returns the most urgent automatic change, or nullopt. In order: replace a voter that came back
 // with a new id, one that is leaving permanently, or one that is silent; add a missing voter; apply
 // changed priorities.

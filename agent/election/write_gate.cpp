@@ -9,7 +9,6 @@ namespace muster::election {
 namespace {
 
 constexpr std::size_t max_queued_messages = 64;
-constexpr Duration write_timeout = std::chrono::seconds(10);
 
 }  // namespace
 
@@ -21,6 +20,13 @@ WriteGate::WriteGate(const LoadedState& loaded)
 
 bool WriteGate::stalled(TimePoint now) const {
     return busy() && now - write_began_ >= write_timeout;
+}
+
+bool WriteGate::covers_promise(TimePoint now, const HardState& state, Term term,
+                               std::uint32_t promise_ms) const {
+    return in_both_slots_ && !failed_ && !stalled(now) && stored_.id == state.id &&
+           stored_.prepared == state.prepared && state.term == term && stored_.term == term &&
+           stored_.longest_promise_ms >= promise_ms;
 }
 
 Write WriteGate::begin_write(TimePoint now, const HardState& state) {
@@ -50,6 +56,13 @@ bool WriteGate::fail_write(std::uint64_t ticket) {
 }
 
 void WriteGate::queue(const Message& message) {
+    if (const auto* append = std::get_if<Append>(&message.body)) {
+        std::erase_if(queued_, [&](const Message& each) {
+            const auto* earlier = std::get_if<Append>(&each.body);
+            return earlier != nullptr && each.header.term == message.header.term &&
+                   earlier->seq < append->seq;
+        });
+    }
     if (queued_.size() == max_queued_messages)
         queued_.pop_front();
     queued_.push_back(message);

@@ -18,6 +18,8 @@
 
 namespace muster::election {
 
+inline constexpr Duration write_timeout = std::chrono::seconds(10);
+
 class WriteGate {
 public:
     explicit WriteGate(const LoadedState& loaded);
@@ -33,6 +35,13 @@ public:
         return in_both_slots_ && !busy() && stored_ == state;
     }
 
+    // Returns true if a promise of this length may be sent in `term` without waiting for a write.
+    // The disk must have everything in `state` except the record, and must still be working.
+    bool covers_promise(TimePoint now, const HardState& state, Term term,
+                        std::uint32_t promise_ms) const;
+    // Returns when the latest write began.
+    TimePoint write_began() const { return write_began_; }
+
     // Returns the write that the caller must perform. REQUIRES: !busy() && !failed()
     Write begin_write(TimePoint now, const HardState& state);
     // These record the outcome of the current write. They return false, and do nothing, if `ticket`
@@ -40,7 +49,8 @@ public:
     bool complete_write(std::uint64_t ticket);
     bool fail_write(std::uint64_t ticket);
 
-    // Queues an incoming message. Drops the oldest one if the queue is full.
+    // Queues an incoming message. Drops the oldest one if the queue is full. An Append replaces the
+    // earlier ones of its term, so that a slow disk skips the records in between.
     void queue(const Message& message);
     // Removes and returns the oldest queued message. Returns nullopt if there is none, or if
     // `state` has to be written first.

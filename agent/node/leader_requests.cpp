@@ -26,6 +26,7 @@ constexpr Duration wants_leadership_for = std::chrono::seconds(2);
 // The lease that a holder gets in view mode. It only sets how soon the holder must renew.
 constexpr std::uint32_t unfenced_lease_ms = 2000;
 constexpr Duration recover_timeout = std::chrono::seconds(10);
+constexpr std::size_t max_held_off_names = 256;
 
 constexpr char write_failed_error[] =
     "the election state could not be written (see `muster doctor` on this host)";
@@ -304,6 +305,17 @@ void LeaderRequests::handle(const Context& context, const election::CheckToken& 
 
 // ---- holding and resigning leadership ----
 
+bool LeaderRequests::refuse_if_held_off(TimePoint now, const Bytes& name, Reply& reply) const {
+    const auto found = held_off_.find(name);
+    if (found == held_off_.end() || now >= found->second)
+        return false;
+    const auto left = std::chrono::ceil<std::chrono::seconds>(found->second - now);
+    reply.not_leader = true;
+    reply.error = "\"" + name + "\" has just ended on this host, and may run here again in " +
+                  std::to_string(left.count()) + " s (see --hold-off)";
+    return true;
+}
+
 void LeaderRequests::handle(const Context& context, const election::LeaseClaim& request,
                             Reply& reply) {
     if (!in_quorum_mode(context)) {
@@ -316,6 +328,8 @@ void LeaderRequests::handle(const Context& context, const election::LeaseClaim& 
         reply.error = "this agent is not a voter and cannot lead (start musterd with --voter)";
         return;
     }
+    if (refuse_if_held_off(now, request.name, reply))
+        return;
     if (request.waits) {
         wants_until_ = now + wants_leadership_for;
         election.set_wants_to_lead(true);
@@ -358,12 +372,17 @@ void LeaderRequests::handle(const Context& context, const election::Released& re
     Election& election = *context.election;
     const TimePoint now = context.now;
     reply.term = election.lease_term();
+    const std::optional<Bytes> name = election.handover().name_of(request.holder);
     election.released(now, request.holder, context.out);
-    if (request.resign && election.is_leader(now) && !election.handover().any_active(now)) {
-        election::Resignation resignation;
-        resignation.hold_off = request.hold_off;
-        succeeded(election.resign(now, resignation, context.out), reply);
-    }
+    if (!request.resign || !election.is_leader(now) || election.handover().any_active(now))
+        return;
+    std::erase_if(held_off_, [now](const auto& each) { return now >= each.second; });
+    if (name && held_off_.size() < max_held_off_names)
+        held_off_[*name] = now + request.hold_off;
+    // Any other waiting client repeats its request soon.
+    wants_until_ = now;
+    election.set_wants_to_lead(false);
+    election.yield(now, context.out);
 }
 
 void LeaderRequests::handle(const Context& context, const election::Resign& request, Reply& reply) {

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <vector>
 
 #include "agent/cluster/membership/members.h"
@@ -70,16 +71,18 @@ private:
     void handle(const Context& context, const election::QueryLeader& request, Reply& reply);
     void handle(const Context& context, const election::CheckToken& request, Reply& reply);
     void handle(const Context& context, const election::LeaseClaim& request, Reply& reply);
-    static void handle(const Context& context, const election::Released& request, Reply& reply);
+    void handle(const Context& context, const election::Released& request, Reply& reply);
     void handle(const Context& context, const election::Resign& request, Reply& reply);
     void handle(const Context& context, const election::ChangeVoters& request, Reply& reply);
     void handle(const Context& context, const election::UseOnce& request, Reply& reply);
     void handle(const Context& context, const election::Recover& request, Reply& reply);
     void handle(const Context& context, const election::Reset& request, Reply& reply);
+    bool refuse_if_held_off(TimePoint now, const Bytes& name, Reply& reply) const;
     Pending& defer(const Reply& reply, Until until, TimePoint deadline = never);
     static bool try_finish(TimePoint now, const election::Election& election, Pending& pending);
 
     std::vector<Pending> pending_;
+    std::map<Bytes, TimePoint> held_off_;  // until when each name is refused
     TimePoint wants_until_ = TimePoint::min();
 };
 

@@ -7,6 +7,7 @@ muster_test(lock_sim_tests
     handover_test.cpp
     jobs_test.cpp
     kept_test.cpp
+    leader_availability_test.cpp
     schedules_test.cpp
     storm_test.cpp
     LIBS muster_lock_sim muster_sim_vocabulary)

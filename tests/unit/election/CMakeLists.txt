@@ -6,6 +6,7 @@ muster_test(election_tests
     rules_test.cpp
     schedules_f13_f24_test.cpp
     schedules_test.cpp
+    slow_disk_test.cpp
     standbys_test.cpp
     LIBS muster_election)
 muster_link_first(election_tests muster_election)

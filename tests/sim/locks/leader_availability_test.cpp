@@ -1,0 +1,64 @@
+// Slow disks and failing commands must not cost the locks their leader.
+#include "tests/sim/locks/cluster.h"
+
+namespace muster::sim {
+namespace {
+
+TEST_CASE("Slow disks: a claim is slow, but the leader and the holders stay") {
+    LockCluster c(GENERATE(from_range(seeds(1))));
+    const LockClient& holder = c.hold(3, {.name = "x"});
+    const election::Term term = c.agents.record(c.leader())->key.term;
+    const Duration delay = 1ms * GENERATE(400, 2000);
+    for (HostId voter = 0; voter < 3; ++voter)
+        c.sim.set_disk(voter, {.delay_min = delay, .delay_mean = delay});
+    const JobClient& job = c.clients.claim(4, "report");
+    c.await([&] { return job.ended_as(locks::State::Claimed); }, 5 * delay);
+    CHECK(c.agents.record(c.leader())->key.term == term);
+    CHECK(holder.holds());
+}
+
+TEST_CASE("Slow disks: a dead leader is replaced, whether one survivor is slow or both") {
+    LockCluster c(GENERATE(from_range(seeds(2))));
+    const HostId old = c.leader();
+    const Duration delay = 1ms * GENERATE(400, 1500);
+    const DiskHealth slow{.delay_min = delay, .delay_mean = delay};
+    c.sim.set_disk(c.after(old), slow);
+    if (GENERATE(false, true))
+        c.sim.set_disk(c.after(c.after(old)), slow);
+    c.sim.kill(old);
+    // An election has three writes of two slots each. Allow for one split vote.
+    c.await([&] { return c.agents.leader().has_value(); }, 3s + 12 * delay);
+}
+
+TEST_CASE("Leader commands: one that fails everywhere is held off, but its voters are not") {
+    const HostId voters = GENERATE(1U, 2U, 3U);
+    LockCluster c(GENERATE(from_range(seeds(1))), voters);
+    const LockClient& holder = c.hold(3, {.name = "x", .ttl_ms = 4000});
+    std::vector<int> runs(voters);
+    TimePoint led_at = c.sim.now();
+    const auto keep_failing_for = [&](Duration span) {
+        for (const TimePoint end = c.sim.now() + span; c.sim.now() < end; c.sim.run_for(100ms)) {
+            led_at = c.agents.leader() ? c.sim.now() : led_at;
+            REQUIRE(c.sim.now() - led_at < 1s);
+            for (HostId host = 0; host < voters; ++host) {
+                const RequestId claim =
+                    c.sim.leader_request(host, election::LeaseClaim{1, "broken", true});
+                if (c.sim.leader_reply(claim)->error.empty()) {
+                    ++runs[host];
+                    c.sim.leader_request(host, election::Released{1, true, 10s});
+                }
+            }
+        }
+    };
+    keep_failing_for(9s);
+    CHECK(runs == std::vector<int>(voters, 1));
+    const RequestId other = c.sim.leader_request(c.leader(), election::LeaseClaim{2, "other"});
+    CHECK(c.sim.leader_reply(other)->error.empty());
+    c.sim.leader_request(c.leader(), election::Released{2});
+    keep_failing_for(5s);
+    CHECK(*std::max_element(runs.begin(), runs.end()) == 2);
+    CHECK(holder.holds());
+}
+
+}  // namespace
+}  // namespace muster::sim
