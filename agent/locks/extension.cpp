@@ -58,6 +58,14 @@ static bool decode_value(swim::MsgpackReader& reader, StampedCovers& value) {
                        [](char cover) { return octet(cover) <= longest_cover; });
 }
 
+static void encode_value(const Mark& value, Bytes& out) {
+    encode_tuple(out, value.term, value.epoch, value.voters);
+}
+
+static bool decode_value(swim::MsgpackReader& reader, Mark& value) {
+    return decode_tuple(reader, value.term, value.epoch, value.voters);
+}
+
 static void encode_value(const KeptHold& value, Bytes& out) {
     encode_tuple(out, value.name, value.member, value.slot, value.limit, value.token);
 }
@@ -106,7 +114,9 @@ StoredExtension read_extension(const election::Record& record) {
     std::optional<StampedCovers> stamped;
     std::optional<std::vector<KeptHold>> kept;
     std::optional<PackedJobs> packed;
+    std::optional<Mark> mark;
     field("h", stamped);
+    field("m", mark);
     field("p", kept);
     field("j", packed);
 
@@ -123,6 +133,7 @@ StoredExtension read_extension(const election::Record& record) {
     } else if (!stamped && epoch_of(record) == 0 && !record.after_reset) {
         extension.covers.fill(0);
     }
+    extension.mark = mark;
     if (kept)
         extension.kept = std::move(*kept);
     if (packed)
@@ -141,6 +152,8 @@ election::Record with_extension(election::Record record, const Extension& extens
     };
     add("h",
         StampedCovers{epoch_of(record), Bytes(extension.covers.begin(), extension.covers.end())});
+    if (extension.mark)
+        add("m", *extension.mark);
     if (!extension.kept.empty())
         add("p", extension.kept);
     if (!extension.jobs.empty())

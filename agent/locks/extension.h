@@ -38,8 +38,17 @@ struct Job {
     bool operator==(const Job&) const = default;
 };
 
+// States that the leader of `term` mirrors its table to one set of voters (rule 17).
+struct Mark {
+    election::Term term = 0;
+    std::uint32_t epoch = 0;
+    std::uint64_t voters = 0;  // a hash of their ids
+    bool operator==(const Mark&) const = default;
+};
+
 struct Extension {
     Covers covers{};
+    std::optional<Mark> mark;
     std::vector<KeptHold> kept;
     std::vector<Job> jobs;
     // The encoded entries that a newer version added, and their number.

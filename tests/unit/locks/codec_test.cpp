@@ -86,6 +86,7 @@ TEST_CASE("Extension: covers count as 60 s after a recovery or a reset") {
     CHECK(read_extension(record).extension.covers == Covers{});
     Extension extension;
     extension.covers[3] = 10;
+    extension.mark = Mark{5, 2, UINT64_MAX};
     extension.kept = {{"x", "m", 1, 2, 3}};
     extension.jobs = {make_job({"report", 1, 1800000000, 60})};
     extension.unknown = "\xa1z\x01";
