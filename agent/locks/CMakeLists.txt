@@ -4,9 +4,13 @@ add_library(muster_locks STATIC
     grace_periods.cpp
     jobs.cpp
     messages.cpp
+    mirror.cpp
+    mirror_feed.cpp
+    mirror_fetch.cpp
     relay.cpp
     replicated.cpp
     server.cpp
+    snapshot.cpp
     table.cpp
     table_transfer.cpp)
 target_link_libraries(muster_locks PUBLIC muster_election)

@@ -59,15 +59,107 @@ static bool decode_value(swim::MsgpackReader& reader, GraceLeft& value) {
            });
 }
 
+static void encode_value(const JobEntry& value, Bytes& out) {
+    encode_tuple(out, value.hash, value.name, value.member, value.start, value.end);
+}
+
+static bool decode_value(swim::MsgpackReader& reader, JobEntry& value) {
+    return decode_tuple(reader, value.hash, value.name, value.member, value.start, value.end) &&
+           value.start <= UINT32_MAX && value.end <= UINT32_MAX;
+}
+
+static void encode_value(const Epoch& value, Bytes& out) {
+    encode_tuple(out, value.cluster, value.term, value.index);
+}
+
+static bool decode_value(swim::MsgpackReader& reader, Epoch& value) {
+    return decode_tuple(reader, value.cluster, value.term, value.index);
+}
+
+// What older versions do not know about an entry. They reject longer tuples, so the details are
+// sent in a list of their own.
+struct EntryDetails {
+    bool has_age = false;
+    std::uint64_t age_ms = 0;
+    bool revoked = false;
+    bool operator==(const EntryDetails&) const = default;
+};
+
+// About 70 years, which can be subtracted from any time without an overflow.
+constexpr std::uint64_t max_age_ms = std::uint64_t{1} << 41U;
+
+static void encode_value(const EntryDetails& value, Bytes& out) {
+    encode_tuple(out, value.has_age, std::min(value.age_ms, max_age_ms), value.revoked);
+}
+
+static bool decode_value(swim::MsgpackReader& reader, EntryDetails& value) {
+    return decode_tuple(reader, value.has_age, value.age_ms, value.revoked) &&
+           value.age_ms <= max_age_ms;
+}
+
 namespace {
 
 // The rest of max_message_size is for a page's other fields and the name of a voter.
-constexpr std::size_t max_page_bytes = 1040;
+constexpr std::size_t max_page_bytes = 1000;
 // The most bytes that an entry takes besides its two names.
-constexpr std::size_t entry_overhead = 48;
+constexpr std::size_t entry_overhead = 60;
 
 template <class M, class T>
 constexpr bool is = std::is_same_v<std::remove_const_t<M>, T>;
+
+// These describe a key that is omitted if it has the default value.
+template <class T>
+void describe_optional(election::FieldWriter& field, const char* key, const T& value) {
+    if (value != T{})
+        field(key, value);
+}
+
+template <class T>
+void describe_optional(election::FieldReader& field, const char* key, T& value) {
+    if (field.has(key))
+        field(key, value);
+}
+
+template <class T>
+void describe_entries(election::FieldWriter& field, const std::vector<T>& entries) {
+    std::vector<EntryDetails> details;
+    details.reserve(entries.size());
+    for (const T& entry : entries)
+        details.push_back({entry.age_ms.has_value(), entry.age_ms.value_or(0), entry.revoked});
+    field("entries", entries);
+    describe_optional(field, "details", details);
+}
+
+template <class T>
+void describe_entries(election::FieldReader& field, std::vector<T>& entries) {
+    std::vector<EntryDetails> details;
+    field("entries", entries);
+    describe_optional(field, "details", details);
+    if (!details.empty() && details.size() != entries.size())
+        return field.fail("details", "not one for each entry");
+    for (std::size_t i = 0; i < details.size(); ++i) {
+        if (details[i].has_age)
+            entries[i].age_ms = details[i].age_ms;
+        entries[i].revoked = details[i].revoked;
+    }
+}
+
+// Older versions drop a response whose "reason" is beyond Clock, so later reasons have their own
+// key.
+void describe_reason(election::FieldWriter& field, Reason reason) {
+    const bool is_newer = reason > Reason::Clock;
+    field("reason", is_newer ? Reason::None : reason);
+    if (is_newer)
+        field("cause", reason);
+}
+
+void describe_reason(election::FieldReader& field, Reason& reason) {
+    Reason cause = Reason::None;
+    field("reason", reason);
+    describe_optional(field, "cause", cause);
+    if (cause != Reason::None && cause <= last_reason)
+        reason = cause;
+}
 
 // These describe the fields of each kind of message, for both encoding and decoding.
 template <class Fields, class M>
@@ -96,13 +188,19 @@ void describe_request(Fields& field, M& body) {
         field("start", body.start);
         field("period", body.period);
     }
+    if constexpr (is<M, Revoke> || is<M, RemoveJob>)
+        field("token", body.token);
+    if constexpr (is<M, RemoveJob>)
+        field("hash", body.hash);
+    if constexpr (is<M, JobsPage>)
+        field("first", body.first);
 }
 
 template <class Fields, class M>
 void describe_response(Fields& field, M& body) {
     if constexpr (is<M, Response>) {
         field("state", body.state);
-        field("reason", body.reason);
+        describe_reason(field, body.reason);
         field("place", body.place);
         field("token", body.token);
         field("slot", body.slot);
@@ -110,8 +208,10 @@ void describe_response(Fields& field, M& body) {
         field("ttl", body.ttl_ms);
         field("grace", body.grace_ms);
         field("wall", body.wall);
-        field("entries", body.entries);
+        describe_entries(field, body.entries);
         field("more", body.more);
+        describe_optional(field, "jobs", body.jobs);
+        describe_optional(field, "manages", body.manages);
     }
     if constexpr (is<M, Turn>) {
         field("id", body.id);
@@ -122,11 +222,30 @@ void describe_response(Fields& field, M& body) {
         field("term", body.term);
         field("index", body.index);
     }
-    if constexpr (is<M, TablePage>) {
+}
+
+template <class Fields, class M>
+void describe_table(Fields& field, M& body) {
+    if constexpr (is<M, MirrorReport>)
+        describe_table(field, body.page);
+    if constexpr (requires { body.epoch; })
+        field("epoch", body.epoch);
+    if constexpr (requires { body.number; })
+        field("number", body.number);
+    if constexpr (requires { body.voter; })
+        field("voter", body.voter);
+    if constexpr (requires { body.nonce; })
+        field("nonce", body.nonce);
+    if constexpr (is<M, MirrorAck>)
+        field("snapshot", body.snapshot);
+    if constexpr (is<M, MirrorPage> || is<M, MirrorAck> || is<M, MirrorRequest>)
+        field("index", body.index);
+    if constexpr (is<M, TablePage> || is<M, MirrorPage>) {
         field("total", body.total);
         field("grace", body.grace);
-        field("entries", body.entries);
     }
+    if constexpr (is<M, TablePage> || is<M, MirrorPage> || is<M, MirrorUpdate>)
+        describe_entries(field, body.entries);
 }
 
 template <class Fields, class M>
@@ -137,6 +256,7 @@ void describe(Fields& field, M& message) {
         [&field](auto& body) {
             describe_request(field, body);
             describe_response(field, body);
+            describe_table(field, body);
         },
         message.body);
 }
@@ -153,11 +273,19 @@ std::string validate_body(const M& body) {
         return validate(List{body.name});
     } else if constexpr (is<M, Response>) {
         const bool valid =
-            body.state <= State::Taken && body.reason <= Reason::Clock && body.ttl_ms <= max_ttl_ms;
+            body.state <= State::Taken && body.reason <= last_reason && body.ttl_ms <= max_ttl_ms;
         return valid ? "" : "state, reason or TTL out of range";
     } else if constexpr (is<M, TablePage>) {
         return body.index < body.total && body.total <= max_table_pages ? "" : "page out of range";
-    } else if constexpr (is<M, NotLeader> || is<M, Turn> || is<M, TableRequest>) {
+    } else if constexpr (is<M, MirrorPage>) {
+        const bool valid =
+            body.number != 0 && body.index < body.total && body.total <= max_mirror_pages;
+        return valid ? "" : "page out of range";
+    } else if constexpr (is<M, MirrorReport>) {
+        return validate_body(body.page);
+    } else if constexpr (is<M, NotLeader> || is<M, Turn> || is<M, TableRequest> ||
+                         is<M, JobsPage> || is<M, MirrorUpdate> || is<M, MirrorAck> ||
+                         is<M, MirrorRequest>) {
         return "";
     } else {
         return validate(body);
@@ -206,6 +334,19 @@ bool PageBudget::take(BytesView name, BytesView member) {
     ++entries_;
     bytes_ += size;
     return true;
+}
+
+std::vector<std::vector<TableEntry>> split_into_pages(const std::vector<TableEntry>& entries) {
+    std::vector<std::vector<TableEntry>> pages(1);
+    PageBudget budget;
+    for (const TableEntry& entry : entries) {
+        while (!budget.take(entry.name, entry.member)) {
+            budget = {};
+            pages.emplace_back();
+        }
+        pages.back().push_back(entry);
+    }
+    return pages;
 }
 
 }  // namespace muster::locks

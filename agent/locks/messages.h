@@ -22,6 +22,7 @@ inline constexpr char message_type = '\x4F';
 inline constexpr std::uint8_t message_version = 1;
 inline constexpr std::size_t max_message_size = 1380;
 inline constexpr std::uint32_t max_table_pages = 1024;
+inline constexpr std::uint32_t max_mirror_pages = 4096;
 
 // A position in a listing. The default is before the first entry.
 struct Cursor {
@@ -39,6 +40,11 @@ struct ListPage {
     Cursor after;
 };
 
+// Requests the jobs whose hash is at least `first`.
+struct JobsPage {
+    std::uint64_t first = 0;
+};
+
 // The leader's response to a request.
 struct Response {
     State state = State::Unavailable;
@@ -52,6 +58,9 @@ struct Response {
     std::uint64_t wall = 0;  // with Reason::Clock: the median of the voters' clocks
     std::vector<Entry> entries = {};
     bool more = false;  // another page follows
+    std::vector<JobEntry> jobs = {};
+    // In a listing of locks: the leader knows Revoke, JobsPage and RemoveJob.
+    bool manages = false;
 };
 
 // The response of any other member.
@@ -75,6 +84,8 @@ struct TableEntry {
     Token token = 0;  // 0 for a waiter
     std::uint32_t slot = 0;
     std::uint32_t left_ms = 0;  // until the entry would have expired
+    std::optional<std::uint64_t> age_ms = {};
+    bool revoked = false;
     bool operator==(const TableEntry&) const = default;
 };
 
@@ -95,9 +106,73 @@ struct TableRequest {
     std::uint32_t index = 0;
 };
 
-// The kind on the wire is the position in this list, counted from 1. The first six are requests.
+// A TableRequest for this term asks for a MirrorAck. Versions without mirrors ignore it, whereas
+// they would count a new kind of message as malformed.
+inline constexpr election::Term probe_term = 0;
+
+// One period in which a leader mirrors its table.
+struct Epoch {
+    election::ClusterId cluster = election::no_cluster;
+    election::Term term = 0;
+    std::uint32_t index = 0;
+    bool operator==(const Epoch&) const = default;
+};
+
+// Counts the changes of a leader's table from term * 2^32. 0 means that there is no table.
+using ChangeNumber = std::uint64_t;
+
+// One part of a table as it was after the change `number`.
+struct MirrorPage {
+    Epoch epoch;
+    ChangeNumber number = 0;
+    std::uint64_t nonce = 0;  // of the voter that the snapshot is for
+    std::uint32_t index = 0;
+    std::uint32_t total = 0;
+    GraceLeft grace = {};
+    std::vector<TableEntry> entries = {};
+};
+
+// The changes that follow the change `number`. An entry with no time left is a removal.
+struct MirrorUpdate {
+    Epoch epoch;
+    ChangeNumber number = 0;
+    std::vector<TableEntry> entries = {};
+};
+
+// Tells the leader which mirror a voter has.
+struct MirrorAck {
+    Epoch epoch;
+    ChangeNumber number = 0;
+    election::VoterId voter = election::no_voter;
+    std::uint64_t nonce = 0;
+    // The snapshot that it is receiving, and the first page that it lacks.
+    ChangeNumber snapshot = 0;
+    std::uint32_t index = 0;
+};
+
+// A new leader's request for the pages of a mirror, beginning with `index`. The sequence number of
+// the request and its reports is that leader's term.
+struct MirrorRequest {
+    Epoch epoch;
+    std::uint32_t index = 0;
+};
+
+struct MirrorReport {
+    election::VoterId voter = election::no_voter;
+    MirrorPage page;
+};
+
+// The kind on the wire is the position in this list, counted from 1.
 using Body = std::variant<Hold, Release, Keep, Unkeep, ListPage, ClaimJob, Response, NotLeader,
-                          Turn, TablePage, TableRequest>;
+                          Turn, TablePage, TableRequest, MirrorPage, MirrorUpdate, MirrorAck,
+                          MirrorRequest, MirrorReport, Revoke, JobsPage, RemoveJob>;
+
+// Returns the Hold in a Body that is a Hold or a Keep, or null.
+template <class B>
+auto* hold_in(B& body) {
+    auto* keep = std::get_if<Keep>(&body);
+    return keep != nullptr ? &keep->hold : std::get_if<Hold>(&body);
+}
 
 struct Message {
     std::uint64_t seq = 0;  // chosen by the relay, and copied into responses
@@ -131,5 +206,8 @@ private:
     std::size_t entries_ = 0;
     std::size_t bytes_ = 0;
 };
+
+// Splits entries into pages. Returns one empty page if there are none.
+std::vector<std::vector<TableEntry>> split_into_pages(const std::vector<TableEntry>& entries);
 
 }  // namespace muster::locks

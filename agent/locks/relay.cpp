@@ -10,12 +10,28 @@ namespace muster::locks {
 namespace {
 
 constexpr Duration min_lookup_interval = std::chrono::milliseconds(10);
+constexpr Duration max_lookup_interval = std::chrono::milliseconds(500);
+// The interval grows with the cluster, up to request_timeout, because every member may be asking.
+constexpr Duration lookup_interval_per_member = std::chrono::milliseconds(1);
+// A new leader gets this many waiters' requests at once. The others are spread over retry_interval.
+constexpr std::size_t max_waiters_at_once = 16;
 // Bounds a listing even if its pages are forged.
 constexpr std::size_t max_listed = 8 * max_entries;
 
-Hold* hold_in(Body& body) {
-    auto* keep = std::get_if<Keep>(&body);
-    return keep != nullptr ? &keep->hold : std::get_if<Hold>(&body);
+// Returns the token of a request that ends something, which the relay looks up first, or null.
+Token* looked_up_token(Body& body) {
+    if (auto* unkeep = std::get_if<Unkeep>(&body))
+        return &unkeep->token;
+    auto* remove = std::get_if<RemoveJob>(&body);
+    return remove != nullptr ? &remove->token : nullptr;
+}
+
+// Newcomers must not crowd out the clients that have a lease or a place, or are giving it up.
+std::size_t pending_limit(const Body& body) {
+    const Hold* hold = hold_in(body);
+    const bool established = hold != nullptr ? hold->token != 0 || hold->place != 0
+                                             : std::holds_alternative<Release>(body);
+    return established ? 2 * max_pending : max_pending;
 }
 
 std::string clock_error(const ClaimJob& claim, std::uint64_t wall) {
@@ -33,6 +49,11 @@ std::string clock_error(const ClaimJob& claim, std::uint64_t wall) {
 
 std::string error_text(const Body& request, const Response& response) {
     switch (response.reason) {
+        case Reason::Revoked:
+            return "an operator revoked it";
+        case Reason::OldVoters:
+            return "the leader runs a version of musterd that lacks this request: upgrade musterd "
+                   "on all voters (see `muster voters list`)";
         case Reason::Commit:
             return "the voters have not stored the change yet: try again, and run `muster doctor` "
                    "on the leader if this persists";
@@ -75,13 +96,20 @@ void Relay::submit(TimePoint now, RequestId id, const Request& request) {
                 cancel(each.request);
             else if constexpr (std::is_same_v<T, List>)
                 pending.body = ListPage{each.name, {}};
+            else if constexpr (std::is_same_v<T, ListJobs>)
+                pending.next = JobsPage{};
+            else if constexpr (std::is_same_v<T, Revoke> || std::is_same_v<T, RemoveJob>)
+                pending.next = each;
             else
                 pending.body = each;
         },
         request);
+    // An older leader would ignore these requests. Any listing shows whether this one knows them.
+    if (pending.next)
+        pending.body = ListPage{"-", {}};
     if (std::holds_alternative<Cancel>(request))
         finish(pending, {State::Released});
-    else if (pending_.size() >= max_pending)
+    else if (pending_.size() >= pending_limit(pending.body))
         finish(pending, {State::Unavailable, Reason::Busy});
     else
         start(now, std::move(pending));
@@ -131,6 +159,8 @@ void Relay::on_response(TimePoint now, std::uint64_t seq, const Response& respon
     pending_.erase(found);
     if (advance(now, pending, response))
         start(now, std::move(pending));
+    else if (pending.next)
+        finish(pending, {State::Unavailable, Reason::OldVoters});
     else
         finish(pending, response);
 }
@@ -158,11 +188,23 @@ bool Relay::withhold(TimePoint now, Pending& pending, const Response& response) 
 
 // Handles the requests that take several steps. Returns true if `pending` now has the next one.
 bool Relay::advance(TimePoint now, Pending& pending, const Response& response) {
-    auto* unkeep = std::get_if<Unkeep>(&pending.body);
-    if (unkeep != nullptr && unkeep->token == 0 && response.state == State::Kept) {
-        unkeep->token = response.token;
+    if (pending.next) {
+        if (response.manages)
+            pending.body = *std::exchange(pending.next, std::nullopt);
+        return response.manages;
+    }
+    Token* token = looked_up_token(pending.body);
+    if (token != nullptr && *token == 0 && response.state == State::Kept) {
+        *token = response.token;
         pending.last = response;
         return true;
+    }
+    if (auto* page = std::get_if<JobsPage>(&pending.body);
+        page != nullptr && !response.jobs.empty()) {
+        pending.jobs.insert(pending.jobs.end(), response.jobs.begin(), response.jobs.end());
+        page->first = response.jobs.back().hash + 1;
+        pending.deadline = now + request_timeout;
+        return response.more && pending.jobs.size() < max_listed;
     }
     auto* list = std::get_if<ListPage>(&pending.body);
     if (list == nullptr || response.state != State::Listed)
@@ -180,11 +222,12 @@ void Relay::finish(Pending& pending, const Response& response) {
     // The last answer to an Unkeep no longer knows the hold that was ended.
     const Response& about =
         response.state == State::Released && pending.last ? *pending.last : response;
-    replies_.push_back({pending.id, response.state, response.reason,
-                        failed ? error_text(pending.body, response) : "", response.place,
-                        about.token, about.slot, response.cluster, response.ttl_ms,
-                        response.grace_ms,
-                        failed ? std::vector<Entry>() : std::move(pending.entries)});
+    replies_.push_back(
+        {pending.id, response.state, response.reason,
+         failed || response.state == State::Lost ? error_text(pending.body, response) : "",
+         response.place, about.token, about.slot, response.cluster, response.ttl_ms,
+         response.grace_ms, failed ? std::vector<Entry>() : std::move(pending.entries),
+         failed ? std::vector<JobEntry>() : std::move(pending.jobs)});
 }
 
 void Relay::time_out(Pending& pending) {
@@ -192,11 +235,12 @@ void Relay::time_out(Pending& pending) {
         finish(pending, *pending.last);
     } else {
         const bool committing = pending.last && searching_since_ == never;
-        // The client repeats an Unkeep with this token, so that it cannot end a later hold.
-        const auto* unkeep = std::get_if<Unkeep>(&pending.body);
+        // The client repeats the request with this token, so that it cannot end a later hold or
+        // claim.
+        const Token* token = looked_up_token(pending.next ? *pending.next : pending.body);
         finish(pending, {.state = State::Unavailable,
                          .reason = committing ? Reason::Commit : Reason::NoLeader,
-                         .token = unkeep != nullptr ? unkeep->token : 0});
+                         .token = token != nullptr ? *token : 0});
     }
 }
 
@@ -209,8 +253,10 @@ void Relay::on_turn(TimePoint now, std::uint64_t seq, const Turn& turn) {
     on_term(now, turn.term);
     for (auto& [own_seq, pending] : pending_) {
         const Hold* hold = hold_in(pending.body);
-        if (own_seq == seq || (hold != nullptr && hold->id == turn.id))
+        if (own_seq == seq || (hold != nullptr && hold->id == turn.id)) {
+            pending.prompted = true;
             send(now, own_seq, pending);
+        }
     }
 }
 
@@ -222,14 +268,25 @@ void Relay::set_leader(TimePoint now, const Bytes& name, election::Term term) {
     leader_ = name;
     term_ = newest_term_ = term;
     searching_since_ = lookup_at_ = never;
-    for (auto& [seq, pending] : pending_)
-        send(now, seq, pending);
+    std::size_t waiters = 0;
+    for (auto& [seq, pending] : pending_) {
+        const Hold* hold = hold_in(pending.body);
+        const bool is_queued =
+            hold != nullptr && hold->token == 0 && hold->place != 0 && !pending.prompted;
+        if (is_queued && ++waiters > max_waiters_at_once) {
+            pending.answered = true;  // this leader has not been silent
+            pending.resend_at = now + random_.below(retry_interval);
+            next_due_ = std::min(next_due_, pending.resend_at);
+        } else {
+            send(now, seq, pending);
+        }
+    }
 }
 
 void Relay::on_term(TimePoint now, election::Term term) {
     if (term > newest_term_) {
         newest_term_ = term;
-        search(now);
+        searching_since_ = lookup_at_ = now;  // the election is ending, so the back-off starts over
     }
 }
 
@@ -263,10 +320,18 @@ bool Relay::tick(TimePoint now) {
     }
     if (now < lookup_at_)
         return false;
-    // A planned change of leader takes milliseconds, but an outage must not flood the voters.
-    lookup_at_ =
-        now + std::clamp((now - searching_since_) / 4, min_lookup_interval, retry_interval);
+    lookup_at_ = now + lookup_interval(now);
     return true;
+}
+
+// A planned change of leader takes milliseconds, but an outage must not flood the voters. All
+// members notice it at the same time, so the intervals are random.
+Duration Relay::lookup_interval(TimePoint now) {
+    const Duration backoff =
+        std::clamp((now - searching_since_) / 4, min_lookup_interval, max_lookup_interval);
+    const Duration share = static_cast<Duration::rep>(members_) * lookup_interval_per_member;
+    const Duration longest = std::max(backoff, std::min(share, request_timeout));
+    return longest / 2 + random_.below(longest / 2);
 }
 
 TimePoint Relay::next_deadline() const {

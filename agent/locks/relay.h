@@ -36,6 +36,9 @@ public:
     // Reports the newest term that is known. It starts a search if the leader's term is older.
     void on_term(TimePoint now, election::Term term);
 
+    // Sets the size of the cluster. In a larger one, each member asks less often who leads.
+    void set_members(std::size_t members) { members_ = members; }
+
     // Repeats and times out requests. Returns true if the owner should ask the voters who leads.
     bool tick(TimePoint now);
     TimePoint next_deadline() const;
@@ -50,6 +53,10 @@ private:
         bool answered = false;              // since it was last sent
         std::optional<Response> last = {};  // an answer that is withheld from the client
         std::vector<Entry> entries = {};    // the pages of a listing so far
+        std::vector<JobEntry> jobs = {};
+        std::optional<Body> next =
+            {};                 // the request, while `body` asks whether the leader knows it
+        bool prompted = false;  // by a Turn
     };
     using Requests = std::map<std::uint64_t, Pending>;  // by sequence number
 
@@ -61,12 +68,14 @@ private:
     void finish(Pending& pending, const Response& response);
     void time_out(Pending& pending);
     void search(TimePoint now);
+    Duration lookup_interval(TimePoint now);
 
     Random random_;
     std::vector<Outgoing>& out_;
     std::vector<Reply>& replies_;
     Requests pending_;
     TimePoint next_due_ = never;  // no request is due before this time
+    std::size_t members_ = 0;
     Bytes leader_;
     election::Term term_ = 0;
     election::Term newest_term_ = 0;

@@ -9,6 +9,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -108,7 +109,27 @@ struct Cancel {
     std::uint64_t request = 0;
 };
 
-using Request = std::variant<Hold, Release, Keep, Unkeep, List, ClaimJob, Cancel>;
+// Ends the lease with this token: its next renewal is answered with Lost. The slot stays taken
+// until the holder releases it or the lease runs out, which takes at most Reply::grace_ms. The
+// reply is Released, or Lost if there is no such holder, or Kept if it is a kept hold.
+struct Revoke {
+    Bytes name;
+    Token token = 0;
+};
+
+// Lists the jobs. The reply is Listed. Pages are fetched as for List.
+struct ListJobs {};
+
+// Removes a job, so that its last period can be claimed again. The reply is Released, with a token
+// if the job existed. After Unavailable, repeat the request with that reply's token.
+struct RemoveJob {
+    Bytes name;
+    std::uint64_t hash = 0;  // identifies the job if the name is empty
+    Token token = 0;         // identifies its last claim; 0 means that the agent looks it up first
+};
+
+using Request =
+    std::variant<Hold, Release, Keep, Unkeep, List, ClaimJob, Cancel, Revoke, ListJobs, RemoveJob>;
 
 // ---- Replies ----
 
@@ -134,7 +155,7 @@ enum class Reason : std::uint8_t {
     Commit,  // the voters are storing a change; also given with Unavailable
     // Unavailable. A holder keeps trying in all cases. Others should give up on the first two.
     NoVoters,   // the cluster has no voters, or this agent's election is off
-    OldVoters,  // the leader runs a version without locks
+    OldVoters,  // the leader runs a version without locks, or without this request
     NoLeader,   // there is no leader, or it does not respond
     Busy,       // max_pending
     // Refused:
@@ -144,7 +165,10 @@ enum class Reason : std::uint8_t {
     TooManyJobs,  // max_jobs
     RecordFull,   // the voters' record has no room
     Clock,        // the period is too far from the voters' clocks
+    // Lost:
+    Revoked,  // see Revoke
 };
+inline constexpr Reason last_reason = Reason::Revoked;
 
 // These return the names that the API uses.
 inline const char* to_string(State state) {
@@ -166,7 +190,8 @@ inline const char* to_string(Reason reason) {
                                      "too-many-kept",
                                      "too-many-jobs",
                                      "record-full",
-                                     "clock"};
+                                     "clock",
+                                     "revoked"};
     return names[static_cast<std::size_t>(reason)];
 }
 
@@ -180,14 +205,30 @@ struct Entry {
     Token token = 0;            // holders only
     Place place = 0;            // waiters only
     std::uint32_t ttl_ms = 0;   // the length of the lease; 0 for a kept hold
+    // The time since the grant, or since it began to wait. It is unknown if the leader runs an
+    // older version, or learned of the holder from a reclaim.
+    std::optional<std::uint64_t> age_ms = {};
+    bool revoked = false;
     bool operator==(const Entry&) const = default;
+};
+
+// One job in a listing, with its last period in Unix seconds.
+struct JobEntry {
+    std::uint64_t hash = 0;  // see make_job()
+    Bytes name = {};         // this and the member are empty if the leader does not know them
+    Bytes member = {};
+    std::uint64_t start = 0;
+    std::uint64_t end = 0;
+    bool operator==(const JobEntry&) const = default;
 };
 
 struct Reply {
     std::uint64_t request = 0;
     State state = State::Unavailable;
     Reason reason = Reason::None;
-    std::string error;  // with Unavailable and Refused: what is wrong, and what to do about it
+    // With Unavailable and Refused: what is wrong, and what to do about it. With Lost: why, if
+    // known.
+    std::string error;
     Place place = 0;
     Token token = 0;
     std::uint32_t slot = 0;  // counted from 0
@@ -196,6 +237,7 @@ struct Reply {
     std::uint32_t grace_ms = 0;  // with Reason::Grace: the time until the grace period ends
     // Listed: sorted by name, then holders by slot, then waiters by place.
     std::vector<Entry> entries;
+    std::vector<JobEntry> jobs = {};  // sorted by hash
 };
 
 // These return why a request is invalid, or an empty string if it is valid.
@@ -236,6 +278,15 @@ inline std::string validate(const ClaimJob& request) {
         return "the period must end before the year 2106 (check this host's clock)";
     return validate(Release{request.name, request.id});
 }
+inline std::string validate(const Revoke& request) {
+    return request.token == 0 ? "the token must not be 0" : validate_name(request.name);
+}
+inline std::string validate(const ListJobs& /*request*/) {
+    return "";
+}
+inline std::string validate(const RemoveJob& request) {
+    return request.name.empty() && request.hash != 0 ? "" : validate_name(request.name);
+}
 inline std::string validate(const Cancel& /*request*/) {
     return "";
 }
@@ -247,11 +298,14 @@ struct Stats {
     std::size_t holders = 0, waiters = 0, kept = 0, jobs = 0;
     std::size_t record_bytes = 0;  // see max_record_bytes
     std::uint32_t grace_ms = 0;    // until the last grace period ends
-    // On every voter, as its record shows them.
+    std::size_t mirrors = 0;       // the other voters that mirror the table
+    bool mirrored = false;         // a successor could adopt it if this leader crashed now
+                                   // On every voter, as its record shows them.
     std::vector<Entry> kept_holds;
 
     // What this agent has done as the leader since it started.
     std::uint64_t grants = 0, reclaims = 0, expirations = 0, tables_adopted = 0;
+    std::uint64_t mirrors_adopted = 0, revocations = 0;
 };
 
 }  // namespace muster::locks

@@ -16,6 +16,9 @@ constexpr Duration lowering_interval = std::chrono::seconds(10);
 // Reclaims may exceed max_entries. This bounds the table even if they are forged.
 constexpr std::size_t max_entries_with_reclaims = 4 * max_entries;
 
+// The same for waiters that already have a place.
+constexpr std::size_t max_entries_with_places = 2 * max_entries;
+
 election::Term term_of(Token token) {
     return token >> 32U;
 }
@@ -57,21 +60,61 @@ Server::Server(TimePoint now, const election::Record& record, const StoredExtens
       grace_(now, stored.extension.covers, record.drift_ppm),
       grace_ends_at_(grace_.next_end(now)),
       in_use_(stored.present && any_cover(stored.extension.covers)),
-      lower_at_(now + lowering_interval) {}
+      lower_at_(now + lowering_interval),
+      feed_(record, table_, grace_, replicated_, out) {
+    for (const KeptHold& hold : replicated_.committed().kept)
+        inherited_kept_.insert(hold.token);
+}
 
 void Server::serve(const Context& context, const Body& request) {
     tick(context.now, context.record);
+    std::optional<Response> response;
     std::visit(
         [&](const auto& body) {
-            if constexpr (requires { this->respond(context, body); }) {
-                Response response = this->respond(context, body);
-                response.cluster = cluster_;
-                if (response.reason == Reason::Commit && awaiting_commit_.size() < max_entries)
-                    awaiting_commit_[context.seq] = context.from;
-                out_.push_back({context.from, context.seq, std::move(response)});
-            }
+            if constexpr (requires { this->respond(context, body); })
+                response = this->respond(context, body);
         },
         request);
+    if (!response)
+        return;
+    // The mirrors come first, so that they know of a release even if this node dies after
+    // responding.
+    if (in_use_)
+        feed_.tick(context.now, context.record);
+    if (const ChangeNumber change = change_behind(request, *response); !feed_.is_safe(change)) {
+        if (deferred_.size() < max_entries_with_reclaims)
+            deferred_[context.seq] = {context.from, context.seq, request, change};
+        return;
+    }
+    response->cluster = cluster_;
+    const bool waits = response->reason == Reason::Commit;
+    const bool is_challenge = waits && response->state == State::Waiting && response->place != 0 &&
+                              suspects_.count(context.from.member) != 0;
+    out_.push_back({context.from, context.seq, *std::move(response)});
+    if (is_challenge)
+        out_.push_back({context.from, context.seq, Turn{0, term_}});
+    else if (waits && awaiting_commit_.size() < max_entries)
+        awaiting_commit_[context.seq] = context.from;
+}
+
+// Returns the change that a response reports, if the next leader must know of it (rule 17).
+ChangeNumber Server::change_behind(const Body& request, const Response& response) {
+    const Client* holder = nullptr;
+    if (const Hold* hold = hold_in(request); hold != nullptr && response.state == State::Held)
+        holder = table_.find(hold->name, hold->id);
+    else if (const auto* revoke = std::get_if<Revoke>(&request))
+        holder = table_.with_token(revoke->name, revoke->token);
+    return holder != nullptr ? holder->change : 0;
+}
+
+std::vector<Server::Deferred> Server::take_ready() {
+    std::vector<Deferred> ready;
+    for (auto each = deferred_.begin(); each != deferred_.end();)
+        if (feed_.is_safe(each->second.change))
+            ready.push_back(std::move(deferred_.extract(each++).mapped()));
+        else
+            ++each;
+    return ready;
 }
 
 void Server::tick(TimePoint now, const election::Record& record) {
@@ -84,12 +127,14 @@ void Server::tick(TimePoint now, const election::Record& record) {
     }
     if (in_use_ && now >= lower_at_)
         lower_covers(now, record);
+    if (in_use_)
+        feed_.tick(now, record);
 }
 
 TimePoint Server::next_deadline() const {
     if (!in_use_)
         return never;
-    return std::min({table_.next_expiry(), grace_ends_at_,
+    return std::min({table_.next_expiry(), grace_ends_at_, feed_.next_deadline(),
                      any_cover(replicated_.wanted().covers) ? lower_at_ : never});
 }
 
@@ -108,18 +153,55 @@ Response Server::respond(const Context& context, const Hold& request) {
         if (kept && !holds)
             return kept_response(*kept);
     }
+    if (holds && client->revoked)
+        return {State::Lost, Reason::Revoked};
+    if (!holds && released_.contains(request.id))
+        return {State::Lost};
+    if (!can_receive(context, request, holds ? client : nullptr))
+        return {State::Waiting, Reason::Commit, next_number()};
+    if (client != nullptr)
+        set_peer(request.name, *client, context.from);
     if (holds)
         return renew(context, *client);
-    if (released_.contains(request.id))
-        return {State::Lost};
     return request.token != 0 ? reclaim(context, request) : acquire(context, request);
+}
+
+// Rule 21. A member is suspected if it keeps asking for a lock that it has been granted. Its
+// requests are then answered with a new place, and count only once one of them repeats such a
+// place.
+bool Server::can_receive(const Context& context, const Hold& request, Client* holder) {
+    if (request.token != 0) {
+        if (holder != nullptr)
+            holder->confirm_by = never;
+        return true;
+    }
+    const bool is_overdue = holder != nullptr && context.now >= holder->confirm_by;
+    if (is_overdue) {
+        if (suspects_.size() >= max_entries)
+            suspects_.clear();
+        suspects_.emplace(context.from.member, last_number());
+    }
+    const auto suspect = suspects_.find(context.from.member);
+    if (suspect == suspects_.end())
+        return true;
+    if (request.cluster != cluster_ || request.place <= suspect->second)
+        return false;
+    suspects_.erase(suspect);
+    if (is_overdue)
+        holder->confirm_by = context.now + request_timeout;
+    return true;
+}
+
+// A new member counts as a change, so that snapshots with one number always have the same pages.
+void Server::set_peer(const Bytes& name, Client& client, const Peer& peer) {
+    if (std::exchange(client.peer, peer).member != peer.member)
+        table_.touch(name, client);
 }
 
 // The entry outlasts the client's lease on any two clocks within the drift bound (rule 5).
 Response Server::renew(const Context& context, Client& holder) const {
     const std::chrono::milliseconds promise(election::promise_ms(holder.ttl_ms, drift_ppm_));
     holder.expires = std::max(holder.expires, context.now + promise);
-    holder.peer = context.from;
     return {.state = State::Held,
             .place = holder.place,
             .token = holder.token,
@@ -170,21 +252,20 @@ Client* Server::install(const Bytes& name, Client holder) {
 Response Server::acquire(const Context& context, const Hold& request) {
     const std::size_t bucket = bucket_of(request.name);
     Client* waiter = table_.find(request.name, request.id);
-    if (waiter == nullptr && table_.size() >= max_entries)
+    const bool has_place =
+        request.place != 0 && request.cluster == cluster_ && request.place <= last_number();
+    if (waiter == nullptr && table_.size() >= (has_place ? max_entries_with_places : max_entries))
         return {State::Refused, Reason::TableFull};
     const std::uint32_t ttl_ms = request.ttl_ms != 0 ? request.ttl_ms : default_ttl_ms_;
     if (!raise_cover(context, bucket, ttl_ms))
         return {State::Refused, Reason::RecordFull};
     if (waiter == nullptr) {
-        const bool has_place = request.place != 0 && request.cluster == cluster_ &&
-                               request.place <= (term_ << 32U) + issued_;
-        Client client;
-        client.id = request.id;
+        Client client{request.id, context.from, request.limit, ttl_ms};
+        client.since = context.now;
         client.place = has_place ? request.place : next_number();
         client.expires = context.now + waiter_timeout;
         waiter = &table_.add(request.name, std::move(client));
     }
-    waiter->peer = context.from;
     waiter->limit = request.limit;
     waiter->ttl_ms = ttl_ms;
     waiter->expires = std::max(waiter->expires, context.now + waiter_timeout);
@@ -214,6 +295,8 @@ Response Server::grant(const Context& context, const Bytes& name, Client client,
     while (used.slots[client.slot])
         ++client.slot;
     client.expires = context.now + std::chrono::milliseconds(client.ttl_ms);
+    client.since = context.now;
+    client.confirm_by = context.now + request_timeout;
     ++counters_.grants;
     return renew(context, table_.add(name, std::move(client)));
 }
@@ -224,6 +307,27 @@ Response Server::respond(const Context& context, const Release& request) {
     table_.remove(request.name, request.id);
     notify(context.now, request.name);
     return {State::Released};
+}
+
+// Rule 22. The holder may not learn of this, so its entry stays for as long as its lease.
+Response Server::respond(const Context& context, const Revoke& request) {
+    for (const KeptHold& hold : replicated_.kept_anywhere(request.name))
+        if (hold.token == request.token)
+            return kept_response(hold);
+    Client* holder = table_.with_token(request.name, request.token);
+    if (holder == nullptr) {
+        return {.state = revoked_.contains(request.token) ? State::Released : State::Lost,
+                .token = request.token};
+    }
+    if (!std::exchange(holder->revoked, true)) {
+        table_.touch(request.name, *holder);
+        revoked_.add(request.token);
+        ++counters_.revocations;
+    }
+    return {.state = State::Released,
+            .token = holder->token,
+            .slot = holder->slot,
+            .grace_ms = ms_until(context.now, holder->expires)};
 }
 
 bool Server::Occupancy::admits(const Client& waiter, std::size_t ahead) const {
@@ -266,7 +370,8 @@ void Server::notify_all(TimePoint now) {
 }
 
 Token Server::next_number() {
-    return (term_ << 32U) + ++issued_;
+    ++issued_;
+    return last_number();
 }
 
 bool Server::exhausted() const {
@@ -359,6 +464,7 @@ Response Server::respond(const Context& context, const ClaimJob& request) {
         return {State::Waiting, Reason::Commit};
     switch (judge_claim(replicated_.wanted().jobs, job, context.clocks)) {
         case JobVerdict::Yours:
+            remember_claim({job.hash, request.name, context.from.member, job.start, job.end});
             return {State::Claimed};
         case JobVerdict::Taken:
             return {State::Taken};
@@ -387,9 +493,61 @@ bool Server::want_more(const Context& context, Extension next) {
     return replicated_.want(std::move(next), context.record, max_record_bytes);
 }
 
+// Without a token this only looks the job up, so that a delayed copy cannot remove a later claim.
+Response Server::respond(const Context& context, const RemoveJob& request) {
+    Job key = make_job({request.name});
+    if (request.name.empty())
+        key.hash = request.hash;
+    if (!replicated_.is_settled(key))
+        return {.state = State::Waiting, .reason = Reason::Commit, .token = request.token};
+    const Job* job = find_job(replicated_.wanted().jobs, key);
+    const Token token = job == nullptr ? 0 : (Token{job->end} << 32U) + job->claimant;
+    if (token != 0 && request.token == 0)
+        return {.state = State::Kept, .token = token};
+    if (token == 0 || token != request.token)
+        return {.state = State::Released, .token = request.token};
+    Extension next = replicated_.wanted();
+    std::erase_if(next.jobs, [&key](const Job& each) { return each.hash == key.hash; });
+    if (!replicated_.want(std::move(next), context.record, election::max_record_size))
+        return {State::Refused, Reason::RecordFull};
+    return {.state = State::Waiting, .reason = Reason::Commit, .token = token};
+}
+
 // ---- Listing ----
 
-std::vector<Entry> Server::entries_of(const Bytes& name) const {
+void Server::remember_claim(const JobEntry& claim) {
+    claims_[claim.hash] = claim;
+    if (claims_.size() > 2 * max_jobs) {
+        std::erase_if(claims_, [this](const auto& each) {
+            return find_job(replicated_.committed().jobs, Job{each.first}) == nullptr;
+        });
+    }
+}
+
+Response Server::respond(const Context& /*context*/, const JobsPage& request) const {
+    std::vector<const Job*> jobs;
+    for (const Job& job : replicated_.committed().jobs)
+        if (job.hash >= request.first)
+            jobs.push_back(&job);
+    std::sort(jobs.begin(), jobs.end(),
+              [](const Job* a, const Job* b) { return a->hash < b->hash; });
+    Response page{State::Listed};
+    PageBudget budget;
+    for (const Job* job : jobs) {
+        JobEntry entry{.hash = job->hash, .start = job->start, .end = job->end};
+        if (const auto claim = claims_.find(job->hash);
+            claim != claims_.end() && claim->second.start == job->start) {
+            entry = claim->second;
+        }
+        if (!budget.take(entry.name, entry.member))
+            break;
+        page.jobs.push_back(std::move(entry));
+    }
+    page.more = page.jobs.size() < jobs.size();
+    return page;
+}
+
+std::vector<Entry> Server::entries_of(const Context& context, const Bytes& name) const {
     std::vector<Entry> entries;
     for (const KeptHold& hold : replicated_.committed().kept)
         if (hold.name == name)
@@ -397,11 +555,11 @@ std::vector<Entry> Server::entries_of(const Bytes& name) const {
     if (const auto lock = table_.all().find(name); lock != table_.all().end()) {
         for (const Client& each : lock->second.holders) {
             entries.push_back({name, each.peer.member, State::Held, each.limit, each.slot,
-                               each.token, 0, each.ttl_ms});
+                               each.token, 0, each.ttl_ms, each.age_ms(context.now), each.revoked});
         }
         for (const Client& each : lock->second.waiters) {
             entries.push_back({name, each.peer.member, State::Waiting, each.limit, 0, 0, each.place,
-                               each.ttl_ms});
+                               each.ttl_ms, each.age_ms(context.now)});
         }
     }
     const auto waiters = std::find_if(entries.begin(), entries.end(), [](const Entry& each) {
@@ -412,7 +570,7 @@ std::vector<Entry> Server::entries_of(const Bytes& name) const {
     return entries;
 }
 
-Response Server::respond(const Context& /*context*/, const ListPage& request) const {
+Response Server::respond(const Context& context, const ListPage& request) const {
     // A page has at most 16 entries, so this many names are enough to tell whether more follow.
     constexpr std::size_t names_per_page = 18;
     std::set<Bytes> names;
@@ -427,9 +585,10 @@ Response Server::respond(const Context& /*context*/, const ListPage& request) co
         names.insert(request.name);
     }
     Response page{State::Listed};
+    page.manages = true;
     PageBudget budget;
     for (const Bytes& name : names) {
-        for (Entry& entry : entries_of(name)) {
+        for (Entry& entry : entries_of(context, name)) {
             if (cursor_of(entry) <= request.after)
                 continue;
             if (!budget.take(entry.name, entry.member)) {
@@ -450,6 +609,7 @@ void Server::describe(TimePoint now, Stats& stats) const {
     stats.kept = replicated_.committed().kept.size();
     stats.jobs = replicated_.committed().jobs.size();
     stats.grace_ms = grace_.longest_ms(now);
+    feed_.describe(now, stats);
 }
 
 // ---- The record ----
@@ -483,6 +643,11 @@ void Server::lower_covers(TimePoint now, const election::Record& record) {
             note_ttl(bucket_of(name), holder.ttl_ms);
 }
 
+// Rule 20. The proposal may end a kept hold, whose lease must not come back from a mirror (M10).
+bool Server::has_proposal() const {
+    return replicated_.has_changes() && (feed_.is_safe(last_kept_change_) || !feed_.wants_mark());
+}
+
 std::optional<election::Record> Server::propose(const election::Record& record) {
     return replicated_.propose(record);
 }
@@ -495,6 +660,7 @@ void Server::on_committed(TimePoint now, election::Key key) {
         if (const Client* holder = table_.in_slot(hold.name, hold.slot)) {
             released_.add(holder->id);
             table_.remove(hold.name, holder->id);
+            last_kept_change_ = table_.last_change();
         }
     }
     for (const auto& [seq, peer] : std::exchange(awaiting_commit_, {}))
@@ -510,9 +676,8 @@ FinalTable Server::final_table(TimePoint now) const {
         for (const std::vector<Client>* clients : {&lock.holders, &lock.waiters}) {
             for (const Client& each : *clients) {
                 if (now < each.expires) {
-                    table.entries.push_back({name, each.peer.member, each.id, each.limit,
-                                             each.ttl_ms, each.place, each.token, each.slot,
-                                             ms_until(now, each.expires)});
+                    table.entries.push_back(
+                        each.to_table_entry(now, name, ms_until(now, each.expires)));
                 }
             }
         }
@@ -524,29 +689,45 @@ FinalTable Server::final_table(TimePoint now) const {
 // grace period, alive for as long as leaders keep resigning.
 void Server::adopt(TimePoint now, const FinalTable& table) {
     in_use_ = true;
-    ++counters_.tables_adopted;
-    for (const TableEntry& entry : table.entries) {
-        // Once a grace period is over, the leases in its bucket have been reclaimed or have ended.
-        if (released_.contains(entry.id) || !grace_.running(now, bucket_of(entry.name)))
-            continue;
-        Client client{entry.id,    {entry.member},
-                      entry.limit, entry.ttl_ms,
-                      entry.place, entry.token,
-                      entry.slot,  now + std::chrono::milliseconds(entry.left_ms)};
-        Client* known = table_.find(entry.name, entry.id);
-        if (known != nullptr && known->token >= entry.token) {
-            known->expires = std::max(known->expires, client.expires);
-            known->ttl_ms = std::max(known->ttl_ms, entry.ttl_ms);
-            note_ttl(bucket_of(entry.name), entry.ttl_ms);
-        } else if (entry.token != 0) {
-            (void)install(entry.name, std::move(client));
-        } else {
-            table_.add(entry.name, std::move(client));
-        }
-    }
+    for (const TableEntry& entry : table.entries)
+        adopt_entry(now, entry);
     grace_.shorten(now, table.grace);
+    table_.touch_all();
     grace_ends_at_ = grace_.next_end(now);
     notify_all(now);
+}
+
+void Server::adopt_entry(TimePoint now, const TableEntry& entry) {
+    const std::size_t bucket = bucket_of(entry.name);
+    // Once a grace period is over, the leases in its bucket have been reclaimed or have ended.
+    if (released_.contains(entry.id) || !grace_.running(now, bucket))
+        return;
+    // A mirror may still list a lease that has lost its cover or has become a kept hold.
+    if (entry.token != 0 &&
+        (entry.ttl_ms > replicated_.cover_ms(bucket) || inherited_kept_.count(entry.token) != 0)) {
+        return;
+    }
+    Client client{
+        entry.id,    {entry.member}, entry.limit, entry.ttl_ms,
+        entry.place, entry.token,    entry.slot,  now + std::chrono::milliseconds(entry.left_ms)};
+    client.revoked = entry.revoked;
+    if (entry.age_ms)
+        client.since = now - std::chrono::milliseconds(*entry.age_ms);
+    Client* known = table_.find(entry.name, entry.id);
+    if (known != nullptr && known->token >= entry.token) {
+        known->expires = std::max(known->expires, client.expires);
+        known->ttl_ms = std::max(known->ttl_ms, entry.ttl_ms);
+        if (known->token == entry.token) {
+            known->since = client.since;
+            known->revoked = known->revoked || entry.revoked;
+        }
+        table_.touch(entry.name, *known);
+        note_ttl(bucket, entry.ttl_ms);
+    } else if (entry.token != 0) {
+        (void)install(entry.name, std::move(client));
+    } else {
+        table_.add(entry.name, std::move(client));
+    }
 }
 
 }  // namespace muster::locks

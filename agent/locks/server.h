@@ -6,9 +6,11 @@
 //     Table         the holders and waiters
 //     Replicated    the covers, kept holds and jobs in the voters' record
 //     GracePeriods  the buckets in which an earlier leader's leases may still be valid
+//     MirrorFeed    the other voters' copies of the table
 //
-// Every request is answered at once from the current state. If the answer depends on a commit or on
-// another client, it is Waiting, and a Turn later prompts the relay to repeat the request.
+// A request is answered at once from the current state. If the response depends on a commit or on
+// another client, it is Waiting, and a Turn later prompts the relay to repeat the request. If it
+// depends on a change that is not mirrored yet, the request is set aside (see take_ready()).
 //
 // Pure. `now` must never decrease, and the caller must read it after receiving the input (L9).
 #pragma once
@@ -17,12 +19,14 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "agent/election/record.h"
 #include "agent/locks/grace_periods.h"
 #include "agent/locks/jobs.h"
 #include "agent/locks/messages.h"
+#include "agent/locks/mirror_feed.h"
 #include "agent/locks/replicated.h"
 #include "agent/locks/table.h"
 #include "agent/locks/table_transfer.h"
@@ -46,19 +50,37 @@ public:
     Server(TimePoint now, const election::Record& record, std::vector<Outgoing>& out,
            Stats& counters);
 
+    Server(const Server&) = delete;
+    Server& operator=(const Server&) = delete;
+
     election::Term term() const { return term_; }
     election::ClusterId cluster() const { return cluster_; }
 
     // Answers a request. REQUIRES: the lease is valid at `context.now` (L10), and the request is
     // valid.
     void serve(const Context& context, const Body& request);
-    // Expires entries, ends grace periods and lowers covers.
+    // Expires entries, ends grace periods, lowers covers and updates the mirrors.
     void tick(TimePoint now, const election::Record& record);
     TimePoint next_deadline() const;
 
+    // ---- Mirrors ----
+
+    struct Deferred {
+        Peer from;
+        std::uint64_t seq = 0;
+        Body request;
+        ChangeNumber change = 0;  // that it waits for
+    };
+
+    // See MirrorFeed. Call tick() after these two.
+    void start_mirroring(election::VoterId self) { feed_.start(self); }
+    void on_ack(TimePoint now, const MirrorAck& ack) { feed_.on_ack(now, ack); }
+    // Returns the requests that were set aside and can now be answered. Pass them to serve() again.
+    std::vector<Deferred> take_ready();
+
     // ---- The record ----
 
-    bool has_proposal() const { return replicated_.has_changes(); }
+    bool has_proposal() const;
     // See Replicated::propose().
     std::optional<election::Record> propose(const election::Record& record);
     // Reports the key of the newest committed record.
@@ -96,6 +118,14 @@ private:
     Response respond(const Context& context, const ListPage& request) const;
     Response respond(const Context& context, const ClaimJob& request);
 
+    Response respond(const Context& context, const Revoke& request);
+    Response respond(const Context& context, const JobsPage& request) const;
+    Response respond(const Context& context, const RemoveJob& request);
+    ChangeNumber change_behind(const Body& request, const Response& response);
+
+    bool can_receive(const Context& context, const Hold& request, Client* holder);
+    void set_peer(const Bytes& name, Client& client, const Peer& peer);
+    void adopt_entry(TimePoint now, const TableEntry& entry);
     Response renew(const Context& context, Client& holder) const;
     Response reclaim(const Context& context, const Hold& request);
     Response acquire(const Context& context, const Hold& request);
@@ -103,8 +133,9 @@ private:
     Client* install(const Bytes& name, Client holder);
     Response refresh_kept(const Context& context, const Hold& request);
     Response kept_response(const KeptHold& hold) const;
+    void remember_claim(const JobEntry& claim);
     bool want_more(const Context& context, Extension next);
-    std::vector<Entry> entries_of(const Bytes& name) const;
+    std::vector<Entry> entries_of(const Context& context, const Bytes& name) const;
 
     bool raise_cover(const Context& context, std::size_t bucket, std::uint32_t ttl_ms);
     void lower_covers(TimePoint now, const election::Record& record);
@@ -114,6 +145,7 @@ private:
     void notify(TimePoint now, const Bytes& name);
     void notify_all(TimePoint now);
     Token next_number();
+    Token last_number() const { return (term_ << 32U) + issued_; }
 
     Server(TimePoint now, const election::Record& record, const StoredExtension& stored,
            std::vector<Outgoing>& out, Stats& counters);
@@ -124,7 +156,7 @@ private:
     const std::uint32_t default_ttl_ms_;
     std::vector<Outgoing>& out_;
     Stats& counters_;
-    Table table_;
+    Table table_{term_ << 32U};
     Replicated replicated_;
     GracePeriods grace_;
     TimePoint grace_ends_at_;  // the next end of a grace period
@@ -135,6 +167,17 @@ private:
     std::map<std::uint64_t, Peer> awaiting_commit_;  // by the request's sequence number
     Covers longest_ttls_{};                          // since the covers were last lowered
     TimePoint lower_at_;
+    MirrorFeed feed_;
+    std::map<std::uint64_t, Deferred> deferred_;  // by the request's sequence number
+    ChangeNumber last_kept_change_ = 0;  // the last removal of a lease that became a kept hold
+    std::set<Token> inherited_kept_;
+    // The members that may be unable to receive, and the last number from before that was
+    // suspected.
+    std::map<Bytes, Place> suspects_;
+    RecentIds revoked_;  // tokens
+    // The jobs that were claimed in this term, by hash. The record may lack their names and
+    // members.
+    std::map<std::uint64_t, JobEntry> claims_;
 };
 
 }  // namespace muster::locks

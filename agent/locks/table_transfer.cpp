@@ -17,15 +17,7 @@ constexpr unsigned max_requests = 10;
 void TableTransfer::offer(Source source, const FinalTable& table, const std::vector<Bytes>& voters,
                           std::vector<Outgoing>& out) {
     stop_fetching();
-    std::vector<std::vector<TableEntry>> parts(1);
-    PageBudget budget;
-    for (const TableEntry& entry : table.entries) {
-        while (!budget.take(entry.name, entry.member)) {
-            budget = {};
-            parts.emplace_back();
-        }
-        parts.back().push_back(entry);
-    }
+    std::vector<std::vector<TableEntry>> parts = split_into_pages(table.entries);
     kept_ = source;
     pages_.clear();
     if (parts.size() > max_table_pages)

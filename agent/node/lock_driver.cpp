@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "agent/election/election.h"
+#include "agent/locks/mirror.h"
+#include "agent/locks/mirror_fetch.h"
 #include "agent/locks/relay.h"
 #include "agent/locks/server.h"
 
@@ -24,6 +26,11 @@ constexpr char locks_need_election_error[] =
 election::Term serving_term(const election::Election& state) {
     const bool serves = state.lease() && state.lease()->acquired && !state.handover().resigning();
     return serves && state.lease_term() <= UINT32_MAX ? state.lease_term() : 0;
+}
+
+template <class... Kinds>
+bool is_one_of_lock_kinds(const locks::Body& body) {
+    return (std::holds_alternative<Kinds>(body) || ...);
 }
 
 }  // namespace
@@ -71,11 +78,8 @@ void LockDriver::submit(TimePoint now, RequestId id, const locks::Request& reque
 
 void LockDriver::poll(TimePoint now, Effects& effects) {
     follow_leadership(now);
-    if (server_) {
-        const election::Election& state = *election_.election();
-        server_->on_committed(now, state.lease()->committed);
-        server_->tick(now, *state.state().record);
-    }
+    if (server_)
+        run_server(now);
     transfer_.tick(now, outgoing_);
     if (relay_ && !relay_->idle()) {
         update_route(now);
@@ -97,7 +101,8 @@ void LockDriver::poll(TimePoint now, Effects& effects) {
 
 TimePoint LockDriver::next_deadline() const {
     return std::min({relay_ ? relay_->next_deadline() : never,
-                     server_ ? server_->next_deadline() : never, transfer_.next_deadline()});
+                     server_ ? server_->next_deadline() : never, transfer_.next_deadline(),
+                     fetch_ ? fetch_->next_deadline() : never});
 }
 
 bool LockDriver::has_quorum_mode() const {
@@ -119,26 +124,53 @@ void LockDriver::follow_leadership(TimePoint now) {
                             other_voters(), outgoing_);
         }
         server_.reset();
+        fetch_.reset();
     }
     if (!server_ && term != 0) {
         server_ =
             std::make_unique<locks::Server>(now, *state->state().record, outgoing_, counters_);
         adopted_ = false;
-        if (server_->in_use())
+        if (server_->in_use()) {
             transfer_.fetch(now, {server_->cluster(), state->inherited_term()}, other_voters());
+            const election::Record& record = *state->state().record;
+            if (const auto epoch = locks::inherited_epoch(record, state->inherited_term())) {
+                fetch_ = std::make_unique<locks::MirrorFetch>(
+                    now, record, *epoch, state->state().id, mirror(now).snapshot(now, *epoch),
+                    outgoing_);
+            }
+        }
         adopt_table(now);
     }
 }
 
+void LockDriver::run_server(TimePoint now) {
+    const election::Election& state = *election_.election();
+    if (fetch_ && (adopted_ || !fetch_->tick(now)))
+        fetch_.reset();
+    if (!fetch_)
+        server_->start_mirroring(state.state().id);
+    server_->on_committed(now, state.lease()->committed);
+    server_->tick(now, *state.state().record);
+    for (const locks::Server::Deferred& each : server_->take_ready())
+        serve(now, each.from, each.seq, each.request);
+}
+
 // Rule 14. Every leader commits a record in its own term before it serves, and that record would
-// have been inherited instead. The table of the inherited term is therefore the newest one.
+// have been inherited instead. The table of the inherited term is therefore the newest one. It is
+// preferred to a mirror (rule 19), because it knows how long each lease has left.
 void LockDriver::adopt_table(TimePoint now) {
     if (!server_ || adopted_)
         return;
     if (const auto table =
             transfer_.take({server_->cluster(), election_.election()->inherited_term()})) {
         adopted_ = true;
+        ++counters_.tables_adopted;
         server_->adopt(now, *table);
+    } else if (const auto mirrored = fetch_ ? fetch_->table() : std::nullopt) {
+        adopted_ = true;
+        ++counters_.mirrors_adopted;
+        transfer_.stop_fetching();
+        server_->adopt(now, *mirrored);
     }
 }
 
@@ -210,19 +242,63 @@ void LockDriver::dispatch(TimePoint now, const locks::Peer& from, std::uint64_t 
     } else if (const auto* turn = std::get_if<locks::Turn>(&body)) {
         if (relay_)
             relay_->on_turn(now, seq, *turn);
-    } else if (auto* page = std::get_if<locks::TablePage>(&body)) {
-        const election::Election* state = election_.election();
-        if (state != nullptr && state->is_voter() && page->term <= state->state().term &&
-            page->cluster == state->state().record->cluster) {
-            transfer_.on_page(std::move(*page));
-            adopt_table(now);
-        }
-    } else if (const auto* request = std::get_if<locks::TableRequest>(&body)) {
+    } else if (const auto* ack = std::get_if<locks::MirrorAck>(&body)) {
+        if (server_)
+            server_->on_ack(now, *ack);
+    } else if (auto* report = std::get_if<locks::MirrorReport>(&body)) {
+        if (fetch_)
+            fetch_->on_report(now, seq, std::move(*report));
+        adopt_table(now);
+    } else if (const auto* request = std::get_if<locks::TableRequest>(&body);
+               request != nullptr && request->term != locks::probe_term) {
         // The response is large, so it goes to a known member and not to the source address.
         transfer_.on_request({from.member}, *request, outgoing_);
+    } else if (is_one_of_lock_kinds<locks::TablePage, locks::TableRequest, locks::MirrorPage,
+                                    locks::MirrorUpdate, locks::MirrorRequest>(body)) {
+        dispatch_to_voter(now, from, seq, std::move(body));
     } else {
         serve(now, from, seq, body);
     }
+}
+
+// ---- as a voter ----
+
+void LockDriver::dispatch_to_voter(TimePoint now, const locks::Peer& from, std::uint64_t seq,
+                                   locks::Body body) {
+    if (election_.election() == nullptr || !election_.election()->is_voter())
+        return;
+    const election::HardState& state = election_.election()->state();
+    const auto is_ours = [&state](const auto& source) {
+        return source.cluster == state.record->cluster && source.term <= state.term;
+    };
+    bool acknowledge = false;
+    if (auto* part = std::get_if<locks::TablePage>(&body); part != nullptr && is_ours(*part)) {
+        transfer_.on_page(std::move(*part));
+        adopt_table(now);
+    } else if (const auto* probe = std::get_if<locks::TableRequest>(&body)) {
+        acknowledge = is_ours(*probe);
+    } else if (auto* page = std::get_if<locks::MirrorPage>(&body)) {
+        acknowledge = is_ours(page->epoch) && mirror(now).on_page(now, std::move(*page));
+    } else if (const auto* update = std::get_if<locks::MirrorUpdate>(&body)) {
+        mirror(now).on_update(now, *update);
+        acknowledge = is_ours(update->epoch);
+    } else if (const auto* request = std::get_if<locks::MirrorRequest>(&body)) {
+        const locks::TableSnapshot snapshot = mirror(now).snapshot(now, request->epoch);
+        for (locks::MirrorPage& each : snapshot.window(request->index)) {
+            outgoing_.push_back(
+                {{from.member}, seq, locks::MirrorReport{state.id, std::move(each)}});
+        }
+    }
+    if (acknowledge)
+        outgoing_.push_back({from, seq, mirror(now).ack(state.id)});
+}
+
+locks::Mirror& LockDriver::mirror(TimePoint now) {
+    if (!mirror_) {
+        const auto time = static_cast<std::uint64_t>(now.time_since_epoch().count());
+        mirror_ = std::make_unique<locks::Mirror>(Random(~seed_ ^ time).next());
+    }
+    return *mirror_;
 }
 
 // ---- as a relay ----
@@ -232,6 +308,7 @@ void LockDriver::update_route(TimePoint now) {
     const election::Election* state = election_.election();
     if (state == nullptr)
         return;
+    relay_->set_members(members_.expected());
     const election::LeaderConfirmation& confirmed = state->confirmed();
     if (server_) {
         relay_->set_leader(now, name_, server_->term());

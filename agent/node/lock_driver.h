@@ -1,6 +1,7 @@
 // LockDriver connects the lock protocol (agent/locks) to the election and the network. It runs a
 // Server while this node is the leader, and a Relay for this node's own clients. Messages between
-// the two do not pass through the network.
+// the two do not pass through the network. On a voter, it also keeps a Mirror of the leader's
+// table.
 //
 // While no client uses locks, it sends nothing, stores nothing and sets no timer. Pure.
 #pragma once
@@ -20,6 +21,8 @@
 namespace muster {
 
 namespace locks {
+class Mirror;
+class MirrorFetch;
 class Relay;
 class Server;
 }  // namespace locks
@@ -53,6 +56,10 @@ private:
     void propose(TimePoint now, Effects& effects);
     void deliver(TimePoint now, Effects& effects);
     void dispatch(TimePoint now, const locks::Peer& from, std::uint64_t seq, locks::Body body);
+    void dispatch_to_voter(TimePoint now, const locks::Peer& from, std::uint64_t seq,
+                           locks::Body body);
+    void run_server(TimePoint now);
+    locks::Mirror& mirror(TimePoint now);
     void serve(TimePoint now, const locks::Peer& from, std::uint64_t seq, const locks::Body& body);
     void explain_no_leader(TimePoint now, locks::Reply& reply) const;
     void restore_names(std::vector<locks::Entry>& entries) const;
@@ -69,6 +76,8 @@ private:
     std::unique_ptr<locks::Relay> relay_;  // created by the first request
     std::unique_ptr<locks::Server> server_;
     locks::TableTransfer transfer_;
+    std::unique_ptr<locks::Mirror> mirror_;  // created by its first use
+    std::unique_ptr<locks::MirrorFetch> fetch_;
     bool adopted_ = false;  // server_ has its predecessor's table
 };
 

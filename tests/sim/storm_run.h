@@ -13,9 +13,11 @@
 namespace muster::sim {
 
 // What a lock storm counts, to show that its checks had something to check.
-inline constexpr std::array lock_count_names = {
-    "grants",     "survived failovers", "reclaims",  "adopted tables",
-    "kept holds", "job claims",         "recoveries"};
+inline constexpr std::array lock_count_names = {"grants",      "survived failovers",
+                                                "reclaims",    "adopted tables",
+                                                "kept holds",  "job claims",
+                                                "recoveries",  "adopted mirrors",
+                                                "revocations", "storms with older voters"};
 using LockCounts = std::array<std::uint64_t, lock_count_names.size()>;
 
 struct StormReport {

@@ -8,7 +8,10 @@ muster_test(lock_sim_tests
     jobs_test.cpp
     kept_test.cpp
     leader_availability_test.cpp
+    mirror_test.cpp
+    operations_test.cpp
     schedules_test.cpp
     storm_test.cpp
+    waiters_test.cpp
     LIBS muster_lock_sim muster_sim_vocabulary)
 muster_link_first(lock_sim_tests muster_swim muster_cluster muster_election muster_locks muster_node muster_sim)

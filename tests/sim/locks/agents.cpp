@@ -33,6 +33,8 @@ Agents::Agents(World& world, std::size_t members, std::size_t voters)
         for (const locks::Reply& reply : effects.lock_replies)
             on_reply(reply);
     });
+    world_.filter(
+        [this](const SentDatagram& sent) { return is_too_new(sent) || (drops_ && drops_(sent)); });
     Hosts all;
     for (std::size_t i = 0; i < members; ++i)
         all.push_back(world_.add());
@@ -62,6 +64,25 @@ const election::Record* Agents::record(HostId host) const {
     const bool exists = world_.running(host) || world_.process(host) == ProcessState::Paused;
     const election::Election* state = exists ? world_.node(host).election() : nullptr;
     return state != nullptr && state->state().record ? &*state->state().record : nullptr;
+}
+
+void Agents::set_older(HostId voter, bool older) {
+    if (older)
+        older_.insert(voter);
+    else
+        older_.erase(voter);
+}
+
+bool Agents::is_too_new(const SentDatagram& sent) const {
+    if (older_.count(sent.from) + older_.count(*sent.to) == 0)
+        return false;
+    const std::optional<locks::Message> message = lock_message_in(sent.packet);
+    return message && std::visit(
+                          []<class M>(const M& body) {
+                              return std::is_same_v<M, locks::MirrorReport> ||
+                                     requires { body.epoch; };
+                          },
+                          message->body);
 }
 
 void Agents::call(HostId host, locks::Request request, Latency latency, Done done,

@@ -6,6 +6,8 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
+#include <utility>
 
 #include "agent/locks/messages.h"
 #include "agent/sim/world.h"
@@ -29,6 +31,11 @@ public:
     std::optional<HostId> leader() const;
     // Returns the host's current record, or null if it has none or no process.
     const election::Record* record(HostId host) const;
+
+    // Makes a voter behave like a version without mirrors, by dropping those messages.
+    void set_older(HostId voter, bool older);
+    // Drops the datagrams that match, in addition to those of set_older().
+    void filter(std::function<bool(const SentDatagram&)> drops) { drops_ = std::move(drops); }
 
     // The time that a request and its reply spend between the client and its agent.
     struct Latency {
@@ -56,11 +63,14 @@ private:
     void on_reply(const locks::Reply& reply);
     void finish(Call& call, std::optional<locks::Reply> reply);
     void sweep();
+    bool is_too_new(const SentDatagram& sent) const;
 
     World& world_;
     const std::size_t voters_;
     std::map<RequestId, Call> calls_;
     RequestId last_call_ = 0;
+    std::set<HostId> older_;
+    std::function<bool(const SentDatagram&)> drops_;
 };
 
 }  // namespace muster::sim

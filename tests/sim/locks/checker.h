@@ -4,7 +4,7 @@
 //   - A slot has at most one valid holder, and a lock no more than the smallest limit among them.
 //   - Tokens grow in each slot, and exceed those that were in use before the client first asked.
 //   - Every valid lease is covered by every record that a later leader can start from.
-//   - A valid lease is never answered with Lost.
+//   - A valid lease is never answered with Lost, unless it was revoked.
 //   - At most one client claims a period of a job.
 //
 // It sees only what clients are told, and the voters' records. A lease is valid from its first use
@@ -12,6 +12,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -37,6 +38,7 @@ public:
     void on_told_lost(const locks::Holder& holder);
     void on_released(const locks::Holder& holder) { leases_.erase(holder.id()); }
 
+    void begin_revoke(locks::Token token) { revoked_.insert(token); }
     // An Unkeep may end any hold that the member keeps or is acquiring between these two calls.
     void begin_unkeep(const Bytes& name, HostId member);
     void end_unkeep(const Bytes& name, HostId member);
@@ -77,6 +79,7 @@ private:
     World& world_;
     std::map<locks::Id, Grant> leases_;
     std::map<Owner, Grant> kept_;
+    std::set<locks::Token> revoked_;
     std::map<Owner, Unkeeps> unkeeps_;
     std::map<Bytes, std::vector<TokenUse>> tokens_;
     std::map<std::pair<Bytes, std::uint64_t>, locks::Id> claims_;  // by job and start

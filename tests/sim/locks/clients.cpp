@@ -110,6 +110,12 @@ void LockClients::send_claim(JobClient& job) {
     });
 }
 
+void LockClients::revoke(HostId host, const LockClient& client) {
+    const locks::Holder& holder = client.holder();
+    checker_.begin_revoke(holder.token());
+    agents_.call(host, locks::Revoke{holder.options().name, holder.token()}, {}, nullptr);
+}
+
 // The call has no timeout, so that the checker knows when the agent has stopped working on it.
 void LockClients::unkeep(HostId host, const Bytes& name, HostId member, Agents::Done done) {
     checker_.begin_unkeep(name, member);

@@ -74,6 +74,8 @@ public:
     const JobClient& claim(HostId host, Bytes name, std::uint64_t period = locks::min_period_s);
     // Makes one attempt, from `host`, to end the holds that `member` keeps.
     void unkeep(HostId host, const Bytes& name, HostId member, Agents::Done done);
+    // Makes one attempt, from `host`, to revoke the lease of `client`.
+    void revoke(HostId host, const LockClient& client);
 
     const std::deque<LockClient>& holders() const { return holders_; }
     const std::deque<JobClient>& jobs() const { return jobs_; }

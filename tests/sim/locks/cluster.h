@@ -85,6 +85,19 @@ struct LockCluster {
         return extension(voter).covers[locks::bucket_of(name)];
     }
 
+    // Without mirrors, a leader knows only what a handover and the reclaims tell it.
+    void set_mirrors(bool enabled) {
+        for (HostId voter = 0; voter < agents.voters(); ++voter)
+            agents.set_older(voter, !enabled);
+    }
+    // Waits until all other voters have a current mirror. REQUIRES: locks are in use.
+    void await_mirrors() {
+        const HostId host = leader();
+        await([&] { return stats(host).mirrored && stats(host).mirrors + 1 == agents.voters(); },
+              7s);
+        sim.run_for(20ms);
+    }
+
     // ---- The network ----
 
     void isolate(HostId host) { sim.network().block_host(host, /*in=*/true, /*out=*/true); }
@@ -101,7 +114,7 @@ struct LockCluster {
     // Withholds the lock messages of type M that match, until the next call or pass_all().
     template <class M>
     void withhold(std::function<bool(const M&)> matches = [](const M&) { return true; }) {
-        sim.filter([this, matches](const SentDatagram& sent) {
+        agents.filter([this, matches](const SentDatagram& sent) {
             const std::optional<locks::Message> message = lock_message_in(sent.packet);
             const M* body = message ? std::get_if<M>(&message->body) : nullptr;
             if (body == nullptr || !matches(*body))
@@ -110,7 +123,14 @@ struct LockCluster {
             return true;
         });
     }
-    void pass_all() { sim.filter(nullptr); }
+    void pass_all() { agents.filter(nullptr); }
+    // Drops the lock messages that match, until the next call, withhold() or pass_all().
+    void drop(std::function<bool(HostId from, HostId to, const locks::Body&)> matches) {
+        agents.filter([drops = std::move(matches)](const SentDatagram& sent) {
+            const std::optional<locks::Message> message = lock_message_in(sent.packet);
+            return message && drops(sent.from, *sent.to, message->body);
+        });
+    }
     // Delivers a copy of each withheld message to its recipient, or else to `to`.
     void deliver_withheld(std::optional<HostId> to = {}) {
         REQUIRE_FALSE(withheld.empty());

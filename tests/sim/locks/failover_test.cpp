@@ -6,6 +6,7 @@ namespace {
 
 TEST_CASE("Locks: holders on voters and non-voters survive one failover after another") {
     LockCluster c(GENERATE(from_range(seeds(2))));
+    c.set_mirrors(GENERATE(false, true));
     std::vector<const LockClient*> holders;
     for (HostId host = 0; host < LockCluster::members; ++host)
         holders.push_back(&c.hold(host, {.name = "x", .limit = LockCluster::members}));
@@ -48,6 +49,7 @@ TEST_CASE("Locks: a holder loses its lease when there is no majority") {
 
 TEST_CASE("Locks: waiters keep their order across a change of leader") {
     LockCluster c(GENERATE(from_range(seeds(2))));
+    c.set_mirrors(GENERATE(false, true));
     const bool planned = GENERATE(false, true);
     LockClient* holder = &c.hold(3, {.name = "x", .ttl_ms = 6000});
     std::vector<LockClient*> waiters;

@@ -17,7 +17,10 @@ LockFaults::LockFaults(Agents& agents, LockChecker& checker, Random random, Drif
       calm_link_(world_.network().link()),
       interval_(1s + random_.below(3s)),
       aim_chance_(random_.chance(0.4) ? 0.15 : 0.03),
-      planned_share_(random_.chance(0.4) ? 0.5 : 0.15) {
+      planned_share_(random_.chance(0.4) ? 0.5 : 0.15),
+      older_chance_(random_.chance(0.3) ? 0.5 : 0) {
+    for (HostId voter = 0; voter < agents_.voters(); ++voter)
+        agents_.set_older(voter, random_.chance(older_chance_));
     for (HostId host = 0; host < world_.size(); ++host)
         change_clock(host);
     if (agents_.voters() >= 3 && random_.chance(0.06))
@@ -25,13 +28,13 @@ LockFaults::LockFaults(Agents& agents, LockChecker& checker, Random random, Drif
     else
         changes_voters_ = agents_.voters() >= 3 && random_.chance(0.3);
     world_.watch([this](HostId host, const Effects& effects) { aim(host, effects); });
-    world_.filter([this](const SentDatagram& sent) { return intercept(sent); });
+    agents_.filter([this](const SentDatagram& sent) { return intercept(sent); });
     later(interval_, [this] { next(); });
 }
 
 void LockFaults::stop() {
     stopped_ = true;
-    world_.filter(nullptr);
+    agents_.filter(nullptr);
     world_.network().heal();
     world_.network().link() = calm_link_;
     for (HostId host = 0; host < world_.size(); ++host) {
@@ -74,6 +77,7 @@ void LockFaults::next() {
             return change_voters();
         case 6:
             muted_ = victim();
+            muted_sends_ = random_.chance(0.5);
             return later(4s, [this] { muted_.reset(); });
         default:
             return strike(victim());
@@ -91,7 +95,7 @@ void LockFaults::aim(HostId host, const Effects& effects) {
 }
 
 bool LockFaults::intercept(const SentDatagram& sent) {
-    const bool muted = muted_ && (muted_ == sent.from || muted_ == sent.to);
+    const bool muted = muted_ && ((muted_ == sent.from && !muted_sends_) || muted_ == sent.to);
     const bool late = random_.chance(late_chance_);
     if ((!muted && !late) || !lock_message_in(sent.packet))
         return false;
@@ -137,8 +141,10 @@ void LockFaults::kill(HostId host) {
 
 void LockFaults::revive(HostId host) {
     const ProcessState state = world_.process(host);
-    if (!is_lost(host) && (state == ProcessState::Killed || state == ProcessState::Left))
+    if (!is_lost(host) && (state == ProcessState::Killed || state == ProcessState::Left)) {
+        agents_.set_older(host, random_.chance(older_chance_));
         world_.boot(host);
+    }
 }
 
 void LockFaults::change_disk() {

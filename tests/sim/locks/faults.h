@@ -1,6 +1,7 @@
 // LockFaults injects the faults of a lock storm: crashes, pauses, partitions, loss, duplication,
 // delay, slow disks, clocks at the drift bound, wrong wall clocks, planned changes of leader,
-// changes of the voters and a recovery. Each fault ends by itself after a few seconds.
+// changes of the voters, voters without mirrors and a recovery. Each fault ends by itself after a
+// few seconds.
 //
 // Faults at random times rarely hit the few milliseconds that matter. Some are therefore aimed at a
 // leader that has just been elected, has just resigned or is writing its record.
@@ -26,6 +27,8 @@ public:
     void stop();
     bool is_lost(HostId host) const { return lost_.count(host) != 0; }
     bool recovers() const { return !lost_.empty(); }
+
+    bool mixes_versions() const { return older_chance_ > 0; }
 
 private:
     void next();
@@ -57,9 +60,11 @@ private:
     Duration interval_;     // the longest time between two faults
     double aim_chance_;     // per election, resignation or write
     double planned_share_;  // of the faults that are planned changes of leader
+    double older_chance_;   // that a voter starts as a version without mirrors
     bool changes_voters_ = false;
     double late_chance_ = 0;       // that a copy of a lock message arrives seconds later
     std::optional<HostId> muted_;  // sends and receives no lock messages
+    bool muted_sends_ = false;     // it only receives none
     std::set<HostId> lost_;
     bool stopped_ = false;
 };

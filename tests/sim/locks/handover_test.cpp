@@ -43,6 +43,7 @@ TEST_CASE("Handover: the successor grants at once, and protects a holder that it
 
 TEST_CASE("Handover: a table that lacks a page is not adopted") {
     LockCluster c(GENERATE(from_range(seeds(1))));
+    c.set_mirrors(false);
     const std::uint32_t lost = GENERATE(0U, 1U, 2U);
     const auto holders = fill_and_isolate(c, 40);
     c.withhold<TablePage>([lost](const TablePage& page) { return page.index == lost; });
@@ -54,10 +55,11 @@ TEST_CASE("Handover: a table that lacks a page is not adopted") {
 
 TEST_CASE("Handover: the successor fetches lost pages from any voter that has them") {
     LockCluster c(GENERATE(from_range(seeds(1))));
+    c.set_mirrors(false);
     fill_and_isolate(c, 40);
     const HostId old = c.leader();
     const HostId successor = c.after(old);
-    c.sim.filter([&](const SentDatagram& sent) {
+    c.agents.filter([&](const SentDatagram& sent) {
         return sent.from == old && sent.to == successor && lock_message_in(sent.packet);
     });
     c.transfer_to(successor);
@@ -68,6 +70,7 @@ TEST_CASE("Handover: the successor fetches lost pages from any voter that has th
 
 TEST_CASE("Handover: a late table is merged with what the successor has learned since") {
     LockCluster c(GENERATE(from_range(seeds(1))));
+    c.set_mirrors(false);
     const locks::Holder::Options options{.name = "x", .limit = 3};
     const LockClient& unreachable = c.hold(3, options);
     const LockClient& reclaimed = c.hold(4, options);
@@ -89,6 +92,7 @@ TEST_CASE("Handover: a late table is merged with what the successor has learned 
 
 TEST_CASE("Handover: a table is not adopted after another leader has served") {
     LockCluster c(GENERATE(from_range(seeds(1))));
+    c.set_mirrors(false);
     const HostId first = c.leader();
     const HostId second = c.after(first);
     // The third leader is the first one again, which still has its own table, or the other voter.
@@ -107,6 +111,7 @@ TEST_CASE("Handover: a table is not adopted after another leader has served") {
 
 TEST_CASE("Handover: a table that arrives after the grace period changes nothing") {
     LockCluster c(GENERATE(from_range(seeds(1))));
+    c.set_mirrors(false);
     LockClient& a = c.hold(3, {.name = "x", .ttl_ms = 4000});
     a.crash();
     c.withhold<TablePage>();
@@ -120,6 +125,7 @@ TEST_CASE("Handover: a table that arrives after the grace period changes nothing
 
 TEST_CASE("Handover: a leader in its grace period passes the rest of it on") {
     LockCluster c(GENERATE(from_range(seeds(2))));
+    c.set_mirrors(false);
     const LockClient& a = c.hold(3, {.name = "x"});
     c.isolate(3);
     c.fail_over();
@@ -164,6 +170,7 @@ TEST_CASE("Handover: a voter that restarts after resigning has no table") {
 
 TEST_CASE("Handover: a successor that adopts, grants and restarts does not adopt again") {
     LockCluster c(GENERATE(from_range(seeds(3))));
+    c.set_mirrors(GENERATE(false, true));
     c.release(c.hold(3, {.name = "x"}));
     const HostId second = c.after(c.leader());
     c.withhold<TablePage>();
@@ -187,7 +194,7 @@ TEST_CASE("Handover: a leader without locks in between costs a grace period but 
     const LockClient& a = c.hold(3, options);
     c.isolate(3);
     const HostId released = c.after(c.leader());
-    c.sim.filter([&](const SentDatagram& sent) {
+    c.agents.filter([&](const SentDatagram& sent) {
         return (sent.from == released || sent.to == released) && lock_message_in(sent.packet);
     });
     c.transfer_to(released);

@@ -55,6 +55,7 @@ TEST_CASE("Kept holds: keeping again takes the hold over, and a late unkeep does
 
 TEST_CASE("Kept holds: a late keep does not bring an ended hold back") {
     LockCluster c(GENERATE(from_range(seeds(1))));
+    c.set_mirrors(GENERATE(false, true));
     const LockClient& a = c.hold(3, {.name = "x", .keep = true});
     REQUIRE(c.unkeep(3, "x", 3).state == State::Released);
     const bool fails_over = GENERATE(false, true);

@@ -9,6 +9,7 @@ using locks::State;
 
 TEST_CASE("Locks: a new leader grants no slot while a holder may be cut off (L1)") {
     LockCluster c(GENERATE(from_range(seeds(1))));
+    c.set_mirrors(false);
     const LockClient& a = c.hold(3, {.name = "x", .limit = 2});
     c.isolate(3);
     c.fail_over();
@@ -55,6 +56,7 @@ TEST_CASE("Locks: no grant rests on a cover whose lowering is in flight (L3)") {
 
 TEST_CASE("Locks: a leader with an empty table keeps the covers during its grace period (L4)") {
     LockCluster c(GENERATE(from_range(seeds(1))));
+    c.set_mirrors(false);
     const LockClient& a = c.hold(3, {.name = "x", .ttl_ms = 30000});
     c.isolate(3);
     const HostId second = c.fail_over();
@@ -115,6 +117,7 @@ struct StaleClaim {
 
 TEST_CASE("Locks: an expired lease does not revive when a new leader accepts its renewal (L6)") {
     LockCluster c(GENERATE(from_range(seeds(1))));
+    c.set_mirrors(false);
     const StaleClaim stale(c);
     locks::Holder holder = stale.a.holder();
     (void)holder.next_request(holder.lease_end() - 1ms);
@@ -131,6 +134,7 @@ TEST_CASE("Locks: an expired lease does not revive when a new leader accepts its
 
 TEST_CASE("Locks: of two claims to one slot the greater token wins, in either order (L7)") {
     LockCluster c(GENERATE(from_range(seeds(1))));
+    c.set_mirrors(false);
     const bool stale_first = GENERATE(true, false);
     const StaleClaim stale(c);
     if (stale_first)
@@ -144,6 +148,7 @@ TEST_CASE("Locks: of two claims to one slot the greater token wins, in either or
 
 TEST_CASE("Locks: a claim is rejected after the grace period, even if its slot is free (L7)") {
     LockCluster c(GENERATE(from_range(seeds(1))));
+    c.set_mirrors(false);
     LockClient& a = c.hold(3, {.name = "x", .limit = 2, .ttl_ms = 4000});
     a.crash();
     c.fail_over();
@@ -191,6 +196,7 @@ TEST_CASE("Locks: a leader with a fast clock outwaits a holder with a slow one (
 
 TEST_CASE("Locks: a grace period on a fast clock outlasts a lease on a slow one (L9)") {
     LockCluster c(GENERATE(from_range(seeds(1))));
+    c.set_mirrors(false);
     const HostId successor = c.after(c.leader());
     c.sim.set_drift(successor, LockCluster::max_drift);
     c.sim.set_drift(3, -LockCluster::max_drift);

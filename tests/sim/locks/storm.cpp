@@ -85,7 +85,7 @@ bool makes_progress(World& world, LockClients& clients, const LockWorkload& work
 }
 
 LockCounts count_outcomes(const LockClients& clients, const LeaderCounters& leaders,
-                          bool recovered) {
+                          const LockFaults& faults) {
     std::uint64_t grants = 0;
     std::uint64_t survived = 0;
     std::uint64_t kept = 0;
@@ -103,7 +103,10 @@ LockCounts count_outcomes(const LockClients& clients, const LeaderCounters& lead
             leaders.total(&locks::Stats::tables_adopted),
             kept,
             static_cast<std::uint64_t>(claims),
-            recovered ? 1U : 0U};
+            faults.recovers() ? 1U : 0U,
+            leaders.total(&locks::Stats::mirrors_adopted),
+            leaders.total(&locks::Stats::revocations),
+            faults.mixes_versions() ? 1U : 0U};
 }
 
 }  // namespace
@@ -133,7 +136,7 @@ StormReport run_lock_storm(std::uint64_t seed, std::string* text) {
     world.run_for(random.chance(0.1) ? 25s : 5s + random.below(5s));
     StormReport report;
     report.seed = seed;
-    report.lock_counts = count_outcomes(clients, leaders, faults.recovers());
+    report.lock_counts = count_outcomes(clients, leaders, faults);
 
     faults.stop();
     workload.stop();

@@ -54,6 +54,8 @@ void LockWorkload::supervise(LockClient& client, Duration hold_time, TimePoint u
     const bool active = phase == Phase::Acquiring || phase == Phase::Held || phase == Phase::Kept;
     if (stopped_ || !active || world_.now() >= until)
         return finish(client);
+    if (phase == Phase::Held && random_.chance(0.015))
+        clients_.revoke(any_host(), client);
     if (random_.chance(0.01)) {
         client.pause();
         world_.after(random_.below(5s), [&client] { client.resume(); });

@@ -1,6 +1,6 @@
 // LockWorkload is the clients of a lock storm. Several workers on voters and non-voters acquire a
-// few locks over and over, with different limits and TTLs. Some keep their holds, pause or crash,
-// and others claim the periods of a job.
+// few locks over and over, with different limits and TTLs. Some keep their holds, pause, crash or
+// are revoked, and others claim the periods of a job.
 #pragma once
 
 #include <set>

@@ -11,6 +11,7 @@ using namespace muster::locks;
 
 TEST_CASE("Lock messages: every kind survives a round trip, and no truncation decodes") {
     const Hold hold{"x", 1, 2, 3000, false, 4, 5, 6, election::ClusterId{7}};
+    const TableEntry entry{"x", "m", 1, 1, 2000, 2, 3, 0, 2042, 500, true};
     const std::vector<Body> bodies = {
         hold,
         Release{"x", 1},
@@ -22,7 +23,17 @@ TEST_CASE("Lock messages: every kind survives a round trip, and no truncation de
         NotLeader{},
         Turn{1, 2},
         TablePage{{}, 2, 0, 1, {}, {{"x", "m", 1, 1, 2000}}},
-        TableRequest{{}, 2, 3}};
+        TableRequest{{}, 2, 3},
+        MirrorPage{{{}, 2, 1}, 5, 6, 0, 1, {}, {entry}},
+        MirrorUpdate{{{}, 2, 1}, 5, {entry}},
+        MirrorAck{{{}, 2, 1}, 5, election::VoterId{1}, 6, 7, 8},
+        MirrorRequest{{{}, 2, 1}, 16},
+        MirrorReport{election::VoterId{1}, {{{}, 2, 1}, 5, 0, 0, 1, {}, {entry}}},
+        Revoke{"x", 5},
+        JobsPage{5},
+        RemoveJob{"x", 0, 5},
+        Response{State::Lost, Reason::Revoked},
+        Response{.state = State::Listed, .jobs = {{1, "x", "m", 60, 120}}, .manages = true}};
     for (const Body& body : bodies) {
         const Bytes bytes = encode(Message{9, "n", body});
         const Result<Message> decoded = decode_message(bytes);
@@ -43,9 +54,36 @@ TEST_CASE("Lock messages: values out of range are rejected") {
                                       ClaimJob{"x", 1, 0, 59},
                                       ClaimJob{"x", 1, UINT64_MAX, 60},
                                       Response{static_cast<State>(200)},
-                                      TablePage{{}, 2, 1, 1, {}, {}}};
+                                      TablePage{{}, 2, 1, 1, {}, {}},
+                                      MirrorPage{{}, 0, 0, 0, 1},
+                                      MirrorReport{{}, {{}, 1, 0, 1, 1}},
+                                      Revoke{"x", 0},
+                                      RemoveJob{""}};
     for (const Body& body : bodies)
         CHECK_FALSE(decode_message(encode(Message{9, "n", body})));
+}
+
+TEST_CASE("Lock messages: a mirror's pages fit in datagrams with names of any length") {
+    const Epoch epoch{election::ClusterId{UINT64_MAX}, UINT32_MAX, UINT32_MAX};
+    MirrorPage page{epoch, UINT64_MAX, UINT64_MAX, max_mirror_pages - 1, max_mirror_pages};
+    page.grace.ms.fill(90000);
+    for (const std::size_t name_size : {1U, 32U, 64U}) {
+        for (std::size_t member_size = 1; member_size <= 255; ++member_size) {
+            const TableEntry entry{Bytes(name_size, 'x'),
+                                   Bytes(member_size, 'm'),
+                                   UINT64_MAX,
+                                   256,
+                                   60000,
+                                   UINT64_MAX,
+                                   UINT64_MAX,
+                                   255,
+                                   90000,
+                                   UINT64_MAX};
+            page.entries = split_into_pages(std::vector(17, entry)).front();
+            const MirrorReport report{election::VoterId{UINT64_MAX}, page};
+            REQUIRE(decode_message(encode(Message{UINT64_MAX, Bytes(64, 'n'), report})));
+        }
+    }
 }
 
 TEST_CASE("TableTransfer: pages fit in datagrams, and a lost page is fetched") {

@@ -80,16 +80,17 @@ TEST_CASE("Node: a member with a 255-byte name finds the leader, and holds and k
     CHECK(nodes.ask(leader, List{"40"}).entries.empty());
 }
 
-TEST_CASE("Node: a planned change of leader has no grace period, and a crash has one") {
+TEST_CASE("Node: neither a planned change of leader nor a crash has a grace period") {
     LockCluster nodes(3);
     const sim::HostId first = nodes.elect();
     nodes.world.run_for(10s);
     REQUIRE(nodes.ask(nodes.worker, Hold{"x", 1, 3}).state == State::Held);
     nodes.world.leader_request(first, election::Resign{});
     CHECK(nodes.ask(nodes.worker, Hold{"x", 2, 3}).slot == 1);
+    nodes.world.run_for(1s);
     nodes.world.kill(nodes.elect());
     const sim::HostId third = nodes.elect();
-    CHECK(nodes.ask(third, Hold{"x", 3, 3}).reason == Reason::Grace);
+    CHECK(nodes.ask(third, Hold{"x", 3, 3, 0, true}).slot == 2);
 }
 
 TEST_CASE("Node: the leader serves its own clients without the network") {

@@ -1,6 +1,8 @@
 #include "agent/locks/relay.h"
 
+#include <algorithm>
 #include <catch2/catch.hpp>
+#include <map>
 
 using namespace muster;
 using namespace muster::locks;
@@ -88,4 +90,45 @@ TEST_CASE_METHOD(RelayFixture, "Relay: invalid, cancelled and excess requests en
         relay.submit(now, 10 + id, List{});
     CHECK(replies.size() == 4);
     CHECK(replies.back().reason == Reason::Busy);
+    relay.submit(now, 4, Hold{.name = "x", .id = 1, .token = 7});
+    relay.submit(now, 5, Hold{.name = "x", .id = 2, .place = 8});
+    relay.submit(now, 6, Release{"x", 3});
+    CHECK(replies.size() == 4);
+}
+
+TEST_CASE_METHOD(RelayFixture, "Relay: a request that the leader lacks asks for an upgrade") {
+    relay.submit(now, 1,
+                 GENERATE(Request(Revoke{"x", 1}), Request(ListJobs{}), Request(RemoveJob{"x"})));
+    respond({State::Listed});
+    CHECK(out.size() == 1);
+    CHECK(replies.at(0).reason == Reason::OldVoters);
+    CHECK_THAT(replies.at(0).error, Catch::Contains("upgrade"));
+}
+
+// Run it with --success to see the figures.
+TEST_CASE("Relay: 1,000 members without a leader spread their lookups") {
+    constexpr unsigned members = 1000;
+    const TimePoint killed{1h};
+    std::map<Duration::rep, unsigned> lookups;
+    unsigned in_first_second = 0;
+    unsigned peak_per_10_ms = 0;
+    for (unsigned member = 0; member < members; ++member) {
+        std::vector<Outgoing> out;
+        std::vector<Reply> replies;
+        Relay relay(Random(member), out, replies);
+        relay.set_members(members);
+        relay.set_leader(killed, "a", 1);
+        for (TimePoint now = killed + retry_interval * member / members; now < killed + 3s;
+             now = relay.next_deadline()) {
+            if (relay.tick(now)) {
+                peak_per_10_ms = std::max(peak_per_10_ms, ++lookups[(now - killed) / 10ms]);
+                in_first_second += now < killed + 1s ? 1U : 0U;
+            }
+            if (relay.idle())
+                relay.submit(now, 1, Hold{"x", 1});
+        }
+    }
+    CAPTURE(in_first_second, peak_per_10_ms);
+    CHECK(in_first_second < 2 * members);
+    CHECK(peak_per_10_ms < 60);
 }

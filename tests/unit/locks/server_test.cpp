@@ -192,6 +192,8 @@ TEST_CASE("Lock server: each limit has its own reason") {
         for (Id id = 1; id <= max_entries; ++id)
             leader.ask(Hold{std::to_string(id % 64), id});
         CHECK(leader.ask(Hold{"x", 9999}).reason == Reason::TableFull);
+        const Hold queued{.name = "x", .id = 9999, .place = 1, .cluster = leader.record.cluster};
+        CHECK(leader.ask(queued).state == State::Waiting);
     }
     SECTION("kept holds") {
         for (Id id = 1; id <= max_kept; ++id)
