@@ -15,6 +15,9 @@ import urllib.request
 
 from failover import Lines
 from harness.agents import command_in
+from harness.cluster import Cluster
+from harness.lock_api import SECOND, LockApi
+from harness.machine import Syncs
 from harness.waiting import check
 
 from . import voters
@@ -24,7 +27,9 @@ from .lock_client import TTL
 PYTHON = "/usr/bin/python3"     # the one that finds Debian's python3-grpcio
 KINDS = ("muster", "etcd")
 CONTENDERS = 8
-TIMEOUT = 60
+TIMEOUT = 90
+JOBS, KEPT = 1000, 256
+YEAR = 365 * 86400
 
 
 class Client(contextlib.AbstractContextManager):
@@ -139,7 +144,7 @@ NET = "etcd without its clients' CPU time"
 
 
 @experiment(Row("cycle", "a free lock is acquired and released", "ms"),
-            Row("cycle", f"the same, {NET}", "ms", 0.5, against="net cycle"),
+            Row("cycle", f"the same, {NET}", "ms", 0.25, against="net cycle"),
             Row("library", "the same with muster.py, which connects for each acquisition", "ms", against="cycle"),
             Row("transfer", "a planned change of leader, until the first new grant", "s", most=0.5),
             kinds=KINDS)
@@ -165,7 +170,8 @@ def lock_handovers(kind, scale):
 
 
 @experiment(Row("interrupted", "holders on 3 voters that are interrupted in 20 leader kills", "", most=0),
-            Row("grant", "the leader is killed, until the first new grant of a lock in recent use", "s"),
+            Row("grant", "the leader is killed, until the first new grant of a lock in recent use", "s", 1.0),
+            Row("long", "the same after a lease of 60 s (etcd's always lasts an hour)", "s", 1.0, against="grant"),
             rounds=1, kinds=KINDS, waits=True)
 def lock_failover(kind, scale):
     """Each voter has the holder of one lock, so every kill also takes one holder's own agent away. The killed voter
@@ -175,8 +181,86 @@ def lock_failover(kind, scale):
                    for number, voter in enumerate(three.voters)]
         for holder in holders:
             holder.run("hold")
-        grants = [grant_after_kill(kind, three) for _ in range(scale(3, 1))]
-        for _ in range(scale(20, 3) - len(grants)):
-            three.kill_leader()
+        grants = [grant_after_kill(kind, three) for _ in range(scale(10, 2))]
+        after_long = []
+        for _ in range(scale(10, 1)):
+            if kind == "muster":
+                with LockApi(three.voters[0]) as api:
+                    api.acquire("kill", 1, ttl=60)
+                    api.release("kill", 1)
+            after_long.append(grant_after_kill(kind, three))
         time.sleep(TTL)     # a lease that the last kill cut off has run out by then
-        return {"interrupted": sum(holder.run("interruptions") for holder in holders), "grant": grants}
+        return {"interrupted": sum(holder.run("interruptions") for holder in holders), "grant": grants,
+                "long": after_long}
+
+
+class CloudVoters(voters.Musters):
+    """Five voters with a cloud's host names, whose disks can be slowed down."""
+
+    def begin(self):
+        self.cluster = Cluster("127.90.2", self.directory)
+        five = [self.cluster.add("muster", name=f"ip-10-120-33-{number}.eu-central-1.compute.internal", data=True,
+                                 log_level="info", profile="lan", extra=["--voter", "--expect=5"])
+                for number in range(101, 106)]
+        self.disks = [Syncs(voter) for voter in five]
+        five[0].start()
+        for voter in five[1:]:
+            voter.start(five[0])
+        return five
+
+
+def succeeds(api, state, command, **fields) -> bool:
+    """Repeats a request until its reply has this state. Returns False if it is refused or times out."""
+    deadline = time.monotonic() + TIMEOUT
+    while not (reply := api.call(command, **fields))["Error"] and time.monotonic() < deadline:
+        if reply["State"] == state:
+            return True
+    return False
+
+
+def claim(api, name) -> bool:
+    return succeeds(api, "claimed", "job-claim", Name=name, ID=1, Start=int(time.time()) // YEAR * YEAR,
+                    Every=YEAR * SECOND)
+
+
+@experiment(Row("refused", f"of {JOBS:,} jobs and {KEPT} kept holds together, those that are refused", "", most=0),
+            Row("claim", "one of these jobs is claimed", "ms"), rounds=1, kinds=("muster",))
+def lock_capacity(kind, scale):
+    """etcd is left out, because it has no such limit."""
+    with CloudVoters() as five, LockApi(roles(five)[1]) as api:
+        refused, claims = 0, []
+        for number in range(scale(JOBS, 100)):
+            began = time.monotonic()
+            refused += not claim(api, f"nightly-report-{number}")
+            claims.append(1000 * (time.monotonic() - began))
+        for number in range(scale(KEPT, 20)):
+            refused += not succeeds(api, "kept", "lock-keep", **api.acquire(f"reboot-{number}", number + 1))
+        return {"refused": refused, "claim": claims}
+
+
+@experiment(Row("claim", "a job is claimed while synced writes take 400 ms", "s"),
+            Row("other", "meanwhile, another lock is acquired and released", "ms", at="p99"),
+            Row("terms", "meanwhile, elections", "", most=0),
+            Row("interrupted", "meanwhile, interrupted holders", "", most=0), rounds=1, kinds=("muster",))
+def lock_slow_disk(kind, scale):
+    """etcd is left out. The delay is added in libc, which it does not use."""
+    with CloudVoters() as five, contextlib.ExitStack() as stack:
+        follower = roles(five)[1]
+        api = stack.enter_context(LockApi(follower))
+        holder = stack.enter_context(Client("muster.py", "held", five, follower))
+        other = stack.enter_context(Client(kind, "other", five, follower))
+        holder.run("hold")
+        term, _ = other.run("first_grant_after", 0)
+        for disk in five.disks:
+            disk.take(0.4)
+        claims, cycles = [], []
+        for number in range(scale(5, 2)):
+            began = time.monotonic()
+            other.start("cycle", began, began + 0.8)
+            check(claim(api, f"job-{number}"), "a job was not claimed")
+            claims.append(time.monotonic() - began)
+            cycles += [1000 * seconds for seconds in other.result()["durations"]]
+        for disk in five.disks:
+            disk.take(0)
+        return {"claim": claims, "other": cycles, "terms": other.run("first_grant_after", 0)[0] - term,
+                "interrupted": holder.run("interruptions")}
