@@ -75,8 +75,15 @@ Attachment::Attachment(const std::string& instance, std::uint16_t port,
 }
 
 Attachment::Attachment(Attachment&&) noexcept = default;
-Attachment& Attachment::operator=(Attachment&&) noexcept = default;
-Attachment::~Attachment() = default;
+
+Attachment& Attachment::operator=(Attachment&& other) noexcept {
+    replace_parts(parts_, std::move(other.parts_));
+    return *this;
+}
+
+Attachment::~Attachment() {
+    replace_parts(parts_);
+}
 
 std::string Attachment::trouble() const {
     return parts_->connection.last_error();

@@ -122,8 +122,15 @@ Leadership::Parts::~Parts() {
 
 Leadership::Leadership(std::unique_ptr<Parts> parts) : parts_(std::move(parts)) {}
 Leadership::Leadership(Leadership&&) noexcept = default;
-Leadership& Leadership::operator=(Leadership&&) noexcept = default;
-Leadership::~Leadership() = default;
+
+Leadership& Leadership::operator=(Leadership&& other) noexcept {
+    replace_parts(parts_, std::move(other.parts_));
+    return *this;
+}
+
+Leadership::~Leadership() {
+    replace_parts(parts_);
+}
 
 std::optional<Leadership> Leadership::wait(const std::string& name, Duration patience,
                                            const Options& options) {
@@ -156,10 +163,14 @@ const std::string& Leadership::cluster() const {
 }
 
 Duration Leadership::left() const noexcept {
+    if (!parts_ || parts_->connection.is_inherited())
+        return Duration::zero();
     return std::max(Duration::zero(), parts_->expires_at.load() - os::Clock().now());
 }
 
 bool Leadership::wait_lost(Duration patience) const {
+    if (left() == Duration::zero())
+        return true;
     const api::Deadline deadline = deadline_in(patience);
     std::unique_lock lock(parts_->mutex);
     for (;;) {

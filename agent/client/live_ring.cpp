@@ -135,8 +135,15 @@ LiveRing::LiveRing(std::string name, const Options& options)
 }
 
 LiveRing::LiveRing(LiveRing&&) noexcept = default;
-LiveRing& LiveRing::operator=(LiveRing&&) noexcept = default;
-LiveRing::~LiveRing() = default;
+
+LiveRing& LiveRing::operator=(LiveRing&& other) noexcept {
+    replace_parts(parts_, std::move(other.parts_));
+    return *this;
+}
+
+LiveRing::~LiveRing() {
+    replace_parts(parts_);
+}
 
 Ring LiveRing::now() const {
     const std::lock_guard lock(parts_->mutex);

@@ -96,6 +96,8 @@ void Lock::Parts::step(Session& via, api::Deadline deadline) {
     // Each step is short, so that trouble() soon reports an agent that is down.
     api::Client* const agent = via.open(earlier(deadline, deadline_in(locks::retry_interval)));
     const TimePoint sent_at = clock.now();
+    if (agent == nullptr && !via.last_error().empty())
+        holder.on_failure(sent_at, {via.last_error()});
     if (agent == nullptr || holder.next_request_at(sent_at) == never)
         return;
     const Result<locks::Reply> reply =
@@ -105,7 +107,7 @@ void Lock::Parts::step(Session& via, api::Deadline deadline) {
         holder.on_reply(clock.now(), *reply);
     } else {
         via.record_failure(reply.error());
-        holder.on_failure();
+        holder.on_failure(clock.now(), reply.error());
     }
 }
 
@@ -142,10 +144,8 @@ void Lock::Parts::renew_until_lost() {
         const TimePoint now = clock.now();
         if (now < expires_at)
             expires_at = usable_until();
-        trouble = connection.is_working() ? holder.last_reply().error : connection.error().what();
+        trouble = now < expires_at ? holder.last_error() : holder.loss_cause();
         if (now >= expires_at) {
-            if (holder.last_reply().state == locks::State::Lost)
-                trouble = "the leader has ended the hold";
             ended.notify_all();
             return;
         }
@@ -171,8 +171,15 @@ Lock::Parts::~Parts() {
 
 Lock::Lock(std::unique_ptr<Parts> parts) : parts_(std::move(parts)) {}
 Lock::Lock(Lock&&) noexcept = default;
-Lock& Lock::operator=(Lock&&) noexcept = default;
-Lock::~Lock() = default;
+
+Lock& Lock::operator=(Lock&& other) noexcept {
+    replace_parts(parts_, std::move(other.parts_));
+    return *this;
+}
+
+Lock::~Lock() {
+    replace_parts(parts_);
+}
 
 std::optional<Lock> Lock::wait(const std::string& name, const LockOptions& lock, Duration patience,
                                const Options& options) {
@@ -202,11 +209,15 @@ const std::string& Lock::cluster() const {
 }
 
 Duration Lock::left() const noexcept {
+    if (!parts_ || parts_->connection.is_inherited())
+        return Duration::zero();
     const std::lock_guard guard(parts_->mutex);
     return std::max(Duration::zero(), parts_->expires_at - os::Clock().now());
 }
 
 bool Lock::wait_lost(Duration patience) const {
+    if (left() == Duration::zero())
+        return true;
     const api::Deadline deadline = deadline_in(patience);
     std::unique_lock guard(parts_->mutex);
     for (;;) {
@@ -220,6 +231,8 @@ bool Lock::wait_lost(Duration patience) const {
 }
 
 std::string Lock::trouble() const {
+    if (parts_->connection.is_inherited())
+        return "the lock belongs to the parent process";
     const std::lock_guard guard(parts_->mutex);
     if (parts_->trouble.empty() && os::Clock().now() >= parts_->expires_at)
         return "the lease was not renewed in time";

@@ -28,6 +28,7 @@ import socket
 import struct
 import threading
 import time
+import warnings
 import weakref
 
 __all__ = ["Error", "LiveRing", "Leadership", "Ring", "Watch", "lead", "leader", "members"]
@@ -529,6 +530,8 @@ class _Lease:
         self.lost = threading.Event()
 
     def left(self):
+        if self.line.process != os.getpid():
+            return 0.0
         return 0.0 if self.lost.is_set() else max(0.0, self.ends - _clock()[1])
 
     def run(self):
@@ -566,7 +569,27 @@ def _wait_lost(lease, timeout):
     return True
 
 
-class Leadership:
+class _Block:
+    """The `with` block of a lock or of leadership. It does not run unprotected in silence."""
+
+    def __init__(self, label: str) -> None:
+        self._label, self._process, self._is_closed = label, os.getpid(), False
+
+    def _enter(self) -> None:
+        if self._process != os.getpid():
+            raise Error(f"{self._label} belongs to the parent process: acquire it again after fork()")
+        if self._is_closed:
+            raise Error(f"{self._label} was released: acquire it again for each `with` block")
+
+    def _exit(self, cause: str) -> None:
+        was_lost = not self._is_closed and self._process == os.getpid() and self.left() == 0
+        self.close()
+        if was_lost:
+            warnings.warn(f"{self._label} was lost before the end of its `with` block" + (cause and f": {cause}"),
+                          RuntimeWarning, stacklevel=3)
+
+
+class Leadership(_Block):
     """This host leads, and you act by it: until left() is zero, or until close(), which says that all you did has ended.
 
     One object is one term: when it is lost, it is lost for good. A process can be stopped between a look at left() and the act. So
@@ -576,6 +599,7 @@ class Leadership:
 
     def __init__(self, name, line, reply, ends):
         self.term, self.cluster = reply["Term"], reply["ClusterID"]
+        super().__init__(f"leadership for {name!r} (term {self.term})")
         self._lease, self._patience = _Lease(name, line, reply, ends), line.patience
         weakref.finalize(self, self._lease.forget).atexit = False
         self._thread = threading.Thread(target=self._lease.run, daemon=True, name="muster-lead")
@@ -594,6 +618,7 @@ class Leadership:
         line = self._lease.line
         if line.process != os.getpid():
             return line.drop()
+        self._is_closed = True
         self._lease.lost.set()
         self._thread.join()
         if line.connection:
@@ -605,10 +630,11 @@ class Leadership:
         line.close()
 
     def __enter__(self):
+        self._enter()
         return self
 
     def __exit__(self, *_):
-        self.close()
+        self._exit("")
 
 
 def _hold(line, name, wants):
@@ -827,6 +853,8 @@ class _Hold:
         return str(int.from_bytes(os.urandom(8), "big") or 1)
 
     def left(self) -> float:
+        if self.line.process != os.getpid():
+            return 0.0
         left = self.ends - _clock()[1]
         if left <= 0:
             self.lost.set()     # a lease that has run out never revives, whatever reply comes
@@ -870,11 +898,14 @@ class _Hold:
                 self.trouble = str(error)
                 continue
             if reply is None:
-                self.trouble = self.line.trouble or "the agent does not answer (is it stopped, or very busy?)"
+                # A healthy agent waits LOCK_DELAY for the leader, which may outlast the lease.
+                if self.line.trouble or _clock()[0] - sent >= LOCK_DELAY + LOCK_RETRY:
+                    self.trouble = self.line.trouble or "the agent does not answer (is it stopped, or very busy?)"
             elif reply["State"] not in ("held", "lost"):
                 self.trouble = reply["Reason"]
             elif reply["State"] == "lost" or any(reply[key] != self.request[key] for key in ("Token", "Slot", "ClusterID")):
-                self.trouble = "the leader has ended the hold"
+                revoked = reply.get("Reason") == "revoked"
+                self.trouble = "an operator has revoked it" if revoked else "the leader has ended the hold"
                 self.lost.set()
             elif self.left() > 0:
                 self.extend(reply, sent)
@@ -902,7 +933,7 @@ class _Hold:
             line.close()
 
 
-class Lock:
+class Lock(_Block):
     """One slot of a named lock, held until left() is zero or until close(). lock() creates it, and a thread renews it.
 
     It survives a change of leader and a restart of the agent, if they take less than its TTL. Once lost, it stays lost.
@@ -914,7 +945,8 @@ class Lock:
     def __init__(self, hold: _Hold) -> None:
         self.name, self.cluster = hold.request["Name"], hold.request["ClusterID"]
         self.token, self.slot = int(hold.request["Token"]), hold.request["Slot"]
-        self._hold, self._is_closed = hold, False
+        super().__init__(f"lock {self.name!r} (token {self.token})")
+        self._hold = hold
         weakref.finalize(self, hold.stop).atexit = False
         threading.Thread(target=hold.renew_until_lost, daemon=True, name="muster-lock").start()
 
@@ -931,6 +963,8 @@ class Lock:
         """Why the last renewal failed, or why the lock was lost. Empty if the last renewal succeeded, and after close()."""
         if self._is_closed:
             return ""
+        if self._process != os.getpid():
+            return "the lock belongs to the parent process"
         return self._hold.trouble or ("" if self.left() > 0 else "the lease was not renewed in time")
 
     def close(self) -> None:
@@ -943,10 +977,11 @@ class Lock:
             self._hold.release(2)
 
     def __enter__(self) -> "Lock":
+        self._enter()
         return self
 
     def __exit__(self, *_: object) -> None:
-        self.close()
+        self._exit(self.trouble)
 
 
 def _wait_for_grant(hold: _Hold, timeout: "float | None", patience: float) -> None:

@@ -5,6 +5,8 @@
 // other methods must be called from one thread at a time.
 #pragma once
 
+#include <unistd.h>
+
 #include <atomic>
 #include <mutex>
 #include <optional>
@@ -64,6 +66,8 @@ public:
     // Makes stop() also interrupt a request that awaits its reply. Call it before open().
     void cancel_requests_on_stop() { target().cancel_fd = wake_.get(); }
     bool stopped() const { return stopped_; }
+    // Returns true in a forked child of the process that created it. Thread-safe.
+    bool is_inherited() const { return ::getpid() != owner_; }
     std::string last_error() const;
     // Returns the exception to throw when open() has timed out.
     client::Error error() const;
@@ -76,6 +80,7 @@ private:
     bool start_handshake(api::Deadline deadline);
     bool await_handshake(api::Deadline deadline);
 
+    const pid_t owner_ = ::getpid();
     Duration timeout_;
     os::Descriptor wake_;
     bool ready_ = false;           // the last connection has completed the handshake
@@ -85,6 +90,15 @@ private:
     mutable std::mutex mutex_;  // guards last_error_
     std::string last_error_;
 };
+
+// Replaces the state of an object that has a thread. A forked child abandons the old state, because
+// destroying it would wait for a thread that the child lacks, and release what the parent holds.
+template <class Parts>
+void replace_parts(std::unique_ptr<Parts>& parts, std::unique_ptr<Parts> next = {}) noexcept {
+    if (parts && parts->connection.is_inherited())
+        (void)parts.release();  // NOLINT(bugprone-unused-return-value)
+    parts = std::move(next);
+}
 
 // Returns the error for an agent that does not respond.
 muster::Error timeout_error();

@@ -57,6 +57,7 @@ void Holder::on_reply(TimePoint now, const Reply& reply) {
     if (phase_ != Phase::Acquiring && phase_ != Phase::Held)
         return;
     last_reply_ = reply;
+    last_error_ = reply.error;
     switch (reply.state) {
         case State::Held:
             return on_held(now, reply);
@@ -127,6 +128,8 @@ void Holder::on_lost(TimePoint now) {
         due_ = now;  // this member keeps nothing, so acquire the lock as usual
         return;
     }
+    if (last_error_.empty())
+        last_error_ = "the leader has ended the lease";
     phase_ = Phase::Lost;
     lease_end_ = std::min(lease_end_, now);
 }
@@ -140,6 +143,19 @@ void Holder::remember_grant(const Reply& reply) {
 
 void Holder::on_failure() {
     outstanding_ = false;
+}
+
+void Holder::on_failure(TimePoint now, const Error& error) {
+    on_failure();
+    // A healthy agent waits request_timeout for the leader, which may outlast the lease.
+    if (error.code != ErrorCode::AgentSilent || now - sent_at_ >= request_timeout + retry_interval)
+        last_error_ = error.text;
+}
+
+std::string Holder::loss_cause() const {
+    return last_error_.empty() ? "the lease was not renewed in time (was this process suspended, "
+                                 "or the host overloaded?)"
+                               : last_error_;
 }
 
 void Holder::release(TimePoint now) {

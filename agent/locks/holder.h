@@ -14,6 +14,7 @@
 #include <cstdint>
 
 #include "agent/locks/request.h"
+#include "swim/base/result.h"
 
 namespace muster::locks {
 
@@ -58,6 +59,8 @@ public:
     void on_reply(TimePoint now, const Reply& reply);
     // Reports that the outstanding request will get no reply. It is repeated (rule 3).
     void on_failure();
+    // Also records the error, unless the caller gave up before the agent's reply was overdue.
+    void on_failure(TimePoint now, const Error& error);
 
     // Gives up the lease or the place in the queue, in any phase. Call it only when everything that
     // acted under the lease has stopped (rule 4). It abandons the outstanding request, and does not
@@ -77,6 +80,10 @@ public:
     const Options& options() const { return options_; }
     // Returns the last reply that was handled, for its reason and error text.
     const Reply& last_reply() const { return last_reply_; }
+    // Returns why the last request with a known outcome failed, or an empty string if it did not.
+    const std::string& last_error() const { return last_error_; }
+    // Returns why the lease has ended, or is about to.
+    std::string loss_cause() const;
     // Returns true if a Keep was sent and its outcome is unknown. If the phase is Lost, this member
     // may then have a kept hold, which the next Holder with Options::keep takes over.
     bool keep_in_doubt() const { return keep_in_doubt_; }
@@ -99,6 +106,7 @@ private:
     TimePoint release_deadline_ = never;
     Duration ttl_{};
     Reply last_reply_;
+    std::string last_error_;
 };
 
 }  // namespace muster::locks

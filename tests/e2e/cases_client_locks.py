@@ -2,6 +2,7 @@
 import os
 import signal
 import sys
+import warnings
 from concurrent.futures import ThreadPoolExecutor
 
 from harness.agents import BINARIES, ENVIRONMENT, ROOT, run_in
@@ -132,3 +133,30 @@ def a_python_lock_survives_a_failover_and_a_restart_but_not_its_ttl(run):
         with muster.lock("short", ttl=2, timeout=30, path=agent.socket) as successor:
             check_equal((lock.left(), successor.token > lock.token), (0, True), "the lost lock and its successor")
             check(lock.trouble, "the reason for the loss")
+
+
+@case(needs="muster", budget=90)
+def a_python_block_never_runs_unprotected_in_silence(run):
+    agent = lone_voter(run)
+    for acquire in (lambda name: muster.lock(name, ttl=3, timeout=30, path=agent.socket),
+                    lambda name: muster.lead(name, timeout=30, path=agent.socket)):
+        with warnings.catch_warnings(record=True) as caught:
+            warnings.simplefilter("always", RuntimeWarning)
+            with acquire("kept") as held:
+                child = os.fork()
+                if child == 0:
+                    try:
+                        raised(muster.Error, held.__enter__)
+                        os._exit(0 if held.left() == 0 and held.wait_lost(0) else 1)
+                    finally:
+                        os._exit(2)
+                check_equal(os.waitpid(child, 0)[1], 0, "the status of the child, which holds nothing")
+            check("was released" in str(raised(muster.Error, held.__enter__)), "the error for a second block")
+            with acquire("lost") as held:
+                agent.send_signal(signal.SIGSTOP)
+                try:
+                    check(held.wait_lost(30), "the loss")
+                finally:
+                    agent.send_signal(signal.SIGCONT)
+        check_equal([("'lost'" in str(each.message), each.filename) for each in caught
+                     if each.category is RuntimeWarning], [(True, __file__)], "the warnings")

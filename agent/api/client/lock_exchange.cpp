@@ -35,6 +35,8 @@ locks::Reply to_holder_reply(const LockReply& read) {
             reply.reason = reason;
     if (reply.state == State::Unavailable)
         reply.error = read.reason;
+    if (reply.state == State::Lost && read.reason == "revoked")
+        reply.error = "an operator has revoked it";
     reply.place = read.place;
     reply.token = read.token;
     reply.slot = static_cast<std::uint32_t>(read.slot);

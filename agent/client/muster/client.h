@@ -13,7 +13,8 @@
 // Thread safety: separate objects may be used concurrently. Calls on one object must not overlap,
 // except for those marked "Thread-safe". LiveRing, Leadership, Lock and Attachment each own a
 // background thread, which blocks all signals and never runs your code. Objects do not survive
-// fork(), so create them after forking.
+// fork(), so create them after forking. In a child, left() is zero, and destroying an object
+// leaves the parent's intact.
 //
 // This header needs only C++17 and the standard library. Link with muster::client (CMake) or with
 // the flags from `pkg-config --libs muster-client`. The library is shared because it ships in the

@@ -1,4 +1,7 @@
 // Locks in the C++ client, against a fake agent.
+#include <sys/wait.h>
+#include <unistd.h>
+
 #include <future>
 
 #include "agent/client/muster/client.h"
@@ -159,4 +162,25 @@ TEST_CASE("client::Agent: lists locks once there is a leader") {
     CHECK(all[0].holders[0].token == 9);
     CHECK(all[0].holders[0].ttl == 10s);
     CHECK(all[0].waiters == std::vector<std::string>{"b"});
+}
+
+TEST_CASE("client::Lock: a forked child neither holds nor releases the parent's lock") {
+    cli::Agent agent;
+    set_lock_replies(agent, {lock_reply(locks::State::Held)});
+    agent.start();
+    auto lock = client::Lock::wait("backup", {}, 30s, {.socket = agent.config.path});
+    REQUIRE(lock);
+    const pid_t child = fork();
+    if (child == 0) {
+        alarm(30);
+        const bool holds = lock->left() > 0s || !lock->wait_lost(0s);
+        lock.reset();
+        _exit(holds ? 1 : 0);
+    }
+    int status = -1;
+    waitpid(child, &status, 0);
+    CHECK(status == 0);
+    CHECK(lock->left() > 0s);
+    for (const locks::Request& request : received_lock_requests(agent))
+        CHECK_FALSE(std::holds_alternative<locks::Release>(request));
 }

@@ -44,6 +44,24 @@ TEST_CASE("Holder: a lease counts from before the request, and a renewal repeats
     CHECK(holder.phase(t0 + 11s) == Phase::Lost);
 }
 
+TEST_CASE("Holder: a loss is blamed on the agent only if its reply was overdue") {
+    Holder holder({.name = "x"}, 1);
+    round_trip(holder, t0, reply(State::Held));
+    CHECK(holder.loss_cause().starts_with("the lease was not renewed in time"));
+    Reply failure = reply(State::Unavailable, Reason::NoLeader);
+    failure.error = "no leader";
+    round_trip(holder, t0 + 1s, failure, 1s);
+    const Error silent{"silent", ErrorCode::AgentSilent};
+    holder.next_request(t0 + 2s);
+    holder.on_failure(t0 + 3s, silent);
+    CHECK(holder.loss_cause() == "no leader");
+    holder.next_request(t0 + 3s);
+    holder.on_failure(t0 + 5s, silent);
+    CHECK(holder.loss_cause() == "silent");
+    round_trip(holder, t0 + 5s, reply(State::Lost));
+    CHECK(holder.loss_cause() == "the leader has ended the lease");
+}
+
 TEST_CASE("Holder: a first grant without enough time left is not used") {
     Holder holder({.name = "x", .reserve = 2s}, 1);
     round_trip(holder, t0, reply(State::Held), 8s);
