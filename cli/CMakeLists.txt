@@ -14,6 +14,7 @@ add_library(muster_cli STATIC
     commands/locks/lock_guard.cpp
     commands/locks/locks.cpp
     commands/locks/once.cpp
+    commands/locks/period.cpp
     commands/locks/text.cpp
     commands/members.cpp
     commands/messaging.cpp
@@ -44,6 +45,7 @@ add_library(muster_cli STATIC
     commands/watch/event_command.cpp
     commands/watch/hook_environment.cpp
     commands/watch/watch.cpp
+    commands/wrapper.cpp
     context.cpp
     flag_set.cpp
     help.cpp

@@ -42,14 +42,18 @@ public:
     // Consumes a pending signal and returns its number, or returns 0 if there is none.
     int take() const {
         signalfd_siginfo signal{};
-        return read(descriptor_, &signal, sizeof signal) == sizeof signal
-                   ? static_cast<int>(signal.ssi_signo)
-                   : 0;
+        if (read(descriptor_, &signal, sizeof signal) != sizeof signal)
+            return 0;
+        was_ctrl_c_ = signal.ssi_signo == SIGINT && signal.ssi_code == SI_KERNEL;
+        return static_cast<int>(signal.ssi_signo);
     }
+    // Returns true if the last signal taken was a SIGINT from the terminal.
+    bool was_ctrl_c() const { return was_ctrl_c_; }
 
 private:
     sigset_t old_mask_{};
     int descriptor_ = -1;
+    mutable bool was_ctrl_c_ = false;
 };
 
 }  // namespace muster::cli

@@ -19,6 +19,16 @@ bool has_begun(const Job& job, std::uint64_t wall) {
     return job.start <= wall + max_clock_skew_s;
 }
 
+// Returns true if the periods overlap and differ only by a time zone or an offset. A change of the
+// clocks may add an hour to one of them, or take one away.
+bool is_shifted_period(const Job& last, const Job& job) {
+    const std::uint32_t a = last.end - last.start;
+    const std::uint32_t b = job.end - job.start;
+    const bool are_alike =
+        a == b || (std::min(a, b) >= 3600 && std::max(a, b) - std::min(a, b) <= 3600);
+    return job.start < last.end && are_alike && (last.start % a != 0 || job.start % b != 0);
+}
+
 }  // namespace
 
 Job make_job(const ClaimJob& claim) {
@@ -42,8 +52,17 @@ JobVerdict judge_claim(const std::vector<Job>& jobs, const Job& job, const Voter
     };
     if (!majority_of(clocks, is_current))
         return JobVerdict::Implausible;
-    if (last == nullptr || last->start < job.start)
+    if (last == nullptr)
         return JobVerdict::Free;
+    if (last->start < job.start) {
+        // Hosts that disagree on the zone or the offset must not both run the job. The next
+        // scheduled run comes after the last period's end, so changing them skips nothing.
+        const auto is_running = [last](std::uint64_t wall) {
+            return wall + max_clock_skew_s < last->end;
+        };
+        return is_shifted_period(*last, job) && majority_of(clocks, is_running) ? JobVerdict::Taken
+                                                                                : JobVerdict::Free;
+    }
     // If the voters' clocks were set back, "taken" would hide that no member runs the job.
     return majority_of(clocks, [last](std::uint64_t wall) { return has_begun(*last, wall); })
                ? JobVerdict::Taken

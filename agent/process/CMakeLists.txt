@@ -5,6 +5,7 @@ add_library(muster_process STATIC
     descendants.cpp
     environment.cpp
     exit_watch.cpp
+    group_witness.cpp
     kill_switch.cpp
     orphan_pipes.cpp
     process_pool.cpp

@@ -7,9 +7,11 @@
 #include <charconv>
 #include <csignal>
 #include <cstdio>
+#include <fstream>
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string_view>
 
 namespace muster::process {
@@ -43,6 +45,32 @@ std::string stat_of(pid_t pid) {
     return {text, size};
 }
 
+std::vector<pid_t> children_of(pid_t parent) {
+    const std::string tasks = "/proc/" + std::to_string(parent) + "/task/";
+    const std::unique_ptr<DIR, int (*)(DIR*)> threads(opendir(tasks.c_str()), &closedir);
+    std::vector<pid_t> children;
+    // The stream is not shared. NOLINTNEXTLINE(concurrency-mt-unsafe)
+    while (const dirent* thread = threads ? readdir(threads.get()) : nullptr) {
+        std::ifstream list(tasks + thread->d_name + "/children");
+        for (pid_t child = 0; list >> child;)
+            children.push_back(child);
+    }
+    return children;
+}
+
+// Unlike descendants_of(), this also finds a child that /proc hides from this user (hidepid).
+std::vector<pid_t> walk_children(const std::vector<pid_t>& excluded) {
+    std::set<pid_t> seen(excluded.begin(), excluded.end());
+    std::vector<pid_t> found{getpid()};
+    for (std::size_t next = 0; next < found.size(); ++next) {
+        for (const pid_t child : children_of(found[next]))
+            if (seen.insert(child).second)
+                found.push_back(child);
+    }
+    found.erase(found.begin());
+    return found;
+}
+
 }  // namespace
 
 // The format is "pid (name) state ppid ...". The name ends at the last parenthesis.
@@ -70,6 +98,11 @@ std::vector<pid_t> descendants_of(pid_t root, const std::vector<pid_t>& excluded
         }
     }
     return found;
+}
+
+std::vector<pid_t> own_descendants(const std::vector<pid_t>& excluded) {
+    const bool lists_children = access("/proc/thread-self/children", R_OK) == 0;
+    return lists_children ? walk_children(excluded) : descendants_of(getpid(), excluded);
 }
 
 bool others_in_group(pid_t leader) {

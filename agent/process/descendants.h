@@ -18,6 +18,10 @@ pid_t parent_in_stat(const std::string& stat);
 // descendants. A concurrent fork may be missed, so repeat the call until none remain.
 std::vector<pid_t> descendants_of(pid_t root, const std::vector<pid_t>& excluded = {});
 
+// Like descendants_of() for the caller. Where the kernel lists each thread's children, the cost
+// does not depend on the number of other processes, so this is cheap enough to call periodically.
+std::vector<pid_t> own_descendants(const std::vector<pid_t>& excluded = {});
+
 // Sends `signal` to each process that descendants_of() returns, and returns their number.
 std::size_t signal_descendants(pid_t root, int signal, const std::vector<pid_t>& excluded = {});
 

@@ -9,6 +9,8 @@
 
 #include <sys/types.h>
 
+#include <map>
+
 namespace muster::process {
 
 class KillSwitch {
@@ -19,12 +21,23 @@ public:
     KillSwitch(const KillSwitch&) = delete;
     KillSwitch& operator=(const KillSwitch&) = delete;
 
-    // Aims the switch at the group with the id `leader`, which that process may also create later.
-    // A forked child may call this for its parent. Returns false on failure.
-    bool arm(pid_t leader) const;
+    // Aims the switch at a process, or like kill() at the group `-target`, which its leader may
+    // also create later. A forked child may call this for its parent. Returns false on failure.
+    bool arm(pid_t target) const;
 
 private:
     int ends_[2] = {-1, -1};
+};
+
+// One switch for each descendant of the caller, for a command that shares its process group with
+// processes that must not be killed.
+class DescendantKillSwitches {
+public:
+    // Covers the present descendants: at most 256, and with at most half of the descriptor limit.
+    void update();
+
+private:
+    std::map<pid_t, KillSwitch> switches_;
 };
 
 }  // namespace muster::process

@@ -16,6 +16,7 @@
 
 #include "agent/os/clock.h"
 #include "agent/process/descendants.h"
+#include "agent/process/group_witness.h"
 #include "agent/process/kill_switch.h"
 #include "agent/process/program.h"
 #include "agent/process/unsignallable.h"
@@ -32,6 +33,9 @@ constexpr int max_wait_ms = 1000;
 // survivor after this long, and the rounds of SIGKILL slow down.
 constexpr Duration survivor_timeout = std::chrono::seconds(1);
 constexpr int slow_kill_round_ms = 100;
+// Replaces ChildPolicy::wait after a request to stop or a crash. It lets a pipe's reader finish.
+constexpr Duration brief_child_wait = std::chrono::milliseconds(250);
+constexpr Duration switch_update_interval = std::chrono::milliseconds(200);
 
 void print_warning(const std::string& text) {
     const std::string line = "muster: " + text + "\n";
@@ -88,10 +92,11 @@ ControlMessage make_message(const KillDeadlines& deadlines) {
 // The supervisor's main loop, which runs in its own process.
 class Supervisor {
 public:
-    Supervisor(Program& program, Duration grace, const CommandCgroup& cgroup, int control,
-               int report, os::Descriptor running)
+    Supervisor(Program& program, const SupervisedCommand& command, const CommandCgroup& cgroup,
+               int control, int report, os::Descriptor running)
         : program_(program),
-          grace_(grace),
+          grace_(command.grace),
+          children_(command.children),
           cgroup_(cgroup),
           control_(control),
           report_(report),
@@ -99,7 +104,6 @@ public:
 
     [[noreturn]] void run(const ControlMessage& first) {
         apply(first);
-        setsid();
         prctl(PR_SET_CHILD_SUBREAPER, 1);
         sigset_t all;
         sigfillset(&all);
@@ -108,27 +112,45 @@ public:
         sigemptyset(&children);
         sigaddset(&children, SIGCHLD);
         const int sigchld_fd = signalfd(-1, &children, SFD_NONBLOCK | SFD_CLOEXEC);
-        const pid_t supervisor = getpid();
-        main_ = fork();
-        if (main_ == 0) {
-            die_with(supervisor);
-            execute(program_, cgroup_);
-        }
-        if (main_ < 0)
-            finish(cannot_execute);
+        witness_.start();
+        start_command();
         while (!reap())
             tick(sigchld_fd);
-        finish(status_);
+        finish();
     }
 
 private:
+    // The command starts only when the supervisor has left the guard's group, so that one signal
+    // cannot stop or kill both of its watchers.
+    void start_command() {
+        const pid_t supervisor = getpid();
+        if (!shares_group_)
+            setsid();
+        int gate[2] = {-1, -1};
+        main_ = pipe2(gate, O_CLOEXEC) == 0 ? fork() : -1;
+        if (main_ < 0) {
+            exit_.status = cannot_execute;
+            finish();
+        }
+        if (main_ > 0 && shares_group_)
+            setsid();
+        close(gate[1]);
+        if (main_ == 0) {
+            char none = 0;
+            (void)!read(gate[0], &none, 1);
+            die_with(supervisor);
+            execute(program_, cgroup_);
+        }
+        close(gate[0]);
+    }
+
     // Runs in the command's process before exec, so the command never runs without this protection.
-    // The command starts in the supervisor's group, but may create its own, as timeout(1) does.
+    // The command may create its own group, as timeout(1) does.
     void die_with(pid_t supervisor) const {
         prctl(PR_SET_PDEATHSIG, SIGKILL);
         if (getppid() != supervisor)
             _exit(cannot_execute);
-        if (!inherited_group_.arm(supervisor) || !own_group_.arm(getpid())) {
+        if (!inherited_group_.arm(-supervisor) || !own_group_.arm(-getpid())) {
             print_warning("the command may keep running if both muster processes are killed: " +
                           errno_text(errno));
         }
@@ -143,26 +165,110 @@ private:
     }
 
     void apply(const ControlMessage& message) {
-        if (message.signal != 0) {
-            signal_descendants(getpid(), message.signal);
-            return;
-        }
+        if (message.signal != 0)
+            return forward(message.signal);
         if (!terminating_) {
             terminate_at_ = TimePoint(Duration(message.terminate_at));
             kill_at_ = TimePoint(Duration(message.kill_at));
         }
     }
 
+    void forward(int signal) {
+        const TimePoint now = clock_.now();
+        // An interactive program outlives SIGINT and SIGQUIT, so they count only for a while.
+        if (is_stop_request(signal)) {
+            stopping_until_ =
+                std::max(stopping_until_, signal == SIGTERM ? never : now + children_.wait);
+        }
+        // A sender that reaches the supervisor too selects processes by name, as pkill does.
+        const bool witnessed = witness_.received(signal, wait_ms(now, never));
+        const bool to_group = !take_pending(signal) && witnessed;
+        if (children_.signal_all) {
+            for (const pid_t pid : descendants_of(getpid(), {witness_.pid()}))
+                if (!to_group || getpgid(pid) != guard_group_)
+                    kill(pid, signal);
+        } else if (!main_exited() && !to_group) {
+            kill(main_, signal);
+        } else if (const pid_t group = main_exited() ? -1 : getpgid(main_);
+                   group > 1 && group != guard_group_) {
+            kill(-group, signal);
+            take_pending(signal);
+        }
+    }
+
+    // The shell sees only the guard, so the guard stops and continues with the main process.
+    void mirror_job_state(int status) {
+        const bool was_stopped = std::exchange(main_stopped_, WIFSTOPPED(status));
+        if (!shares_group_ || getppid() != guard_)
+            return;
+        // SIGSTOP alone, as from a debugger, is not job control.
+        if (main_stopped_ && WSTOPSIG(status) != SIGSTOP)
+            kill(guard_, WSTOPSIG(status));
+        if (main_stopped_ || was_stopped)
+            kill(guard_, main_stopped_ ? command_stopped_signal : SIGCONT);
+    }
+
+    void on_main_changed(int status) {
+        mirror_job_state(status);
+        if (!has_ended(status))
+            return;
+        exit_.status = shell_status(status);
+        exit_.interrupted = WIFSIGNALED(status) && WTERMSIG(status) == SIGINT;
+        if (WIFSIGNALED(status))
+            stopping_until_ = never;
+        main_exited_at_ = clock_.now();
+        running_.close();
+        witness_.stop();
+    }
+
+    static bool has_ended(int status) { return WIFEXITED(status) || WIFSIGNALED(status); }
+    bool main_exited() const { return main_exited_at_ != never; }
+    bool exited_on_request() const { return main_exited_at_ <= stopping_until_; }
+
+    // Returns when the processes that outlive the main one get SIGTERM.
+    TimePoint children_deadline() const {
+        if (!main_exited())
+            return never;
+        return main_exited_at_ +
+               (exited_on_request() ? std::min(children_.wait, brief_child_wait) : children_.wait);
+    }
+
+    // Returns the timeout for a wait that ends by `until`, and before the next signal is due.
+    int wait_ms(TimePoint now, TimePoint until) const {
+        const TimePoint due =
+            terminating_ ? kill_at_ : std::min(terminate_at_, children_deadline());
+        const auto left = std::chrono::ceil<std::chrono::milliseconds>(std::min(due, until) - now);
+        return static_cast<int>(std::clamp<std::int64_t>(left.count(), 0, max_wait_ms));
+    }
+
+    void note_leftovers() {
+        if (exit_.lost || exit_.leftovers[0] != 0)
+            return;
+        if (const std::vector<pid_t> pids = own_descendants(); !pids.empty())
+            describe_processes(pids).copy(exit_.leftovers, sizeof exit_.leftovers - 1);
+    }
+
+    void begin_termination(TimePoint now) {
+        terminating_ = true;
+        exit_.lost = now < children_deadline();
+        if (now < terminate_at_)
+            kill_at_ = std::min(kill_at_, now + grace_);
+        // After a request to stop, only SIGKILL is worth a report.
+        if (!exited_on_request())
+            note_leftovers();
+        signal_descendants(getpid(), SIGTERM);
+        signal_descendants(getpid(), SIGCONT);
+    }
+
     // Reaps all children that have exited. Returns true if no child remains.
     bool reap() {
         for (;;) {
             int status = 0;
-            const pid_t pid = waitpid(-1, &status, WNOHANG);
-            if (pid == main_) {
-                status_ = shell_status(status);
-                main_exited_ = true;
-                running_.close();
-            }
+            const pid_t pid = waitpid(-1, &status, WNOHANG | WUNTRACED | WCONTINUED);
+            if (pid == main_ && !main_exited())
+                on_main_changed(status);
+            else if (has_ended(status))
+                witness_.on_reaped(pid);
             if (pid == 0)
                 return false;
             if (pid < 0 && errno != EINTR)
@@ -171,18 +277,16 @@ private:
     }
 
     void tick(int sigchld_fd) {
-        const TimePoint now = clock_.now();
-        const bool due = now >= terminate_at_;
-        if (!terminating_ && (due || guard_gone_ || main_exited_)) {
-            terminating_ = true;
-            lost_ = !main_exited_;
-            if (!due)
-                kill_at_ = std::min(kill_at_, now + grace_);
-            signal_descendants(getpid(), SIGTERM);
-            signal_descendants(getpid(), SIGCONT);
+        if (clock_.now() >= next_switch_update_) {
+            descendant_switches_.update();
+            next_switch_update_ = clock_.now() + switch_update_interval;
         }
+        const TimePoint now = clock_.now();
+        if (!terminating_ && (guard_gone_ || now >= std::min(terminate_at_, children_deadline())))
+            begin_termination(now);
         const bool killing = terminating_ && now >= kill_at_;
         if (killing) {
+            note_leftovers();
             cgroup_.kill();
             signal_descendants(getpid(), SIGKILL);
         }
@@ -190,11 +294,8 @@ private:
         if (overdue && guard_gone_)
             exit_if_unkillable();
         const int round_ms = overdue ? slow_kill_round_ms : kill_round_ms;
-        const Duration left = (terminating_ ? kill_at_ : terminate_at_) - now;
-        const auto ms = std::chrono::ceil<std::chrono::milliseconds>(left).count();
         pollfd fds[] = {{guard_gone_ ? -1 : control_, POLLIN, 0}, {sigchld_fd, POLLIN, 0}};
-        poll(fds, 2,
-             killing ? round_ms : static_cast<int>(std::clamp<std::int64_t>(ms, 0, max_wait_ms)));
+        poll(fds, 2, killing ? round_ms : wait_ms(now, next_switch_update_));
         signalfd_siginfo ignored[8];
         while (read(sigchld_fd, ignored, sizeof ignored) > 0) {
         }
@@ -202,41 +303,64 @@ private:
             read_control();
     }
 
+    // Reads several messages, so that a renewal is not overlooked behind a signal. The limit keeps
+    // a flood of signals from delaying a deadline.
     void read_control() {
-        ControlMessage message;
-        const ssize_t size = read(control_, &message, sizeof message);
-        if (size == static_cast<ssize_t>(sizeof message))
+        for (int count = 0; count < 16; ++count) {
+            ControlMessage message;
+            const ssize_t size = recv(control_, &message, sizeof message, MSG_DONTWAIT);
+            if (size != static_cast<ssize_t>(sizeof message)) {
+                guard_gone_ = size == 0 || (errno != EINTR && errno != EAGAIN);
+                return;
+            }
             apply(message);
-        else if (size == 0 || errno != EINTR)
-            guard_gone_ = true;
+        }
     }
 
-    [[noreturn]] void finish(int status) const {
-        const CommandExit result{status, lost_};
-        (void)!write(report_, &result, sizeof result);
+    [[noreturn]] void finish() const {
+        (void)!write(report_, &exit_, sizeof exit_);
         _exit(0);
     }
 
     Program& program_;
     const Duration grace_;
+    const ChildPolicy children_;
     const CommandCgroup& cgroup_;
     const int control_;
     const int report_;
     os::Descriptor running_;  // the write end of the guard's exit_descriptor()
     const KillSwitch inherited_group_;
     const KillSwitch own_group_;
+    const pid_t guard_ = getppid();
+    const pid_t guard_group_ = getpgrp();
+    const bool shares_group_ = has_terminal();  // the command starts in guard_group_
+    DescendantKillSwitches descendant_switches_;
+    TimePoint next_switch_update_ = shares_group_ ? TimePoint() : never;
+    GroupWitness witness_;
     os::Clock clock_;
     pid_t main_ = -1;
     TimePoint terminate_at_;
     TimePoint kill_at_;
-    int status_ = 0;
-    bool main_exited_ = false;
+    TimePoint main_exited_at_ = never;
+    TimePoint stopping_until_ = TimePoint::min();  // an exit until then follows a request to stop
+    CommandExit exit_;
+    bool main_stopped_ = false;
     bool guard_gone_ = false;
     bool terminating_ = false;
-    bool lost_ = false;
 };
 
 }  // namespace
+
+bool has_terminal() {
+    return static_cast<bool>(os::Descriptor(open("/dev/tty", O_RDONLY | O_NONBLOCK | O_CLOEXEC)));
+}
+
+bool is_stop_request(int signal) {
+    struct sigaction action{};
+    sigaction(signal, nullptr, &action);
+    return (signal == SIGTERM || signal == SIGINT || signal == SIGQUIT) &&
+           action.sa_handler != SIG_IGN;
+}
 
 Error exec_unsupervised(const SupervisedCommand& command) {
     Result<Program> program = Program::prepare(command.arguments, environment_of(command), "");
@@ -280,7 +404,7 @@ Result<void> SupervisedProcess::start(const SupervisedCommand& command,
     if (pid_ == 0) {
         close(control[1]);
         close(report[0]);
-        Supervisor(*program, command.grace, cgroup_, control[0], report[1], std::move(running))
+        Supervisor(*program, command, cgroup_, control[0], report[1], std::move(running))
             .run(make_message(deadlines));
     }
     const int error = errno;

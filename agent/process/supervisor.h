@@ -1,11 +1,15 @@
-// Runs a user's command under a supervisor process. The supervisor leads the command's session and
-// adopts its orphans (PR_SET_CHILD_SUBREAPER). It terminates all of them when the lease expires or
-// when the guard exits. The guard is the `muster run` or `muster lock` process, which passes the
-// lease's deadlines to the supervisor. `muster service run` is a guard with deadlines of `never`.
+// Runs a user's command under a supervisor process. The supervisor has its own session and
+// adopts the command's orphans (PR_SET_CHILD_SUBREAPER). It terminates all of them when the lease
+// expires or when the guard exits. The guard is the `muster run` or `muster lock` process, which
+// passes the lease's deadlines to the supervisor. `muster service run` is a guard with deadlines of
+// `never`.
+//
+// If the guard has a terminal, the command stays in the guard's process group, so that it is part
+// of the shell's job. Otherwise it runs in the supervisor's group.
 //
 // If a cgroup can be created, the command runs in it and the kernel kills it as a whole. Without
 // one, a process that the guard may not signal survives, and is reported. If the supervisor dies,
-// the kernel kills the command's process group (kill_switch.h), even if the guard is dead too.
+// the kernel kills the command's processes (kill_switch.h), even if the guard is dead too.
 //
 // The guard enforces the same deadlines, so either process covers for the other if that one is
 // killed or stopped. The guard kills and reaps every descendant that it gains after start(), so it
@@ -18,6 +22,7 @@
 
 #include <sys/types.h>
 
+#include <csignal>
 #include <optional>
 #include <string>
 #include <utility>
@@ -30,10 +35,25 @@
 
 namespace muster::process {
 
+// The supervisor sends this to a guard with a terminal when the command's main process has stopped.
+inline constexpr int command_stopped_signal = SIGURG;
+
+// Returns true if this process has a controlling terminal.
+bool has_terminal();
+// Returns true for SIGTERM, SIGINT and SIGQUIT, unless this process ignores the signal.
+bool is_stop_request(int signal);
+
+// How to treat the processes of a command other than its main one.
+struct ChildPolicy {
+    Duration wait = std::chrono::seconds(10);  // from the main process's exit to SIGTERM
+    bool signal_all = false;                   // they get forwarded signals too
+};
+
 struct SupervisedCommand {
     std::vector<std::string> arguments;  // argv, starting with the program
     std::vector<std::pair<std::string, std::string>> environment;  // added to the guard's own
     Duration grace{};                                              // from SIGTERM to SIGKILL
+    ChildPolicy children = {};
 };
 
 // Replaces this process with the command, for one that holds no lease. Returns only if the command
@@ -49,9 +69,12 @@ struct KillDeadlines {
 
 // How the command exited.
 struct CommandExit {
-    int status = 0;         // the exit code, or 128 plus the signal number
-    bool lost = false;      // terminated because the lease was lost
-    bool orphaned = false;  // terminated because the supervisor was killed; implies `lost`
+    int status = 0;            // the exit code, or 128 plus the signal number
+    bool lost = false;         // terminated because the lease was lost
+    bool orphaned = false;     // terminated because the supervisor was killed; implies `lost`
+    bool interrupted = false;  // the main process died of SIGINT
+    // Names the processes that were terminated because they outlived the main one, if any.
+    char leftovers[320] = {};
 };
 
 // The guard's handle to one supervised command.
@@ -67,7 +90,8 @@ public:
     Result<void> start(const SupervisedCommand& command, const KillDeadlines& deadlines);
     // Replaces the deadlines. Has no effect once termination has started.
     void set_deadlines(const KillDeadlines& deadlines) const;
-    // Sends `signal` to the command and its descendants.
+    // Forwards a signal that the guard has received to the processes that would have got it without
+    // a guard, unless they have it already.
     void send_signal(int signal) const;
     // Returns a descriptor that becomes readable when the supervisor reports or exits.
     int descriptor() const { return report_; }

@@ -10,8 +10,7 @@
 namespace muster::process {
 
 // Returns the caller's descendants for which kill() fails with EPERM, omitting `excluded` and their
-// descendants. Where the kernel lists each thread's children, the cost does not depend on the
-// number of other processes, so this is cheap enough to call periodically.
+// descendants.
 std::vector<pid_t> unsignallable_descendants(const std::vector<pid_t>& excluded = {});
 
 // Returns text such as "process 12 (sleep)" or "processes 12 (sh), 13 (sleep) and 40 more".

@@ -1,7 +1,5 @@
 #include "cli/commands/leased_command.h"
 
-#include <poll.h>
-
 #include <algorithm>
 #include <cerrno>
 #include <chrono>
@@ -24,14 +22,6 @@ process::KillDeadlines deadlines_of(const Lease& lease) {
 }
 
 }  // namespace
-
-ExitStatus report_exit(const Context& context, const Result<RunExit>& result) {
-    if (!result)
-        return context.fail(result.error());
-    if (!result->message.empty())
-        context.warn(result->message);
-    return static_cast<ExitStatus>(result->status);
-}
 
 std::string program_name(const std::vector<std::string>& command) {
     return command.front().substr(command.front().rfind('/') + 1);
@@ -74,13 +64,10 @@ Result<RunExit> LeasedCommand::run(const process::SupervisedCommand& command, Le
         // Poll after every renewal, so that slow ones cannot hide a signal or the command's exit.
         const TimePoint now = clock_.now();
         const Duration left = (is_renewing(now) ? next_renewal : lease.countdown().kill_at()) - now;
-        const auto ms = std::chrono::ceil<std::chrono::milliseconds>(left).count();
-        pollfd fds[] = {{signals_.descriptor(), POLLIN, 0}, {process_.descriptor(), POLLIN, 0}};
-        poll(fds, 2, static_cast<int>(std::clamp<std::int64_t>(ms, 0, 1000)));
-        if (const int signal = signals_.take(); signal != 0)
-            process_.send_signal(signal);
-        if (fds[1].revents == 0)
+        if (!signals_.wait(process_,
+                           Clock::now() + std::min<Duration>(left, std::chrono::seconds(1)))) {
             continue;
+        }
         const std::optional<process::CommandExit> end = process_.read_exit();
         if (has_survivors())
             return survived();
@@ -90,7 +77,7 @@ Result<RunExit> LeasedCommand::run(const process::SupervisedCommand& command, Le
         if (end && (end->lost || end->orphaned))
             return RunExit{options_.lost_status, terminated + lease.loss_text()};
         if (end)
-            return RunExit{end->status};
+            return signals_.exit_like(*end);
     }
 }
 

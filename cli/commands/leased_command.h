@@ -13,19 +13,10 @@
 #include "agent/api/client/lease.h"
 #include "agent/os/clock.h"
 #include "agent/process/supervisor.h"
+#include "cli/commands/wrapper.h"
 #include "cli/context.h"
-#include "cli/termination_signals.h"
 
 namespace muster::cli {
-
-// How `muster` exits after it has run a user's command, or has decided not to.
-struct RunExit {
-    int status = 0;
-    std::string message = {};  // empty unless there is something to explain
-};
-
-// Prints the error or the message, if there is one, and returns the exit code.
-ExitStatus report_exit(const Context& context, const Result<RunExit>& result);
 
 // Returns the file name of the command's program. REQUIRES: `command` is not empty.
 std::string program_name(const std::vector<std::string>& command);
@@ -58,11 +49,11 @@ public:
         int lost_status = 0;
     };
 
-    // REQUIRES: `context` and `signals` outlive this object.
-    LeasedCommand(const Context& context, const TerminationSignals& signals, Options options)
-        : context_(context), signals_(signals), options_(std::move(options)) {}
+    // REQUIRES: `context` outlives this object.
+    LeasedCommand(const Context& context, Options options)
+        : context_(context), options_(std::move(options)) {}
 
-    // Starts the command, passes termination signals on, and renews the lease until all of the
+    // Starts the command, passes signals on, and renews the lease until all of the
     // command's processes have exited. Call at most once.
     Result<RunExit> run(const process::SupervisedCommand& command, Lease& lease);
     // Returns true if a process could not be killed. The caller must not release the lease then.
@@ -73,7 +64,7 @@ private:
     RunExit survived() const;
 
     const Context& context_;
-    const TerminationSignals& signals_;
+    WrapperSignals signals_;
     Options options_;
     os::Clock clock_;
     process::SupervisedProcess process_;

@@ -30,6 +30,7 @@ struct RunAsLeader final : Command {
     std::optional<Duration> grace;
     std::optional<Duration> hold_off;
     std::uint64_t lost_status = 4;
+    process::ChildPolicy children;
 
     void declare(FlagSet& flags) override {
         flags.toggle("--as-leader", as_leader, "run only while this host is leader").required();
@@ -57,6 +58,7 @@ struct RunAsLeader final : Command {
                      "file name)");
         flags.toggle("--unfenced", unfenced,
                      "allow clusters without voters (two leaders are possible)");
+        declare_child_flags(flags, children);
         flags.argument("CMD", command, "the command and its arguments").required();
     }
     std::string validate(bool /*json*/) override {
@@ -200,8 +202,8 @@ Result<std::optional<RunExit>> LeaseGuard::wait_to_lead() {
             return std::optional(not_run(*outcome));
         report_retry(outcome);
         wait_for_input(signals_.descriptor(), Clock::now() + retry_interval);
-        if (const int number = signals_.take(); number != 0)
-            return std::optional(RunExit{process::signalled_status + number});
+        if (std::optional<RunExit> signalled = take_exit_signal(signals_))
+            return signalled;
     }
 }
 
@@ -248,7 +250,9 @@ void LeaseGuard::release(bool resign) {
 void LeaseGuard::renew(Duration timeout) {
     const Result<Outcome> outcome = hold(timeout, /*wants=*/false);
     if (!outcome) {
-        renewal_error_ = outcome.error().text;
+        // The last renewal of an expiring lease leaves even a healthy agent no time to reply.
+        if (outcome.error().code != ErrorCode::AgentSilent || timeout >= terms_.lease / 4)
+            renewal_error_ = outcome.error().text;
         return;
     }
     if (outcome->error || outcome->reply.term != held_.term) {
@@ -268,19 +272,19 @@ std::string LeaseGuard::loss_reason() {
         return std::to_string(leader->reachable) + " of " + std::to_string(leader->voters.size()) +
                " voters reachable (see `muster leader`)";
     }
-    return "the lease was not renewed in time (was this host paused or overloaded?)";
+    return "the lease was not renewed in time (was this process suspended, or the host "
+           "overloaded?)";
 }
 
 // Starts the command, and renews the lease until the command exits.
 Result<RunExit> LeaseGuard::supervise() {
-    process::SupervisedCommand command{options_.command, {}, terms_.grace};
+    process::SupervisedCommand command{options_.command, {}, terms_.grace, options_.children};
     if (held_.term != 0) {
         command.environment.emplace_back("MUSTER_TERM", std::to_string(held_.term));
         command.environment.emplace_back("MUSTER_CLUSTER", held_.cluster);
     }
     LeasedCommand leased(
-        context_, signals_,
-        {name_, "muster run", "the next leader", static_cast<int>(options_.lost_status)});
+        context_, {name_, "muster run", "the next leader", static_cast<int>(options_.lost_status)});
     Result<RunExit> result = leased.run(command, *this);
     // A release would tell the agent that the command has stopped.
     if (!leased.has_survivors())
@@ -319,10 +323,10 @@ Result<RunExit> LeaseGuard::run() {
         // is safe to start a new countdown, provided that the term is still the same.
         countdown_.emplace(terms_);
         renew(reply_timeout);
-        if (const int number = signals_.take(); number != 0) {
+        if (std::optional<RunExit> signalled = take_exit_signal(signals_)) {
             release(/*resign=*/false);
-            return RunExit{process::signalled_status + number,
-                           skipped + ": interrupted by a signal"};
+            signalled->message = skipped + ": interrupted by a signal";
+            return *signalled;
         }
     }
     if (!link_.is_connected() || countdown_->is_terminating(clock_.now())) {

@@ -15,7 +15,7 @@ declare -gA package_sets=(
     [ccache]="ccache"
     [sudo]="sudo"
     [speed]="ccache mold iproute2"
-    [unit]="binutils catch2"
+    [unit]="binutils catch2 tzdata"
     [git]="git"
     [lint]="git mandoc shellcheck"
     [clang]="clang libclang-rt-dev"
@@ -24,7 +24,7 @@ declare -gA package_sets=(
     [python]="flake8 mypy"
     [harness]="procps util-linux"
     [faults]="iproute2 nftables"
-    [e2e]="tmux python3-jsonschema python3-yaml"
+    [e2e]="tmux tzdata python3-jsonschema python3-yaml"
     [monitoring]="python3-yaml"
     [proxies]="libpcre2-8-0 libssl3 liblua5.3-0 libopentracing-c-wrapper0"
     [services]="bind9-dnsutils"
@@ -65,6 +65,7 @@ declare -gA package_probes=(
     [libevent-dev]="header event2/http.h"
     [catch2]="header catch2"
     [ninja-build]="command ninja"
+    [tzdata]="file /usr/share/zoneinfo/Europe/London"
     [binutils]="command nm"
     [procps]="command pgrep"
     [util-linux]="command unshare"
@@ -103,6 +104,7 @@ has_package() {
     read -r kind item <<<"${package_probes[$1]:-command $1}"
     case $kind in
         command) PATH=$PATH:/usr/sbin:/sbin command -v "$item" >/dev/null ;;
+        file) [ -e "$item" ] ;;
         module) python3 -c "import $item" 2>/dev/null ;;
         header)
             for folder in "${include_folders[@]}"; do

@@ -74,14 +74,14 @@ private:
     void report_wait();
     std::string wait_reason();
     void send_next(Duration timeout = api::lock_reply_timeout);
-    int pause_until_due();
+    std::optional<RunExit> pause_until_due();
     void update_countdown();
     void release();
 
     const api::LeaseCountdown& countdown() const override { return *countdown_; }
     TimePoint next_renewal(TimePoint now) const override { return holder_.next_request_at(now); }
     void renew(Duration timeout) override;
-    std::string loss_text() override;
+    std::string loss_text() override { return label_ + " was lost: " + holder_.loss_cause(); }
 
     const Context& context_;
     const LockOptions& options_;
@@ -113,17 +113,17 @@ void LockGuard::send_next(Duration timeout) {
     if (reply)
         holder_.on_reply(clock_.now(), *reply);
     else
-        holder_.on_failure();
+        holder_.on_failure(clock_.now(), reply.error());
     if (!is_unavailable())
         last_progress_ = clock_.now();
 }
 
-// Waits until the next request is due. Returns the number of a termination signal, or 0.
-int LockGuard::pause_until_due() {
+// Waits until the next request is due. Returns how to exit if a signal arrives.
+std::optional<RunExit> LockGuard::pause_until_due() {
     const TimePoint now = clock_.now();
     const Duration left = std::min(holder_.next_request_at(now), now + locks::retry_interval) - now;
     wait_for_input(signals_.descriptor(), Clock::now() + left);
-    return signals_.take();
+    return take_exit_signal(signals_);
 }
 
 // Returns what the last request is waiting for.
@@ -198,8 +198,8 @@ std::optional<RunExit> LockGuard::check_progress() {
 std::optional<RunExit> LockGuard::wait_for_grant() {
     for (;;) {
         send_next();
-        if (const int number = signals_.take(); number != 0)
-            return RunExit{process::signalled_status + number};
+        if (std::optional<RunExit> signalled = take_exit_signal(signals_))
+            return signalled;
         if (std::optional<RunExit> failed = check_progress())
             return failed;
         if (const Phase phase = holder_.phase(clock_.now());
@@ -207,8 +207,8 @@ std::optional<RunExit> LockGuard::wait_for_grant() {
             return std::nullopt;
         }
         report_wait();
-        if (const int number = pause_until_due(); number != 0)
-            return RunExit{process::signalled_status + number};
+        if (std::optional<RunExit> signalled = pause_until_due())
+            return signalled;
     }
 }
 
@@ -231,7 +231,8 @@ process::SupervisedCommand LockGuard::command() const {
              {"MUSTER_LOCK_TOKEN", std::to_string(holder_.token())},
              {"MUSTER_LOCK_SLOT", std::to_string(holder_.slot())},
              {"MUSTER_CLUSTER", hex16(static_cast<std::uint64_t>(holder_.cluster()))}},
-            lock_terms(options_, holder_.ttl()).grace};
+            lock_terms(options_, holder_.ttl()).grace,
+            options_.children};
 }
 
 void LockGuard::update_countdown() {
@@ -248,18 +249,6 @@ void LockGuard::renew(Duration timeout) {
     update_countdown();
 }
 
-std::string LockGuard::loss_text() {
-    const locks::Reply& reply = holder_.last_reply();
-    const std::string lost = label_ + " was lost: ";
-    if (failure_)
-        return lost + failure_->text;
-    if (reply.state == locks::State::Lost)
-        return lost + "the leader has ended the lease";
-    return lost + (reply.error.empty()
-                       ? "the lease was not renewed in time (was this host paused or overloaded?)"
-                       : reply.error);
-}
-
 // Only a valid lease is worth repeating the release for. A waiter's entry expires soon anyway.
 void LockGuard::release() {
     const TimePoint start = clock_.now();
@@ -270,7 +259,7 @@ void LockGuard::release() {
     do {
         send_next();
     } while (repeats && holder_.phase(clock_.now()) == Phase::Releasing &&
-             clock_.now() - start < release_timeout && pause_until_due() == 0);
+             clock_.now() - start < release_timeout && !pause_until_due());
 }
 
 Result<RunExit> LockGuard::supervise() {
@@ -278,8 +267,7 @@ Result<RunExit> LockGuard::supervise() {
     update_countdown();
     const auto lost_status = static_cast<int>(options_.lost_status);
     LeasedCommand leased(
-        context_, signals_,
-        {program_name(options_.command), "muster lock", "the next holder", lost_status});
+        context_, {program_name(options_.command), "muster lock", "the next holder", lost_status});
     Result<RunExit> result = countdown_->is_terminating(clock_.now())
                                  ? RunExit{lost_status, "not run because " + loss_text()}
                                  : leased.run(command(), *this);

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "agent/process/supervisor.h"
 #include "cli/context.h"
 #include "swim/base/time.h"
 
@@ -21,6 +22,7 @@ struct LockOptions {
     bool no_wait = false;
     bool keep = false;
     std::uint64_t lost_status = 4;
+    process::ChildPolicy children;
 };
 
 // Fails if the command cannot run with this TTL and its grace period.

@@ -8,6 +8,7 @@
 #include "cli/commands/locks/once.h"
 #include "cli/commands/locks/retry.h"
 #include "cli/commands/locks/text.h"
+#include "cli/commands/wrapper.h"
 
 namespace muster::cli {
 
@@ -60,6 +61,7 @@ struct LockCommand final : Command {
             .range(0, 255);
         flags.toggle("--keep", options.keep,
                      "hold the lock until `muster unlock`, even across a reboot");
+        declare_child_flags(flags, options.children, "--keep");
         flags.argument("CMD", options.command, "the command and its arguments").required();
     }
     std::string validate(bool /*json*/) override {
@@ -122,13 +124,30 @@ struct OnceCommand final : Command {
 
     void declare(FlagSet& flags) override {
         declare_lock_name(flags, options.name, "the job's name, of at most 64 bytes").required();
-        flags.option("--every", "DURATION", options.every, "the length of a period, from 1m")
+        flags
+            .option("--every", "DURATION", options.schedule.every,
+                    "the length of a period, from 1m")
             .required()
             .check(whole_seconds(std::chrono::seconds(locks::min_period_s),
                                  std::chrono::seconds(locks::max_period_s), "1m to 366d"));
+        flags
+            .option("--time-zone", "ZONE", options.schedule.zone,
+                    "align periods to this zone's clocks, such as Europe/Berlin (default: UTC)")
+            .not_empty();
+        flags
+            .option("--offset", "DURATION", options.schedule.offset,
+                    "start each period this much later (default: 0s)")
+            .not_empty()
+            .check(whole_seconds({}, std::chrono::seconds(locks::max_period_s), "0s to 366d"));
         flags.option("--wait", "DURATION", options.wait,
                      "try this long to reach the agent and the leader (default: 30s)");
         flags.argument("CMD", options.command, "the command and its arguments").required();
+    }
+    std::string validate(bool /*json*/) override {
+        if (options.schedule.offset >= options.schedule.every)
+            return "--offset: must be less than --every";
+        const Result<void> known = check_time_zone(options.schedule.zone);
+        return known ? "" : "--time-zone: " + known.error().text;
     }
     ExitStatus run(const Context& context) override { return run_once(context, options); }
 };
@@ -176,7 +195,9 @@ void add_lock_commands(CommandTable& table) {
          "once report --every 1h -- /usr/local/bin/report",
          "Put the same line in the crontab of several members. The first to claim the "
          "current period runs the command. Periods start at multiples of --every since "
-         "1970-01-01 00:00 UTC, and a start up to 5s early counts for the coming period.\n\n"
+         "1970-01-01 00:00 UTC, or as --time-zone and --offset shift them. A start up to 5s early "
+         "counts for the "
+         "coming period.\n\n"
          "Exits with the command's exit code on the member that runs it, and with code 0 "
          "on the others. Exits with code 1 if the period could not be claimed, for example"
          " because there is no leader.\n\n"

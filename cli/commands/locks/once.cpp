@@ -8,20 +8,16 @@
 
 namespace muster::cli {
 
-std::chrono::seconds period_start(Duration wall_time, std::chrono::seconds every) {
-    constexpr std::chrono::seconds early_start(5);
-    return (wall_time + early_start) / every * every;
-}
-
 ExitStatus run_once(const Context& context, const OnceOptions& options) {
     // Use this host's clock, which cron has fired by. Retries keep both the period and the ID, so
     // that a claim whose reply was lost is still recognised as ours.
-    const std::chrono::seconds start = period_start(
-        Duration(wall_now()), std::chrono::duration_cast<std::chrono::seconds>(options.every));
+    const auto [start, end] = period_at(Duration(wall_now()), options.schedule);
+    const Duration length = std::clamp(end - start, std::chrono::seconds(locks::min_period_s),
+                                       std::chrono::seconds(locks::max_period_s));
     const api::JobClaimRequest claim{.name = options.name,
                                      .id = random_lock_id(),
                                      .start = static_cast<std::uint64_t>(start.count()),
-                                     .every = options.every};
+                                     .every = length};
     // Leave the period to a member that has the program.
     if (const auto unusable =
             check_program(options.command, "not run (the period was not claimed): ")) {

@@ -183,6 +183,7 @@ struct RunService final : Command {
     api::ServiceAttachRequest request;
     // A proxy's reload may have to wait a second for the previous one.
     Duration linger = std::chrono::seconds(2);
+    process::ChildPolicy children;
     std::vector<std::string> command;
 
     void declare(FlagSet& flags) override {
@@ -197,6 +198,7 @@ struct RunService final : Command {
             .option("--linger", "DURATION", linger,
                     "time from detaching to passing a termination signal on (default: 2s)")
             .not_empty();
+        declare_child_flags(flags, children);
         flags.argument("CMD", command, "the command and its arguments").required();
     }
     std::string validate(bool /*json*/) override {
@@ -205,7 +207,7 @@ struct RunService final : Command {
         return "--linger: must be at most 1h, got " + format::duration_to_string(linger);
     }
     ExitStatus run(const Context& context) override {
-        return run_service(context, request, command, linger);
+        return run_service(context, request, command, linger, children);
     }
 };
 

@@ -12,9 +12,9 @@ TEST_CASE("once: hosts that start around a boundary get the same period") {
     constexpr std::chrono::seconds midnight = 20000 * 24h;
     for (const std::chrono::seconds every : {60s, 3600s, 86400s}) {
         for (const Duration offset : {Duration(-5s), Duration(-1ms), Duration(0s), Duration(54s)})
-            CHECK(period_start(midnight + offset, every) == midnight);
-        CHECK(period_start(midnight - 5001ms, every) == midnight - every);
-        CHECK(period_start(midnight + every, every) == midnight + every);
+            CHECK(period_at(midnight + offset, {every}).start == midnight);
+        CHECK(period_at(midnight - 5001ms, {every}).start == midnight - every);
+        CHECK(period_at(midnight + every, {every}).start == midnight + every);
     }
 }
 
@@ -86,4 +86,38 @@ TEST_CASE("unlock: a retry names the hold that the first attempt found") {
     CHECK(outcome.output == "this member no longer keeps lock \"reboot\"\n");
     REQUIRE(agent.backend.fake_locks.requests.size() == 2);
     CHECK(std::get<locks::Unkeep>(agent.backend.fake_locks.requests[1]).token == 7);
+}
+
+TEST_CASE("period_at: a daily job gets one period on each local day of a year") {
+    const std::string zone = GENERATE("Europe/London", "America/Santiago", "Australia/Lord_Howe");
+    const Duration offset = GENERATE(0min, 90min, 135min, 1410min);
+    REQUIRE(check_time_zone(zone));
+    const JobSchedule schedule{24h, offset, zone};
+    JobPeriod period = period_at(19723 * 24h, schedule);  // 2024-01-01
+    int unusual = 0;
+    for (int day = 0; day < 366; ++day) {
+        for (auto at = period.start; at < period.end; at += 15min)
+            REQUIRE(period_at(at, schedule).start == period.start);
+        unusual += period.end - period.start != 24h ? 1 : 0;
+        const JobPeriod next = period_at(period.end, schedule);
+        REQUIRE(next.start == period.end);
+        period = next;
+    }
+    // A boundary that the clocks skip shortens the periods on both sides.
+    CHECK((unusual == 2 || unusual == 3));
+}
+
+TEST_CASE("period_at: follows the zone's clocks when they change") {
+    constexpr auto spring = 19813 * 24h;  // 2024-03-31; London skips 01:00 to 02:00
+    constexpr auto autumn = 20023 * 24h;  // 2024-10-27; London repeats that hour
+    const std::string zone = "Europe/London";
+    CHECK(period_at(spring + 30min, {24h, 0h, zone}).start == spring);
+    CHECK(period_at(spring + 23h + 30min, {24h, 0h, zone}).start == spring + 23h);
+    CHECK(period_at(spring + 1h, {24h, 90min, zone}).start == spring + 1h);
+    CHECK(period_at(autumn + 90min, {24h, 90min, zone}).start == autumn + 30min);
+    for (const auto hour : {autumn, autumn + 1h, autumn + 2h})
+        CHECK(period_at(hour + 1min, {1h, 0h, zone}).start == hour);
+    CHECK(period_at(spring, {7 * 24h, 4 * 24h}).start == spring - 6 * 24h);  // a Monday
+    for (const char* unknown : {"Europe", "Europe/Lundon", "+02:00", "zone.tab"})
+        CHECK_FALSE(check_time_zone(unknown));
 }

@@ -1,6 +1,7 @@
 muster_test(locks_tests
     codec_test.cpp
     holder_test.cpp
+    job_periods_test.cpp
     node_test.cpp
     relay_test.cpp
     server_test.cpp

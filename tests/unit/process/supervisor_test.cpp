@@ -24,7 +24,7 @@ using namespace std::chrono_literals;
 constexpr Duration grace = 50ms;
 
 SupervisedCommand shell(const std::string& script) {
-    return {{"/bin/sh", "-c", script}, {{"MUSTER_TERM", "7"}}, grace};
+    return {{"/bin/sh", "-c", script}, {{"MUSTER_TERM", "7"}}, grace, {.wait = grace}};
 }
 
 // Returns the deadlines for a lease that expires after `left`, with a 20 ms margin.
@@ -88,6 +88,7 @@ TEST_CASE("Supervisor: the command's exit is signalled while its descendants are
     SupervisedCommand script =
         shell("trap '' TERM; sleep 60 & echo $$" + ready.out() + "; exec sleep 60");
     script.grace = 60s;
+    script.children.signal_all = true;
     REQUIRE(command.start(script, {never, never}));
     const pid_t main_pid = std::stoi(ready.line());
     pollfd exited{command.exit_descriptor(), POLLIN, 0};
@@ -171,7 +172,17 @@ TEST_CASE("Supervisor: kills remaining descendants when the command exits") {
     REQUIRE(command.start(shell("setsid sleep 1000 & exit 5"), under(10s)));
     const CommandExit end = wait(command);
     CHECK(end.status == 5);
+    CHECK(std::string(end.leftovers).starts_with("process "));
     CHECK_FALSE(end.lost);
+    CHECK(nothing_left());
+}
+
+TEST_CASE("Supervisor: the wait for children ends with the lease") {
+    SupervisedCommand script = shell("trap '' TERM; sleep 1000 & exit 0");
+    script.children.wait = 1h;
+    SupervisedProcess command;
+    REQUIRE(command.start(script, under(300ms)));
+    CHECK(wait(command).lost);
     CHECK(nothing_left());
 }
 
@@ -258,6 +269,7 @@ TEST_CASE("Supervisor: the command and its children die if both watchers are kil
     const Pipe pipe;
     const pid_t guard = fork();
     if (guard == 0) {
+        setsid();  // tests/e2e/cases_wrappers.py covers a guard with a terminal
         SupervisedCommand tree =
             shell("trap '' TERM IO; sleep 30 & echo $PPID" + pipe.out() + "; wait");
         if (own_group)
@@ -275,7 +287,7 @@ TEST_CASE("Supervisor: the command and its children die if both watchers are kil
     int killed = 0;
     for (int status = 0; waitpid(-1, &status, 0) > 0;)
         killed += WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL ? 1 : 0;
-    CHECK(killed == 4);  // the guard, the supervisor, sh and sleep
+    CHECK(killed == 5);  // the guard, the supervisor, the witness, sh and sleep
     CHECK(nothing_left());
 }
 

@@ -1,0 +1,110 @@
+#include "cli/commands/wrapper.h"
+
+#include <poll.h>
+
+#include "agent/process/group_witness.h"
+#include "agent/process/program.h"
+
+namespace muster::cli {
+
+namespace {
+
+constexpr std::initializer_list<int> job_control_signals = {SIGTSTP, SIGTTIN, SIGTTOU};
+
+void change_signal_mask(int how, std::initializer_list<int> signals) {
+    sigset_t set;
+    sigemptyset(&set);
+    for (const int signal : signals)
+        sigaddset(&set, signal);
+    pthread_sigmask(how, &set, nullptr);
+}
+
+}  // namespace
+
+ExitStatus report_exit(const Context& context, const Result<RunExit>& result) {
+    if (!result)
+        return context.fail(result.error());
+    if (!result->message.empty())
+        context.warn(result->message);
+    if (result->ctrl_c) {
+        change_signal_mask(SIG_UNBLOCK, {SIGINT});
+        raise(SIGINT);
+    }
+    return static_cast<ExitStatus>(result->status);
+}
+
+std::optional<RunExit> take_exit_signal(const TerminationSignals& signals) {
+    const int number = signals.take();
+    if (number == 0)
+        return std::nullopt;
+    return RunExit{process::signalled_status + number, {}, signals.was_ctrl_c()};
+}
+
+void declare_child_flags(FlagSet& flags, process::ChildPolicy& policy, std::string_view excluded) {
+    Flag& wait = flags.option(
+        "--wait-children", "DURATION", policy.wait,
+        "how long the command's other processes may run after it exits (default: 10s)");
+    wait.not_empty().check([](const std::string& text) {
+        Duration value{};
+        const std::string error = parse_value(text, value);
+        return value > std::chrono::hours(24) ? "must be at most 24h, got '" + text + "'" : error;
+    });
+    Flag& all =
+        flags.toggle("--signal-all", policy.signal_all,
+                     "pass signals on to all of the command's processes, not only the main one");
+    if (!excluded.empty()) {
+        wait.excludes(excluded);
+        all.excludes(excluded);
+    }
+}
+
+// Ctrl-Z stays pending until the command has stopped, because a command that ignores it still needs
+// its lease renewed. SIGCONT cancels a pending stop, so this process cannot stop too late.
+WrapperSignals::WrapperSignals() {
+    if (process::has_terminal())
+        change_signal_mask(SIG_BLOCK, job_control_signals);
+}
+
+WrapperSignals::~WrapperSignals() {
+    while (signals_.take() != 0) {
+    }
+    for (const int signal : job_control_signals)
+        process::take_pending(signal);
+}
+
+int WrapperSignals::take() {
+    int signal = 0;
+    while ((signal = signals_.take()) == process::command_stopped_signal) {
+        change_signal_mask(SIG_UNBLOCK, job_control_signals);
+        change_signal_mask(SIG_BLOCK, job_control_signals);
+    }
+    got_ctrl_c_ = got_ctrl_c_ || signals_.was_ctrl_c();
+    return signal;
+}
+
+bool WrapperSignals::wait(const process::SupervisedProcess& command, Deadline deadline) {
+    pollfd fds[] = {{command.descriptor(), POLLIN, 0},
+                    {main_had_exited_ || got_ctrl_c_ ? -1 : command.exit_descriptor(), POLLIN, 0},
+                    {descriptor(), POLLIN, 0}};
+    poll(fds, 3, api::poll_timeout_until(deadline));
+    if (const int signal = take(); signal != 0)
+        command.send_signal(signal);
+    else if (fds[1].revents != 0)
+        main_had_exited_ = true;
+    return fds[0].revents != 0;
+}
+
+RunExit WrapperSignals::exit_like(const process::CommandExit& end) {
+    while (take() != 0) {
+    }
+    // A command that handles Ctrl-C lets its script continue. After its exit, nothing handles it.
+    RunExit result{end.status, {}, got_ctrl_c_ && (end.interrupted || main_had_exited_)};
+    if (end.leftovers[0] != 0) {
+        result.message =
+            "terminated " + std::string(end.leftovers) +
+            ", which outlived the command; output may be incomplete (see --wait-children)";
+    }
+    return result;
+}
+
+}  // namespace muster::cli

@@ -1,0 +1,209 @@
+"""A command behaves under `muster lock`, `run`, `once` and `service run` as it does alone, until its lease is lost."""
+import contextlib
+import os
+import pathlib
+import re
+import select
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+
+from cases_locks import TIMEOUT, expect, start_cluster
+from harness.agents import BINARIES, ENVIRONMENT
+from harness.cases import case
+from harness.waiting import check, check_equal, wait_until
+
+LOCK = "muster lock $ID --ttl 30s --"
+RUN = "muster run --as-leader --no-wait --name $ID --"
+ONCE = "muster once $ID --every 1d --time-zone Asia/Kolkata --offset 3h --"
+SERVICE = "muster service run web --port 9 --"
+WRAPPERS = ["env", LOCK, RUN, ONCE, SERVICE, f"{ONCE} {RUN} {LOCK} {SERVICE}"]
+
+# A main process and a worker that print each signal. On SIGWINCH, both exit after the earlier signals.
+SERVER = """
+import os, signal
+wanted = [getattr(signal, "SIG" + name) for name in "HUP INT QUIT USR1 USR2 TERM WINCH".split()]
+signal.pthread_sigmask(signal.SIG_BLOCK, wanted)
+worker = os.fork()
+if worker:
+    print("ready", flush=True)
+while (got := signal.sigwait(wanted)) != signal.SIGWINCH:
+    os.write(1, f"<{'main' if worker else 'worker'} {got.name[3:]}>".encode())
+if worker:
+    os.kill(worker, got)
+    os.wait()
+"""
+# These names are in the working directory of each shell.
+FILES = {"server": f"exec {sys.executable} -S server.py", "server.py": SERVER,
+         "prompt": 'echo ready; read -r word </dev/tty; echo "<$word>"',
+         "script": '"$@"; echo "<next $?>"',
+         "pid": 'echo $$ >pid.txt; exec "$@"'}
+
+
+class Shell:
+    """An interactive bash on its own terminal. Commands print what a case compares as <text>."""
+
+    def __init__(self, run, agent, wrapper):
+        self.directory = pathlib.Path(tempfile.mkdtemp(dir=run.directory))
+        for name, text in FILES.items():
+            (self.directory / name).write_text(text)
+        self.terminal, inner = os.openpty()
+        self.output, self.position = "", 0
+        environment = ENVIRONMENT | {
+            "W": wrapper.replace("$ID", self.directory.name), "MUSTER_API": agent.socket, "TZ": "EST5",
+            "PS1": "[prompt]", "HISTFILE": "", "TERM": "dumb",
+            "PATH": f"{os.path.dirname(BINARIES['muster'])}:{os.environ['PATH']}"}
+        self.process = subprocess.Popen(
+            ["env", "--default-signal", "setsid", "--ctty", "bash", "--norc", "--noediting", "-i"],
+            stdin=inner, stdout=inner, stderr=inner, cwd=self.directory, env=environment)
+        os.close(inner)
+        self.perform(PROMPT, "stty -echo noflsh; set -b\n", PROMPT)
+
+    def perform(self, *steps):
+        """Types each string, and calls each function."""
+        for step in steps:
+            if isinstance(step, str):
+                os.write(self.terminal, step.encode())
+            else:
+                step(self)
+
+    def read_until(self, text):
+        end = time.monotonic() + 30
+        while text not in self.output[self.position:]:
+            check(select.select([self.terminal], [], [], max(0, end - time.monotonic()))[0],
+                  f"no {text!r} in {self.output!r}")
+            self.output += os.read(self.terminal, 4096).decode()
+        self.position = self.output.index(text, self.position) + len(text)
+
+    def number(self, name):
+        return int((self.directory / name).read_text())
+
+    def close(self):
+        os.close(self.terminal)     # the hangup ends the shell's jobs
+        self.process.wait(30)
+
+
+def see(text):
+    return lambda shell: shell.read_until(text)
+
+
+def send(name, kill=os.kill):
+    return lambda shell: kill(shell.number("pid.txt"), getattr(signal, f"SIG{name}"))
+
+
+def signalled(launcher, names, kill=os.kill):
+    steps = [step for name in names for step in (send(name, kill), see(f"<main {name}>"))]
+    return [f"{launcher} sh pid $W sh server\n", READY, *steps, send("WINCH")]
+
+
+def received(names, *processes):
+    return [f"{process} {name}" for name in names for process in processes] + ["0"]
+
+
+PROMPT, READY, CTRL_C, CTRL_Z = see("[prompt]"), see("ready\r"), "\x03", "\x1a"
+SIGNALS = "HUP USR1 USR2 INT QUIT TERM".split()
+NO_TERMINAL = "setsid --wait"
+# Each row has the steps, and what they print in any order. The last entry is the exit code.
+BEHAVIOURS = {
+    "input, environment and exit code": (["echo in | $W sh -c 'echo \"<$(cat) $TZ>\"; exit 7'\n"], ["in EST5", "7"]),
+    "a prompt": (["bash script $W sh prompt </dev/null\n", READY, "secret\n"], ["secret", "next 0", "0"]),
+    "a pager": (["$W yes | (read -r _; sh prompt)\n", READY, "q\n"], ["q", "0"]),
+    "Ctrl-C in a script": (["bash script $W sh prompt\n", READY, CTRL_C], ["130"]),
+    "a handled Ctrl-C": (["bash script sh pid $W sh server\n", READY, CTRL_C, see("<main INT>"), send("WINCH")],
+                         ["next 0", *received(["INT"], "main", "worker")]),
+    "Ctrl-Z, bg and fg": (["$W sh prompt\n", READY, CTRL_Z, PROMPT, 'echo "<$?>"; bg; wait %1; echo "<$?>"; fg\n',
+                           see("<149>"), "again\n"], ["148", "149", "again", "0"]),
+    "an ignored Ctrl-Z": (["$W env --ignore-signal=TSTP sh prompt\n", READY, CTRL_Z, "on\n"], ["on", "0"]),
+    "signals": (signalled("", SIGNALS), received(SIGNALS, "main")),
+    "signals without a terminal": (signalled(NO_TERMINAL, SIGNALS), received(SIGNALS, "main")),
+    "signals to the group": (signalled("", SIGNALS, os.killpg), received(SIGNALS, "main", "worker")),
+    "signals to a group without a terminal": (signalled(NO_TERMINAL, SIGNALS, os.killpg),
+                                              received(SIGNALS, "main", "worker")),
+    "a reload under nohup": (signalled("env --ignore-signal=HUP", ["HUP"]), received(["HUP"], "main")),
+    "a late child": (["$W bash -c 'echo \"<late>\" > >(sleep 0.5; cat)' | cat\n"], ["late", "0"]),
+}
+
+
+def sole_voter(run):
+    agent = run.cluster().add("muster", data=True, config='[election]\ntiming = "steady"\n',
+                              extra=["--voter", "--expect=1"]).start()
+    expect(agent, "lock first -- true", 0)
+    return agent
+
+
+def check_behaviour(run, agent, wrapper, name, steps, expected):
+    with contextlib.closing(Shell(run, agent, wrapper)) as shell:
+        try:
+            shell.perform(*steps, PROMPT, 'echo "<$?>"\n', PROMPT)
+            check_equal(sorted(re.findall("<(.*?)>", shell.output)), sorted(expected), repr(shell.output))
+        except Exception as error:
+            raise AssertionError(f"{name} under `{wrapper}`: {error}") from error
+
+
+@case(needs="muster", budget=180)
+def a_wrapped_command_behaves_like_the_bare_command(run):
+    agent = sole_voter(run)
+    for name, (steps, expected) in BEHAVIOURS.items():
+        for wrapper in WRAPPERS:
+            check_behaviour(run, agent, wrapper, name, steps, expected)
+
+
+@case(needs="muster", budget=120)
+def a_wrapper_signals_and_terminates_the_remaining_processes(run):
+    agent = sole_voter(run)
+    for wrapper in (LOCK, RUN, SERVICE):
+        check_behaviour(run, agent, f"{wrapper}signal-all --", "--signal-all", signalled("", SIGNALS),
+                        received(SIGNALS, "main", "worker"))
+        check_behaviour(run, agent, f"{wrapper}wait-children 100ms --", "a child that stays",
+                        ["$W sh -c 'sleep 100 & exit 3'\n", see("terminated process")], ["3"])
+        check_behaviour(run, agent, f"{wrapper}wait-children 1h --", "a request to stop",
+                        ["sh pid $W sh -c 'trap \"exit 3\" TERM; sleep 100 & echo ready; wait'\n", READY, send("TERM")],
+                        ["3"])
+    check_behaviour(run, agent, f"{LOCK} {LOCK}", "Ctrl-C while waiting",
+                    ["bash script $W true\n", see("waiting for lock"), CTRL_C], ["130"])
+
+
+def is_running(pid):
+    with contextlib.suppress(OSError):
+        return ") Z " not in pathlib.Path(f"/proc/{pid}/stat").read_text()
+    return False
+
+
+@case(needs="muster", budget=120)
+def a_wrapped_command_on_a_terminal_does_not_outlive_its_lease(run):
+    agent = sole_voter(run)
+
+    def kill_both(shell):
+        supervisor = shell.number("supervisor")
+
+        def armed_descriptors():
+            with contextlib.suppress(OSError):
+                return sum(bool(int(path.read_text().split()[3], 8) & os.O_ASYNC)
+                           for path in pathlib.Path(f"/proc/{supervisor}/fdinfo").iterdir())
+
+        wait_until(lambda: armed_descriptors() == 10, 20, "kill switches for two groups and three processes")
+        for number in (signal.SIGSTOP, signal.SIGKILL):
+            os.kill(supervisor, number)
+            os.kill(shell.number("pid.txt"), number)
+
+    command = "sh -c 'trap \"\" TERM HUP; setsid sleep 100 & echo $! >child; echo $PPID >supervisor; echo ready; wait'"
+    for caller, *steps in (("", CTRL_Z, see("was this process suspended")), ("", send("STOP", os.killpg)),
+                           ("", send("KILL", os.killpg)), ("bash script", kill_both, see("<next 137>"))):
+        with contextlib.closing(Shell(run, agent, "muster lock job --ttl 3s --")) as shell:
+            shell.perform(f"{caller} sh pid $W {command}\n", READY, *steps)
+            expect(agent, "lock job --ttl 3s -- true", 0)
+            check(not is_running(shell.number("child")), f"a process runs after the next grant: {shell.output!r}")
+
+
+@case(needs="muster", budget=120)
+def a_wrapper_names_the_cause_of_a_lost_lock(run):
+    (voter,), agent, _ = start_cluster(run, 1)
+    for paused, cause in ((agent, "the agent does not answer"), (voter, "leader")):
+        try:
+            done = agent.cli("lock", paused.name, "--ttl=4s", "--", "sh", "-c",
+                             f"kill -STOP {paused.process.pid}; exec sleep 60", timeout=TIMEOUT)
+        finally:
+            paused.send_signal(signal.SIGCONT)
+        check(done.returncode == 4 and cause in done.stderr.partition("was lost: ")[2], str(done))
