@@ -102,6 +102,8 @@ const char* to_string(HostAddress::Kind kind) {
             return "the address of a container bridge";
         case HostAddress::Kind::LinkLocal:
             return "a link-local address";
+        case HostAddress::Kind::HostLocal:
+            return "valid only within this host";
     }
     return "?";
 }

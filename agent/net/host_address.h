@@ -17,7 +17,8 @@ struct HostAddress {
         Temporary,  // an IPv6 privacy address, or a deprecated one
         Shared,     // may move to or exist on other hosts: a virtual IP, or an anycast address
         Container,  // on a bridge for this host's containers or virtual machines
-        LinkLocal,  // 169.254.0.0/16
+        LinkLocal,  // 169.254.0.0/16, or another address of link scope
+        HostLocal,  // has host scope, but is not a loopback address
     };
 
     Endpoint ip;                 // with port 0

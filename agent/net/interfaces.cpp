@@ -3,17 +3,18 @@
 
 #include <arpa/inet.h>
 #include <ifaddrs.h>
-#include <linux/if_addr.h>
+#include <linux/rtnetlink.h>
 #include <net/if.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <bit>
-#include <charconv>
 #include <cstring>
-#include <fstream>
 #include <string>
+
+#include "agent/os/descriptor.h"
 
 namespace muster::net {
 
@@ -56,26 +57,74 @@ std::vector<HostAddress> list_addresses() {
     return addresses;
 }
 
-// getifaddrs() omits the flags of IPv6 addresses. Each line of if_inet6 has the address, the
-// interface's index, the prefix length, the scope and the flags, all in hex, and then the name.
-void apply_ipv6_flags(std::vector<HostAddress>& addresses) {
-    std::ifstream file("/proc/self/net/if_inet6");
-    std::string digits;
-    std::string skipped;
-    unsigned flags = 0;
-    while (file >> digits >> skipped >> skipped >> skipped >> std::hex >> flags >> skipped) {
-        Bytes ip;
-        for (std::size_t i = 0; i + 2 <= digits.size(); i += 2) {
-            unsigned byte = 0;
-            std::from_chars(digits.data() + i, digits.data() + i + 2, byte, 16);
-            ip += static_cast<char>(byte);
+// Copies a netlink structure from the start of `bytes`. Missing bytes are zero.
+template <class T>
+T read_netlink(BytesView bytes) {
+    T value{};
+    bytes.copy(reinterpret_cast<char*>(&value), sizeof value);
+    return value;
+}
+
+// Removes a netlink message or attribute of `size` bytes from `rest`, and returns its payload.
+BytesView take_netlink(BytesView& rest, std::size_t size, std::size_t header_size) {
+    size = std::max(size, header_size);
+    const BytesView payload = rest.substr(std::min(header_size, rest.size()), size - header_size);
+    rest.remove_prefix(std::min((size + 3) / 4 * 4, rest.size()));
+    return payload;
+}
+
+void apply_address_message(BytesView message, std::vector<HostAddress>& addresses) {
+    const auto info = read_netlink<ifaddrmsg>(message);
+    take_netlink(message, sizeof info, sizeof info);
+    BytesView ip;
+    BytesView label;  // only IPv4 addresses have one
+    while (!message.empty()) {
+        const auto attribute = read_netlink<rtattr>(message);
+        const BytesView value = take_netlink(message, attribute.rta_len, sizeof attribute);
+        // On a point-to-point link, IFA_ADDRESS is the other end.
+        if (attribute.rta_type == IFA_LOCAL || (attribute.rta_type == IFA_ADDRESS && ip.empty()))
+            ip = value;
+        else if (attribute.rta_type == IFA_LABEL)
+            label = value.substr(0, value.find('\0'));
+    }
+    const auto address =
+        std::find_if(addresses.begin(), addresses.end(), [&](const HostAddress& each) {
+            return each.ip.ip() == ip && (label.empty() || each.interface == label);
+        });
+    if (address == addresses.end() || address->ip.is_loopback())
+        return;
+    // The same bits have other meanings in IPv4.
+    const unsigned flags = info.ifa_family == AF_INET6 ? info.ifa_flags : 0U;
+    if ((flags & IFA_F_DADFAILED) != 0)
+        addresses.erase(address);
+    else if (info.ifa_scope >= RT_SCOPE_HOST)
+        address->kind = HostAddress::Kind::HostLocal;
+    else if (info.ifa_scope == RT_SCOPE_LINK)
+        address->kind = HostAddress::Kind::LinkLocal;
+    else if ((flags & (IFA_F_TEMPORARY | IFA_F_DEPRECATED)) != 0)
+        address->kind = HostAddress::Kind::Temporary;
+}
+
+// getifaddrs() omits the scopes and flags of addresses. The kernel queues each part of its response
+// before the previous call returns, so the socket need not block.
+void apply_scopes_and_flags(std::vector<HostAddress>& addresses) {
+    const os::Descriptor kernel(
+        socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, NETLINK_ROUTE));
+    struct Request {
+        nlmsghdr header;
+        ifaddrmsg body;
+    };
+    const Request request{{sizeof(Request), RTM_GETADDR, NLM_F_REQUEST | NLM_F_DUMP, 0, 0}, {}};
+    if (!kernel || ::send(kernel.get(), &request, sizeof request, 0) < 0)
+        return;
+    Bytes buffer(8192, '\0');
+    for (ssize_t size = 0; (size = ::recv(kernel.get(), buffer.data(), buffer.size(), 0)) > 0;) {
+        for (BytesView rest(buffer.data(), static_cast<std::size_t>(size)); !rest.empty();) {
+            const auto header = read_netlink<nlmsghdr>(rest);
+            const BytesView message = take_netlink(rest, header.nlmsg_len, sizeof header);
+            if (header.nlmsg_type == RTM_NEWADDR)
+                apply_address_message(message, addresses);
         }
-        const auto matches = [&](const HostAddress& address) { return address.ip.ip() == ip; };
-        if ((flags & IFA_F_DADFAILED) != 0)
-            std::erase_if(addresses, matches);
-        for (HostAddress& address : addresses)
-            if ((flags & (IFA_F_TEMPORARY | IFA_F_DEPRECATED)) != 0 && matches(address))
-                address.kind = HostAddress::Kind::Temporary;
     }
 }
 
@@ -121,7 +170,7 @@ std::vector<Endpoint> own_addresses() {
 
 std::vector<HostAddress> host_addresses() {
     std::vector<HostAddress> addresses = list_addresses();
-    apply_ipv6_flags(addresses);
+    apply_scopes_and_flags(addresses);
     classify(addresses);
     return addresses;
 }

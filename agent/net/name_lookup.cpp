@@ -88,6 +88,11 @@ Result<std::vector<Endpoint>> look_up_host(const std::string& name) {
     return addresses;
 }
 
+void disable_search_list() {
+    if (res_init() == 0)
+        _res.options &= ~static_cast<decltype(_res.options)>(RES_DNSRCH | RES_DEFNAMES);
+}
+
 Result<std::vector<SrvRecord>> look_up_srv(const std::string& name) {
     struct __res_state state{};
     Bytes response(NS_MAXMSG, '\0');

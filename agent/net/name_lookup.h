@@ -17,6 +17,9 @@ namespace muster::net {
 
 // Returns the distinct IPv4 and IPv6 addresses of `name`, with port 0.
 Result<std::vector<Endpoint>> look_up_host(const std::string& name);
+// Makes the calling thread's lookups ignore the search list in resolv.conf. A final dot in the name
+// would do that too, but such a name is not found in /etc/hosts.
+void disable_search_list();
 
 struct SrvRecord {
     std::string target;

@@ -158,6 +158,8 @@ Resolver::Impl::Answer Resolver::Impl::look_up(const Lookup& lookup) const {
         targets = names_.srv(lookup.name);
     if (targets && !targets->empty())
         return {std::vector<Endpoint>(), *std::move(targets)};
+    if (lookup.is_srv_target)  // an absolute name; each lookup has its own thread
+        disable_search_list();
     const Result<std::vector<Endpoint>> addresses = names_.host(lookup.name);
     if (addresses)
         return {usable_addresses(*addresses, families_)};

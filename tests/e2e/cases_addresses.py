@@ -1,7 +1,10 @@
 """The addresses that an agent binds, advertises and finds, on hosts with several addresses or unusual settings."""
+import socket
+import struct
 import subprocess
 import sys
 
+from harness import namespaces
 from harness.agents import PORT, command_in
 from harness.cases import case
 from harness.waiting import check, check_equal, wait_until
@@ -87,3 +90,32 @@ def an_srv_seed_is_joined_while_other_lookups_hang(run):
             wait_until(lambda: first.name in second.table(), 25, "the join through the SRV record")
         finally:
             server.kill()
+
+
+@case(needs="root")
+def an_srv_target_is_not_looked_up_in_the_search_domains(run):
+    world, cluster = run.closing(World(1)), run.cluster()
+    host = world.hosts[0]
+    host.resolve({})
+    with open(f"/etc/netns/{host.namespace}/resolv.conf", "w") as file:
+        file.write("nameserver 127.0.0.1\nsearch wildcard.test\noptions ndots:5\n")
+    with namespaces.inside(host.namespace):
+        server = run.closing(socket.socket(type=socket.SOCK_DGRAM))
+    server.bind(("127.0.0.1", 53))
+    server.settimeout(20)
+    cluster.add("muster", host=host, extra=["--join=_gossip._tcp.test."]).start()
+    query, client = server.recvfrom(512)
+    target = b"\4seed\4test\0"
+    record = b"\xc0\x0c" + struct.pack(">HHIH3H", 33, 1, 5, 6 + len(target), 0, 0, PORT) + target
+    server.sendto(query[:2] + struct.pack(">5H", 0x8180, 1, 1, 0, 0) + query[12:] + record, client)
+    check_equal(server.recv(512)[12:-4], target, "the name in the next query")
+
+
+@case(needs="root")
+def an_address_of_global_scope_is_preferred(run):
+    world, cluster = run.closing(World(2)), run.cluster()
+    for host, flags in zip(world.hosts, ([], ["--interface=eth0"])):
+        host.run("ip", "route", "del", "default")
+        host.run("ip", "addr", "add", "192.0.2.8/32", "dev", "eth0", "scope", "host")
+        host.run("ip", "addr", "add", "192.0.2.9/32", "dev", "eth0", "scope", "link")
+        check_equal(advertised(cluster.add("muster", host=host, bind=ANY, extra=flags).start()), host.ip, "the address")
