@@ -46,6 +46,7 @@ add_library(muster_agent STATIC
     runtime/hook_context.cpp
     runtime/keyring_updater.cpp
     runtime/loss_reporter.cpp
+    runtime/mdns_discovery.cpp
     runtime/node_driver.cpp
     runtime/notice_log.cpp
     runtime/saved_checks.cpp
@@ -53,4 +54,4 @@ add_library(muster_agent STATIC
     runtime/shutdown.cpp)
 target_link_libraries(muster_agent
     PUBLIC muster_api muster_check_runner muster_diagnostics muster_hook_runner muster_journal muster_log muster_net muster_node muster_store
-    PRIVATE muster_asio muster_http muster_version)
+    PRIVATE muster_asio muster_dns muster_http muster_version)

@@ -20,7 +20,9 @@
 #include "agent/controllers/ring_controller.h"
 #include "agent/controllers/service_controller.h"
 #include "agent/controllers/status_controller.h"
+#include "agent/node/election_driver.h"
 #include "agent/os/descriptor_limit.h"
+#include "agent/os/random.h"
 #include "agent/runtime/discovery.h"
 #include "agent/runtime/event_loop.h"
 #include "agent/runtime/event_recorder.h"
@@ -35,10 +37,8 @@
 #include "agent/runtime/saved_checks.h"
 #include "agent/runtime/service_monitor.h"
 #include "agent/runtime/shutdown.h"
-#include "swim/base/errno_text.h"
-#include "agent/node/election_driver.h"
 #include "agent/services/announcer.h"
-#include "agent/os/random.h"
+#include "swim/base/errno_text.h"
 
 namespace muster {
 
@@ -49,7 +49,6 @@ constexpr Duration settling_time = std::chrono::seconds(10);
 // Descriptors that HTTP clients may not use: they are for gossip, API clients, files and hooks.
 constexpr std::size_t reserved_descriptors = 768;
 constexpr std::size_t min_http_clients = 16;
-
 
 // Raises the descriptor limit for `requested` HTTP clients. Returns how many of them fit.
 std::size_t reserve_http_clients(std::size_t requested, Log& log) {
@@ -198,7 +197,7 @@ Result<void> Agent::Impl::start() {
 
     const TimePoint now = loop.now();
     status.set_start_time(now);
-    discovery.start(now);
+    discovery.start(now, config.discover);
     recorder.record_start(config.version);
     journal.reconcile_at(now + settling_time);
     losses.start();
@@ -234,7 +233,7 @@ Result<void> Agent::Impl::create_node() {
     node.swim.advertise = discovery.address().choice().endpoint;
     node.swim.bind_port = transport.bound().port();
     node.swim.packet_overhead = seal.packet_overhead();
-    node.has_seeds = !config.seeds.empty();
+    node.has_seeds = !config.seeds.empty() || !config.discover.empty();
     node.cluster.sends_beacons = config.http.has_value();
     // The view's index starts at the wall time in milliseconds. No run makes more changes than it
     // lasts milliseconds, so the index also rises across restarts.

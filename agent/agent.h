@@ -41,6 +41,7 @@ struct AgentConfig {
     std::optional<Endpoint> advertise;  // port 0 means the bound port; may have only a port
     bool prefer_ipv4 = false;           // with a dual-stack bind, use IPv6 only where IPv4 fails
     std::vector<std::string> seeds;     // in the syntax of agent/net/seed.h
+    std::string discover;               // the cluster's name in mDNS; empty: mDNS is off
     Bytes label;                        // empty: packets carry no label
     swim::Keyring keyring;              // empty: gossip is not encrypted
     std::string keyring_file;           // where key changes are saved; may be empty

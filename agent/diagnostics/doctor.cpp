@@ -83,6 +83,11 @@ void check_seeds(const Facts& facts, Report& out) {
                  "check that an agent is running there, that its port is open for UDP and TCP, "
                  "and that both agents have the same keys and label; the join is retried"});
     }
+    if (!facts.mdns_problem.empty()) {
+        out.add({prefix + "mDNS discovery is not finding agents", facts.mdns_problem,
+                 "check that the agents have the same `discover` name, that their network carries "
+                 "multicast, and that UDP port 5353 is open; otherwise set `join`"});
+    }
     if (facts.left_without_seeds) {
         out.add({"this agent is alone and is not trying to rejoin",
                  "it left its cluster gracefully before it was restarted, and has no seeds",

@@ -32,6 +32,7 @@ struct Facts {
     // Seeds that could not be joined, each with the error. Unless the agent is alone, this lists
     // only seeds at whose address no member is known.
     std::vector<std::string> unreachable_seeds;
+    std::string mdns_problem;         // why `discover` finds no agent; may be empty
     bool left_without_seeds = false;  // the agent is alone, left earlier, and has no seeds
     // Set if the agent is alone and its only seed is its own advertised address, which does not
     // belong to this host.

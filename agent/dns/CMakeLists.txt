@@ -1,6 +1,8 @@
-# DNS for services (docs/dns.md). The first library is pure, and the second has the sockets.
+# DNS for services (docs/dns.md) and mDNS. The first library is pure, and the second serves DNS.
 add_library(muster_dns STATIC
     config.cpp
+    mdns.cpp
+    mdns_search.cpp
     message.cpp
     responder.cpp
     zone.cpp)

@@ -24,6 +24,7 @@ constexpr unsigned authoritative_flag = 0x0400;
 constexpr unsigned truncated_flag = 0x0200;
 constexpr unsigned recursion_desired_flag = 0x0100;
 constexpr unsigned checking_disabled_flag = 0x0010;
+constexpr unsigned rcode_mask = 0x000F;
 constexpr unsigned dnssec_ok_flag = 0x8000;  // in the OPT record
 
 constexpr std::size_t question_fields_size = 4;  // type and class
@@ -55,20 +56,55 @@ std::optional<Bytes> try_encode_name(const char* text) {
     return Bytes(reinterpret_cast<const char*>(wire.data()), static_cast<std::size_t>(size));
 }
 
-// Reads the question at the start of `rest`, which is the end of `message`, and removes it.
-std::optional<Question> take_question(BytesView message, BytesView& rest) {
+// Reads the name at the start of `rest`, which is part of `message`, and removes it.
+std::optional<Bytes> take_name(BytesView message, BytesView& rest) {
     std::array<char, NS_MAXDNAME> text{};
     const int size =
         dn_expand(begin_of(message), end_of(message), begin_of(rest), text.data(), NS_MAXDNAME);
-    if (size < 0)
+    if (size < 0 || static_cast<std::size_t>(size) > rest.size())
         return std::nullopt;
     rest.remove_prefix(static_cast<std::size_t>(size));
-    std::optional<Bytes> name = try_encode_name(text.data());
+    return try_encode_name(text.data());
+}
+
+std::optional<Question> take_question(BytesView message, BytesView& rest) {
+    std::optional<Bytes> name = take_name(message, rest);
     if (!name || rest.size() < question_fields_size)
         return std::nullopt;
     Question question{*std::move(name), Type{read_uint16(rest, 0)}, Class{read_uint16(rest, 2)}};
     rest.remove_prefix(question_fields_size);
     return question;
+}
+
+std::optional<Record> take_record(BytesView message, BytesView& rest) {
+    std::optional<Bytes> owner = take_name(message, rest);
+    if (!owner || rest.size() < record_fields_size ||
+        rest.size() < record_fields_size + read_uint16(rest, 8)) {
+        return std::nullopt;
+    }
+    Record record{*std::move(owner), Type{read_uint16(rest, 0)},
+                  (std::uint32_t{read_uint16(rest, 4)} << 16U) | read_uint16(rest, 6),
+                  rest.substr(record_fields_size, read_uint16(rest, 8))};
+    rest.remove_prefix(record_fields_size + record.data.size());
+    if (record.type != Type::Srv)
+        return record;
+    constexpr std::size_t srv_fields_size = 6;  // priority, weight and port
+    if (record.data.size() <= srv_fields_size)
+        return std::nullopt;
+    BytesView name = record.data.substr(srv_fields_size);
+    std::optional<Bytes> target = take_name(message, name);
+    if (!target)
+        return std::nullopt;
+    record.port = read_uint16(record.data, 4);
+    record.target = *std::move(target);
+    return record;
+}
+
+void append_only_question(const Question& question, Bytes& message) {
+    write_uint16(&message[question_count_offset], 1);
+    message += question.name;
+    append_uint16(message, static_cast<std::size_t>(question.type));
+    append_uint16(message, static_cast<std::size_t>(question.record_class));
 }
 
 // Skips the records after the question and reads the OPT record. Returns false if they are
@@ -118,6 +154,39 @@ std::optional<Query> parse_query(BytesView message) {
     return query;
 }
 
+Bytes encode_query(const Question& question) {
+    Bytes message(header_size, '\0');
+    append_only_question(question, message);
+    return message;
+}
+
+std::vector<Record> parse_records(BytesView message) {
+    constexpr std::size_t max_entries = 32;
+    constexpr unsigned checked_flags = response_flag | opcode_mask | rcode_mask;
+    if (message.size() < header_size ||
+        (read_uint16(message, flags_offset) & checked_flags) != response_flag) {
+        return {};
+    }
+    const std::size_t questions = read_uint16(message, question_count_offset);
+    const std::size_t count = std::size_t{read_uint16(message, answer_count_offset)} +
+                              read_uint16(message, authority_count_offset) +
+                              read_uint16(message, additional_count_offset);
+    if (questions + count > max_entries)
+        return {};
+    BytesView rest = message.substr(header_size);
+    for (std::size_t i = 0; i < questions; ++i)
+        if (!take_question(message, rest))
+            return {};
+    std::vector<Record> records;
+    while (records.size() < count) {
+        std::optional<Record> record = take_record(message, rest);
+        if (!record)
+            return {};
+        records.push_back(*std::move(record));
+    }
+    return records;
+}
+
 Bytes encode_name(const std::string& text) {
     std::optional<Bytes> name = try_encode_name(text.c_str());
     MUSTER_ASSERT(name.has_value());
@@ -146,17 +215,13 @@ std::optional<Bytes> pointer_to(std::size_t offset) {
     return name;
 }
 
-ResponseBuilder::ResponseBuilder(const Query& query, std::size_t max_size)
-    : query_(query), max_size_(max_size - (query.edns ? opt_record_size : 0)) {
+ResponseBuilder::ResponseBuilder(const Query& query, std::size_t max_size, std::uint16_t ttl)
+    : query_(query), max_size_(max_size - (query.edns ? opt_record_size : 0)), ttl_(ttl) {
     message_.reserve(NS_PACKETSZ);
     message_.resize(header_size);
     write_uint16(message_.data(), query.id);
-    if (!query.question)
-        return;
-    write_uint16(&message_[question_count_offset], 1);
-    message_ += query.question->name;
-    append_uint16(message_, static_cast<std::size_t>(query.question->type));
-    append_uint16(message_, static_cast<std::size_t>(query.question->record_class));
+    if (query.question)
+        append_only_question(*query.question, message_);
 }
 
 std::optional<std::size_t> ResponseBuilder::add(Section section, BytesView owner, Type type,
@@ -169,6 +234,7 @@ std::optional<std::size_t> ResponseBuilder::add(Section section, BytesView owner
     std::array<char, record_fields_size> fields{};
     write_uint16(fields.data(), static_cast<std::size_t>(type));
     write_uint16(&fields[2], static_cast<std::size_t>(Class::Internet));
+    write_uint16(&fields[6], ttl_);
     write_uint16(&fields[8], data.size());
     message_.append(owner).append(fields.data(), fields.size()).append(data);
     count_record(section);
@@ -184,7 +250,7 @@ Response ResponseBuilder::finish(Rcode rcode) {
     // The header has the low four bits of the code, and the OPT record has the others.
     const auto code = static_cast<unsigned>(rcode);
     unsigned flags =
-        response_flag | (code & 15U) |
+        response_flag | (code & rcode_mask) |
         (query_.flags & (opcode_mask | recursion_desired_flag | checking_disabled_flag));
     if (rcode == Rcode::NoError || rcode == Rcode::NxDomain)
         flags |= authoritative_flag;

@@ -1,11 +1,12 @@
-// The DNS wire format (RFC 1035 section 4) with EDNS (RFC 6891): parses queries and builds
-// responses. glibc decodes and encodes the names. Pure.
+// The DNS wire format (RFC 1035 section 4) with EDNS (RFC 6891): parses and builds queries
+// and responses. glibc decodes and encodes the names. Pure.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "swim/base/bytes.h"
 
@@ -29,6 +30,8 @@ enum class Rcode : std::uint8_t {
 enum class Type : std::uint16_t {
     A = 1,
     Soa = 6,
+    Ptr = 12,
+    Txt = 16,
     Aaaa = 28,
     Srv = 33,
     Opt = 41,
@@ -62,6 +65,21 @@ struct Query {
 // Returns nullopt for a message that must get no response: one that is shorter than a header, or
 // is a response itself.
 std::optional<Query> parse_query(BytesView message);
+Bytes encode_query(const Question& question);
+
+struct Record {
+    Bytes owner;  // in wire form, uncompressed
+    Type type = Type::A;
+    std::uint32_t ttl = 0;
+    BytesView data;  // part of the message
+    // Set only in an SRV record.
+    std::uint16_t port = 0;
+    Bytes target = {};
+};
+
+// Returns the records of all sections of a response. Returns none for a query, an error, a
+// malformed message, or one with more than 32 questions and records.
+std::vector<Record> parse_records(BytesView message);
 
 // Returns the wire form of a name. REQUIRES: `text` is a valid name.
 Bytes encode_name(const std::string& text);
@@ -80,13 +98,13 @@ struct Response {
 };
 
 // Builds the response to a query. It repeats the question, and has an OPT record if the query has
-// one. All records have TTL 0.
+// one. All records have the same TTL.
 class ResponseBuilder {
 public:
     enum class Section : std::uint8_t { Answer, Authority, Additional };
 
     // REQUIRES: `query` outlives the builder, and 512 <= max_size <= 65535.
-    ResponseBuilder(const Query& query, std::size_t max_size);
+    ResponseBuilder(const Query& query, std::size_t max_size, std::uint16_t ttl = 0);
 
     // Appends a record and returns the offset of its data. Returns nullopt if it does not fit,
     // which truncates the response unless the record is an additional one. `owner` is a name in
@@ -100,6 +118,7 @@ private:
 
     const Query& query_;
     std::size_t max_size_;  // without the OPT record
+    std::uint16_t ttl_;
     Bytes message_;
     bool truncated_ = false;
 };

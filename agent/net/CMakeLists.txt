@@ -7,6 +7,7 @@ add_library(muster_net STATIC
     host_address.cpp
     host_port.cpp
     interfaces.cpp
+    mdns_link.cpp
     name_lookup.cpp
     nonces.cpp
     resolver.cpp

@@ -52,18 +52,30 @@ void Discovery::restore_address(const Endpoint& previous) {
     address_->restore(previous, !std::all_of(seeds_.begin(), seeds_.end(), is_ip_address));
 }
 
-void Discovery::start(TimePoint now) {
-    if (!address_->is_automatic())
-        return;
-    next_address_check_ = now + address_check_interval;
-    watch_.start();
+void Discovery::start(TimePoint now, const std::string& mdns_name) {
+    if (!mdns_name.empty()) {
+        mdns_.emplace(loop_, driver_, notices_, *address_, mdns_name,
+                      [this] { return address_->is_automatic() && is_unknown_to_others(); });
+        awaits_mdns_ = true;
+    }
+    if (address_->is_automatic())
+        next_address_check_ = now + address_check_interval;
+    if (address_->is_automatic() || mdns_)
+        watch_.start();
 }
 
 void Discovery::tick(TimePoint now) {
     if (now >= partial_join_at_)
         join_seeds();
-    if ((watch_.take_due(now) && address_would_change()) || now >= next_address_check_)
+    const bool has_changed = watch_.take_due(now);
+    if ((has_changed && address_would_change()) || now >= next_address_check_)
         check_address();
+    if (!mdns_)
+        return;
+    if (has_changed)
+        mdns_->update_links(now);
+    if (std::optional<std::vector<Endpoint>> peers = mdns_->tick(now))
+        on_discovered(*std::move(peers));
 }
 
 // Refreshes a copy, because AdvertiseAddress measures its waiting times in refreshes.
@@ -73,6 +85,8 @@ bool Discovery::address_would_change() const {
 
 void Discovery::resolve_seeds() {
     join_due_ = true;
+    if (mdns_)
+        mdns_->hurry(loop_.now());
     for (std::size_t i = 0; i < seeds_.size(); ++i) {
         if (!resolving_.insert(i).second)
             continue;
@@ -117,6 +131,20 @@ void Discovery::on_seed_resolved(std::size_t position, net::Resolved seed, bool 
         partial_join_at_ = std::min(partial_join_at_, loop_.now() + slow_lookup);
 }
 
+// mDNS is not authenticated, so unlike a seed it never changes the address of a cluster's member.
+void Discovery::on_discovered(std::vector<Endpoint> peers) {
+    const auto shows_route = [this](const Endpoint& peer) {
+        return address_->record_join(peer, {});
+    };
+    if (is_unknown_to_others() && std::any_of(peers.begin(), peers.end(), shows_route))
+        check_address();
+    const bool is_first = mdns_->has_searched() && std::exchange(awaits_mdns_, false);
+    const bool has_news = is_first || !peers.empty() || !discovered_.empty();
+    discovered_ = std::move(peers);
+    if (has_news || (join_due_ && resolving_.empty()))
+        join_seeds();
+}
+
 void Discovery::join_seeds() {
     join_due_ = false;
     partial_join_at_ = never;
@@ -128,14 +156,15 @@ void Discovery::join_seeds() {
     if (all_resolved)
         address_->on_seeds_resolved();
     check_address();
-    std::vector<Endpoint> peers;
+    std::vector<Endpoint> peers = discovered_;
     for (const net::Resolved& seed : resolved_seeds_) {
         const std::vector<Endpoint> others =
             address_->exclude_self(seed.endpoints, /*is_name=*/!is_ip_address(seed.seed));
         peers.insert(peers.end(), others.begin(), others.end());
     }
-    all_seeds_are_self_ = all_resolved && !endpoints.empty() && peers.empty();
-    driver_.input(loop_.now(), &Node::seeds_resolved, peers, !all_resolved);
+    const bool is_complete = all_resolved && !awaits_mdns_;
+    all_seeds_are_self_ = is_complete && peers.empty();
+    driver_.input(loop_.now(), &Node::seeds_resolved, peers, !is_complete);
 }
 
 bool Discovery::is_unknown_to_others() const {

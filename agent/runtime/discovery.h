@@ -1,5 +1,6 @@
 // Discovery resolves the configured seeds and keeps the advertised address current. The two belong
-// together because the route to the seeds decides which address is advertised.
+// together because the route to the seeds decides which address is advertised. Agents that
+// mDNS finds are joined like seeds.
 //
 // Thread safety: call all methods on the event loop's thread.
 #pragma once
@@ -16,6 +17,7 @@
 #include "agent/net/resolver.h"
 #include "agent/runtime/address_watch.h"
 #include "agent/runtime/event_loop.h"
+#include "agent/runtime/mdns_discovery.h"
 #include "agent/runtime/node_driver.h"
 #include "agent/runtime/notice_log.h"
 
@@ -31,12 +33,14 @@ public:
                       bool prefer_ipv4);
     // Prefers the previous run's address from now on.
     void restore_address(const Endpoint& previous);
-    // Starts checking the host's addresses periodically, if the advertised one can change.
-    void start(TimePoint now);
+    // Starts checking the host's addresses periodically, if the advertised one can change. Starts
+    // mDNS unless `mdns_name` is empty.
+    void start(TimePoint now, const std::string& mdns_name);
 
     void tick(TimePoint now);
     TimePoint next_deadline() const {
-        return std::min({next_address_check_, partial_join_at_, watch_.next_deadline()});
+        return std::min({next_address_check_, partial_join_at_, watch_.next_deadline(),
+                         mdns_ ? mdns_->next_deadline() : never});
     }
 
     // Resolves the configured seeds and passes the result to the node. Seeds are independent: one
@@ -52,15 +56,18 @@ public:
 
     const net::AdvertiseAddress& address() const { return *address_; }
     // Returns whether there is no peer to join: there are no seeds, or all of them are this agent.
-    bool has_no_peers() const { return seeds_.empty() || all_seeds_are_self_; }
+    bool has_no_peers() const { return (seeds_.empty() && !mdns_) || all_seeds_are_self_; }
     // Returns "SEED: ERROR" for each seed whose last lookup failed.
     const std::vector<std::string>& unresolved_seeds() const { return unresolved_seeds_; }
     // Returns "ADDRESS: ERROR" for each seed that did not respond. Unless this agent is `alone`,
     // addresses of known members are left out, because their failure is reported elsewhere.
     std::vector<std::string> silent_seeds(bool alone) const;
+    // See MdnsDiscovery::problem().
+    std::string mdns_problem(bool alone) const { return mdns_ ? mdns_->problem(alone) : ""; }
 
 private:
     void on_seed_resolved(std::size_t position, net::Resolved seed, bool finished);
+    void on_discovered(std::vector<Endpoint> peers);
     void join_seeds();
     // Returns true if this agent knows no other member that has not left, so that a change of its
     // address disturbs nobody.
@@ -84,6 +91,9 @@ private:
     bool all_seeds_are_self_ = false;
     std::vector<net::Resolved> resolved_seeds_;  // the latest result for each seed
     std::vector<std::string> unresolved_seeds_;
+    std::optional<MdnsDiscovery> mdns_;
+    std::vector<Endpoint> discovered_;  // the result of the last mDNS search
+    bool awaits_mdns_ = false;  // the node has not been given the result of a complete search
 };
 
 }  // namespace muster

@@ -7,7 +7,7 @@ namespace muster {
 std::string_view foreign_flag_hint(std::string_view name) {
     constexpr std::string_view config =
         "use --config with a TOML file; `musterd import-serf` converts Serf's files";
-    constexpr std::string_view mdns = "mDNS is not supported: use --join";
+    constexpr std::string_view mdns = "--discover follows --interface and --bind";
     constexpr std::string_view retries = "musterd retries --join until it succeeds";
     constexpr std::string_view one_cluster = "there is no WAN pool: use --join and --profile wan";
     const std::map<std::string_view, std::string_view> hints{
@@ -17,7 +17,6 @@ std::string_view foreign_flag_hint(std::string_view name) {
         {"config-dir", config},
         {"config-file", config},
         {"disable-compression", "set swim.compression = false in the file"},
-        {"discover", mdns},
         {"encrypt", "use --keyring, or set encrypt_key in the file, or MUSTER_ENCRYPT_KEY"},
         {"iface", "use --interface"},
         {"keyring-file", "use --keyring"},

@@ -85,6 +85,7 @@ public:
         put("bind");
         put("interface");
         put("advertise");
+        put("discover");
         write_join();
         write_rpc();
         put("profile");
@@ -169,6 +170,8 @@ private:
         }
         if (!all.empty())
             return line("join", all);
+        if (has("discover"))
+            return;
         out_.toml += "#join = [\"10.0.0.1\"]\n";
         out_.notes.emplace_back("join: no seeds are configured: set join, or run `muster join`");
     }

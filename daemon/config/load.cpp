@@ -86,6 +86,7 @@ public:
                                             provide_tables_);
         }
         warn_about_rpc_token();
+        warn_about_discovery();
         return std::move(out_);
     }
 
@@ -181,6 +182,15 @@ private:
         for (const ConfigValue& value : flags_.values) {
             out_.warnings.push_back(value.option->flag() +
                                     " is not imported (put Serf's flags after --)");
+        }
+    }
+
+    void warn_about_discovery() {
+        const AgentConfig& agent = out_.settings.agent;
+        if (!agent.discover.empty() && agent.keyring.empty()) {
+            out_.warnings.emplace_back(
+                "discover is set and gossip has no key: any host on the local network can find and "
+                "join this cluster (see `muster keygen` and --keyring)");
         }
     }
 

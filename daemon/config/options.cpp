@@ -11,6 +11,7 @@
 
 #include "agent/api/protocol/socket_path.h"
 #include "agent/cluster/tags/muster_tag.h"
+#include "agent/dns/mdns.h"
 #include "agent/election/record.h"
 #include "agent/format/duration.h"
 #include "agent/format/escape.h"
@@ -92,6 +93,12 @@ Result<void> parse_seeds(const Values& values, Values& out) {
             return seed.error();
     out = values;
     return {};
+}
+
+Result<void> parse_discover(const std::string& text, std::string& out) {
+    if (auto result = dns::check_mdns_cluster(text); !result && !text.empty())
+        return result;
+    return parse_string(text, out);
 }
 
 Result<void> parse_socket_path(const std::string& text, std::string& out) {
@@ -630,6 +637,10 @@ std::vector<Option> all_options() {
          "retried until each has responded, and again while known members are unreachable.",
          with_flag(FlagGroup::Cluster, "HOST[:PORT]",
                    "join the cluster through this seed (repeatable)")},
+        {"", "discover", text_field<&AgentConfig::discover, parse_discover>(),
+         "A cluster name. The agent uses mDNS to find and join the musterd and Serf agents on its "
+         "local networks that have the same name. It can be combined with `join`.",
+         with_flag(FlagGroup::Cluster, "NAME", "find and join the agents of this cluster by mDNS")},
         {"", "tag", tags_value(),
          "A table of this member's tags, with string keys and values that all members see. Their "
          "total size is limited; see limits.md.",

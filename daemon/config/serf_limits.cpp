@@ -5,13 +5,14 @@
 #include <utility>
 
 #include "agent/cluster/tags/muster_tag.h"
+#include "agent/dns/mdns.h"
 #include "agent/election/gossip_hints.h"
 #include "agent/net/host_port.h"
 #include "agent/net/seed.h"
+#include "agent/services/announcer.h"
 #include "daemon/config/event_handler.h"
 #include "daemon/config/options.h"
 #include "swim/wire/message.h"
-#include "agent/services/announcer.h"
 
 namespace muster {
 
@@ -27,6 +28,7 @@ public:
         fit_rpc_address();
         fit_seeds("start_join");
         fit_seeds("retry_join");
+        fit_discover();
         fit_handlers();
         fit_tags();
         fit_key();
@@ -146,6 +148,16 @@ private:
         });
     }
 
+    void fit_discover() {
+        const auto* const name = find<std::string>("discover");
+        if (name == nullptr)
+            return;
+        if (const Result<void> result = dns::check_mdns_cluster(*name); !result) {
+            note("discover", "not imported: " + result.error().text);
+            config_.values.erase("discover");
+        }
+    }
+
     void fit_handlers() {
         auto* const handlers = find<std::vector<std::string>>("event_handlers");
         if (handlers == nullptr)
@@ -183,8 +195,7 @@ private:
             return true;
         });
         const Bytes muster_tag = election::longest_candidate_tag(/*candidate=*/false);
-        while (cluster::encode_tags(tags) &&
-               !services::check_room(tags, {}, muster_tag)) {
+        while (cluster::encode_tags(tags) && !services::check_room(tags, {}, muster_tag)) {
             const auto largest =
                 std::max_element(tags.begin(), tags.end(), [](const auto& a, const auto& b) {
                     return a.first.size() + a.second.size() < b.first.size() + b.second.size();

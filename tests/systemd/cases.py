@@ -500,6 +500,18 @@ def bind_mount(w):
         wait_until(f"{each.name} sees m2 alive", lambda m=each: seen(m, "m2") == "alive")
 
 
+@case("agents without seeds or state find each other by mDNS inside the sandbox")
+def discovered(w):
+    for each in w.machines:
+        each.run("systemctl", "stop", "musterd")
+        each.run("find", "/var/lib/muster", "-mindepth", "1", "!", "-name", "keyring", "-delete")
+        each.write("/etc/muster/musterd.toml", 'discover = "test"\nvoter = true\nexpect = 3\n')
+    for each in w.machines:
+        each.run("systemctl", "start", "musterd")
+    for each in w.machines:
+        each.run("muster", "wait", "--members", "3", "--leader", "--timeout", "30s")
+
+
 @case("a removal leaves the cluster, and a purge takes the state with it")
 def purged(w):
     w.m2.run("dpkg", "-r", "muster")

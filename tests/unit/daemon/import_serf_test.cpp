@@ -123,16 +123,23 @@ TEST_CASE("import_serf: uses a keyring path that the service can write") {
 TEST_CASE("import_serf: a key without an equivalent gets a note with advice") {
     const std::string key = GENERATE(
         R"("retry_max_attempts": 3)", R"("profile_path": "/p")", R"("snapshot_path": "/s")",
-        R"("reconnect_interval": "3s")", R"("discover": "d")", R"("skip_leave_on_interrupt": true)",
-        R"("replay_on_join": true)", R"("disable_coordinates": true)",
-        R"("validate_node_names": true)", R"("mdns": {"interface": "eth0", "disable_ipv4": true})",
-        R"("protocol": 4)", R"("enable_syslog": true)", R"("syslog_facility": "LOCAL1")",
-        R"("statsite_addr": "h:1")", R"("statsd_addr": "h:2")");
+        R"("reconnect_interval": "3s")", R"("discover": "a b")",
+        R"("skip_leave_on_interrupt": true)", R"("replay_on_join": true)",
+        R"("disable_coordinates": true)", R"("validate_node_names": true)",
+        R"("mdns": {"interface": "eth0", "disable_ipv4": true})", R"("protocol": 4)",
+        R"("enable_syslog": true)", R"("syslog_facility": "LOCAL1")", R"("statsite_addr": "h:1")",
+        R"("statsd_addr": "h:2")");
     const ImportResult made = imported({"{" + key + "}"});
     settings_of(made);
     const std::string name = key.substr(1, key.find('"', 1) - 1);
     CHECK(has_note(made, name + ": "));
     CHECK(made.toml.find(name) == std::string::npos);
+}
+
+TEST_CASE("import_serf: discover is imported and needs no seeds") {
+    const ImportResult made = imported({R"({"discover": "Prod"})"});
+    CHECK(settings_of(made).agent.discover == "Prod");
+    CHECK_FALSE(has_note(made, "join: "));
 }
 
 TEST_CASE("import_serf: merges several files as Serf does") {

@@ -374,6 +374,16 @@ TEST_CASE("load: warns about an unknown variable only if it resembles an option"
                                    "mean MUSTER_ADVERTISE?)"});
 }
 
+TEST_CASE("load: discover is off by default, and warns unless gossip has a key") {
+    CHECK(World{}.settings().agent.discover.empty());
+    CHECK(with_file("discover = ''").settings().agent.discover.empty());
+    CHECK_THAT(World{}.load({"--discover=prod"}).warnings.at(0), Catch::Contains("has no key"));
+    CHECK(with_file("discover = 'prod'\nencrypt_key = 'AAECAwQFBgcICQoLDA0ODw=='")
+              .load()
+              .warnings.empty());
+    CHECK_THAT(World{}.errors({"--discover=a b"}), Catch::StartsWith("--discover: must be a name"));
+}
+
 TEST_CASE("load: reports command line errors") {
     struct Row {
         std::vector<std::string> arguments;
