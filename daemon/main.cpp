@@ -10,6 +10,7 @@
 #include <exception>
 
 #include "agent/agent.h"
+#include "agent/format/escape.h"
 #include "agent/os/inherited.h"
 #include "agent/store/keyring_file.h"
 #include "daemon/config/addresses.h"
@@ -181,6 +182,17 @@ void print_version() {
         std::fprintf(stderr, "commit %s\n", build_commit());
 }
 
+// Scripts may compare standard output, so the list of files goes to standard error.
+void print_valid(const std::vector<std::string>& files) {
+    for (const std::string& file : files) {
+        std::fprintf(stderr, "read %s\n",
+                     file == standard_input ? "standard input" : format::printable(file).c_str());
+    }
+    if (files.empty())
+        std::fputs("read no file, only flags and variables (see --config)\n", stderr);
+    std::puts("configuration is valid");
+}
+
 int dispatch(LoadedConfig loaded, const std::vector<std::string>& arguments) {
     for (const std::string& error : loaded.errors)
         std::fprintf(stderr, "musterd: %s\n", error.c_str());
@@ -201,7 +213,7 @@ int dispatch(LoadedConfig loaded, const std::vector<std::string>& arguments) {
             print_version();
             return 0;
         case LoadedConfig::Action::Validate:
-            std::puts("configuration is valid");
+            print_valid(loaded.files_read);
             return 0;
         case LoadedConfig::Action::Rehearse:
             return rehearse(loaded.settings, loaded.rehearsal);

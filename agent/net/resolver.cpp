@@ -113,6 +113,8 @@ void Resolver::Impl::resolve(const std::vector<std::string>& seeds, Callback don
         const Result<Seed> seed = parse_seed(text, default_port_);
         if (!seed)
             result.error = seed.error().text;
+        else if (const Result<void> checked = check_not_subnet(text); !checked)
+            result.error = checked.error().text;
         else if (seed->literal)
             add_addresses(usable_addresses({*seed->literal}, families_), seed->port, "", result);
         else

@@ -57,4 +57,17 @@ Result<Seed> parse_seed(std::string_view text, std::uint16_t default_port) {
     return seed;
 }
 
+Result<void> check_not_subnet(std::string_view text) {
+    const std::size_t slash = text.find('/');
+    if (slash == std::string_view::npos || !Endpoint::parse(text.substr(0, slash), 0))
+        return {};
+    const std::string_view rest = text.substr(slash + 1);
+    const std::string_view mask = rest.substr(0, rest.rfind(':'));
+    const bool is_length =
+        !mask.empty() && mask.find_first_not_of("0123456789") == std::string_view::npos;
+    if (!is_length && !mask.starts_with("255."))
+        return {};
+    return Error{"a subnet is not a seed (give a member's address, or use musterd --discover)"};
+}
+
 }  // namespace muster::net

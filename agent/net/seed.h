@@ -21,5 +21,7 @@ struct Seed {
 
 // Parses `text`. The error quotes it and describes the expected form.
 Result<Seed> parse_seed(std::string_view text, std::uint16_t default_port);
+// Fails for a subnet such as 10.0.0.0/24, which parse_seed() reads as NAME/HOST.
+Result<void> check_not_subnet(std::string_view text);
 
 }  // namespace muster::net

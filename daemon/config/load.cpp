@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <iterator>
+#include <utility>
 
 #include "agent/format/escape.h"
 #include "agent/format/input.h"
 #include "agent/format/suggest.h"
 #include "agent/net/host_port.h"
+#include "agent/net/seed.h"
 #include "daemon/config/effective.h"
 #include "daemon/config/files.h"
 #include "daemon/config/flags.h"
@@ -41,6 +43,15 @@ std::size_t hash_of(const std::vector<std::vector<std::string>>& lists) {
     return hash;
 }
 
+std::string variable_hint(const std::string& name, const std::vector<std::string>& known) {
+    if (name.starts_with("MUSTER_TAG_") || name.starts_with("MUSTER_TAGS_"))
+        return "set tags with MUSTER_TAGS=KEY=VALUE,KEY=VALUE";
+    // The common prefix makes every short name look close.
+    const std::string closest = format::closest_match(name, known);
+    return format::edit_distance(name, closest) <= 2 ? "did you mean " + closest + "?"
+                                                     : "see `man muster.toml`";
+}
+
 class Loader {
 public:
     Loader(const std::vector<std::string>& arguments, const Environment& environment)
@@ -68,9 +79,10 @@ public:
         set_defaults();
         gather_files();
         gather_environment();
-        warn_about_typos();
+        warn_about_unknown_variables();
         values_.insert(values_.end(), flags_.values.begin(), flags_.values.end());
         apply();
+        warn_about_subnets();
         add_hooks();
         add_services();
         resolve_storage();
@@ -134,6 +146,7 @@ private:
             out_.errors.push_back(text.error().text + see_config);
             return;
         }
+        out_.files_read.push_back(path);
         FileValues file = read_toml(*text, path, options_);
         swim::wipe(*text);  // it may hold a key
         out_.errors.insert(out_.errors.end(), file.errors.begin(), file.errors.end());
@@ -146,36 +159,49 @@ private:
 
     void gather_environment() {
         for (const Option& option : options_) {
-            const char* value = environment_.variable(option.variable().c_str());
-            if ((value == nullptr || is_unset(option, value)) && !option.alias.empty())
-                value = environment_.variable(option.alias_variable().c_str());
-            if (value == nullptr || is_unset(option, value))
-                continue;
-            values_.push_back({&option, {value}, {Source::Environment, {}, 0}});
+            bool is_set = false;
+            for (const std::string& name : {option.variable(), option.alias_variable()}) {
+                const char* const value =
+                    name.empty() ? nullptr : environment_.variable(name.c_str());
+                if (value == nullptr || is_unset(option, value))
+                    continue;
+                if (std::exchange(is_set, true))
+                    out_.warnings.push_back(name + " is ignored: " + option.variable() + " is set");
+                else
+                    values_.push_back({&option, {value}, {Source::Environment, {}, 0}});
+            }
         }
     }
 
-    // Warns about MUSTER_* variables within two edits of a known one. Other names may belong to
-    // other software: Kubernetes sets such variables for a service named muster.
-    void warn_about_typos() {
+    // Kubernetes sets NAME_SERVICE_HOST, NAME_SERVICE_PORT* and NAME_PORT* for each service.
+    bool is_kubernetes_variable(const std::string& name) const {
+        const std::size_t end = std::min(
+            {name.rfind("_SERVICE_HOST"), name.rfind("_SERVICE_PORT"), name.find("_PORT")});
+        return end != std::string::npos &&
+               environment_.variable((name.substr(0, end) + "_SERVICE_HOST").c_str()) != nullptr;
+    }
+
+    void warn_about_unknown_variables() {
         std::vector<std::string> known{"MUSTER_CONFIG"};
         for (const Option& option : options_) {
             known.push_back(option.variable());
             known.push_back(option.alias_variable());
         }
         for (const std::string& name :
-             environment_.variables ? environment_.variables() : std::vector<std::string>{}) {
-            if (!name.starts_with("MUSTER_") ||
-                std::find(known.begin(), known.end(), name) != known.end()) {
-                continue;
+             environment_.variables ? environment_.variables() : Values{}) {
+            if (name.starts_with("MUSTER_") && !is_kubernetes_variable(name) &&
+                std::find(known.begin(), known.end(), name) == known.end()) {
+                out_.warnings.push_back(name + " is ignored: unknown variable (" +
+                                        variable_hint(name, known) + ")");
             }
-            const std::string suggestion = format::closest_match(name, known);
-            if (format::edit_distance(name, suggestion) > 2)
-                continue;
-            std::string warning = name;
-            warning += " is ignored: unknown variable (did you mean ";
-            out_.warnings.push_back(warning.append(suggestion).append("?)"));
         }
+    }
+
+    // This is not an error, because the other seeds still work.
+    void warn_about_subnets() {
+        for (const std::string& seed : out_.settings.agent.seeds)
+            if (const Result<void> result = net::check_not_subnet(seed); !result)
+                out_.warnings.push_back("join: " + seed + " is ignored: " + result.error().text);
     }
 
     void warn_about_flags_in_import() {

@@ -33,6 +33,9 @@ namespace {
 // Reading a table stops after this many errors.
 constexpr std::size_t max_file_errors = 100;
 
+// Consul calls these tables "service". In musterd, [service] is about the service manager.
+constexpr char provide_hint[] = " (to declare a service, write [[provide]])";
+
 bool takes_list(ValueKind kind) {
     return kind == ValueKind::List || kind == ValueKind::Words || kind == ValueKind::Pairs ||
            kind == ValueKind::Command;
@@ -177,8 +180,9 @@ public:
                 if (node.as_table() != nullptr) {
                     read(*node.as_table(), key.str());
                 } else {
-                    fail(line,
-                         std::string(key.str()) + " must be a table, not " + actual_type(node));
+                    fail(line, std::string(key.str()) + " must be a table, not " +
+                                   actual_type(node) +
+                                   (key.str() == "service" ? provide_hint : ""));
                 }
             } else {
                 fail(line, unknown_key_error(section, key.str()));
@@ -319,6 +323,10 @@ private:
     std::string unknown_key_error(std::string_view section, std::string_view key) const {
         const std::string where = section.empty() ? "" : " in [" + std::string(section) + "]";
         const std::string text = "unknown key '" + std::string(key) + "'" + where;
+        if (section == "service" ? find_option(provide_options(), "provide", key) != nullptr
+                                 : section.empty() && key == "services") {
+            return text + provide_hint;
+        }
         std::vector<std::string> candidates;
         for (const Option& option : options_) {
             if (option.section == section)
@@ -368,8 +376,11 @@ FileValues read_toml(std::string_view text, const std::string& name,
     }
     const toml::parse_result parsed = toml::parse(source.ascii());
     if (!parsed) {
+        const std::string error = format::printable(parsed.error().description());
+        const bool redefines_service = error.find("'service'") != std::string::npos &&
+                                       text.find("[[service]]") != std::string_view::npos;
         reader.fail(static_cast<unsigned>(parsed.error().source().begin.line),
-                    "invalid TOML: " + format::printable(parsed.error().description()));
+                    "invalid TOML: " + error + (redefines_service ? provide_hint : ""));
         return reader.take();
     }
     reader.read(parsed.table(), "");

@@ -15,12 +15,24 @@
 
 namespace muster::api {
 
+inline std::vector<std::string_view> rpc_keys_of(const Fields& fields) {
+    std::vector<std::string_view> keys(fields.size());
+    std::transform(fields.begin(), fields.end(), keys.begin(), std::mem_fn(&Field::rpc_key));
+    return keys;
+}
+
+template <class Request>
+std::vector<std::string_view> rpc_keys() {
+    return rpc_keys_of(const_fields(Request{}));
+}
+
 struct Route {
     const CommandInfo* command = nullptr;
     // Decodes the body and calls the handler. Returns an error if the body is malformed.
     std::function<Result<void>(const Value& body, const UntypedCall& call)> handle = {};
     // Encodes the body of a failed call. Serf's clients read a body after an error, too.
     std::function<std::string(format::Encoding encoding)> error_body = {};
+    std::vector<std::string_view> (*request_keys)() = nullptr;
 };
 
 class Router {
@@ -38,7 +50,8 @@ public:
             std::invoke(handler, context, *std::move(request), Call<Reply>(call));
             return {};
         };
-        return routes_.emplace_back(Route{&command, handle, error_body_of(NoBody{})});
+        return routes_.emplace_back(
+            Route{&command, handle, error_body_of(NoBody{}), rpc_keys<Request>});
     }
 
     // Makes an object that lives as long as the router, for state that all connections share.

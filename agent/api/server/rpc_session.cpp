@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "agent/api/protocol/errors.h"
+#include "agent/format/suggest.h"
 
 namespace muster::api {
 
@@ -29,6 +30,31 @@ public:
 private:
     RpcSession* session_;
 };
+
+// Logs the first unknown field of a request. It is not an error, because the client may be newer
+// than the agent.
+void log_unknown_field(const Value::Map& request, const Route& route, const ServerConfig& config) {
+    constexpr std::string_view suffix = "Base64";
+    constexpr std::size_t max_quoted = 64;
+    static const std::vector<std::string_view> header_keys = rpc_keys<RequestHeader>();
+    std::vector<std::string_view> known = route.request_keys();
+    known.insert(known.end(), header_keys.begin(), header_keys.end());
+    const auto unknown =
+        std::find_if(request.begin(), request.end(), [&](const Value::Field& field) {
+            std::string_view key = field.key;
+            if (key.ends_with(suffix))
+                key.remove_suffix(suffix.size());
+            return std::find(known.begin(), known.end(), key) == known.end();
+        });
+    if (unknown == request.end() || !config.notice)
+        return;
+    const std::string command(route.command->name);
+    const std::string closest = format::closest_match(unknown->key, {known.begin(), known.end()});
+    config.notice({Notice::Level::Warning,
+                   "API request " + command + ": the unknown field '" +
+                       unknown->key.substr(0, max_quoted) + "' is ignored" +
+                       (closest.empty() ? "" : " (did you mean '" + closest + "'?)")});
+}
 
 }  // namespace
 
@@ -295,6 +321,8 @@ void RpcSession::take_request(const Value& body) {
         count("permission");
         return answer({"permission denied: " + access_.denial}, nullptr);
     }
+    if (encoding_ == format::Encoding::Json && body.map() != nullptr)
+        log_unknown_field(*body.map(), *route_, context_.config);
     if (!command.is(CommandInfo::WaitsForIndex) ||
         header_.min_index <= context_.application.index()) {
         return dispatch(body);

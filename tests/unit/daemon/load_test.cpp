@@ -360,7 +360,7 @@ TEST_CASE("load: warns if rpc_addr without a token exposes a key") {
     CHECK(with_file(key).load().warnings.empty());
 }
 
-TEST_CASE("load: warns about an unknown variable only if it resembles an option") {
+TEST_CASE("load: warns about a misspelt variable, but not about those of Kubernetes") {
     World world;
     world.variables = {{"MUSTER_ADVERTSE", "10.0.0.1"},
                        {"MUSTER_RPC_ADDR", "127.0.0.1:7373"},
@@ -415,6 +415,36 @@ TEST_CASE("load: reports command line errors") {
          "--ephemeral: --ephemeral and --data-dir cannot be combined"},
     }));
     CHECK_THAT(World{}.errors(row.arguments), Catch::StartsWith(row.error));
+}
+
+TEST_CASE("load: warns about every variable that it ignores") {
+    const auto [name, text] = GENERATE(table<std::string, std::string>({
+        {"MUSTER_TAG_ROLE", "set tags with MUSTER_TAGS="},
+        {"MUSTER_PORT", "unknown variable"},
+        {"MUSTER_RETRY_JOIN_WAN", "unknown variable"},
+        {"MUSTER_TAGS", "MUSTER_TAG is set"},
+    }));
+    World world;
+    world.variables = {{"MUSTER_TAG", "a=1"}, {name, "b=2"}};
+    CHECK_THAT(world.load().warnings.at(0),
+               Catch::StartsWith(name + " is ignored: ") && Catch::Contains(text));
+}
+
+TEST_CASE("load: warns about a subnet given as a seed") {
+    for (const std::string seed :
+         {"10.0.0.0/24", "10.0.0.0/8:1", "10.0.0.0/255.0.0.0", "fd00::/64"}) {
+        const LoadedConfig loaded = World{}.load({"--join", seed});
+        CHECK(loaded.errors.empty());
+        CHECK_THAT(loaded.warnings.at(0), Catch::StartsWith("join: " + seed + " is ignored"));
+    }
+    CHECK(World{}.load({"--join=10.0.0.1/10.0.0.1:1,10.0.0.1/2001:db8::1,n1/h1"}).warnings.empty());
+}
+
+TEST_CASE("load: a service in a table of another name gets a hint") {
+    for (const char* file : {"[[service]]\nname = 'web'", "[service]\nport = 80", "[[services]]",
+                             "[service]\n[[service]]\n", "[[service]]\n[service]\n"}) {
+        CHECK_THAT(with_file(file).errors(), Catch::Contains("write [[provide]]"));
+    }
 }
 
 TEST_CASE("load: rejects a flag without its value") {

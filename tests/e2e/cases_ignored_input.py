@@ -1,0 +1,37 @@
+"""Input that the agent ignores is reported."""
+import json
+from pathlib import Path
+
+from harness.agents import BINARIES, run_in
+from harness.cases import case
+from harness.rpc import unix
+from harness.waiting import check, check_equal
+
+
+@case()
+def validate_names_the_files_that_it_read(run):
+    main, extra = Path(run.directory, "musterd.toml"), Path(run.directory, "conf.d/a.toml")
+    extra.parent.mkdir(parents=True)
+    for path in (main, extra, extra.with_suffix(".conf")):
+        path.touch()
+    done = run_in(None, BINARIES["musterd"], f"--config={main}", "--validate")
+    check_equal((done.stdout, done.stderr), ("configuration is valid\n", f"read {main}\nread {extra}\n"), "the output")
+    check("read no file" in run_in(None, BINARIES["musterd"], "--validate").stderr, "a bare --validate does not say so")
+
+
+@case()
+def an_unknown_field_of_a_json_request_is_logged(run):
+    agent = run.cluster().add("muster").start()
+    with unix(agent.socket)() as connection, connection.makefile("rw") as lines:
+        for fields in ({"PayloadBase64": "YQ==", "Seq": 1}, {"payload": "not for the log"}):
+            print(json.dumps({"Command": "event", "Name": "deploy", **fields}), file=lines, flush=True)
+            check_equal(json.loads(lines.readline())["Error"], "", "the error")
+    agent.wait_for_log("event: the unknown field 'payload' is ignored (did you mean 'Payload'?)")
+    check_equal(agent.log().count("unknown field"), 1, "the number of warnings")
+    check("not for the log" not in agent.log(), "the field's value was logged")
+
+
+@case()
+def a_join_of_a_subnet_fails_with_a_hint(run):
+    done = run.cluster().add("muster").start().cli("join", "127.0.0.0/24")
+    check(done.returncode == 1 and "a subnet is not a seed" in done.stdout + done.stderr, f"the result: {done}")
