@@ -52,7 +52,10 @@ Result<void> replace_file(const std::string& path, BytesView content, mode_t mod
         ::unlink(temp_path.c_str());
         return result;
     }
-    // Sync the directory, so that the rename survives a crash.
+    return sync_replacement(target);
+}
+
+Result<void> sync_replacement(const std::string& target) {
     const Descriptor directory(
         ::open(directory_of(target).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     if (!directory || ::fsync(directory.get()) != 0) {

@@ -17,6 +17,9 @@ namespace muster::os {
 // unless the error says that the file was replaced.
 Result<void> replace_file(const std::string& path, BytesView content, mode_t mode);
 
+// Syncs the directory of a file that was just renamed, so that the rename survives a crash.
+Result<void> sync_replacement(const std::string& target);
+
 // Returns an error that names the file's directory if replace_file() could not write to it. Writes
 // nothing.
 Result<void> can_replace(const std::string& path);

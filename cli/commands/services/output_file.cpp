@@ -1,12 +1,125 @@
 #include "cli/commands/services/output_file.h"
 
+#include <fcntl.h>
+#include <linux/limits.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 
+#include <cerrno>
+#include <cstdio>
+#include <filesystem>
 #include <fstream>
+#include <random>
+#include <sstream>
 
+#include "agent/os/descriptor.h"
 #include "agent/os/replace_file.h"
+#include "swim/base/errno_text.h"
 
 namespace muster::cli {
+
+namespace {
+
+// Unlike realpath(), this also follows a link whose target does not exist yet.
+std::filesystem::path follow_links(std::filesystem::path path) {
+    constexpr int max_links = 40;
+    std::error_code ignored;
+    for (int i = 0; i < max_links && std::filesystem::is_symlink(path, ignored); ++i)
+        path = path.parent_path() / std::filesystem::read_symlink(path, ignored);
+    return path;
+}
+
+bool may_overwrite(const std::string& path) {
+    return ::access(path.c_str(), W_OK) == 0;
+}
+
+// These copy as much as they can, and return false if anything is missing.
+bool copy_extended_attributes(const std::string& from, int to) {
+    (void)::fremovexattr(to, "system.posix_acl_access");  // inherited from the directory
+    std::string buffer(XATTR_SIZE_MAX, '\0');
+    const ssize_t list_size = ::listxattr(from.c_str(), buffer.data(), buffer.size());
+    if (list_size < 0)
+        return errno == ENOTSUP;
+    std::istringstream names(buffer.substr(0, static_cast<std::size_t>(list_size)));
+    bool is_complete = true;
+    for (std::string name; std::getline(names, name, '\0');) {
+        if (name == "security.ima" || name == "security.evm")
+            continue;  // the kernel's checksums of the old file
+        const ssize_t size = ::getxattr(from.c_str(), name.c_str(), buffer.data(), buffer.size());
+        if (size < 0 ||
+            ::fsetxattr(to, name.c_str(), buffer.data(), static_cast<std::size_t>(size), 0) != 0) {
+            is_complete = false;
+        }
+    }
+    return is_complete;
+}
+
+bool copy_file_metadata(const std::string& from, const struct stat& status, int to) {
+    const bool has_group = ::fchown(to, static_cast<uid_t>(-1), status.st_gid) == 0;
+    const bool has_owner = ::fchown(to, status.st_uid, static_cast<gid_t>(-1)) == 0;
+    const bool has_attributes = copy_extended_attributes(from, to);
+    // The set-ID bits must not pass to another user or group.
+    const mode_t mode = status.st_mode & (has_owner && has_group ? 07777U : 0777U);
+    return ::fchmod(to, mode) == 0 && has_owner && has_group && has_attributes;
+}
+
+// The file is never empty in between, and a full disk is noticed before it changes.
+Result<void> overwrite_in_place(const std::string& path, const std::string& content) {
+    const os::Descriptor file(::open(path.c_str(), O_WRONLY | O_NOFOLLOW | O_CLOEXEC));
+    const auto size = static_cast<off_t>(content.size());
+    const bool has_room =
+        file && (size == 0 || ::fallocate(file.get(), FALLOC_FL_KEEP_SIZE, 0, size) == 0 ||
+                 errno == EOPNOTSUPP);
+    if (!has_room || !os::write_all(file.get(), content) || ::ftruncate(file.get(), size) != 0 ||
+        ::fsync(file.get()) != 0) {
+        return Error{"cannot write " + path + ": " + errno_text(errno)};
+    }
+    return {};
+}
+
+// Writes `temporary` and renames it. Returns false if the target must be overwritten instead. `old`
+// is null if it does not exist.
+Result<bool> replace_through(const std::string& temporary, const std::string& target,
+                             const struct stat* old, const std::string& content) {
+    const os::Descriptor file(::open(temporary.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
+                                     old != nullptr ? 0600 : 0644));
+    if (!file || !os::write_all(file.get(), content))
+        return Error{"cannot write " + target + ": " + errno_text(errno)};
+    if (old != nullptr && !copy_file_metadata(target, *old, file.get())) {
+        if (may_overwrite(target))
+            return false;
+        if ((old->st_mode & S_IROTH) == 0) {
+            return Error{"cannot keep the owner and permissions of " + target +
+                         ": run as root, or allow this user to write it"};
+        }
+    }
+    if (::fsync(file.get()) == 0 && std::rename(temporary.c_str(), target.c_str()) == 0)
+        return true;
+    if (errno == EBUSY)
+        return false;  // a mount point, such as a container's /etc/hosts
+    return Error{"cannot replace " + target + ": " + errno_text(errno)};
+}
+
+Result<void> write_output_file(const std::filesystem::path& target, const std::string& content,
+                               bool in_place) {
+    struct stat old{};
+    const bool exists = ::stat(target.c_str(), &old) == 0;
+    if (exists &&
+        (in_place || !os::can_replace(target) || (old.st_nlink > 1 && may_overwrite(target)))) {
+        return overwrite_in_place(target, content);
+    }
+    // Programs that read a whole directory skip hidden files.
+    const std::string temporary =
+        target.parent_path() / (".muster-" + std::to_string(std::random_device()()));
+    const Result<bool> replaced =
+        replace_through(temporary, target, exists ? &old : nullptr, content);
+    if (replaced && *replaced)
+        return os::sync_replacement(target);
+    ::unlink(temporary.c_str());
+    return replaced ? overwrite_in_place(target, content) : replaced.error();
+}
+
+}  // namespace
 
 bool file_has_content(const std::string& path, const std::string& content) {
     std::ifstream file(path, std::ios::binary);
@@ -20,22 +133,25 @@ bool file_has_content(const std::string& path, const std::string& content) {
 
 Result<void> check_output_file(const std::string& path) {
     struct stat status{};
-    if (::stat(path.c_str(), &status) == 0 && !S_ISREG(status.st_mode))
+    if (::stat(path.c_str(), &status) != 0) {
+        if (errno != ENOENT)
+            return Error{"cannot write " + path + ": " + errno_text(errno)};
+    } else if (!S_ISREG(status.st_mode)) {
         return Error{"cannot replace " + path + ": it is not a regular file"};
-    return os::can_replace(path);
+    }
+    return may_overwrite(path) ? Result<void>() : os::can_replace(follow_links(path));
 }
 
-Result<bool> update_output_file(const std::string& path, const std::string& content) {
-    struct stat status{};
-    const bool exists = ::stat(path.c_str(), &status) == 0;
-    if (exists && S_ISREG(status.st_mode) && file_has_content(path, content))
+Result<bool> update_output_file(const std::string& path, const std::string& content,
+                                bool in_place) {
+    if (std::error_code ignored;
+        std::filesystem::is_regular_file(path, ignored) && file_has_content(path, content)) {
         return false;
+    }
     if (auto result = check_output_file(path); !result)
         return result.error();
-    if (auto result = os::replace_file(path, content, exists ? status.st_mode & 0777U : 0644U);
-        !result) {
+    if (auto result = write_output_file(follow_links(path), content, in_place); !result)
         return result.error();
-    }
     return true;
 }
 
