@@ -18,11 +18,17 @@ add_library(muster_cli STATIC
     commands/locks/text.cpp
     commands/members.cpp
     commands/messaging.cpp
+    commands/render/render.cpp
+    commands/render/render_guard.cpp
+    commands/render/template.cpp
+    commands/render/template_data.cpp
+    commands/render/view.cpp
     commands/ring.cpp
     commands/run.cpp
     commands/services/attacher.cpp
     commands/services/isolation_guard.cpp
     commands/services/output_file.cpp
+    commands/services/output_watch.cpp
     commands/services/proxy_config.cpp
     commands/services/service_run.cpp
     commands/services/service_watch.cpp
@@ -55,6 +61,8 @@ target_link_libraries(muster_cli
     PUBLIC muster_api_client
     PRIVATE muster_cli11 muster_os muster_history muster_hooks muster_lock_holder muster_nettle
         muster_process muster_version)
+find_path(MUSTER_MUSTACHE_INCLUDE kainjow/mustache.hpp REQUIRED)
+target_include_directories(muster_cli SYSTEM PRIVATE ${MUSTER_MUSTACHE_INCLUDE})
 
 add_executable(muster main.cpp)
 target_link_libraries(muster PRIVATE muster_cli)

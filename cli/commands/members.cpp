@@ -53,21 +53,7 @@ struct ListMembers final : Command {
     std::optional<api::TimeSpec> at;
 
     void declare(FlagSet& flags) override {
-        flags.option("--status", "REGEX", filter.status, "only members whose status matches")
-            .assign = [this](const std::string& text) {
-            return parse_status_filter(text, filter.status);
-        };
-        flags.option("--name", "REGEX", filter.name, "only members whose name matches");
-        flags
-            .option("--tag", "KEY=REGEX", filter.tags, "only members whose tag matches; repeatable")
-            .assign = [this](const std::string& text) {
-            // A repeated key is not an error here. Its first regex applies.
-            format::TextMap tag;
-            std::string error = parse_pair(text, "KEY=REGEX", tag);
-            filter.tags.merge(tag);
-            return error;
-        };
-        flags.toggle("--exclude-drained", exclude_drained, "omit members that are drained");
+        declare_member_filter(flags, filter, exclude_drained);
         flags.toggle("--detailed", detailed, "add the SINCE, INCARNATION and PROTOCOL columns");
         flags.toggle("--watch", watch, "print the list again after every event");
         flags
@@ -296,6 +282,21 @@ std::string own_tags_text(const api::TagsReply& reply) {
 std::string rtt_text(const RttEstimate& estimate) {
     return "estimated round-trip time between " + printable(estimate.a) + " and " +
            printable(estimate.b) + ": " + fixed_ms(estimate.rtt, 3) + "\n";
+}
+
+void declare_member_filter(FlagSet& flags, api::FilterRequest& filter, bool& exclude_drained) {
+    flags.option("--status", "REGEX", filter.status, "only members whose status matches").assign =
+        [&filter](const std::string& text) { return parse_status_filter(text, filter.status); };
+    flags.option("--name", "REGEX", filter.name, "only members whose name matches");
+    flags.option("--tag", "KEY=REGEX", filter.tags, "only members whose tag matches; repeatable")
+        .assign = [&filter](const std::string& text) {
+        // A repeated key is not an error here. Its first regex applies.
+        format::TextMap tag;
+        std::string error = parse_pair(text, "KEY=REGEX", tag);
+        filter.tags.merge(tag);
+        return error;
+    };
+    flags.toggle("--exclude-drained", exclude_drained, "omit members that are drained");
 }
 
 void add_member_commands(CommandTable& table) {

@@ -9,6 +9,9 @@ namespace muster::cli {
 
 void add_member_commands(CommandTable& table);
 
+// Declares --status, --name, --tag and --exclude-drained.
+void declare_member_filter(FlagSet& flags, api::FilterRequest& filter, bool& exclude_drained);
+
 // Returns a table sorted by name. Scripts and shell completion rely on its header line and on the
 // name being the first column.
 std::string members_text(const api::MembersReply& reply, bool detailed);

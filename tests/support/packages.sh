@@ -10,7 +10,8 @@
 declare -gA package_sets=(
     [build]="g++ cmake ninja-build
              libasio-dev libmsgpack-cxx-dev libcli11-dev libspdlog-dev libtomlplusplus-dev nlohmann-json3-dev
-             libre2-dev libsqlite3-dev nettle-dev libxxhash-dev libtsl-hopscotch-map-dev libevent-dev"
+             libre2-dev libsqlite3-dev nettle-dev libxxhash-dev libtsl-hopscotch-map-dev libevent-dev
+             libkainjow-mustache-dev"
     [runner]="python3"
     [ccache]="ccache"
     [sudo]="sudo"
@@ -57,6 +58,7 @@ declare -gA package_probes=(
     [libspdlog-dev]="header spdlog/spdlog.h"
     [libtomlplusplus-dev]="header toml++/toml.h"
     [nlohmann-json3-dev]="header nlohmann/json.hpp"
+    [libkainjow-mustache-dev]="header kainjow/mustache.hpp"
     [libre2-dev]="header re2/re2.h"
     [libsqlite3-dev]="header sqlite3.h"
     [nettle-dev]="header nettle/gcm.h"

@@ -5,7 +5,6 @@
 #include "agent/api/protocol/services.h"
 #include "agent/format/duration.h"
 #include "cli/commands/services/errors.h"
-#include "cli/commands/services/output_file.h"
 #include "cli/commands/services/proxy_config.h"
 #include "cli/commands/services/service_run.h"
 #include "cli/commands/services/service_watch.h"
@@ -78,9 +77,7 @@ std::string instances_text(const api::ServicesReply& reply, bool local) {
 struct ListServices final : Command {
     api::ServicesRequest request;
     std::string output_format;
-    std::string file;
-    bool watch = false;
-    std::vector<std::string> command;
+    OutputOptions output;
 
     void declare(FlagSet& flags) override {
         flags.argument("NAME", request.name, "the service (default: all)")
@@ -96,11 +93,7 @@ struct ListServices final : Command {
             .option("--format", "text|json|nginx|haproxy", output_format,
                     "output format (default: text); the proxy formats need NAME")
             .one_of({"text", "json", "nginx", "haproxy"});
-        flags.option("--write", "FILE", file, "replace FILE atomically if it differs").not_empty();
-        flags.toggle("--watch", watch, "keep running, and print or write each change");
-        flags.argument("CMD", command, "the command to run at the start and after FILE changes")
-            .needs("--write")
-            .needs("--watch");
+        output.declare(flags);
     }
 
     bool is_for_proxy() const { return output_format == "nginx" || output_format == "haproxy"; }
@@ -117,21 +110,18 @@ struct ListServices final : Command {
     }
 
     ExitStatus run(const Context& context) override {
-        if (auto result = file.empty() ? Result<void>() : check_output_file(file); !result)
+        if (const Result<void> result = output.check(); !result)
             return context.fail(result.error());
-        if (watch) {
+        if (output.watch) {
             // A blank line separates the lists on standard output.
-            const char* const end = file.empty() && output_format != "json" ? "\n" : "";
+            const char* const end = output.file.empty() && output_format != "json" ? "\n" : "";
             const auto render_list = [&](const auto& reply) { return render(reply) + end; };
-            return watch_services(context, {request, render_list, file, command, is_for_proxy()});
+            return watch_services(context, {request, render_list, output, is_for_proxy()});
         }
         const Result<api::ServicesReply> reply = context.request(commands::services, request);
         if (!reply)
             return context.fail(service_error_text(reply.error()));
-        if (file.empty())
-            return context.print(render(*reply));
-        const Result<bool> replaced = update_output_file(file, render(*reply));
-        return replaced ? ExitStatus::Done : context.fail(replaced.error());
+        return output.emit(context, render(*reply));
     }
 
     std::string render(const api::ServicesReply& reply) const {

@@ -17,6 +17,7 @@ muster_test(cli_tests
     messaging_test.cpp
     output_file_test.cpp
     proxy_config_test.cpp
+    render_test.cpp
     ring_test.cpp
     rotation_plan_test.cpp
     services_test.cpp

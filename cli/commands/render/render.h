@@ -1,0 +1,10 @@
+// `muster render`, which fills in a template from the cluster's state (docs/guides/render.md).
+#pragma once
+
+#include "cli/command.h"
+
+namespace muster::cli {
+
+void add_render_command(CommandTable& table);
+
+}  // namespace muster::cli

@@ -1,0 +1,158 @@
+#include "cli/commands/render/template_data.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "agent/cluster/tags/muster_tag.h"
+#include "agent/format/escape.h"
+
+namespace muster::cli {
+
+namespace {
+
+// Returns true if this UTF-8 character cannot end a word, a quoted value or a line.
+bool is_inert_character(BytesView character) {
+    if (character.size() > 1) {
+        // All of Unicode's spaces, line breaks and typographic quotes begin with one of these.
+        for (const BytesView prefix :
+             {"\xC2", "\xE1\x9A\x80", "\xE2\x80", "\xE2\x81", "\xE3\x80\x80"}) {
+            if (character.starts_with(prefix))
+                return false;
+        }
+        return format::printable(character) == character;
+    }
+    const char c = character.front();
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+           BytesView("._-:/+=@,").find(c) != BytesView::npos;
+}
+
+std::string escape_for_template(BytesView text, Escaping escaping) {
+    std::string out;
+    if (escaping == Escaping::Json) {
+        // JSON allows some raw characters that YAML and TOML reject or read as line breaks.
+        format::append_json_string(format::printable(text), out);
+        return out.substr(1, out.size() - 2);
+    }
+    constexpr std::string_view digits = "0123456789ABCDEF";
+    for (std::size_t at = 0; at < text.size();) {
+        const BytesView character = text.substr(at, format::utf8_length(text, at));
+        if (!character.empty() && is_inert_character(character)) {
+            out += character;
+            at += character.size();
+        } else {
+            const std::size_t byte = octet(text[at++]);
+            out += {'%', digits[byte / 16], digits[byte % 16]};
+        }
+    }
+    return out;
+}
+
+class TemplateDataBuilder {
+public:
+    // REQUIRES: `view` outlives the builder.
+    TemplateDataBuilder(const ClusterView& view, Escaping escaping, bool is_schema)
+        : view_(view), escaping_(escaping), is_schema_(is_schema) {}
+
+    TemplateData build() const {
+        TemplateData root;
+        root["self"] = of_member(view_.self);
+        root["leader"] = view_.leader ? of_member(*view_.leader) : TemplateData(false);
+        Items members;
+        for (const api::MemberInfo& member : view_.members)
+            members.push_back(of_member(member));
+        root["members"] = list_of(std::move(members));
+
+        std::map<std::string, Items> lists{{"services", {}}};
+        for (const services::Instance& instance : view_.instances) {
+            lists["services"].push_back(of_instance(instance));
+            lists["services." + instance.name.service].push_back(of_instance(instance));
+        }
+        for (auto& [name, items] : lists)
+            root[name] = list_of(std::move(items));
+        return root;
+    }
+
+private:
+    using Items = kainjow::mustache::list;
+
+    static TemplateData list_of(Items items) {
+        for (TemplateData& item : items) {
+            item["first"] = &item == &items.front();
+            item["last"] = &item == &items.back();
+        }
+        return items;
+    }
+
+    // An empty text is false, so that a section can test for it.
+    TemplateData of_text(BytesView text) const {
+        if (text.empty() && !is_schema_)
+            return false;
+        return escape_for_template(text, escaping_);
+    }
+
+    // Returns the fields that members and instances have in common.
+    TemplateData of_host(BytesView name, const Endpoint& endpoint,
+                         const cluster::Tags& tags) const {
+        TemplateData host;
+        host["addr"] = endpoint.ip_text();
+        host["host"] = endpoint.is_ipv4() ? endpoint.ip_text() : "[" + endpoint.ip_text() + "]";
+        host["port"] = std::to_string(endpoint.port());
+        host["is_self"] = name == view_.self.name;
+        host["is_leader"] = view_.leader && name == view_.leader->name;
+        Items pairs;
+        for (const auto& [key, value] : tags) {
+            if (key == cluster::muster_tag_name || key == cluster::service_counter_tag_name ||
+                cluster::parse_service_tag(key, value)) {
+                continue;
+            }
+            host["tags." + key] = of_text(value);
+            pairs.emplace_back("key", of_text(key)).set("value", of_text(value));
+        }
+        host["tags"] = list_of(std::move(pairs));
+        host["tags."] = of_text("");
+        return host;
+    }
+
+    TemplateData of_member(const api::MemberInfo& member) const {
+        TemplateData data = of_host(member.name, member.endpoint.plain(), member.tags);
+        data["name"] = of_text(member.name);
+        data["status"] = of_text(member.status);
+        data["alive"] = member.status == "alive";
+        data["drained"] = cluster::is_drained(member.tags);
+        return data;
+    }
+
+    TemplateData of_instance(const services::Instance& instance) const {
+        TemplateData data = of_host(instance.member, instance.endpoint, *instance.tags);
+        data["service"] = of_text(instance.name.service);
+        data["id"] = of_text(instance.name.id);
+        data["member"] = of_text(instance.member);
+        data["weight"] = std::to_string(instance.weight);
+        data["healthy"] = instance.healthy();
+        return data;
+    }
+
+    const ClusterView& view_;
+    const Escaping escaping_;
+    const bool is_schema_;
+};
+
+}  // namespace
+
+TemplateData template_data(const ClusterView& view, Escaping escaping) {
+    return TemplateDataBuilder(view, escaping, /*is_schema=*/false).build();
+}
+
+TemplateData template_schema() {
+    // The empty tag key and service name produce the fields that stand for any key.
+    api::MemberInfo member{.endpoint = *Endpoint::parse("127.0.0.1", 1)};
+    member.tags.emplace("", "");
+    services::Instance instance;
+    instance.endpoint = member.endpoint;
+    instance.tags = std::make_shared<cluster::Tags>(member.tags);
+    const ClusterView view{member, member, {member}, {instance}};
+    return TemplateDataBuilder(view, Escaping::Percent, /*is_schema=*/true).build();
+}
+
+}  // namespace muster::cli

@@ -1,0 +1,33 @@
+// ClusterView is the state of the cluster that one rendering of a template shows. Pure.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "agent/api/protocol/members.h"
+#include "agent/services/instance.h"
+
+namespace muster::cli {
+
+struct ClusterView {
+    api::MemberInfo self = {};
+    std::optional<api::MemberInfo> leader = {};
+    std::vector<api::MemberInfo> members = {};       // sorted by name
+    std::vector<services::Instance> instances = {};  // sorted by service, member and ID
+};
+
+// Self and the leader are never filtered out.
+struct ViewFilter {
+    // Without a status, it omits the members that have left. The status does not apply to
+    // instances, because one on a held-out member may be the last that works.
+    api::FilterRequest members = {};
+    bool exclude_drained = false;
+    bool healthy = false;  // only healthy instances
+};
+
+// The instances are derived from the members' tags, as the agent derives them, so the two lists
+// always agree. Returns an error if a regex is invalid.
+Result<ClusterView> make_cluster_view(const std::vector<api::MemberInfo>& members,
+                                      const std::optional<Bytes>& leader, const ViewFilter& filter);
+
+}  // namespace muster::cli

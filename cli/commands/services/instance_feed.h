@@ -1,0 +1,111 @@
+// InstanceFeed reads successive lists from the agent with blocking requests, and reconnects.
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "agent/api/protocol/leader.h"
+#include "agent/api/protocol/status.h"
+#include "cli/commands/services/isolation_guard.h"
+#include "cli/commands/services/own_member.h"
+
+namespace muster::cli {
+
+class InstanceFeed {
+public:
+    InstanceFeed(Target target, api::ServicesRequest request)
+        : target_(std::move(target)), request_(std::move(request)) {}
+
+    // Waits up to `max_wait` for the view to change, and returns the current list in any case.
+    Result<api::ServicesReply> next(Clock::duration max_wait) {
+        Result<api::ServicesReply> reply = read(max_wait);
+        if (!reply) {
+            reset(reply.error());
+            return reply;
+        }
+        next_index_ = reply->index + 1;
+        const bool has_healthy = std::any_of(reply->instances.begin(), reply->instances.end(),
+                                             [](const auto& each) { return each.healthy; });
+        if (has_healthy != std::exchange(had_healthy_, has_healthy))
+            is_trusted_ = has_healthy || !is_agent_leaving();
+        return reply;
+    }
+
+    // Returns false if the last list may lack healthy instances only because the agent is starting
+    // or stopping. One without seeds counts as joined before any member has reached it, and one
+    // that is leaving takes its own instances with it.
+    bool is_trusted() const { return is_trusted_; }
+
+    // REQUIRES: the last call of next() succeeded.
+    Result<PeerContact> peer_contact() {
+        Result<api::MembersReply> view = client_->members();
+        const Result<api::StatsReply> stats = view ? client_->call(commands::stats) : view.error();
+        if (!stats) {
+            reset(stats.error());
+            return stats.error();
+        }
+        const auto count = [&](const char* key) {
+            return api::stat_number(*stats, "probing", key).value_or(0);
+        };
+        PeerContact contact{.members = std::move(view->members)};
+        if (count("probes") > 0) {
+            contact.acked_probes =
+                count("probes_direct") + count("probes_relayed") + count("probes_tcp");
+        }
+        return contact;
+    }
+
+    // REQUIRES: the last call of next() succeeded.
+    Result<api::LeaderReply> leader() {
+        Result<api::LeaderReply> reply = client_->call(commands::leader);
+        if (!reply)
+            reset(reply.error());
+        return reply;
+    }
+
+private:
+    static constexpr auto reply_timeout = std::chrono::seconds(10);
+
+    void reset(const Error& error) {
+        next_index_ = 0;
+        had_healthy_ = is_trusted_ = false;
+        if (error.code != ErrorCode::NotJoined)
+            client_.reset();
+    }
+
+    bool is_agent_leaving() {
+        const Result<api::MemberInfo> self = fetch_own_member(*client_);
+        return !self || self->shown_status() == "leaving" || self->shown_status() == "left";
+    }
+
+    Result<api::ServicesReply> read(Clock::duration max_wait) {
+        if (!client_) {
+            Result<Client> client = Client::connect(target_);
+            if (!client)
+                return client.error();
+            client_.emplace(*std::move(client));
+        }
+        if (next_index_ != 0 && max_wait > Clock::duration::zero()) {
+            auto outcome = client_->exchange(commands::services, request_,
+                                             {.min_index = next_index_,
+                                              .max_wait = max_wait,
+                                              .deadline = Clock::now() + max_wait + reply_timeout});
+            if (!outcome)
+                return outcome.error();
+            if (!outcome->error)
+                return std::move(outcome->reply);
+            // The wait timed out. Any other error recurs in the request below.
+        }
+        return client_->call(commands::services, request_);
+    }
+
+    const Target target_;
+    const api::ServicesRequest request_;
+    std::optional<Client> client_;
+    std::uint64_t next_index_ = 0;  // 0 if the next request must not wait
+    bool had_healthy_ = false;      // the last list on this connection had a healthy instance
+    bool is_trusted_ = false;
+};
+
+}  // namespace muster::cli

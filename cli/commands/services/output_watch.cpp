@@ -1,0 +1,187 @@
+#include "cli/commands/services/output_watch.h"
+
+#include <unistd.h>
+
+#include "cli/commands/services/errors.h"
+#include "cli/commands/watch/event_command.h"
+
+namespace muster::cli {
+
+namespace {
+
+// ReloadCommand runs the user's command on request, at most once a second, until it succeeds.
+class ReloadCommand {
+public:
+    // REQUIRES: `context` and `runner` outlive this object.
+    ReloadCommand(const Context& context, EventCommand& runner, std::vector<std::string> arguments)
+        : runner_(runner), log_(context) {
+        command_.arguments = std::move(arguments);
+        command_.environment = inherited_environment();
+        command_.capture_output = false;
+    }
+
+    void request() { pending_ = !command_.arguments.empty(); }
+    // Returns when run_if_due() should be called next, or nullopt if no run is pending.
+    Deadline due() const { return pending_ ? Deadline(earliest_) : std::nullopt; }
+
+    void run_if_due() {
+        if (!pending_ || Clock::now() < earliest_ || runner_.stop_requested())
+            return;
+        const Result<void> result = runner_.run(command_, timeout).result;
+        pending_ = !result;
+        delay_ = pending_ ? std::clamp<Clock::duration>(2 * delay_, min_interval, max_retry_delay)
+                          : Clock::duration::zero();
+        earliest_ = Clock::now() + std::max<Clock::duration>(delay_, min_interval);
+        const std::string& program = command_.arguments.front();
+        if (!pending_)
+            log_.succeeded(program + " succeeded");
+        else if (!runner_.stop_requested())
+            log_.failed(program + " failed (" + result.error().text + "); retrying");
+    }
+
+private:
+    static constexpr auto timeout = std::chrono::seconds(60);
+    static constexpr auto min_interval = std::chrono::seconds(1);
+    static constexpr auto max_retry_delay = std::chrono::seconds(8);
+
+    EventCommand& runner_;
+    RetryLog log_;
+    process::Command command_;
+    bool pending_ = false;
+    Clock::duration delay_{};  // before the next retry; zero after a success
+    Clock::time_point earliest_{};
+};
+
+class OutputWatch {
+public:
+    // REQUIRES: `context` and `options` outlive the watch.
+    OutputWatch(const Context& context, const OutputOptions& options,
+                const api::ServicesRequest& request)
+        : context_(context),
+          options_(options),
+          feed_(cancelled_by(context.target(), runner_), request),
+          reload_(context, runner_, options.command),
+          agent_log_(context),
+          file_log_(context),
+          isolation_log_(context) {}
+
+    ExitStatus run(const NextOutput& next);
+
+private:
+    // A busy cluster changes its view far more often than a proxy needs to know.
+    static constexpr auto min_read_interval = std::chrono::milliseconds(100);
+    // An unchanged list is read this often, which repairs the file and detects a hung agent.
+    static constexpr auto max_read_interval = std::chrono::seconds(10);
+    // An ack does not change the view, so the agent is polled while servers are being kept.
+    static constexpr auto isolated_read_interval = std::chrono::seconds(1);
+
+    static Target cancelled_by(Target target, const EventCommand& runner) {
+        target.cancel_fd = runner.signal_descriptor();
+        return target;
+    }
+
+    void note_isolation(bool is_isolated);
+    bool print(const std::string& content);
+    void write(const WatchedOutput& output);
+
+    const Context& context_;
+    const OutputOptions& options_;
+    EventCommand runner_;
+    InstanceFeed feed_;
+    ReloadCommand reload_;
+    RetryLog agent_log_;
+    RetryLog file_log_;
+    RetryLog isolation_log_;
+    std::optional<std::string> printed_;
+    bool is_isolated_ = false;
+    bool unloaded_ = false;  // the file may have changed since the command was requested
+};
+
+ExitStatus OutputWatch::run(const NextOutput& next) {
+    for (bool has_read = false; !runner_.stop_requested();) {
+        const Clock::time_point start = Clock::now();
+        const Deadline due = reload_.due();
+        const Clock::duration interval = is_isolated_ ? isolated_read_interval : max_read_interval;
+        const Result<WatchedOutput> reply =
+            next(feed_, due ? std::min(*due - start, interval) : interval);
+        runner_.wait(-1, Clock::now());  // a signal cancels the request, which is not an error
+        if (runner_.stop_requested())
+            break;
+        if (!reply) {
+            if (!has_read && is_setup_error(reply.error()))
+                return context_.fail(service_error_text(reply.error()));
+            agent_log_.failed(service_error_text(reply.error()) + "; retrying");
+        } else {
+            agent_log_.succeeded("the agent is available");
+            note_isolation(reply->is_isolated);
+            if (!options_.file.empty())
+                write(*reply);
+            else if (!print(reply->content))
+                return ExitStatus::Error;
+            // An earlier watch may have exited between writing the file and running the command.
+            if (!std::exchange(has_read, true) && ::access(options_.file.c_str(), F_OK) == 0)
+                reload_.request();
+        }
+        reload_.run_if_due();
+        runner_.wait(-1, start + min_read_interval);
+    }
+    return ExitStatus::Done;
+}
+
+void OutputWatch::note_isolation(bool is_isolated) {
+    is_isolated_ = is_isolated;
+    if (is_isolated) {
+        isolation_log_.failed(
+            "the agent has lost contact with all other members; keeping their servers enabled");
+    } else {
+        isolation_log_.succeeded("following the agent's list again");
+    }
+}
+
+bool OutputWatch::print(const std::string& content) {
+    return std::exchange(printed_, content) == content ||
+           context_.print(content) == ExitStatus::Done;
+}
+
+void OutputWatch::write(const WatchedOutput& output) {
+    const std::string& file = options_.file;
+    if (!output.keep_until.empty() && ::access(file.c_str(), F_OK) == 0 &&
+        !file_has_content(file, output.content)) {
+        return file_log_.failed("keeping " + file + " until " + output.keep_until);
+    }
+    const Result<bool> replaced = update_output_file(file, output.content, options_.in_place);
+    // A file may have been replaced although syncing its directory failed.
+    if (!replaced || *replaced)
+        unloaded_ = true;
+    if (!replaced)
+        return file_log_.failed(replaced.error().text + "; retrying");
+    file_log_.succeeded(file + " is up to date");
+    if (std::exchange(unloaded_, false))
+        reload_.request();
+}
+
+}  // namespace
+
+void OutputOptions::declare(FlagSet& flags) {
+    flags.option("--write", "FILE", file, "replace FILE atomically if it differs").not_empty();
+    flags.toggle("--in-place", in_place, "overwrite FILE instead, for a container that mounts it")
+        .needs("--write");
+    flags.toggle("--watch", watch, "keep running, and print or write each change");
+    flags.argument("CMD", command, "the command to run at the start and after FILE changes")
+        .needs("--write")
+        .needs("--watch");
+}
+
+ExitStatus OutputOptions::emit(const Context& context, const std::string& content) const {
+    if (file.empty())
+        return context.print(content);
+    const Result<bool> replaced = update_output_file(file, content, in_place);
+    return replaced ? ExitStatus::Done : context.fail(replaced.error());
+}
+
+ExitStatus watch_output(const Context& context, const OutputOptions& options,
+                        const api::ServicesRequest& request, const NextOutput& next) {
+    return OutputWatch(context, options, request).run(next);
+}
+
+}  // namespace muster::cli

@@ -1,0 +1,111 @@
+"""`muster render`, and the templates in docs/examples/templates."""
+import base64
+import configparser
+import json
+import pathlib
+import urllib.parse
+
+import yaml
+
+from harness.agents import ROOT
+from harness.background import Background
+from harness.cases import case
+from harness.waiting import check, check_equal, wait_until
+from harness.world import World
+
+ODD_TEXT = "a b\n[Peer]\r\"'\\ #{{x}} $(y) %41 \u2028\x7f ü"
+
+
+def write_template(run, text) -> str:
+    path = pathlib.Path(run.directory, "template")
+    path.write_text(text)
+    return str(path)
+
+
+def wait_for_output(process, text):
+    wait_until(lambda: text in process.output(), 60, lambda: f"{text!r} in:\n{process.output()}")
+
+
+def wait_for_words(file, words):
+    wait_until(lambda: file.exists() and sorted(file.read_text().split()) == sorted(words), 60,
+               lambda: f"{words} in {file.exists() and file.read_text()!r}")
+
+
+@case(needs="muster")
+def render_examples_stay_well_formed_whatever_the_tags_contain(run):
+    agents = agent, peer, odd = run.cluster().form("muster", "muster", "muster")
+    key = base64.b64encode(bytes(range(224, 256))).decode()
+    agent.cli("tags", "set", f"wg_key={key}", "wg_ip=10.9.0.1")
+    peer.cli("tags", "set", f"wg_key={key}", "wg_ip=10.9.0.2")
+    odd.cli("tags", "set", f"wg_ip={ODD_TEXT}")
+    wait_until(lambda: agent.cli("members").stdout.count("wg_ip") == 3, 40, "the tags")
+
+    def example(name):
+        done = agent.cli("render", f"{ROOT}/docs/examples/templates/{name}.mustache")
+        check_equal((done.returncode, done.stderr), (0, ""), name)
+        return done.stdout
+
+    check_equal(sorted(example("hosts").splitlines()[1:]),
+                sorted(f"{each.ip} {each.name}.cluster.internal" for each in agents), "the hosts")
+    peers = configparser.ConfigParser()     # rejects a second [Peer]
+    peers.read_string(example("wireguard"))
+    check_equal(dict(peers["Peer"]), {"publickey": key, "allowedips": "10.9.0.2/32", "endpoint": f"{peer.ip}:51820"}, "the peer")
+    hosts = yaml.safe_load(example("ansible"))["muster"]["hosts"]
+    check_equal(hosts[peer.name], {"ansible_host": peer.ip, "muster_tags": {"wg_key": key, "wg_ip": "10.9.0.2"}}, "the host")
+    check_equal(urllib.parse.unquote(hosts[odd.name]["muster_tags"]["wg_ip"]), ODD_TEXT, "the tag")
+
+    template = write_template(run, '[{{#members}}"{{tags.wg_ip}}"{{^last}},{{/last}}{{/members}}]')
+    text = agent.cli("render", template, "--escape=json").stdout
+    check(len(json.loads(text)) == 3 and json.loads(text) == yaml.safe_load(text), text)
+
+
+@case(needs="muster")
+def render_leaves_the_file_alone_after_a_mistake(run):
+    agent, = run.cluster().form("muster")
+    file = pathlib.Path(run.directory, "output")
+    file.write_text("old")
+    for text, flag, error in (("{{#members}}", "--watch", "line 1"), ("{{#services}}{{prot}}{{/services}}", "--watch", "'prot'"),
+                              ("", "--healthy", "empty"), ("x", "--name=(", "name")):
+        done = agent.cli("render", write_template(run, text), f"--write={file}", flag)
+        check(done.returncode != 0 and error in done.stderr, f"{done}")
+    for template, error in (file, "overwrite the template"), (run.directory, "cannot read"), (f"{file}.no", "cannot read"):
+        done = agent.cli("render", str(template), f"--write={file}")
+        check(done.returncode != 0 and error in done.stderr, f"{done}")
+    check_equal(file.read_text(), "old", "the file")
+    done = agent.cli("render", write_template(run, "{{self.tags.rol}}"))
+    check(done.returncode == 0 and "no member has the tag 'rol'" in done.stderr, f"{done}")
+
+
+@case(budget=240, needs="root")
+def render_keeps_its_file_through_an_isolation_and_a_restart(run):
+    world = run.closing(World(3))
+    agent, stays, dies = run.cluster().form(*["muster"] * 3, hosts=world.hosts)
+    file, loaded = pathlib.Path(run.directory, "output"), pathlib.Path(run.directory, "loaded")
+    template = write_template(run, "{{#members}}{{name}} {{/members}}{{#services.web}}{{port}}{{/services.web}}")
+    command = ("render", template, "--status=alive", "--healthy", f"--write={file}", "--watch", "--", "cp", "output", "loaded")
+    watch = Background.muster(run, agent, *command)
+    wait_for_words(loaded, [agent.name, stays.name, dies.name])
+    dies.cli("tags", "set", "svc.web=8080/up")
+    wait_for_words(loaded, [agent.name, stays.name, dies.name, "8080"])
+    written = file.stat().st_mtime_ns
+
+    world.cut(world.hosts[:1], world.hosts[1:])
+    wait_until(lambda: agent.cli("members").stdout.count("failed") == 2, 90, "both peers failing")
+    wait_for_output(watch, "lost contact")
+    watch.process.terminate()
+    check_equal(watch.wait(), 0, "the exit code after SIGTERM")
+    watch = Background.muster(run, agent, *command)
+    wait_for_output(watch, "until the agent reaches other members")
+    world.heal()
+    wait_for_output(watch, "is up to date")
+
+    agent.terminate()
+    wait_for_output(watch, "no agent answers")
+    agent.start()       # without a seed, so it is alone at first
+    wait_for_output(watch, "the agent is available")
+    agent.cli("join", stays.ip)
+    wait_until(lambda: watch.output().count("following the agent's list again") >= 2, 60, watch.output)
+    check_equal(file.stat().st_mtime_ns, written, "the time of the last write")
+
+    dies.kill()
+    wait_for_words(loaded, [agent.name, stays.name])

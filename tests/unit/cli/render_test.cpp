@@ -1,0 +1,183 @@
+// The pure parts of `muster render`.
+#include <catch2/catch.hpp>
+
+#include "cli/commands/render/render_guard.h"
+
+namespace muster::cli::render_test {
+
+using namespace std::chrono_literals;
+using Members = std::vector<api::MemberInfo>;
+using Change = RenderGuard::Change;
+
+Members three_members() {
+    const auto at = [](const char* address) { return *Endpoint::parse(address, 7946); };
+    return {{.name = "a",
+             .endpoint = at("10.0.0.1"),
+             .status = "alive",
+             .tags = {{"role", "lb"}, {"k8s.zone", "z"}, {"muster", "1"}},
+             .self = true},
+            {.name = "b",
+             .endpoint = at("[fd00::2]:7946"),
+             .status = "alive",
+             .tags = {{"svc.web", "80/up"}}},
+            {.name = "c",
+             .endpoint = at("10.0.0.3"),
+             .status = "alive",
+             .tags = {{"svc.web", "81/down"}}}};
+}
+
+// Returns the output or the error.
+std::string rendered(const std::string& source, const Members& members = three_members(),
+                     const ViewFilter& filter = {}, Escaping escaping = Escaping::Percent) {
+    const Result<Template> compiled = Template::compile(source);
+    const Result<std::string> text =
+        compiled ? compiled->render(*make_cluster_view(members, "b", filter), escaping)
+                 : compiled.error();
+    return text ? *text : text.error().text;
+}
+
+TEST_CASE("Template: shows this member, the leader, the members, their tags and the services") {
+    CHECK(rendered("{{self.name}} {{leader.addr}} {{self.tags.k8s.zone}}") == "a fd00::2 z");
+    CHECK(rendered(
+              "{{#members}}{{name}}{{#is_leader}}*{{/is_leader}}{{^last}},{{/last}}{{/members}}") ==
+          "a,b*,c");
+    CHECK(rendered("{{#members}}{{#tags}}{{key}}={{value}};{{/tags}}{{/members}}") ==
+          "k8s.zone=z;role=lb;");
+    CHECK(
+        rendered(
+            "{{#services.web}}{{host}}:{{port}}{{^healthy}} down{{/healthy}};{{/services.web}}") ==
+        "[fd00::2]:80;10.0.0.3:81 down;");
+    CHECK(rendered("{{#services}}{{service}}@{{member}} "
+                   "{{/services}}{{^services.db}}none{{/services.db}}") == "web@b web@c none");
+    CHECK(rendered("{{leader.name}}{{^leader}}none{{/leader}}", {three_members()[0]}) == "none");
+}
+
+TEST_CASE("Template: a missing tag is not taken from an enclosing section") {
+    CHECK(rendered("{{#self}}{{#members}}[{{tags.role}}]{{/members}}{{/self}}") == "[lb][][]");
+}
+
+TEST_CASE("Template: a line that holds only a section tag or a comment disappears") {
+    CHECK(rendered("{{! a\nb }}\n{{#members}}\n  {{#is_self}}\n\n{{name}}\n  "
+                   "{{/is_self}}\n{{/members}}\nend") == "\na\nend");
+    CHECK(rendered("{{=<% %>=}}\r\n<%^self%>\r\n<%/self%>\r\n{{<%self.name%>}}\r\n") ==
+          "{{a}}\r\n");
+}
+
+TEST_CASE("Template: a mistake is reported with its line, even in a section that is skipped") {
+    for (const char* source :
+         {"{{#members}}", "{{/members}}", "{{self.name", "{{#self}}{{/leader}}", "{{}}", "{{name}}",
+          "{{self.nmae}}", "{{self.name.x}}", "{{{nope}}}", "{{^membres}}{{/membres}}",
+          "{{members}}", "{{self.alive}}", "{{#services.db}}{{prot}}{{/services.db}}",
+          "{{^members}}{{name}}{{/members}}", "{{self.tags.}}",
+          "{{#services.web.port}}{{/services.web.port}}", "{{#self.tags.no}}{{x}}{{/self.tags.no}}",
+          "{{>self}}"}) {
+        CAPTURE(source);
+        CHECK_THAT(rendered(std::string("\n") + source), Catch::StartsWith("line 2: "));
+    }
+}
+
+TEST_CASE("Template: size, depth and output are limited") {
+    const auto nested = [](int depth, std::string body) {
+        while (depth-- > 0)
+            body.insert(0, "{{#members}}").append("{{/members}}");
+        return rendered(body);
+    };
+    CHECK_THAT(nested(0, std::string(Template::max_size + 1, 'x')), Catch::Contains("64 KiB"));
+    CHECK_THAT(nested(33, ""), Catch::Contains("32 deep"));
+    CHECK_THAT(nested(32, std::string(60000, 'x') + "\n"), Catch::Contains("64 MiB"));
+}
+
+TEST_CASE("Template: no form of tag prints a name or a tag unescaped") {
+    Members members = three_members();
+    const Bytes text = "ü a\n\"'\\#{$%\xFF\u2028";
+    members[0].name = text;
+    members[0].tags = {{text, text}};
+    for (const char* source :
+         {"{{self.name}}", "{{{self.name}}}", "{{&self.name}}", "{{#self.name}}{{.}}{{/self.name}}",
+          "{{#self.tags}}{{key}}{{/self.tags}}", "{{#self.tags}}{{value}}{{/self.tags}}"}) {
+        CHECK(rendered(source, members) == "ü%20a%0A%22%27%5C%23%7B%24%25%FF%E2%80%A8");
+    }
+    members[0].name = "ü a\n\"";
+    CHECK(rendered("{{self.name}}", members, {}, Escaping::Json) == R"(ü a\\x0a\")");
+}
+
+TEST_CASE("ClusterView: filters select members and instances, but never this member") {
+    const std::string source =
+        "{{self.name}}:{{#members}}{{name}}{{/members}}:{{#services}}{{member}}{{/services}}";
+    Members members = three_members();
+    CHECK(rendered(source, members, {.members = {.name = "c"}}) == "a:c:c");
+    CHECK(rendered(source, members, {.members = {.tags = {{"role", "l."}}}}) == "a:a:");
+    members[1].suspect = true;
+    const ViewFilter working{.members = {.status = "alive"}, .healthy = true};
+    CHECK(rendered(source, members, working) == "a:abc:b");
+    members[1].status = "failed";
+    members[2].status = "left";
+    CHECK(rendered(source, members) == "a:ab:b");
+    CHECK(rendered(source, members, working) == "a:a:");
+    members[1].held_until_ns = 1;  // its instance is the last one
+    CHECK(rendered(source, members, working) == "a:a:b");
+}
+
+struct GuardedFile {
+    bool may_write(Change change = Change::Shrinks) {
+        view = *make_cluster_view(guard.apply(now, {members, acks}), {},
+                                  {.members = {.status = "alive"}});
+        return guard.wait_reason(now, view, uses, change).empty();
+    }
+
+    RenderGuard guard;
+    Members members = three_members();
+    std::uint64_t acks = 1;
+    TimePoint now;
+    TemplateUses uses;
+    ClusterView view;
+};
+
+TEST_CASE("RenderGuard: a failure counts only if a peer has responded since the suspicion") {
+    const bool has_contact = GENERATE(true, false);
+    GuardedFile file;
+    file.members[1].suspect = true;
+    CHECK(file.may_write());
+    file.members[1].status = "failed";
+    file.acks += has_contact ? 1U : 0U;
+    CHECK(file.may_write());
+    CHECK(file.view.members.size() == (has_contact ? 2U : 3U));
+    CHECK(file.view.instances.front().healthy() != has_contact);
+}
+
+TEST_CASE("RenderGuard: a watch that starts during an isolation waits for the peers") {
+    GuardedFile file;
+    file.members[1].status = file.members[2].status = "failed";
+    CHECK_FALSE(file.may_write(Change::Other));
+    file.members[1].status = "alive";
+    CHECK_FALSE(file.may_write(Change::Other));
+    file.now += IsolationGuard::return_time;
+    ++file.acks;
+    CHECK(file.may_write());
+}
+
+TEST_CASE("RenderGuard: an agent that is alone shortens only a file that it has written") {
+    GuardedFile file;
+    file.members.resize(1);
+    CHECK_FALSE(file.may_write());
+    CHECK(file.may_write(Change::Other));
+    CHECK(file.may_write());
+}
+
+TEST_CASE("RenderGuard: after a restart, waits a limited time for services and the leader") {
+    GuardedFile file;
+    if (GENERATE(true, false))
+        file.uses.services = {"web", "db"};
+    else
+        file.uses.leader = true;
+    CHECK(file.may_write(Change::Creates));
+    file.members[0].status = "leaving";
+    CHECK_FALSE(file.may_write());
+    file.guard.reset();
+    file.members[0].status = "alive";
+    CHECK_FALSE(file.may_write());
+    file.now += RenderGuard::settle_time;
+    CHECK(file.may_write());
+}
+
+}  // namespace muster::cli::render_test
