@@ -173,6 +173,14 @@ hooks::Dispatcher::Dependencies Agent::Impl::hook_dependencies() {
             [this](cluster::QueryHandle handle, const Bytes& payload) {
                 return driver.input(loop.now(), &Node::respond, handle, payload);
             },
+        .decline =
+            [this](cluster::QueryHandle handle, const cluster::QueryOutcome& outcome) {
+                // The effects that delivered the query may be in progress, and their ack comes
+                // first.
+                loop.post([this, handle, outcome] {
+                    driver.input(loop.now(), &Node::decline, handle, outcome);
+                });
+            },
         .log = notices.writer()};
 }
 
@@ -407,7 +415,7 @@ void Agent::Impl::perform(Effects effects) {
         recorder.record_missed_events(effects.missed_events);
     for (const cluster::IncomingQuery& query : effects.queries) {
         recorder.record(query);
-        dispatcher.handle_query(query);
+        dispatcher.handle_query(query, bus.may_answer(query.name));
     }
     for (const election::Event& event : effects.leadership)
         recorder.record(event);

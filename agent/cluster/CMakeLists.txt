@@ -26,6 +26,7 @@ add_library(muster_cluster STATIC
     queries/queries.cpp
     queries/query_filters.cpp
     queries/query_relays.cpp
+    queries/query_tally.cpp
     queries/trace.cpp
     reconnect/backoff.cpp
     reconnect/reconnect_list.cpp

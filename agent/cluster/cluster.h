@@ -105,6 +105,9 @@ public:
     // These start queries and key operations, and respond to incoming ones. See queries/queries.h.
     Result<void> query(TimePoint now, RequestId request, const QueryRequest& spec, Output& out);
     Result<void> respond(TimePoint now, QueryHandle handle, BytesView payload, Output& out);
+    void decline(TimePoint now, QueryHandle handle, const QueryOutcome& outcome, Output& out) {
+        queries_.decline(now, handle, outcome, members_, out);
+    }
     Result<void> keys(TimePoint now, RequestId request, KeyAction action, BytesView key,
                       Output& out);
     void respond_to_key_query(TimePoint now, QueryHandle handle, const KeyResult& result,

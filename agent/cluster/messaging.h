@@ -38,6 +38,8 @@ struct QueryRequest {
     std::uint8_t relay_factor = 0;                     // relayed copies of each response
     bool wants_acks = false;
     Duration timeout{};  // zero selects default_query_timeout()
+    // Ends the query once every selected member has responded or declined, and reports the others.
+    bool wants_outcomes = false;
 };
 
 // Identifies an IncomingQuery until its deadline. Handles are never reused.
@@ -54,14 +56,26 @@ struct IncomingQuery {
     Endpoint from = {};  // sender of the first copy received; unspecified for a local query
 };
 
+// Why a member sent no response to a query.
+struct QueryOutcome {
+    // The numbers up to Failed are sent. Of the outcomes of several hooks, the greatest is
+    // reported.
+    enum class Kind : std::uint8_t { NoHook, Skipped, NoOutput, TooLarge, Failed, Timeout, Down };
+    Kind kind = Kind::NoHook;
+    std::string detail = {};  // for people
+    bool is_final = true;     // false if a client of that member may still respond
+};
+const char* to_string(QueryOutcome::Kind kind);  // "no-hook", "too-large", ...
+
 // Progress of an outgoing query. There is at most one Ack and one Response per member. A single
-// Done follows at the deadline.
+// Done follows, at the deadline at the latest.
 struct QueryReply {
     std::uint64_t request = 0;
     enum class Kind : std::uint8_t { Ack, Response, Done };
     Kind kind = Kind::Done;
-    Bytes from;     // empty for Done
-    Bytes payload;  // Response only
+    Bytes from;                                     // empty for Done
+    Bytes payload;                                  // Response only
+    std::map<Bytes, QueryOutcome> unanswered = {};  // by member; Done with wants_outcomes only
 };
 
 // ---- keys ----

@@ -43,6 +43,13 @@ bool EventBus::wants_ring_changes() const {
     });
 }
 
+bool EventBus::may_answer(BytesView query) const {
+    return std::any_of(subscribers_.begin(), subscribers_.end(),
+                       [query](const Subscriber* subscriber) {
+                           return subscriber != nullptr && subscriber->may_answer(query);
+                       });
+}
+
 bool EventBus::awaits(const history::Change& change) const {
     return std::any_of(subscribers_.begin(), subscribers_.end(), [&](const Subscriber* subscriber) {
         return subscriber != nullptr && subscriber->awaits(change);

@@ -23,6 +23,7 @@ public:
     void publish_view(std::uint64_t index);
 
     bool wants_ring_changes() const;
+    bool may_answer(BytesView query) const;
     // Returns true if any subscriber awaits `change`.
     bool awaits(const history::Change& change) const;
 

@@ -17,6 +17,8 @@ public:
     virtual void on_event(const Event& /*event*/) {}
     // Computing a RingChange is expensive, so it is done only if a subscriber wants it.
     virtual bool wants_ring_changes() const { return false; }
+    // Returns true if the subscriber may respond to a query with this name.
+    virtual bool may_answer(BytesView /*query*/) const { return false; }
     // Returns true if the journal must write `change` at once for this subscriber.
     virtual bool awaits(const history::Change& /*change*/) const { return false; }
     // The journal has been written up to the change with this sequence number.

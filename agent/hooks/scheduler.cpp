@@ -413,6 +413,21 @@ Scheduler::Actions Scheduler::on_run_finished(Timestamp timestamp, RunId run,
     return out;
 }
 
+void Scheduler::count_query(const std::string& name, const std::optional<RunResult>& result) {
+    HookState* const hook = find(name);
+    if (hook == nullptr)
+        return;
+    if (!result) {
+        ++hook->stats.skipped;
+    } else if (result->ok) {
+        ++hook->stats.done;
+    } else {
+        ++hook->stats.failed;
+        hook->stats.last_status = result->status;
+        hook->stats.last_why = result->why;
+    }
+}
+
 void Scheduler::requeue(TimePoint now, RunId run) {
     const auto entry = running_.extract(run);
     if (entry.empty())

@@ -133,6 +133,8 @@ public:
 
     [[nodiscard]] Actions tick(Timestamp timestamp, const Conditions& conditions);
     [[nodiscard]] Actions on_run_finished(Timestamp timestamp, RunId run, const RunResult& result);
+    // Counts a run for a query, or a skip if `result` is nullopt. It does not affect the breaker.
+    void count_query(const std::string& name, const std::optional<RunResult>& result);
     // Takes back a run that was not started. It keeps its place in the order and its attempt count.
     void requeue(TimePoint now, RunId run);
     TimePoint next_deadline(TimePoint now) const;

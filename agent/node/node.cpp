@@ -744,6 +744,12 @@ Result<Effects> Node::respond(TimePoint now, cluster::QueryHandle handle, BytesV
                                  impl_->cluster.respond(now, handle, payload, impl_->cluster_out));
 }
 
+Effects Node::decline(TimePoint now, cluster::QueryHandle handle,
+                      const cluster::QueryOutcome& outcome) {
+    return impl_->run(
+        now, [&](Effects&) { impl_->cluster.decline(now, handle, outcome, impl_->cluster_out); });
+}
+
 Result<Effects> Node::keys(TimePoint now, RequestId request, cluster::KeyAction action,
                            BytesView key) {
     return impl_->finish_request(

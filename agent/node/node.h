@@ -179,6 +179,9 @@ public:
     // Responds to a query from Effects::queries. Returns Serf's error text if the response is too
     // late, too large or not the first.
     Result<Effects> respond(TimePoint now, cluster::QueryHandle handle, BytesView payload);
+    // Tells the querier why this node does not respond, if the querier asked for that.
+    Effects decline(TimePoint now, cluster::QueryHandle handle,
+                    const cluster::QueryOutcome& outcome);
     // Installs, uses, removes or lists keys on every member. The outcome arrives in
     // Effects::key_reports. Returns an error, and sends nothing, if the key has the wrong size.
     Result<Effects> keys(TimePoint now, RequestId request, cluster::KeyAction action,

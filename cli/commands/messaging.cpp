@@ -4,6 +4,7 @@
 #include <functional>
 #include <set>
 
+#include "agent/format/utf8_regex.h"
 #include "cli/table.h"
 
 namespace muster::cli {
@@ -74,6 +75,23 @@ std::vector<Bytes> names_except(std::vector<Bytes> names, const std::vector<Byte
     return names;
 }
 
+// Adds regexes that must match a whole value to `filters`, which match anywhere.
+Result<void> add_full_matches(const format::TextMap& tags, format::TextMap& filters) {
+    for (const auto& [key, regex] : tags) {
+        const std::string what = "tag '" + printable(key) + "'";
+        if (auto valid =
+                format::Utf8Regex::compile(what, regex, format::Regex::Matching::FullMatch);
+            !valid) {
+            return valid.error();
+        }
+        // An open \Q would quote the closing parenthesis.
+        const bool is_quoting = format::Regex::compile(regex + ")").has_value();
+        if (!filters.emplace(key, "^(?:" + regex + (is_quoting ? "\\E)$" : ")$")).second)
+            return Error{what + " is in both --tag and --filter-tag: use one of them"};
+    }
+    return {};
+}
+
 struct SendEvent final : Command {
     api::EventRequest request;
 
@@ -95,6 +113,7 @@ struct SendEvent final : Command {
 
 struct SendQuery final : Command {
     api::QueryRequest request;
+    format::TextMap tags;
     bool no_ack = false;
 
     void declare(FlagSet& flags) override {
@@ -108,10 +127,12 @@ struct SendQuery final : Command {
                 return {};
             return "'" + text + "' is a single name (repeat the option for each member)";
         };
+        flags.option("--tag", "KEY=REGEX", tags,
+                     "query only members whose whole tag value matches; repeatable");
         flags.option("--filter-tag", "KEY=REGEX", request.filter_tags,
-                     "query only members whose tag matches; repeatable");
+                     "like --tag, but matches anywhere, as in Serf: role=web also selects webdb");
         flags.option("--timeout", "DURATION", request.timeout,
-                     "how long to wait for responses (default: depends on the cluster size)");
+                     "the longest wait for responses (default: depends on the cluster size)");
         flags.toggle("--no-ack", no_ack, "do not request acknowledgements");
         flags
             .option("--relay-factor", "N", request.relay_factor,
@@ -121,12 +142,15 @@ struct SendQuery final : Command {
     }
 
     ExitStatus run(const Context& context) override {
+        if (auto result = add_full_matches(tags, request.filter_tags); !result)
+            return context.fail(result.error());
         if (auto result = read_payload(context, request.payload); !result)
             return context.fail(result.error());
         Result<Client> client = context.connect();
         if (!client)
             return context.fail(client.error());
         request.wants_acks = !no_ack;
+        request.wants_outcomes = true;
         QueryCounts counts;
         ExitStatus status = ExitStatus::Done;
         const Result<void> result =
@@ -189,8 +213,14 @@ std::string query_record_text(const api::QueryResponse& record, const QueryCount
         return "response from " + printable(record.from) + ":" +
                response_payload_text(record.payload);
     }
-    std::string text = (wants_acks ? pluralize(counts.acks, "ack, ", "acks, ") : "") +
-                       pluralize(counts.responses, "response\n", "responses\n");
+    std::string text;
+    for (const api::Unanswered& member :
+         record.unanswered.value_or(std::vector<api::Unanswered>())) {
+        text += "no answer from " + printable(member.from) + ": " +
+                printable(member.detail.empty() ? member.outcome : member.detail) + "\n";
+    }
+    text += (wants_acks ? pluralize(counts.acks, "ack, ", "acks, ") : "") +
+            pluralize(counts.responses, "response\n", "responses\n");
     if (record.lost.value_or(0) > 0) {
         text += "(" + pluralize(*record.lost, "reply was", "replies were") +
                 " dropped because this command read too slowly)\n";
@@ -204,7 +234,10 @@ std::string query_record_json(const api::QueryResponse& record, const QueryCount
         if (record.type == "done") {
             json.uint_field("acks", counts.acks);
             json.uint_field("responses", counts.responses);
-            return api::json_field(json, "lost", record.lost);
+            api::json_field(json, "lost", record.lost);
+            if (record.unanswered)
+                api::json_field(json, "unanswered", *record.unanswered);
+            return;
         }
         json.text_field("from", record.from);
         if (record.type == "response") {
@@ -253,8 +286,10 @@ void add_messaging_commands(CommandTable& table) {
          R"(JSON: {"ltime":17})"});
     table.add<SendQuery>(
         {"query", Topic::Messages, "Send a query and print the responses",
-         "query uptime\nquery load 15m --filter-tag role=web --timeout 2s",
-         "Prints the responses as they arrive, until the timeout expires. --filter-tag "
+         "query uptime\nquery load 15m --tag role=web --timeout 2s",
+         "Prints the responses as they arrive, until every selected member has responded or "
+         "reported why it cannot. Members without a response do not change the exit code. "
+         "--filter-tag "
          "matches anywhere in the value, and a missing tag counts as empty. Relays help to"
          " tolerate packet loss. JSON payloads are in base64.\n\n"
          R"(JSON: {"type":"ack", "from":"n2"} or {"type":"response", "from":"n2", )"

@@ -161,6 +161,27 @@ Options keyed() {
     return options;
 }
 
+TEST_CASE(
+    "Queries: a query with outcomes does not wait for a member that is known to have failed") {
+    Sim sim{GENERATE(from_range(seeds(10)))};
+    sim.start(3);
+    const Responders responders(sim);
+    cluster::QueryRequest spec = load();
+    spec.wants_outcomes = true;
+    spec.timeout = 1min;
+    const auto& replies = sim.host(0).query_answers;
+    const auto is_done = [&] { return replies.back().kind == Kind::Done; };
+    sim.kill(2);
+    REQUIRE(sim.query(0, spec));
+    CHECK_FALSE(sim.run_until(is_done, 59s));
+    REQUIRE(sim.run_until(is_done, 2s));
+    CHECK(replies.back().unanswered.at("n2").kind == cluster::QueryOutcome::Kind::Timeout);
+    REQUIRE(sim.query(0, spec));
+    REQUIRE(sim.run_until(is_done, 3s));
+    CHECK(replies.back().unanswered.size() == 1);
+    CHECK(replies.back().unanswered.at("n2").kind == cluster::QueryOutcome::Kind::Down);
+}
+
 TEST_CASE("Keys: an install reaches all members, or the report names those without the key") {
     std::size_t complete = 0;
     const auto run = seeds(6);

@@ -12,6 +12,14 @@ namespace muster::api {
 
 namespace {
 
+std::vector<Unanswered> unanswered_members(const cluster::QueryReply& reply) {
+    std::vector<Unanswered> members;
+    members.reserve(reply.unanswered.size());
+    for (const auto& [name, outcome] : reply.unanswered)
+        members.push_back({name, to_string(outcome.kind), outcome.detail});
+    return members;
+}
+
 // The queries that one client has started and that have not ended yet.
 class RunningQueries final : public SessionState {
 public:
@@ -22,8 +30,8 @@ public:
     bool is_active() const override { return !queries_.empty(); }
     bool is_full() const { return queries_.size() >= max_queries; }
     // Returns an id for the query of the request `seq`. A client may reuse a Seq.
-    std::uint64_t add(std::uint64_t seq) {
-        queries_[++last_id_].seq = seq;
+    std::uint64_t add(std::uint64_t seq, bool wants_outcomes) {
+        queries_[++last_id_] = {.seq = seq, .wants_outcomes = wants_outcomes};
         return last_id_;
     }
     void remove(std::uint64_t id) { queries_.erase(id); }
@@ -38,6 +46,8 @@ public:
         QueryResponse record{.from = reply.from, .payload = reply.payload};
         if (reply.kind == cluster::QueryReply::Kind::Done) {
             record = {"done", reply.from, reply.payload, query.acks, query.responses, query.lost};
+            if (query.wants_outcomes)
+                record.unanswered = unanswered_members(reply);
             queries_.erase(found);
         } else if (caller_->sink().congested()) {
             ++query.lost;
@@ -54,6 +64,7 @@ public:
 private:
     struct Query {
         std::uint64_t seq = 0;
+        bool wants_outcomes = false;
         std::uint64_t acks = 0;
         std::uint64_t responses = 0;
         std::uint64_t lost = 0;
@@ -99,7 +110,7 @@ void send_query(MessagingBackend& messaging, const QueryRequest& request,
     const auto running = call.caller().state<RunningQueries>(call.caller());
     if (running->is_full())
         return call.fail("Too many queries on this connection");
-    const std::uint64_t id = running->add(call.header().seq);
+    const std::uint64_t id = running->add(call.header().seq, request.wants_outcomes);
     const Result<cluster::LamportTime> ltime =
         messaging.query({.name = request.name,
                          .payload = request.payload,
@@ -107,7 +118,8 @@ void send_query(MessagingBackend& messaging, const QueryRequest& request,
                          .filter_tags = {request.filter_tags.begin(), request.filter_tags.end()},
                          .relay_factor = static_cast<std::uint8_t>(request.relay_factor),
                          .wants_acks = request.wants_acks,
-                         .timeout = request.timeout},
+                         .timeout = request.timeout,
+                         .wants_outcomes = request.wants_outcomes},
                         [weak = std::weak_ptr(running), id](const cluster::QueryReply& reply) {
                             if (const std::shared_ptr<RunningQueries> queries = weak.lock())
                                 queries->forward(id, reply);

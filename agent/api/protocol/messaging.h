@@ -33,6 +33,8 @@ struct QueryRequest {
     std::uint64_t relay_factor = 0;
     bool wants_acks = false;
     Duration timeout = {};  // zero selects a default that depends on the cluster's size
+    // End the query once all members have answered, and report those that sent no response.
+    bool wants_outcomes = false;
 
     Fields fields() {
         return {{"Name", name},
@@ -41,13 +43,26 @@ struct QueryRequest {
                 {"FilterTags", filter_tags, Field::NullIfEmpty},
                 {"RelayFactor", relay_factor},
                 {"RequestAck", wants_acks},
-                {"Timeout", timeout}};
+                {"Timeout", timeout},
+                {"Outcomes", wants_outcomes, Field::OmitIfEmpty}};
     }
     Result<void> validate() const {
         if (relay_factor <= 255)
             return {};
         return Error{"field RelayFactor: expected at most 255, found " +
                      std::to_string(relay_factor)};
+    }
+};
+
+// A member that sent no response to a query.
+struct Unanswered {
+    Bytes from = {};
+    Bytes outcome = {};  // see cluster::QueryOutcome
+    Bytes detail = {};
+
+    Fields fields() {
+        return {
+            {"From", "from", from}, {"Outcome", "outcome", outcome}, {"Detail", "detail", detail}};
     }
 };
 
@@ -60,6 +75,7 @@ struct QueryResponse {
     std::optional<std::uint64_t> acks = {};
     std::optional<std::uint64_t> responses = {};
     std::optional<std::uint64_t> lost = {};
+    std::optional<std::vector<Unanswered>> unanswered = {};  // in the last record, if requested
 
     Fields fields() {
         constexpr unsigned count = Field::ExtendedOnly | Field::OmitIfEmpty;
@@ -68,7 +84,8 @@ struct QueryResponse {
                 {"Payload", payload, Field::Payload},
                 {"Acks", acks, count},
                 {"Responses", responses, count},
-                {"Lost", lost, count}};
+                {"Lost", lost, count},
+                {"Unanswered", unanswered, count}};
     }
 };
 

@@ -25,6 +25,7 @@ public:
     // REQUIRES: `kind` is not UserEvent, because user events are selected by name.
     bool contains(history::Kind kind) const { return (kinds_ & history::bit_of(kind)) != 0; }
     bool contains_user_event(BytesView name) const { return user_events_.contains(name); }
+    bool contains_query(BytesView name) const { return queries_.contains(name); }
 
 private:
     struct Names {

@@ -54,6 +54,9 @@ public:
     void on_view(std::uint64_t index);
     void on_written(std::uint64_t newest);
     bool wants_ring_changes() const { return !ended_ && subscriptions_.wants_ring_changes(); }
+    bool may_answer(BytesView query) const {
+        return !ended_ && may_write() && subscriptions_.wants_query(query);
+    }
     // Returns true if the journal must write `change` at once for this client.
     bool awaits(const history::Change& change) const;
 

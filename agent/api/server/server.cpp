@@ -29,7 +29,6 @@ using Tcp = asio::ip::tcp;
 // How long to stop accepting after an error, such as running out of descriptors.
 constexpr auto accept_pause = std::chrono::milliseconds(100);
 
-
 }  // namespace
 
 struct Server::Impl final : ConnectionOwner, events::Subscriber {
@@ -55,6 +54,7 @@ struct Server::Impl final : ConnectionOwner, events::Subscriber {
     void on_view(std::uint64_t index) override;
     void on_written(std::uint64_t newest) override;
     bool wants_ring_changes() const override;
+    bool may_answer(BytesView query) const override;
     bool awaits(const history::Change& change) const override;
     void on_log(LogLevel level, std::int64_t wall_ns, std::string_view text) override;
 
@@ -266,6 +266,12 @@ void Server::Impl::on_written(std::uint64_t newest) {
 bool Server::Impl::wants_ring_changes() const {
     return std::any_of(connections.begin(), connections.end(), [](const auto& connection) {
         return connection->session().wants_ring_changes();
+    });
+}
+
+bool Server::Impl::may_answer(BytesView query) const {
+    return std::any_of(connections.begin(), connections.end(), [query](const auto& connection) {
+        return connection->session().may_answer(query);
     });
 }
 

@@ -104,6 +104,12 @@ bool Subscriptions::wants_ring_changes() const {
     });
 }
 
+bool Subscriptions::wants_query(BytesView query) const {
+    return std::any_of(streams_.begin(), streams_.end(), [query](const auto& stream) {
+        return stream.second.filter.contains_query(query);
+    });
+}
+
 bool Subscriptions::wants_user_event(BytesView name) const {
     return std::any_of(streams_.begin(), streams_.end(), [name](const auto& stream) {
         return stream.second.filter.contains_user_event(name);

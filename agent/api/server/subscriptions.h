@@ -35,6 +35,7 @@ public:
     std::uint64_t deliver(EventRecord& record, format::Encoding encoding, ReplySink& sink);
     std::uint64_t deliver(MonitorRecord& record, format::Encoding encoding, ReplySink& sink);
     bool wants_ring_changes() const;
+    bool wants_query(BytesView query) const;
     bool wants_user_event(BytesView name) const;
     // The queries that were delivered on this connection.
     PendingQueries& pending() { return pending_; }

@@ -27,6 +27,7 @@ struct Querier {
     LamportTime ltime = 0;
     std::uint32_t id = 0;
     std::uint8_t relay_factor = 0;
+    bool wants_outcome = false;
 };
 
 struct IncomingQueryState {

@@ -17,7 +17,7 @@ std::size_t max_responses(const OutgoingQuery& query) {
 }  // namespace
 
 void OutgoingQueries::add(const OutgoingQuery& query) {
-    const bool inserted = queries_.emplace(query.ltime, Open{query, {}, {}}).second;
+    const bool inserted = queries_.emplace(query.ltime, Open{query, {}, {}, {}}).second;
     MUSTER_ASSERT(inserted);
     deadlines_.emplace(query.deadline, query.ltime);
 }
@@ -39,8 +39,9 @@ OutgoingQueries::Match OutgoingQueries::match(TimePoint now, const QueryResponse
     const bool ack = (response.flags & response_is_ack) != 0;
     if (ack && !open.query.wants_acks)
         return {Verdict::UnrequestedAck, nullptr};
-    Names& names = ack ? open.acked : open.responded;
-    if (names.find(response.from) != names.end())
+    const bool outcome = !ack && (response.flags & response_is_outcome) != 0;
+    Names& names = ack ? open.acked : outcome ? open.declined : open.responded;
+    if (!outcome && names.contains(response.from))
         return {Verdict::Duplicate, nullptr};
     if (names.size() >= max_responses(open.query))
         return {Verdict::TooMany, nullptr};

@@ -2,8 +2,8 @@
 // (docs/protocol/serf.md section 8.4). Queries processes the accepted ones.
 //
 // A response is matched by Lamport time and must also carry the query's id. Each member can send
-// one ack and one response. The number of queries is limited. So is the number of responders per
-// query, because an attacker can invent names. Pure.
+// one ack, one response and any outcomes. The number of queries is limited. So is the number of
+// responders per query, because an attacker can invent names. Pure.
 #pragma once
 
 #include <cstdint>
@@ -68,6 +68,7 @@ private:
         OutgoingQuery query;
         Names acked;
         Names responded;
+        Names declined;
     };
 
     std::size_t max_size_;

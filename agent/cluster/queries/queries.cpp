@@ -123,7 +123,8 @@ Result<void> Queries::publish(TimePoint now, Purpose purpose, RequestId request,
     query.ip = self->endpoint.ip();
     query.port = self->endpoint.port();
     query.filters.assign(filters->begin(), filters->end());
-    query.flags = spec.wants_acks ? query_wants_ack : 0;
+    query.flags =
+        (spec.wants_acks ? query_wants_ack : 0) | (spec.wants_outcomes ? query_wants_outcome : 0);
     query.id = static_cast<std::uint32_t>(random_.next() >> 33U);
     query.ltime = buffers.query_time();
     query.name = spec.name;
@@ -144,6 +145,8 @@ Result<void> Queries::publish(TimePoint now, Purpose purpose, RequestId request,
                    members.table().size()});
     if (purpose == Purpose::Keys)
         rounds_.add(query.ltime, request, names_alive(members));
+    if (spec.wants_outcomes)
+        tallies_.try_emplace(query.ltime, spec, members);
     if (purpose == Purpose::Client) {
         RequestDone done;
         done.request = request;
@@ -163,6 +166,8 @@ void Queries::receive_response(TimePoint now, const QueryResponse& response, Out
     const auto [verdict, query] = outgoing_.match(now, response);
     if (verdict == Why::Duplicate || verdict == Why::UnrequestedAck)
         return;
+    if ((response.flags & response_is_outcome) != 0 && !tallies_.contains(response.ltime))
+        return;
     if (verdict != Why::Accepted) {
         const char* why = verdict == Why::Unknown    ? "the query is unknown or closed"
                           : verdict == Why::Mismatch ? "the query id does not match"
@@ -172,13 +177,9 @@ void Queries::receive_response(TimePoint now, const QueryResponse& response, Out
         return;
     }
     const BytesView payload = response.payload.value_or(BytesView());
-    const bool ack = (response.flags & response_is_ack) != 0;
     switch (query->purpose) {
         case Purpose::Client:
-            out.replies.push_back({query->request,
-                                   ack ? QueryReply::Kind::Ack : QueryReply::Kind::Response,
-                                   Bytes(response.from), ack ? Bytes() : Bytes(payload)});
-            return;
+            return forward_to_client(*query, response, out);
         case Purpose::Keys:
             if (rounds_.add_response(response.ltime, response.from, payload)) {
                 outgoing_.close(response.ltime);
@@ -191,6 +192,24 @@ void Queries::receive_response(TimePoint now, const QueryResponse& response, Out
         case Purpose::Beacon:
         case Purpose::Release:
             return;
+    }
+}
+
+void Queries::forward_to_client(const OutgoingQuery& query, const QueryResponse& response,
+                                Output& out) {
+    if ((response.flags & response_is_ack) != 0) {
+        out.replies.push_back({query.request, QueryReply::Kind::Ack, Bytes(response.from), {}});
+    } else if ((response.flags & response_is_outcome) == 0) {
+        out.replies.push_back({query.request, QueryReply::Kind::Response, Bytes(response.from),
+                               Bytes(response.payload.value_or(BytesView()))});
+    }
+    const auto tally = tallies_.find(query.ltime);
+    if (tally == tallies_.end())
+        return;
+    tally->second.add(response);
+    if (tally->second.is_complete()) {
+        finish_query(query, out);
+        outgoing_.close(query.ltime);
     }
 }
 
@@ -208,6 +227,8 @@ void Queries::finish_query(const OutgoingQuery& query, Output& out) {
     switch (query.purpose) {
         case Purpose::Client:
             out.replies.push_back({query.request, QueryReply::Kind::Done, {}, {}});
+            if (const auto tally = tallies_.extract(query.ltime))
+                out.replies.back().unanswered = tally.mapped().unanswered();
             return;
         case Purpose::Keys:
             out.key_reports.push_back(rounds_.finish(query.ltime));
@@ -281,8 +302,13 @@ void Queries::receive(TimePoint now, const Endpoint& from, const Query& query,
         return;
     }
     const bool is_local = query.source == name_ && outgoing_.contains(query.ltime, query.id);
-    const Querier querier{is_local,    *endpoint, Bytes(query.source),
-                          query.ltime, query.id,  std::min(query.relay_factor, max_relays)};
+    const Querier querier{is_local,
+                          *endpoint,
+                          Bytes(query.source),
+                          query.ltime,
+                          query.id,
+                          std::min(query.relay_factor, max_relays),
+                          (query.flags & query_wants_outcome) != 0};
     if ((query.flags & query_wants_ack) != 0) {
         std::ignore =
             send(now, querier, response_to(querier, response_is_ack, std::nullopt), members, out);
@@ -402,6 +428,23 @@ Result<void> Queries::respond(TimePoint now, QueryHandle handle, BytesView paylo
         send(now, query->querier, response_to(query->querier, 0, payload), members, out);
     query->responded = result.has_value();
     return result;
+}
+
+void Queries::decline(TimePoint now, QueryHandle handle, const QueryOutcome& outcome,
+                      const Members& members, Output& out) {
+    const IncomingQueryState* query = incoming_.find(handle);
+    if (query == nullptr || !query->querier.wants_outcome || query->responded ||
+        now >= query->deadline) {
+        return;
+    }
+    const auto send_outcome = [&](const QueryOutcome& sent) {
+        return send(now, query->querier,
+                    response_to(query->querier, response_is_outcome, encode_outcome(sent)), members,
+                    out);
+    };
+    // A low query_response_size_limit may leave no room for the detail.
+    if (!send_outcome(outcome))
+        (void)send_outcome({outcome.kind, {}, outcome.is_final});
 }
 
 QueryResponse Queries::response_to(const Querier& querier, std::uint32_t flags,

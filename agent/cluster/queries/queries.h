@@ -3,6 +3,7 @@
 // - query_filters: whether a query applies to this node.
 // - incoming_queries: the queries that this node may still respond to.
 // - outgoing_queries: which responses are accepted.
+// - query_tally: which members a query still waits for.
 // - query_relays: which members relay a response.
 // - key_rounds and conflict_vote: the results of internal queries.
 //
@@ -11,6 +12,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -24,6 +26,7 @@
 #include "agent/cluster/queries/key_rounds.h"
 #include "agent/cluster/queries/outgoing_queries.h"
 #include "agent/cluster/queries/query_filters.h"
+#include "agent/cluster/queries/query_tally.h"
 #include "agent/cluster/user_events/event_buffers.h"
 #include "agent/cluster/wire/query_messages.h"
 #include "swim/base/random.h"
@@ -81,6 +84,10 @@ public:
                  Output& out);
     Result<void> respond(TimePoint now, QueryHandle handle, BytesView payload,
                          const Members& members, Output& out);
+    // Tells the querier why there is no response. Does nothing if the querier did not ask for that,
+    // or if the query is already answered or has expired.
+    void decline(TimePoint now, QueryHandle handle, const QueryOutcome& outcome,
+                 const Members& members, Output& out);
     void respond_to_key_query(TimePoint now, QueryHandle handle, const KeyResult& result,
                               const Members& members, Output& out);
 
@@ -107,6 +114,7 @@ private:
     void send_key_response(TimePoint now, const Querier& querier, KeyAction action,
                            const KeyResult& result, const Members& members, Output& out);
     QueryResponse response_to(const Querier& querier, std::uint32_t flags, Payload payload) const;
+    void forward_to_client(const OutgoingQuery& query, const QueryResponse& response, Output& out);
     void finish_query(const OutgoingQuery& query, Output& out);
     void finish_conflict_vote(Output& out);
 
@@ -115,6 +123,7 @@ private:
     Random random_;
     OutgoingQueries outgoing_;
     IncomingQueries incoming_;
+    std::map<LamportTime, QueryTally> tallies_;  // of the open queries that want outcomes
     KeyRounds rounds_;
     std::optional<ConflictVote> vote_;
     unsigned lost_votes_ = 0;  // in a row

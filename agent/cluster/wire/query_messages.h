@@ -32,6 +32,7 @@ struct UserEvent {
 
 inline constexpr std::uint32_t query_wants_ack = 1;
 inline constexpr std::uint32_t query_is_not_rebroadcast = 2;
+inline constexpr std::uint32_t query_wants_outcome = 64;  // muster's own; Serf ignores it
 
 struct Query {
     BytesView ip;  // the querier's advertised address, 4 or 16 bytes
@@ -48,6 +49,8 @@ struct Query {
 };
 
 inline constexpr std::uint32_t response_is_ack = 1;
+// The payload is a QueryOutcome. Only a query with query_wants_outcome gets such a response.
+inline constexpr std::uint32_t response_is_outcome = 64;
 
 struct QueryResponse {
     std::uint32_t flags = 0;

@@ -384,64 +384,108 @@ void Dispatcher::finish() {
 
 // ---- queries ----
 
-void Dispatcher::handle_query(const cluster::IncomingQuery& query) {
+// A query, shared by the hooks that run for it.
+struct Dispatcher::OpenQuery {
+    using Kind = cluster::QueryOutcome::Kind;
+
+    void note(Kind kind, const std::string& hook, const std::string& why) {
+        if (kind > outcome.kind)
+            outcome = {kind, "hook " + hook + ": " + why, outcome.is_final};
+    }
+
+    cluster::IncomingQuery query;
+    cluster::QueryOutcome outcome;
+    std::size_t running = 0;
+    bool answered = false;
+};
+
+void Dispatcher::handle_query(const cluster::IncomingQuery& query, bool has_client) {
     if (finished_)
         return;
-    for (auto& [name, hook] : hooks_) {
-        if (!hook.filter.matches_query(query.name))
-            continue;
-        const Spec::Only only = hook.spec->only;
-        if (only != Spec::Only::Always && !may_run(only, deps_.conditions()))
-            continue;
-        const TimePoint now = clock_.now();
-        const Duration time_left = query.deadline - now;
-        if (time_left <= Duration::zero())
-            continue;
-        if (hook.running_queries >=
-            std::max<std::size_t>(hook.spec->concurrency, min_query_concurrency)) {
-            deps_.log(Notice::Level::Warning,
-                      "hook " + name + " skipped query " + query.name +
-                          ": it is already handling " + std::to_string(hook.running_queries) +
-                          " queries",
-                      name);
-            continue;
-        }
-        const QueryCall call{query.name, query.payload, query.source, query.ltime, time_left};
-        const Duration timeout = std::min(time_left, hook.spec->timeout);
-        const Result<void> result =
-            run(*hook.spec, make_invocation(call, *hook.spec, deps_.caller()), timeout,
-                [this, hook_name = name, handle = query.handle, query_name = query.name,
-                 timeout](const process::ProcessPool::Completion& completion) {
-                    const auto found = hooks_.find(hook_name);
-                    if (found != hooks_.end() && found->second.running_queries > 0)
-                        --found->second.running_queries;
-                    std::string why = failure_reason(completion, timeout);
-                    if (why.empty() && !completion.end.output.empty()) {
-                        if (auto sent = deps_.respond(handle, completion.end.output); !sent)
-                            why = sent.error().text;
-                    }
-                    if (!why.empty()) {
-                        std::string text = "hook ";
-                        text.append(hook_name).append(" did not answer query ");
-                        text.append(query_name).append(": ").append(why);
-                        deps_.log(Notice::Level::Warning, text, hook_name);
-                    }
-                });
-        if (!result) {
-            deps_.log(Notice::Level::Warning,
-                      "hook " + name + " cannot be started: " + result.error().text, name);
-        } else {
-            ++hook.running_queries;
-        }
+    const char* const no_hook =
+        has_client ? "no hook handles this query, and no subscribed client responded"
+                   : "no hook handles this query";
+    const auto open = std::make_shared<OpenQuery>(
+        OpenQuery{query, {OpenQuery::Kind::NoHook, no_hook, /*is_final=*/!has_client}});
+    for (auto& [name, hook] : hooks_)
+        if (hook.filter.matches_query(query.name))
+            run_query_hook(hook, open);
+    decline_if_unanswered(*open);
+}
+
+void Dispatcher::run_query_hook(Hook& hook, const std::shared_ptr<OpenQuery>& open) {
+    const Spec& spec = *hook.spec;
+    const cluster::IncomingQuery& query = open->query;
+    const auto skip = [&](const std::string& why) {
+        scheduler_.count_query(spec.name, std::nullopt);
+        open->note(OpenQuery::Kind::Skipped, spec.name, "skipped because " + why);
+    };
+    if (spec.only != Spec::Only::Always && !may_run(spec.only, deps_.conditions()))
+        return skip("its `only` condition does not hold");
+    const Duration time_left = query.deadline - clock_.now();
+    if (time_left <= Duration::zero())
+        return skip("the query has expired");
+    if (hook.running_queries >= std::max<std::size_t>(spec.concurrency, min_query_concurrency)) {
+        const std::string why =
+            "it is already handling " + std::to_string(hook.running_queries) + " queries";
+        deps_.log(Notice::Level::Warning,
+                  "hook " + spec.name + " skipped query " + query.name + ": " + why, spec.name);
+        return skip(why);
     }
+    const QueryCall call{query.name, query.payload, query.source, query.ltime, time_left};
+    const Duration timeout = std::min(time_left, spec.timeout);
+    const auto on_done = [this, open, name = spec.name,
+                          timeout](const process::ProcessPool::Completion& completion) {
+        const auto found = hooks_.find(name);
+        if (found != hooks_.end() && found->second.running_queries > 0)
+            --found->second.running_queries;
+        --open->running;
+        on_query_hook_finished(name, *open, to_run_result(completion, timeout));
+        decline_if_unanswered(*open);
+    };
+    if (auto started = run(spec, make_invocation(call, spec, deps_.caller()), timeout, on_done);
+        !started) {
+        return on_query_hook_finished(
+            spec.name, *open, {.ran = false, .why = "cannot be started: " + started.error().text});
+    }
+    ++hook.running_queries;
+    ++open->running;
+}
+
+void Dispatcher::on_query_hook_finished(const std::string& name, OpenQuery& open,
+                                        RunResult result) {
+    if (!result.ok) {
+        open.note(OpenQuery::Kind::Failed, name, result.why);
+    } else if (result.output.empty()) {
+        open.note(OpenQuery::Kind::NoOutput, name, "succeeded without output");
+    } else if (const Result<void> sent = deps_.respond(open.query.handle, result.output)) {
+        open.answered = true;
+    } else {
+        // After the other errors, the query has expired or has a response, so no outcome is sent.
+        result = {.why = sent.error().text};
+        open.note(OpenQuery::Kind::TooLarge, name, result.why);
+    }
+    scheduler_.count_query(name, result);
+    if (!result.ok) {
+        deps_.log(Notice::Level::Warning,
+                  "hook " + name + " did not answer query " + open.query.name + ": " + result.why,
+                  name);
+    }
+}
+
+void Dispatcher::decline_if_unanswered(const OpenQuery& open) const {
+    if (open.running == 0 && !open.answered)
+        deps_.decline(open.query.handle, open.outcome);
 }
 
 // ---- operator commands ----
 
 std::vector<HookStatus> Dispatcher::status() const {
     std::vector<HookStatus> all = scheduler_.status(clock_.now());
-    for (HookStatus& hook : all)
+    for (HookStatus& hook : all) {
         hook.dead = journal_.dead_letters(hook.name);
+        hook.running += hooks_.at(hook.name).running_queries;
+    }
     return all;
 }
 

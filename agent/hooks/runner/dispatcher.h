@@ -38,6 +38,7 @@ public:
         std::function<Conditions()> conditions;
         std::function<history::MemberSnapshot()> members;
         std::function<Result<void>(cluster::QueryHandle, const Bytes&)> respond;
+        std::function<void(cluster::QueryHandle, const cluster::QueryOutcome&)> decline;
         LogFn log;
     };
     Dispatcher(os::Clock& clock, journal::Journal& journal, Dependencies deps, std::uint64_t seed);
@@ -68,8 +69,9 @@ public:
     // next start.
     void finish();
 
-    // Runs the hooks that match `query` and sends their output as the response.
-    void handle_query(const cluster::IncomingQuery& query);
+    // Runs the hooks that match `query` and sends their output as the response. If none responds,
+    // declines the query. `has_client` is true if an API client may respond too.
+    void handle_query(const cluster::IncomingQuery& query, bool has_client = false);
 
     // ---- operator commands ----
     std::vector<HookStatus> status() const;
@@ -87,6 +89,10 @@ private:
         std::size_t running_queries = 0;
         bool logged_unmatched = false;
     };
+    struct OpenQuery;
+    void run_query_hook(Hook& hook, const std::shared_ptr<OpenQuery>& open);
+    void on_query_hook_finished(const std::string& name, OpenQuery& open, RunResult result);
+    void decline_if_unanswered(const OpenQuery& open) const;
     void load();
     void on_loaded(const std::vector<history::Delivery>& waiting);
     void on_journal_write(const history::AppendResult& written);

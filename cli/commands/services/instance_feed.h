@@ -5,6 +5,7 @@
 #include <chrono>
 #include <utility>
 
+#include "agent/api/client/reconnecting_client.h"
 #include "agent/api/protocol/leader.h"
 #include "agent/api/protocol/status.h"
 #include "cli/commands/services/isolation_guard.h"
@@ -14,8 +15,8 @@ namespace muster::cli {
 
 class InstanceFeed {
 public:
-    InstanceFeed(Target target, api::ServicesRequest request)
-        : target_(std::move(target)), request_(std::move(request)) {}
+    InstanceFeed(Target target, api::ServicesRequest request, int cancel_fd = -1)
+        : link_(std::move(target), {}, cancel_fd), request_(std::move(request)) {}
 
     // Waits up to `max_wait` for the view to change, and returns the current list in any case.
     Result<api::ServicesReply> next(Clock::duration max_wait) {
@@ -39,8 +40,9 @@ public:
 
     // REQUIRES: the last call of next() succeeded.
     Result<PeerContact> peer_contact() {
-        Result<api::MembersReply> view = client_->members();
-        const Result<api::StatsReply> stats = view ? client_->call(commands::stats) : view.error();
+        Result<api::MembersReply> view = link_.connected()->members();
+        const Result<api::StatsReply> stats =
+            view ? link_.connected()->call(commands::stats) : view.error();
         if (!stats) {
             reset(stats.error());
             return stats.error();
@@ -58,7 +60,7 @@ public:
 
     // REQUIRES: the last call of next() succeeded.
     Result<api::LeaderReply> leader() {
-        Result<api::LeaderReply> reply = client_->call(commands::leader);
+        Result<api::LeaderReply> reply = link_.connected()->call(commands::leader);
         if (!reply)
             reset(reply.error());
         return reply;
@@ -71,38 +73,34 @@ private:
         next_index_ = 0;
         had_healthy_ = is_trusted_ = false;
         if (error.code != ErrorCode::NotJoined)
-            client_.reset();
+            link_.disconnect();
     }
 
     bool is_agent_leaving() {
-        const Result<api::MemberInfo> self = fetch_own_member(*client_);
+        const Result<api::MemberInfo> self = fetch_own_member(*link_.connected());
         return !self || self->shown_status() == "leaving" || self->shown_status() == "left";
     }
 
     Result<api::ServicesReply> read(Clock::duration max_wait) {
-        if (!client_) {
-            Result<Client> client = Client::connect(target_);
-            if (!client)
-                return client.error();
-            client_.emplace(*std::move(client));
-        }
+        if (auto result = link_.connect(); !result)
+            return result.error();
         if (next_index_ != 0 && max_wait > Clock::duration::zero()) {
-            auto outcome = client_->exchange(commands::services, request_,
-                                             {.min_index = next_index_,
-                                              .max_wait = max_wait,
-                                              .deadline = Clock::now() + max_wait + reply_timeout});
+            auto outcome =
+                link_.connected()->exchange(commands::services, request_,
+                                            {.min_index = next_index_,
+                                             .max_wait = max_wait,
+                                             .deadline = Clock::now() + max_wait + reply_timeout});
             if (!outcome)
                 return outcome.error();
             if (!outcome->error)
                 return std::move(outcome->reply);
             // The wait timed out. Any other error recurs in the request below.
         }
-        return client_->call(commands::services, request_);
+        return link_.connected()->call(commands::services, request_);
     }
 
-    const Target target_;
+    api::ReconnectingClient link_;
     const api::ServicesRequest request_;
-    std::optional<Client> client_;
     std::uint64_t next_index_ = 0;  // 0 if the next request must not wait
     bool had_healthy_ = false;      // the last list on this connection had a healthy instance
     bool is_trusted_ = false;

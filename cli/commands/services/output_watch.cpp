@@ -59,7 +59,7 @@ public:
                 const api::ServicesRequest& request)
         : context_(context),
           options_(options),
-          feed_(cancelled_by(context.target(), runner_), request),
+          feed_(context.target(), request, runner_.signal_descriptor()),
           reload_(context, runner_, options.command),
           agent_log_(context),
           file_log_(context),
@@ -74,11 +74,6 @@ private:
     static constexpr auto max_read_interval = std::chrono::seconds(10);
     // An ack does not change the view, so the agent is polled while servers are being kept.
     static constexpr auto isolated_read_interval = std::chrono::seconds(1);
-
-    static Target cancelled_by(Target target, const EventCommand& runner) {
-        target.cancel_fd = runner.signal_descriptor();
-        return target;
-    }
 
     void note_isolation(bool is_isolated);
     bool print(const std::string& content);

@@ -112,8 +112,30 @@ TEST_CASE("query: prints each record and a summary") {
           "{\"type\":\"ack\",\"from\":\"n1\"}\n"
           "{\"type\":\"response\",\"from\":\"n1\",\"payload\":\"MS4wMgo=\"}\n"
           "{\"type\":\"ack\",\"from\":\"n2\"}\n"
-          "{\"type\":\"done\",\"acks\":2,\"responses\":1,\"lost\":0}\n");
+          "{\"type\":\"done\",\"acks\":2,\"responses\":1,\"lost\":0,\"unanswered\":[]}\n");
     CHECK_FALSE(agent.backend.queries.at(1).wanted.wants_acks);
+}
+
+TEST_CASE("query: --tag matches the whole value") {
+    Agent agent;
+    answer_all(agent, {done()});
+    agent.start();
+    muster_at(agent,
+              {"query", "q", "--tag", "a=web|db", "--tag", "b=\\Q1.2", "--filter-tag", "c=x"});
+    CHECK(agent.backend.queries.at(0).wanted.filter_tags ==
+          std::vector<std::pair<Bytes, Bytes>>{
+              {"a", "^(?:web|db)$"}, {"b", "^(?:\\Q1.2\\E)$"}, {"c", "x"}});
+    CHECK(muster_at(agent, {"query", "q", "--tag", "a=x)|(y"}).status == ExitStatus::Error);
+    CHECK(muster_at(agent, {"query", "q", "--tag", "a=x", "--filter-tag", "a=y"}).errors ==
+          "muster: tag 'a' is in both --tag and --filter-tag: use one of them\n");
+}
+
+TEST_CASE("query: a member's outcome cannot forge a line") {
+    api::QueryResponse last{.type = "done"};
+    last.unanswered.emplace().push_back({"n2", "failed", "x\nack from n3"});
+    const std::string text = query_record_text(last, {}, /*wants_acks=*/false);
+    CHECK(text.starts_with("no answer from n2: x"));
+    CHECK(text.find("\nack") == std::string::npos);
 }
 
 TEST_CASE("query: records without a sender are skipped") {

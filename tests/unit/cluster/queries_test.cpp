@@ -478,6 +478,58 @@ TEST_CASE("Queries: a filter that cannot be evaluated is counted and logged") {
                Catch::Contains("the regex for tag 'role', '(', is not valid"));
 }
 
+// ---- outcomes ----
+
+TEST_CASE("Queries: only a querier that asked for outcomes gets one") {
+    const std::uint32_t flags = GENERATE(0U, query_wants_outcome);
+    Config config;
+    config.query_response_size_limit = GENERATE(100U, 1024U);
+    Agent agent(config);
+    agent.receive_bytes(encoded(remote_query(1, 1, flags)));
+    agent.cluster.decline(agent.now, agent.out.queries.at(0).handle,
+                          {QueryOutcome::Kind::Failed, Bytes(5000, 'x')}, agent.out);
+    CHECK(agent.out.directs.size() == (flags == 0 ? 0U : 1U));
+}
+
+TEST_CASE("Queries: a query with outcomes ends with the last final answer, in any packet order") {
+    AgentWithOthers agent(4);
+    QueryRequest spec = request("load", /*acks=*/true);
+    spec.wants_outcomes = true;
+    spec.filter_nodes = {"n2", "n3", "new"};
+    const Query query = send_query(agent, spec);
+    const auto receive = [&](BytesView from, std::uint32_t flags, BytesView payload) {
+        agent.receive_bytes(encoded(QueryResponse{flags, from, query.id, query.ltime, payload}));
+        return replies_of(agent.out);
+    };
+    const Bytes provisional = encode_outcome({.is_final = false});
+    CHECK(receive("new", response_is_ack, "") == Strings{"ack new"});
+    CHECK(receive("n2", response_is_outcome, encode_outcome({QueryOutcome::Kind{99}, "why"}))
+              .empty());
+    CHECK(receive("n2", response_is_ack, "") == Strings{"ack n2"});
+    CHECK(receive("n3", 0, "a") == Strings{"response n3 a"});
+    CHECK(receive("n3", response_is_outcome, provisional).empty());
+    CHECK(receive("new", response_is_outcome, provisional).empty());
+    CHECK(receive("new", response_is_outcome, "\xc1").empty());
+    REQUIRE(receive("new", 0, "b") == Strings{"response new b", "done"});
+    const auto unanswered = agent.out.replies.back().unanswered;
+    REQUIRE(unanswered.size() == 1);
+    CHECK(unanswered.at("n2").kind == QueryOutcome::Kind::Failed);
+    CHECK(unanswered.at("n2").detail == "why");
+    agent.pass(1min);
+    CHECK(agent.out.replies.empty());
+}
+
+TEST_CASE("Queries: a query that selects no known member waits for its deadline") {
+    AgentWithOthers agent(3);
+    QueryRequest spec = request("load");
+    spec.wants_outcomes = true;
+    spec.filter_tags = {{"role", "web"}};
+    agent.receive_bytes(response(send_query(agent, spec), "n2", "a"));
+    CHECK(replies_of(agent.out) == Strings{"response n2 a"});
+    agent.pass(3200ms);
+    CHECK(replies_of(agent.out) == Strings{"done"});
+}
+
 // ---- cluster-wide key operations ----
 
 TEST_CASE("Queries: a key operation completes when all members, including this one, respond") {

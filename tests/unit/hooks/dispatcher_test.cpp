@@ -63,28 +63,29 @@ struct HookWorld : World {
     explicit HookWorld(const std::string& its_directory, const std::vector<Spec>& specs)
         : World(its_directory) {
         open();
-        dispatcher.emplace(
-            clock, *journaling,
-            hooks::Dispatcher::Dependencies{.caller =
-                                                [] {
-                                                    hooks::Caller caller;
-                                                    caller.name = "self";
-                                                    caller.api = "/a.sock";
-                                                    return caller;
-                                                },
-                                            .conditions = [this] { return conditions; },
-                                            .members = [this] { return view; },
-                                            .respond =
-                                                [this](cluster::QueryHandle, const Bytes& payload) {
-                                                    answers.push_back(payload);
-                                                    return Result<void>();
-                                                },
-                                            .log =
-                                                [this](const Notice& notice) {
-                                                    if (notice.level != Notice::Level::Debug)
-                                                        notes.push_back(notice.text);
-                                                }},
-            1);
+        dispatcher.emplace(clock, *journaling,
+                           hooks::Dispatcher::Dependencies{
+                               .caller =
+                                   [] {
+                                       hooks::Caller caller;
+                                       caller.name = "self";
+                                       caller.api = "/a.sock";
+                                       return caller;
+                                   },
+                               .conditions = [this] { return conditions; },
+                               .members = [this] { return view; },
+                               .respond =
+                                   [this](cluster::QueryHandle, const Bytes& payload) {
+                                       answers.push_back(payload);
+                                       return Result<void>();
+                                   },
+                               .decline = [](cluster::QueryHandle, const cluster::QueryOutcome&) {},
+                               .log =
+                                   [this](const Notice& notice) {
+                                       if (notice.level != Notice::Level::Debug)
+                                           notes.push_back(notice.text);
+                                   }},
+                           1);
         REQUIRE(dispatcher->open(specs));
         until([this] { return journaling->is_idle(); });
     }

@@ -1,0 +1,42 @@
+"""`muster query` reports why a member did not respond, and does not wait longer than it must."""
+import json
+
+from harness.cases import case
+from harness.recorder import hook
+from harness.rpc import Rpc
+from harness.waiting import check, check_equal
+
+
+def outcomes(agent, *arguments, timeout="1h"):
+    """Returns each member's outcome. With the default timeout, the query must end early."""
+    done = agent.cli("--format=json", "query", *arguments, f"--timeout={timeout}", timeout=30)
+    check_equal(done.returncode, 0, f"the exit code of query: {done.stderr}")
+    lines = [json.loads(line) for line in done.stdout.splitlines()]
+    found = {line["from"]: "response" for line in lines if line["type"] == "response"}
+    return found | {member["from"]: member["outcome"] for member in lines[-1]["unanswered"]}
+
+
+@case(budget=90)
+def a_query_reports_the_outcome_of_each_member(run):
+    cluster = run.cluster()
+    web = cluster.add("muster", tags={"role": "web"}, config="".join([
+        hook("good", "query:response", shell="sleep 0.2; echo yes"),
+        hook("bad", "query:failed,query:response", shell="echo secret; exit 3"),
+        hook("large", "query:too-large", shell="head -c 3000 /dev/zero"),
+        hook("quiet", "query:no-output,query:failed", shell="true")])).start()
+    check_equal(outcomes(web, "other"), {web.name: "no-hook"}, "the outcome on a single host")
+    webdb = cluster.add("muster", tags={"role": "webdb"}).start(web)
+    cluster.converge()
+    for agent in (web, webdb):
+        for name in ("response", "failed", "too-large", "no-output"):
+            check_equal(outcomes(agent, name), {web.name: name, webdb.name: "no-hook"}, f"the outcomes at {agent}")
+    counts = {each["name"]: (each["done"], each["failed"]) for each in web.json("hooks", "status")["hooks"]}
+    check_equal(counts, {"good": (2, 0), "bad": (0, 4), "large": (0, 2), "quiet": (4, 0)}, "the hooks' counters")
+    text = webdb.cli("query", "failed").stdout
+    check(f"no answer from {web.name}: hook bad: exit code 3\n" in text and "secret" not in text, text)
+    check_equal(set(outcomes(webdb, "other", "--tag=role=web", "--no-ack")), {web.name}, "the members for --tag")
+    check_equal(len(outcomes(webdb, "other", "--filter-tag=role=web")), 2, "the members for --filter-tag")
+
+    run.closing(Rpc(web.connect)).stream("query:other")
+    text = webdb.cli("query", "other", "--timeout=2s").stdout
+    check("no subscribed client responded" in text, text)
