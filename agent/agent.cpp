@@ -101,7 +101,8 @@ struct Agent::Impl {
     HeapTrimmer heap;
     NodeDriver driver{loop, [this](Effects effects) { perform(std::move(effects)); }};
     swim::Seal seal{config.label, config.verify};
-    KeyringUpdater keyring{loop.io(), seal, std::exchange(config.keyring, {}), config.keyring_file};
+    KeyringUpdater keyring{loop.io(), seal, std::exchange(config.keyring, {}), config.keyring_file,
+                           config.data_dir};
     Discovery discovery{loop, driver, log, notices, config.seeds};
     GossipTransport transport{loop, driver, notices, seal, config.node.swim.tcp_timeout, discovery};
 

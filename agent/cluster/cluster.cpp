@@ -320,7 +320,7 @@ void Cluster::tick(TimePoint now, Output& out) {
     forced_.tick(now, out.done);
     coalescer_.tick(now, out.user_events);
     report_missed_events(now, out);
-    queries_.tick(now, out);
+    queries_.tick(now, members_, out);
     const Phase before = leave_.phase();
     leave_.tick(now);
     if (leave_.phase() != before && leave_.phase() != Phase::Left) {

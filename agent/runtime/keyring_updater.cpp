@@ -3,6 +3,7 @@
 #include <asio/io_context.hpp>
 #include <asio/post.hpp>
 #include <deque>
+#include <optional>
 #include <system_error>
 #include <thread>
 
@@ -36,6 +37,7 @@ struct KeyringUpdater::State : std::enable_shared_from_this<State> {
 
     void install_keys();
     void begin_next();
+    std::optional<swim::Key> key_to_purge() const;
     void write(const swim::Keyring& updated, const cluster::KeyResult& response);
     void on_written(const swim::Keyring& updated, const cluster::KeyResult& response,
                     const Result<void>& result);
@@ -45,6 +47,7 @@ struct KeyringUpdater::State : std::enable_shared_from_this<State> {
     swim::Seal& seal;
     swim::Keyring ring;
     std::string file;
+    std::string data_dir;
     std::deque<Job> jobs;  // the front job is in progress
     std::thread writer;
     bool closed = false;
@@ -64,13 +67,22 @@ void KeyringUpdater::State::install_keys() {
         locked = os::lock_memory(cipher.key_schedule()) && locked;
 }
 
+// An unused file can have a key that the keyring has lost long ago, so every removal purges.
+// REQUIRES: the request in progress is valid.
+std::optional<swim::Key> KeyringUpdater::State::key_to_purge() const {
+    const cluster::KeyRequest& request = jobs.front().request;
+    if (request.action != cluster::KeyAction::Remove || data_dir.empty())
+        return std::nullopt;
+    return *swim::Key::from_bytes(request.key);
+}
+
 void KeyringUpdater::State::begin_next() {
     asio::post(loop, [self = shared_from_this()] {
         if (self->closed)
             return;
         swim::Keyring updated = self->ring;
         cluster::KeyResult response = cluster::change_keys(updated, self->jobs.front().request);
-        if (!response.ok || updated == self->ring)
+        if (!response.ok || (updated == self->ring && !self->key_to_purge()))
             return self->finish(response);
         if (self->file.empty())
             return self->finish({false, no_file, {}});
@@ -80,13 +92,20 @@ void KeyringUpdater::State::begin_next() {
 
 void KeyringUpdater::State::write(const swim::Keyring& updated,
                                   const cluster::KeyResult& response) {
-    const auto work = [self = shared_from_this(), updated, response] {
-        const Result<void> result = store::save_keyring(self->file, updated);
-        asio::post(self->loop, [self, updated, response, result] {
+    const auto work = [self = shared_from_this(), updated, response, changed = updated != ring,
+                       removed = key_to_purge()] {
+        const Result<void> result =
+            changed ? store::save_keyring(self->file, updated) : Result<void>();
+        cluster::KeyResult reply = response;
+        if (result && removed) {
+            if (auto purged = store::purge_key(self->data_dir, *removed, updated); !purged)
+                reply.message = "the key may remain in an unused file: " + purged.error().text;
+        }
+        asio::post(self->loop, [self, updated, reply, result] {
             if (self->closed)
                 return;
             self->writer.join();
-            self->on_written(updated, response, result);
+            self->on_written(updated, reply, result);
         });
     };
     try {
@@ -118,8 +137,10 @@ void KeyringUpdater::State::finish(const cluster::KeyResult& response) {
 }
 
 KeyringUpdater::KeyringUpdater(asio::io_context& loop, swim::Seal& seal, swim::Keyring ring,
-                               std::string file)
-    : state_(std::make_shared<State>(loop, seal, std::move(ring), std::move(file))) {}
+                               std::string file, std::string data_dir)
+    : state_(std::make_shared<State>(loop, seal, std::move(ring), std::move(file))) {
+    state_->data_dir = std::move(data_dir);
+}
 
 KeyringUpdater::~KeyringUpdater() {
     state_->closed = true;

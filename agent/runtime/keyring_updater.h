@@ -23,8 +23,10 @@ public:
     using Done = std::function<void(const cluster::KeyResult&)>;
 
     // Installs `ring` in the seal immediately. If `file` is empty, changes cannot be saved and are
-    // rejected. REQUIRES: `loop` and `seal` outlive this object.
-    KeyringUpdater(asio::io_context& loop, swim::Seal& seal, swim::Keyring ring, std::string file);
+    // rejected. A removed key is also purged from the unused keyring files in `data_dir`, if set.
+    // REQUIRES: `loop` and `seal` outlive this object.
+    KeyringUpdater(asio::io_context& loop, swim::Seal& seal, swim::Keyring ring, std::string file,
+                   std::string data_dir = {});
     // Waits for a write in progress. The callbacks of that request and of queued ones are not run.
     ~KeyringUpdater();
 

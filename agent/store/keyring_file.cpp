@@ -9,6 +9,7 @@
 #include <array>
 #include <cerrno>
 #include <cstdio>
+#include <filesystem>
 
 #include "agent/os/descriptor.h"
 #include "agent/os/replace_file.h"
@@ -98,6 +99,33 @@ Result<swim::Keyring> load_keyring_file(const std::string& path, mode_t forbidde
     return ring;
 }
 
+// Returns true for the names that the agent chooses: `keyring` and `keyring-FINGERPRINT`.
+bool is_keyring_name(std::string_view name) {
+    constexpr std::string_view prefix = "keyring-";
+    constexpr std::size_t digits = 8;
+    return name == "keyring" ||
+           (name.starts_with(prefix) && name.size() == prefix.size() + digits &&
+            name.find_first_not_of("0123456789abcdef", prefix.size()) == std::string_view::npos);
+}
+
+Result<void> purge_from_file(const std::filesystem::path& path, const swim::Key& key,
+                             const swim::Keyring& current) {
+    // A crash during a save leaves the temporary file behind.
+    if (path.extension() == ".new" && is_keyring_name(path.stem().native()) &&
+        ::unlink(path.c_str()) != 0 && errno != ENOENT) {
+        return Error{"cannot delete " + path.native() + ": " + errno_text(errno)};
+    }
+    if (!is_keyring_name(path.filename().native()))
+        return {};
+    const Result<swim::Keyring> stored = load_keyring_file(path, 0);
+    if (!stored)
+        return stored.error();
+    swim::Keyring purged = *stored;
+    if (!purged.remove(key))
+        purged = current;
+    return purged == *stored ? Result<void>() : save_keyring(path, purged);
+}
+
 }  // namespace
 
 Result<swim::Keyring> load_keyring(const std::string& path) {
@@ -112,6 +140,20 @@ Result<void> save_keyring(const std::string& path, const swim::Keyring& ring) {
     Bytes text = swim::write_keyring(ring);
     Result<void> result = os::replace_file(path, text, owner_only_mode);
     swim::wipe(text);
+    return result;
+}
+
+Result<void> purge_key(const std::string& directory, const swim::Key& key,
+                       const swim::Keyring& current) {
+    Result<void> result;
+    std::error_code error;
+    for (std::filesystem::directory_iterator each(directory, error), end; each != end;
+         each.increment(error)) {
+        if (auto purged = purge_from_file(each->path(), key, current); !purged)
+            result = purged;
+    }
+    if (error)
+        return Error{"cannot list " + directory + ": " + error.message()};
     return result;
 }
 

@@ -23,4 +23,10 @@ Result<swim::Keyring> load_credential(const std::string& path);
 // error the old file is intact, unless the message says otherwise.
 Result<void> save_keyring(const std::string& path, const swim::Keyring& ring);
 
+// Removes `key` from all keyring files in the data directory, including those that earlier
+// configurations used. A file whose primary key it is gets the keys of `current`, so that an agent
+// can still join after a return to that configuration. Blocks until the changes are on disk.
+Result<void> purge_key(const std::string& directory, const swim::Key& key,
+                       const swim::Keyring& current);
+
 }  // namespace muster::store

@@ -210,6 +210,22 @@ TEST_CASE("Keys: an install reaches all members, or the report names those witho
     CHECK(complete * 10 >= run.size() * 8);
 }
 
+TEST_CASE("Keys: an operation survives the loss of its query or of a response") {
+    Sim sim{GENERATE(from_range(seeds(10))), keyed()};
+    const bool loses_query = GENERATE(true, false);
+    sim.start(4);
+    const TimePoint until = sim.now() + 2s;
+    sim.filter([=](const SentDatagram& sent) {
+        return sent.at < until && (loses_query ? sent.to == HostId{3} : sent.from == 3);
+    });
+    REQUIRE(sim.change_keys(1, cluster::KeyAction::Install, Bytes(16, 'k')));
+    sim.run_for(10s);
+    REQUIRE(sim.host(1).key_reports.size() == 1);
+    CHECK(sim.host(1).key_reports[0].error.empty());
+    CHECK(sim.host(1).key_reports[0].responses == 4);
+    CHECK(muster::test::order(sim.host(3).keys) == "ak");
+}
+
 TEST_CASE("Keys: a dead member that is not yet detected is reported as lacking the key") {
     const auto seed = GENERATE(from_range(seeds(5)));
     Options options = keyed();

@@ -71,11 +71,49 @@ void KeyRounds::add(LamportTime ltime, RequestId request, const std::vector<Byte
     rounds_.emplace(ltime, std::move(round));
 }
 
+void KeyRounds::schedule_retries(TimePoint now, const Query& query) {
+    Round& round = rounds_.at(query.ltime);
+    round.source = query.source;
+    Query retry = query;
+    retry.flags |= query_is_not_rebroadcast;
+    for (std::uint32_t number = 1; number <= max_key_retries; ++number) {
+        retry.id = query.id + number;
+        encode(retry, round.retries[now + query.timeout / (max_key_retries + 2) * (number + 1)]);
+    }
+}
+
+void KeyRounds::tick(TimePoint now, const Members& members, Output& out) {
+    constexpr std::size_t max_burst = 1000;
+    for (auto& [ltime, round] : rounds_) {
+        const auto later = round.retries.upper_bound(now);
+        if (later == round.retries.begin())
+            continue;
+        for (const Bytes& name : round.silent) {
+            const Member* member = members.find(name);
+            // A member that was forced to leave in the meantime must not get the key.
+            if (name != round.source && member != nullptr && member->status == Status::Alive &&
+                out.directs.size() < max_burst) {
+                out.directs.push_back({member->endpoint, std::prev(later)->second});
+            }
+        }
+        round.retries.erase(round.retries.begin(), later);
+    }
+}
+
+TimePoint KeyRounds::next_deadline() const {
+    TimePoint deadline = never;
+    for (const auto& [ltime, round] : rounds_)
+        if (!round.retries.empty())
+            deadline = std::min(deadline, round.retries.begin()->first);
+    return deadline;
+}
+
 bool KeyRounds::add_response(LamportTime ltime, BytesView from, BytesView payload) {
     const auto found = rounds_.find(ltime);
     if (found == rounds_.end())
         return false;
-    auto& [report, silent] = found->second;
+    KeyReport& report = found->second.report;
+    auto& silent = found->second.silent;
     const Bytes name(from);
     ++report.responses;
     silent.erase(name);

@@ -2,7 +2,11 @@
 //
 // A round is one key query and produces one KeyReport. It ends when every member that was alive at
 // the start has responded, or when the query times out. Serf only counts the responses, so there a
-// response from a leaving member can hide a missing one. Pure.
+// response from a leaving member can hide a missing one.
+//
+// Key operations are idempotent, so a round repeats its query to the members that have not
+// responded. Each retry has the next id, because a member whose response was lost would discard the
+// same id as a duplicate. Pure.
 #pragma once
 
 #include <cstddef>
@@ -13,7 +17,10 @@
 #include <vector>
 
 #include "agent/cluster/lamport.h"
+#include "agent/cluster/membership/members.h"
 #include "agent/cluster/messaging.h"
+#include "agent/cluster/output.h"
+#include "agent/cluster/wire/query_messages.h"
 #include "swim/base/bytes.h"
 #include "swim/base/request.h"
 #include "swim/base/result.h"
@@ -27,10 +34,17 @@ std::optional<KeyAction> key_action(BytesView query_name);  // nullopt if not a 
 // wording.
 Result<void> validate_key(KeyAction action, BytesView key);
 
+inline constexpr std::uint32_t max_key_retries = 6;
+
 class KeyRounds {
 public:
     // Starts a round. `alive` lists the live members, including the local node.
     void add(LamportTime ltime, RequestId request, const std::vector<Bytes>& alive);
+    // Schedules the retries of an added round. Gossip gets the first quarter of the timeout.
+    void schedule_retries(TimePoint now, const Query& query);
+    // Sends the retries that are due, directly to each member.
+    void tick(TimePoint now, const Members& members, Output& out);
+    TimePoint next_deadline() const;
     // Records a member's first response to the query with time `ltime`. Returns true if the round
     // is complete.
     bool add_response(LamportTime ltime, BytesView from, BytesView payload);
@@ -42,6 +56,8 @@ private:
     struct Round {
         KeyReport report;
         std::set<Bytes, std::less<>> silent;
+        std::map<TimePoint, Bytes> retries;  // the messages, by when they are due
+        Bytes source;                        // the local node, which needs no retry
     };
     std::map<LamportTime, Round> rounds_;
 };

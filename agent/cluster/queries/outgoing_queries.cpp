@@ -34,7 +34,7 @@ OutgoingQueries::Match OutgoingQueries::match(TimePoint now, const QueryResponse
     if (found == queries_.end() || now >= found->second.query.deadline)
         return {Verdict::Unknown, nullptr};
     Open& open = found->second;
-    if (open.query.id != response.id)
+    if (response.id - open.query.id > open.query.retries)
         return {Verdict::Mismatch, nullptr};
     const bool ack = (response.flags & response_is_ack) != 0;
     if (ack && !open.query.wants_acks)

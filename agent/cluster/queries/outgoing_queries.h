@@ -29,7 +29,8 @@ struct OutgoingQuery {
     RequestId request = 0;  // the client's request, if any
     bool wants_acks = false;
     TimePoint deadline;
-    std::size_t members = 0;  // members known at the start; determines the response limit
+    std::size_t members = 0;    // members known at the start; determines the response limit
+    std::uint32_t retries = 0;  // this many ids after `id` belong to the query too
 };
 
 class OutgoingQueries {

@@ -142,9 +142,11 @@ Result<void> Queries::publish(TimePoint now, Purpose purpose, RequestId request,
                      " bytes"};
     }
     outgoing_.add({query.ltime, query.id, purpose, request, spec.wants_acks, now + query.timeout,
-                   members.table().size()});
-    if (purpose == Purpose::Keys)
+                   members.table().size(), purpose == Purpose::Keys ? max_key_retries : 0});
+    if (purpose == Purpose::Keys) {
         rounds_.add(query.ltime, request, names_alive(members));
+        rounds_.schedule_retries(now, query);
+    }
     if (spec.wants_outcomes)
         tallies_.try_emplace(query.ltime, spec, members);
     if (purpose == Purpose::Client) {
@@ -213,14 +215,16 @@ void Queries::forward_to_client(const OutgoingQuery& query, const QueryResponse&
     }
 }
 
-void Queries::tick(TimePoint now, Output& out) {
+void Queries::tick(TimePoint now, const Members& members, Output& out) {
     incoming_.expire(now);
     for (const OutgoingQuery& query : outgoing_.expire(now))
         finish_query(query, out);
+    rounds_.tick(now, members, out);
 }
 
 TimePoint Queries::next_deadline() const {
-    return std::min(outgoing_.next_deadline(), incoming_.next_deadline());
+    return std::min(
+        {outgoing_.next_deadline(), incoming_.next_deadline(), rounds_.next_deadline()});
 }
 
 void Queries::finish_query(const OutgoingQuery& query, Output& out) {

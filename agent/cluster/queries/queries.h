@@ -93,7 +93,7 @@ public:
 
     // ---- time ----
 
-    void tick(TimePoint now, Output& out);
+    void tick(TimePoint now, const Members& members, Output& out);
     TimePoint next_deadline() const;
 
 private:

@@ -6,6 +6,7 @@
 
 #include "cli/commands/keys/rotation_plan.h"
 #include "cli/context.h"
+#include "cli/table.h"
 
 namespace muster::cli {
 
@@ -34,6 +35,16 @@ inline Result<std::vector<MemberKeys>> request_member_keys(Client& client,
     if (!list)
         return list.error();
     return member_keys(*list, keys->reply, known_primary);
+}
+
+// Warns that the members in `absent` miss a key change. `when` says when that locks one out.
+inline void warn_of_lockout(const Context& context, std::span<const Bytes> absent,
+                            const char* when) {
+    if (!absent.empty()) {
+        context.warn("warning: this change does not reach " + name_list(absent) +
+                     ". An absent member is locked out " + when +
+                     " (copy a live member's keyring to it before it starts)");
+    }
 }
 
 inline std::uint64_t success_count(const api::KeysReply& reply) {

@@ -48,6 +48,13 @@ struct KeyOperation final : Command {
         }
     }
 
+    void warn_of_absent(const Context& context, std::span<const Bytes> names) const {
+        warn_of_lockout(context, names,
+                        command == &commands::install_key ? "once this key is in use"
+                        : command == &commands::use_key   ? "unless it already has this key"
+                                                          : "if this is its primary key");
+    }
+
     ExitStatus run(const Context& context) override {
         constexpr std::size_t max_input = 256;
         Result<std::string> text = key == "-" ? context.terminal().in(max_input) : key;
@@ -58,10 +65,19 @@ struct KeyOperation final : Command {
         Result<Client> client = context.connect();
         if (!client)
             return context.fail(client.error());
+        if (command != nullptr) {
+            const Result<api::MembersReply> list = client->members();
+            if (!list)
+                return context.fail(list.error());
+            warn_of_absent(context,
+                           absent_members(member_keys(*list, {}, {}), /*with_failed=*/true));
+        }
         const Result<KeyOutcome> outcome = request_keys(*client, command, *text);
         if (!outcome)
             return context.fail(outcome.error());
         const auto& [error, reply] = *outcome;
+        if (command != nullptr)
+            warn_of_absent(context, reply.gone);  // only the reply names the reaped members
         const ExitStatus status =
             context.print(context.json() ? keys_json(reply) : keys_text(reply));
         if (status != ExitStatus::Done || !error)

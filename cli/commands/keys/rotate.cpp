@@ -77,6 +77,7 @@ Result<ExitStatus> RotateKeys::rotate(const Context& context, Client& client) {
             return from.error();
         rotation_ = {*from, make_successor(*from, random_key)};
     }
+    warn_of_lockout(context, absent_members(*members, force_), "by a rotation");
     report(context,
            "rotating from key " + fingerprint(rotation_.from) + " to key " +
                fingerprint(rotation_.to) + "\n",
@@ -124,9 +125,8 @@ Result<void> RotateKeys::perform(const Context& context, Client& client, Kind st
     const api::KeysReply& reply = outcome->reply;
     std::string text = describe(step) + ": " + std::to_string(success_count(reply)) + " of " +
                        std::to_string(reply.members) + "\n";
-    if (reply.errors > 0)
-        for (const auto& [name, message] : reply.messages)
-            text += "  " + format::printable(name) + ": " + format::printable(message) + "\n";
+    for (const auto& [name, message] : reply.messages)
+        text += "  " + format::printable(name) + ": " + format::printable(message) + "\n";
     report(context, text, to_string(step), reply.silent.value_or(std::vector<Bytes>()));
     return {};
 }

@@ -82,11 +82,14 @@ std::vector<MemberKeys> member_keys(const api::MembersReply& list, const api::Ke
     return members;
 }
 
-std::vector<Bytes> absent_members(std::span<const MemberKeys> members) {
+std::vector<Bytes> absent_members(std::span<const MemberKeys> members, bool with_failed) {
     std::vector<Bytes> names;
-    for (const MemberKeys& member : members)
-        if (member.status == "left" || member.status == "gone")
+    for (const MemberKeys& member : members) {
+        if (member.status == "left" || member.status == "gone" ||
+            (with_failed && member.status == "failed" && !member.keys)) {
             names.push_back(member.name);
+        }
+    }
     return names;
 }
 

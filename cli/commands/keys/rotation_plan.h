@@ -37,8 +37,8 @@ std::vector<MemberKeys> member_keys(const api::MembersReply& list, const api::Ke
                                     const Bytes& known_primary);
 
 // Returns the members that have left or were reaped. A rotation does not wait for them, although
-// they may return, for example after a reboot.
-std::vector<Bytes> absent_members(std::span<const MemberKeys> members);
+// they may return, for example after a reboot. `with_failed` adds the failed members.
+std::vector<Bytes> absent_members(std::span<const MemberKeys> members, bool with_failed = false);
 
 // Returns advice if all live members report that encryption is off, or else an empty string.
 std::string unencrypted_notice(std::span<const MemberKeys> members);

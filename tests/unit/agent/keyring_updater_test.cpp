@@ -100,6 +100,28 @@ TEST_CASE("KeyringUpdater: install, use and remove update the keyring and its fi
     CHECK(f.in_file() == after);
 }
 
+TEST_CASE("KeyringUpdater: a removed key is purged from the unused keyring files") {
+    Fixture f(GENERATE("ab", "a"));
+    const std::string folder = std::filesystem::path(f.file).parent_path();
+    const std::array<std::string, 3> files[] = {{"/keyring", "cb", "c"},
+                                                {"/keyring-0123abcd", "b", "a"},
+                                                {"/keyring-4567abcd", "c", "c"},
+                                                {"/keyring-backup", "b", "b"}};
+    for (const auto& [name, before, after] : files)
+        REQUIRE(store::save_keyring(folder + name, ring_of(before)));
+    std::ofstream(folder + "/keyring-89abcdef.new") << "[";
+    f.keys.emplace(f.loop.io, f.seal, f.ring, f.file, folder);
+    CHECK(f.answer(KeyAction::Remove, raw('b')).message.empty());
+    for (const auto& file : files)
+        CHECK(order(*store::load_keyring(folder + file[0])) == file[2]);
+    CHECK_FALSE(std::filesystem::exists(folder + "/keyring-89abcdef.new"));
+
+    std::ofstream(folder + "/keyring") << "damaged";
+    const cluster::KeyResult result = f.answer(KeyAction::Remove, raw('b'));
+    CHECK(result.ok);
+    CHECK(result.message.starts_with("the key may remain in an unused file: " + folder));
+}
+
 TEST_CASE("KeyringUpdater: rejects a change if there is no keyring file") {
     Fixture f("ab");
     f.start(false);

@@ -214,6 +214,22 @@ TEST_CASE("keys: the exit code distinguishes errors from silent members") {
     CHECK(wrong.output.empty());
 }
 
+TEST_CASE("keys: a change warns about each member that it may lock out") {
+    Agent agent;
+    Keyrings keyrings(agent);
+    const auto status =
+        GENERATE(cluster::Status::Alive, cluster::Status::Failed, cluster::Status::Left);
+    agent.backend.table[1].status = status;
+    agent.start();
+    for (const std::string action : {"install", "use", "remove", "rotate"}) {
+        const Outcome outcome =
+            muster_at(agent, {"keys", action, action == "rotate" ? "--force" : Keyrings::first});
+        CHECK(outcome.errors.starts_with("muster: warning: this change does not reach n2.") ==
+              (status != cluster::Status::Alive));
+    }
+    CHECK(muster_at(agent, {"keys", "list"}).errors.empty());
+}
+
 TEST_CASE("keys status: succeeds if all members have the same primary key") {
     Agent agent;
     Keyrings keyrings(agent);
