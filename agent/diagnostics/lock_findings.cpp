@@ -51,10 +51,10 @@ void check_lock_capacity(const locks::Stats& table, std::vector<api::Finding>& o
     check(table.kept, locks::max_kept, "the limit on kept holds is nearly reached", "kept holds",
           "see muster locks, and end those that are not needed with muster unlock");
     check(table.jobs, locks::max_jobs, "the limit on muster once jobs is nearly reached", "entries",
-          "use fewer job names; a name's entry is reused a few minutes after its period ends");
+          "see muster jobs, and remove those that are not needed; an entry is reused after its job "
+          "has missed two periods");
     check(table.record_bytes, locks::max_record_bytes, "the voters' record is nearly full", "bytes",
-          "end kept holds with muster unlock, use shorter names for them, or use fewer keys with "
-          "muster run --once");
+          "run muster voters enable-annex on the leader, or use fewer keys with muster run --once");
 }
 
 void check_lock_losses(const std::vector<history::LockEvent>& losses,

@@ -1,5 +1,7 @@
 # Leader election: voters, terms and leases (docs/internals/election.md). Pure.
 add_library(muster_election STATIC
+    annex.cpp
+    annex_transfer.cpp
     ballot.cpp
     bootstrap.cpp
     campaign.cpp

@@ -20,6 +20,10 @@ std::uint32_t ceil_ms(Duration left) {
 
 }  // namespace
 
+Key acknowledged_key(const HardState& state) {
+    return state.lacks_annex() ? Key{} : state.key();
+}
+
 Ballot::Ballot(HardState initial, TimePoint start)
     : state(std::move(initial)),
       wait_until_(state.longest_promise_ms == 0 ? TimePoint::min()
@@ -84,7 +88,7 @@ AppendResponse Ballot::append(TimePoint now, VoterId from, Term term, const Appe
         if (append.record)
             adopt_record(*append.record);
     }
-    response.key = state.key();
+    response.key = acknowledged_key(state);
     return response;
 }
 
@@ -101,7 +105,7 @@ void Ballot::end_promise(TimePoint now, Term term) {
 }
 
 bool Ballot::adopt_record(const Record& record) {
-    if (record.key <= state.key())
+    if (record.key <= state.key() || record.lacks_annex())
         return false;
     raise_term(record.key.term);
     state.record = record;

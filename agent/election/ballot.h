@@ -30,6 +30,9 @@ struct Promise {
     std::uint64_t seq = 0;  // of the Append that it responded to; 0 for a promise to itself
 };
 
+// Returns the key that a voter with this state may report as stored.
+Key acknowledged_key(const HardState& state);
+
 class Ballot {
 public:
     // `start` is the start of this process. A new id has made no promises, so it does not wait.
@@ -45,7 +48,7 @@ public:
     // Ends the promise for `term`, whose leader has resigned.
     void release(TimePoint now, VoterId from, Term term);
     // Adopts a newer record, and raises the term to at least the record's. Returns false if the
-    // record is not newer.
+    // record is not newer, or lacks its annex (F26).
     bool adopt_record(const Record& record);
     // Adopts a higher term from a rejection, and returns true if it did. Does nothing during a
     // promise, because the current leader would lose this voter.

@@ -262,6 +262,7 @@ Result<PreparedBootstrap> Bootstrap::plan_recovery(const Config& config, const H
     prepared.founder_name = config.name;
     prepared.plan = *state.record;
     prepared.plan.voters.clear();
+    prepared.plan.annex.reset();  // so that an older version responds, and can be named
     for (const Bytes& name : names) {
         const Voter* voter = state.record->voter_named(name);
         if (voter == nullptr) {
@@ -298,7 +299,13 @@ std::vector<Envelope> Bootstrap::begin(TimePoint now, const HardState& state) {
     prepared_.clear();
     term_floor_ = 0;
     newest_record_.reset();
-    count_prepared(state.name, std::max(state.term, state.term_floor), state.record);
+    newest_complete_.reset();
+    outdated_.clear();
+    BootstrapPrepareResponse own;
+    own.term_floor = std::max(state.term, state.term_floor);
+    own.record = state.record;
+    own.annex_intact = !state.lacks_annex();
+    count_prepared(state.name, own);
     return send_prepares(now, state);
 }
 
@@ -318,12 +325,18 @@ std::vector<Envelope> Bootstrap::send_prepares(TimePoint now, const HardState& s
     return messages;
 }
 
-void Bootstrap::count_prepared(BytesView name, Term term_floor,
-                               const std::optional<Record>& record) {
+void Bootstrap::count_prepared(BytesView name, const BootstrapPrepareResponse& response) {
     prepared_.emplace(name);
-    term_floor_ = std::max(term_floor_, term_floor);
-    if (record && (!newest_record_ || record->key > newest_record_->key))
+    term_floor_ = std::max(term_floor_, response.term_floor);
+    if (!response.annex_intact.has_value())
+        outdated_ = name;
+    const std::optional<Record>& record = response.record;
+    if (!record)
+        return;
+    if (!newest_record_ || record->key > newest_record_->key)
         newest_record_ = record;
+    if (!record->lacks_annex() && (!newest_complete_ || record->key > newest_complete_->key))
+        newest_complete_ = record;
 }
 
 bool Bootstrap::all_prepared(const Record& plan) const {
@@ -331,7 +344,7 @@ bool Bootstrap::all_prepared(const Record& plan) const {
                        [this](const Voter& each) { return has_prepared(each.name); });
 }
 
-Record Bootstrap::decide(const PreparedBootstrap& prepared) const {
+Result<Record> Bootstrap::decide(const PreparedBootstrap& prepared) const {
     if (!prepared.recover || !newest_record_) {
         Record record = prepared.plan;
         record.key = {term_floor_ + 1, 1};
@@ -348,7 +361,30 @@ Record Bootstrap::decide(const PreparedBootstrap& prepared) const {
     record.removed.reset();
     record.lease_ms = newest_record_->requested_lease_ms();
     record.lease_before = 0;
+    if (const Result<void> settled = settle_annex(record); !settled)
+        return settled.error();
     return record;
+}
+
+// Gives a recovered record an annex that this node has and that all participants can store.
+Result<void> Bootstrap::settle_annex(Record& record) const {
+    if (record.lacks_annex()) {
+        const Record fallback = newest_complete_.value_or(Record{});
+        if (!fallback.annex || fallback.annex->hash != record.annex->hash) {
+            if (!accept_annex_loss_) {
+                return Error{
+                    "none of the listed voters has an intact copy of the newest annex: list a "
+                    "voter that has one, or use --accept-annex-loss (kept holds may end, and jobs "
+                    "may run twice)"};
+            }
+            record.extension = fallback.extension;
+            record.extension_entries = fallback.extension_entries;
+        }
+        record.annex = fallback.annex;
+    }
+    if (record.annex && !outdated_.empty())
+        return Error{outdated_ + " cannot store the annex: upgrade its musterd, or leave it out"};
+    return {};
 }
 
 std::vector<Envelope> Bootstrap::announce(TimePoint now, const Config& config,
@@ -399,6 +435,7 @@ BootstrapPrepareResponse Bootstrap::respond(const Config& config, const HardStat
     if (!agreed)
         response.reason = agreed.error().text;
     response.term_floor = std::max(state.term, state.term_floor);
+    response.annex_intact = !state.lacks_annex();
     if (response.prepared && request.recover)
         response.record = state.record;
     return response;

@@ -80,10 +80,13 @@ public:
     // requests.
     std::vector<Envelope> begin(TimePoint now, const HardState& state);
     // Counts a participant as prepared. REQUIRES: it has prepared the current attempt.
-    void count_prepared(BytesView name, Term term_floor, const std::optional<Record>& record);
+    void count_prepared(BytesView name, const BootstrapPrepareResponse& response);
+    // Sets whether a recovery may continue with older rows, or none, if no participant has the
+    // newest annex.
+    void set_accept_annex_loss(bool accept) { accept_annex_loss_ = accept; }
     bool all_prepared(const Record& plan) const;
     // Returns the record that the attempt results in. REQUIRES: all_prepared(prepared.plan)
-    Record decide(const PreparedBootstrap& prepared) const;
+    Result<Record> decide(const PreparedBootstrap& prepared) const;
     // Returns the messages that announce the decision. They are retransmitted until acknowledged.
     // REQUIRES: `state` contains the decided record.
     std::vector<Envelope> announce(TimePoint now, const Config& config, const HardState& state,
@@ -114,6 +117,7 @@ public:
 
 private:
     bool has_prepared(BytesView name) const { return prepared_.count(Bytes(name)) != 0; }
+    Result<void> settle_annex(Record& record) const;
     // These return one round of messages and schedule the next round.
     std::vector<Envelope> send_prepares(TimePoint now, const HardState& state);
     std::vector<Envelope> repeat_decision(TimePoint now, const HardState& state);
@@ -128,8 +132,11 @@ private:
     TimePoint retransmit_at_ = never;
     unsigned cancellations_ = 0;
     std::set<Bytes, std::less<>> prepared_;
-    Term term_floor_ = 0;                   // the highest among the prepared participants
-    std::optional<Record> newest_record_;   // the newest among the prepared participants
+    Term term_floor_ = 0;                    // the highest among the prepared participants
+    std::optional<Record> newest_record_;    // the newest among the prepared participants
+    std::optional<Record> newest_complete_;  // the newest of those that do not lack their annex
+    Bytes outdated_;                         // a participant that cannot store an annex
+    bool accept_annex_loss_ = false;
     std::set<Bytes, std::less<>> unacked_;  // participants that have not acknowledged the decision
 };
 

@@ -39,7 +39,7 @@ const Voter* own_entry(const HardState& state) {
 
 bool Campaign::eligible(const HardState& state) {
     const Voter* self = own_entry(state);
-    return self != nullptr && self->priority > 0;
+    return self != nullptr && self->priority > 0 && !state.lacks_annex();
 }
 
 void Campaign::digest(const Ballot& ballot, Digest& digest) const {

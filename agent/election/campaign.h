@@ -45,7 +45,7 @@ public:
     // Returns when the next attempt begins. An attempt that is still running then has failed.
     TimePoint due(const Ballot& ballot) const;
     // Returns true if this node may be elected: it is a voter, is not prepared, and has a priority
-    // above 0.
+    // above 0 and an intact annex.
     static bool eligible(const HardState& state);
 
     void digest(const Ballot& ballot, Digest& digest) const;

@@ -25,9 +25,15 @@ HardState initial_state(const Config& config, const LoadedState& loaded, Random&
 
 // Returns true for messages that can be handled while a write is running.
 bool bypasses_write_queue(const Body& body) {
-    return std::holds_alternative<AppendResponse>(body) ||
+    return is_annex_transfer(body) || std::holds_alternative<AppendResponse>(body) ||
            std::holds_alternative<LeaderRequest>(body) ||
            std::holds_alternative<LeaderResponse>(body);
+}
+
+// Returns true if a node with this state has a use for the missing annex of `record`. A recovery
+// may fall back on an older annex.
+bool needs_annex_of(const Record& record, const HardState& state) {
+    return record.lacks_annex() && (record.key > state.key() || state.lacks_annex());
 }
 
 void log_cluster_conflict(BytesView name, Output& out) {
@@ -113,13 +119,14 @@ void Election::receive(TimePoint now, const Endpoint& from, BytesView bytes, Out
 // Handles a message, or queues it until the write has completed. Of an Append from the current
 // leader only the record has to wait, so that a slow disk does not end the lease.
 void Election::admit(TimePoint now, Message message, Output& out) {
+    resolve_annex(now, message, out);
     if (write_gate_.busy() && !bypasses_write_queue(message.body)) {
         auto* append = std::get_if<Append>(&message.body);
         if (append == nullptr ||
             !write_gate_.covers_promise(now, state(), message.header.term, append->promise_ms)) {
             return write_gate_.queue(message);
         }
-        if (append->key > state().key())
+        if (append->key > state().key() && append->record && !append->record->lacks_annex())
             write_gate_.queue(message);
         append->record.reset();
     }
@@ -144,7 +151,7 @@ bool Election::is_for_this_node(const Message& message) const {
         return true;
     if (!config_.candidate)
         return false;
-    if (Bootstrap::is_bootstrap_message(message.body) ||
+    if (Bootstrap::is_bootstrap_message(message.body) || is_annex_transfer(message.body) ||
         std::holds_alternative<LeaderRequest>(message.body)) {
         return true;
     }
@@ -232,6 +239,9 @@ void Election::handle_queued(TimePoint now, Output& out) {
 void Election::persist(TimePoint now, Output& out) {
     if (resetting_ && !lease_ && !write_gate_.busy())
         forget_cluster(now);
+    if (!write_gate_.busy())
+        repair_annex();
+    annexes_.set_own(now, state().annex());
     if (config_.candidate && !write_gate_.busy() && !write_gate_.failed() &&
         !write_gate_.is_durable(state())) {
         out.write = write_gate_.begin_write(now, state());
@@ -242,6 +252,7 @@ void Election::persist(TimePoint now, Output& out) {
 // late this is noticed and whatever responses arrive afterwards (F12).
 void Election::catch_up(TimePoint now, Output& out) {
     mailbox_.expire_addresses(now);
+    annexes_.expire(now);
     if (lease_ && lease_->acquired && now >= lease_end())
         step_down(now, "the lease expired before a majority responded", out);
     // A holder that waits for a --once key cannot renew its hold. The commit may take longer than a
@@ -402,12 +413,13 @@ void Election::handle(TimePoint now, const Message& message, const Append& body,
     response.wants = wants_to_lead_;
     response.departing = departing_;
     response.wall = wall_clock_;
+    response.supports_annex = true;
     if (!write_gate_.busy())
         reply(message, response, out);
     // The promise need not wait for the record, but must not acknowledge it (F25).
     if (!write_gate_.is_durable(state()) &&
         write_gate_.covers_promise(now, state(), message.header.term, body.promise_ms)) {
-        response.key = stored_state().key();
+        response.key = acknowledged_key(stored_state());
         send({message.header.from, message.header.from_name, std::move(response)}, out);
     }
 }
@@ -755,7 +767,6 @@ void Election::finish_resigning(TimePoint now, Output& out) {
 
 // ---- Reconfiguration ----
 
-// REQUIRES: lease_ is set. The result refers to this object, so do not keep it.
 LeaderContext Election::leader_context() const {
     return {config_, *state().record, *lease_, hints_, state().id};
 }
@@ -793,11 +804,12 @@ bool Election::can_extend(TimePoint now) const {
            lease_->committed == state().record->key && !state().record->in_flight();
 }
 
-void Election::extend(TimePoint now, const Bytes& entries, std::uint8_t count, Output& out) {
+void Election::extend(TimePoint now, const Record& next, Output& out) {
     Record record = *state().record;
     ++record.key.index;
-    record.extension = entries;
-    record.extension_entries = count;
+    record.extension = next.extension;
+    record.extension_entries = next.extension_entries;
+    record.annex = next.annex;
     MUSTER_ASSERT(can_extend(now));
     propose_and_send(now, std::move(record), out);
     persist(now, out);
@@ -868,7 +880,8 @@ void Election::tick_bootstrap(TimePoint now, Output& out) {
 // Returns true if this node may take part in a recovery: it does not lead, is bound by no promise,
 // and either reaches no majority or cannot be elected.
 bool Election::is_isolated(TimePoint now) const {
-    return !lease_ && ballot_.is_free(now) && (!quorum_reachable_ || !Campaign::eligible(state()));
+    return !lease_ && ballot_.is_free(now) &&
+           (!quorum_reachable_ || !Campaign::eligible(state()) || awaits_annex());
 }
 
 void Election::begin_attempt(TimePoint now, PreparedBootstrap prepared, Output& out) {
@@ -908,7 +921,10 @@ void Election::handle(TimePoint now, const Message& message, const BootstrapPrep
                                    " rejected the voter bootstrap or recovery: " + body.reason});
         return cancel_attempt(now, out);
     }
-    bootstrap_.count_prepared(message.header.from_name, body.term_floor, body.record);
+    // The response is handled again when its annex has been fetched.
+    if (body.record && body.annex_intact == true && needs_annex_of(*body.record, state()))
+        return;
+    bootstrap_.count_prepared(message.header.from_name, body);
     if (bootstrap_.all_prepared(state().prepared->plan))
         decide_attempt(now, out);
 }
@@ -916,10 +932,12 @@ void Election::handle(TimePoint now, const Message& message, const BootstrapPrep
 // The decision takes effect when the new hard state is written. The announcements wait for that.
 void Election::decide_attempt(TimePoint now, Output& out) {
     const PreparedBootstrap prepared = *state().prepared;
-    const Record record = bootstrap_.decide(prepared);
-    if (!validate(record) || !can_inherit(record))
+    const Result<Record> record = bootstrap_.decide(prepared);
+    if (!record)
+        recovery_error_ = record.error();
+    if (!record || !validate(*record) || !can_inherit(*record))
         return cancel_attempt(now, out);
-    adopt_decision(now, prepared, record);
+    adopt_decision(now, prepared, *record);
     enqueue_all(bootstrap_.announce(now, config_, state(), prepared.plan), out);
 }
 
@@ -953,7 +971,8 @@ void Election::handle(TimePoint now, const Message& message, const BootstrapComm
                       Output& out) {
     const auto& prepared = state().prepared;
     if (prepared && prepared->attempt == body.attempt &&
-        body.record.cluster == prepared->plan.cluster && body.record.key > state().key()) {
+        body.record.cluster == prepared->plan.cluster && body.record.key > state().key() &&
+        !body.record.lacks_annex()) {
         adopt_decision(now, PreparedBootstrap(*prepared), body.record);
     }
     if (state().decided == body.attempt)
@@ -982,7 +1001,8 @@ void Election::handle(TimePoint /*now*/, const Message& message,
         reply(message, std::move(*response), out);
 }
 
-Result<void> Election::recover(TimePoint now, const std::vector<Bytes>& names, Output& out) {
+Result<void> Election::recover(TimePoint now, const std::vector<Bytes>& names, Output& out,
+                               bool accept_annex_loss) {
     catch_up(now, out);
     if (write_gate_.failed())
         return Error{"the election state could not be written: fix the disk and restart musterd"};
@@ -999,6 +1019,8 @@ Result<void> Election::recover(TimePoint now, const std::vector<Bytes>& names, O
         Bootstrap::plan_recovery(config_, state(), hints_, names, random_);
     if (!prepared)
         return prepared.error();
+    recovery_error_.reset();
+    bootstrap_.set_accept_annex_loss(accept_annex_loss);
     begin_attempt(now, std::move(*prepared), out);
     persist(now, out);
     return {};
@@ -1039,6 +1061,51 @@ void Election::forget_cluster(TimePoint now) {
     reschedule_bootstrap(now);
 }
 
+// ---- The annex ----
+
+// Attaches its annex to the record in `message`, or else requests it from the sender. A node whose
+// own annex is damaged requests that from its leader, or from each voter that answers a pre-vote.
+void Election::resolve_annex(TimePoint now, Message& message, Output& out) {
+    Record* record = record_in(message.body);
+    if (record != nullptr && record->annex)
+        record->annex->content = annexes_.find(record->annex->hash);
+    const bool may_repair = std::holds_alternative<Append>(message.body) ||
+                            std::holds_alternative<PreVoteResponse>(message.body);
+    const Record* wanted =
+        record == nullptr && may_repair && state().record ? &*state().record : record;
+    if (wanted == nullptr || !needs_annex_of(*wanted, state()) ||
+        annexes_.find(wanted->annex->hash) || write_gate_.failed()) {
+        return;
+    }
+    if (auto request = annexes_.fetch(now, wanted->annex->hash, message))
+        send({message.header.from, message.header.from_name, *std::move(request)}, out);
+}
+
+void Election::repair_annex() {
+    if (state().lacks_annex())
+        ballot_.state.record->annex->content = annexes_.find(state().record->annex->hash);
+}
+
+// Returns true if this node cannot be elected until it has fetched an annex.
+bool Election::awaits_annex() const {
+    return state().lacks_annex() || annexes_.blocks_record_after(state().key());
+}
+
+void Election::handle(TimePoint now, const Message& message, const AnnexRequest& body,
+                      Output& out) {
+    for (AnnexPage& page : annexes_.serve(now, message.header.from, body))
+        send({message.header.from, message.header.from_name, std::move(page)}, out);
+}
+
+// Handling a message for a second time is safe, because the network may duplicate it too.
+void Election::handle(TimePoint now, const Message& message, const AnnexPage& body, Output& out) {
+    AnnexTransfer::Progress progress = annexes_.on_page(now, message.header.from, body);
+    if (progress.request)
+        send({message.header.from, message.header.from_name, *std::move(progress.request)}, out);
+    if (progress.unblocked && is_for_this_node(*progress.unblocked))
+        admit(now, *std::move(progress.unblocked), out);
+}
+
 // ---- Leader status and queries ----
 
 Mode Election::mode() const {
@@ -1065,8 +1132,8 @@ CandidateTag Election::candidate_tag() const {
 
 // The result refers to this object, so do not keep it.
 StatusContext Election::status_context(TimePoint now) const {
-    return {now,     config_, ballot_, campaign_,  lease_,         handover_, standbys_,
-            lookup_, hints_,  mode(),  is_voter(), is_leader(now), can_vote()};
+    return {now,     config_, ballot_, campaign_,  lease_,         handover_,  standbys_,
+            lookup_, hints_,  mode(),  is_voter(), is_leader(now), can_vote(), awaits_annex()};
 }
 
 LeaderStatus Election::leader(TimePoint now) const {

@@ -11,6 +11,7 @@
 //     Standbys        the waiting clients whose command runs nowhere
 //     Reconfigurator  what the leader proposes next
 //     Bootstrap       creating and recovering a cluster
+//     AnnexTransfer   copying the record's annex between nodes
 //     LeaderLookup    what is known about leaders
 //     WriteGate       the write in progress, and the incoming messages that wait for it
 //     Mailbox         outgoing messages
@@ -32,6 +33,7 @@
 #include <string>
 #include <vector>
 
+#include "agent/election/annex_transfer.h"
 #include "agent/election/ballot.h"
 #include "agent/election/bootstrap.h"
 #include "agent/election/campaign.h"
@@ -91,12 +93,14 @@ public:
     // Requests a --once key. If Output::done reports success, the key is used up and the command
     // may start. Leader only.
     Result<void> use_once(TimePoint now, RequestId request, const OnceKey& key, Output& out);
-    // Replaces the record's extension (Record::extension). The change is committed when
+    // Replaces the record's extension and annex with those of `next`. The change is committed when
     // lease()->committed reaches the key of the record after this call.
-    // REQUIRES: can_extend(now), and the new record fits() or is no larger.
-    void extend(TimePoint now, const Bytes& entries, std::uint8_t count, Output& out);
+    // REQUIRES: can_extend(now), and the new record fits() or is no larger. The first annex needs
+    // the support of every voter.
+    void extend(TimePoint now, const Record& next, Output& out);
     // Begins to recover a cluster that has lost its majority, with the named voters.
-    Result<void> recover(TimePoint now, const std::vector<Bytes>& names, Output& out);
+    Result<void> recover(TimePoint now, const std::vector<Bytes>& names, Output& out,
+                         bool accept_annex_loss = false);
     // Leaves the cluster and takes a new voter id. The reset is complete when writing() is false.
     Result<void> reset(TimePoint now, bool force, Output& out);
     // Asks voters who the leader is, and returns the query's sequence number. Responses show up in
@@ -146,6 +150,10 @@ public:
     // Returns the wall clocks of this node and of the voters that have responded within one lease.
     // REQUIRES: lease() is set.
     std::vector<std::uint64_t> wall_clocks(TimePoint now) const;
+    // REQUIRES: lease() is set. The result refers to this object, so do not keep it.
+    LeaderContext leader_context() const;
+    // Returns why the last recovery could not be decided although all participants agreed.
+    const std::optional<Error>& recovery_error() const { return recovery_error_; }
     // Returns a voter that could take over from this leader, or nullopt.
     std::optional<VoterId> transfer_target(TimePoint now) const;
     // Returns the term that this node was elected in, or 0 if it has stepped down or was never
@@ -217,7 +225,6 @@ private:
     TimePoint acquisition_due() const;
 
     // Reconfiguration
-    LeaderContext leader_context() const;
     void consider_changes(TimePoint now, Output& out);
     void propose_and_send(TimePoint now, Record record, Output& out);
     void consider_transfer(TimePoint now, Output& out);
@@ -241,6 +248,13 @@ private:
     void handle(TimePoint now, const Message& message, const BootstrapOutcomeRequest& body,
                 Output& out);
 
+    // The annex
+    void resolve_annex(TimePoint now, Message& message, Output& out);
+    void repair_annex();
+    bool awaits_annex() const;
+    void handle(TimePoint now, const Message& message, const AnnexRequest& body, Output& out);
+    void handle(TimePoint now, const Message& message, const AnnexPage& body, Output& out);
+
     // Leader status and queries
     StatusContext status_context(TimePoint now) const;
     void handle(TimePoint now, const Message& message, const LeaderRequest& body, Output& out);
@@ -261,6 +275,8 @@ private:
     Standbys standbys_;
     Reconfigurator reconfigurator_;
     Bootstrap bootstrap_;
+    std::optional<Error> recovery_error_;
+    AnnexTransfer annexes_;
     LeaderLookup lookup_;
     GossipHints hints_;
     bool wants_to_lead_ = false;

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "agent/election/annex.h"
 #include "agent/election/ids.h"
 #include "swim/base/bytes.h"
 
@@ -16,6 +17,9 @@ struct Write {
     std::uint64_t ticket = 0;
     std::size_t first = 0;  // the slot to write first: 0 or 1
     Bytes slot;
+    // If set, this must be on disk first, in the given slot of the annex file.
+    AnnexPtr annex = {};
+    std::size_t annex_slot = 0;
 };
 
 struct Event {

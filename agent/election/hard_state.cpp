@@ -11,6 +11,8 @@ namespace muster::election {
 namespace {
 
 constexpr unsigned slot_version = 1;
+// The version of a slot whose record has an annex. Agents that cannot read one refuse it (F27).
+constexpr unsigned annex_slot_version = 2;
 constexpr BytesView magic = "muster-election\x01";
 constexpr std::size_t counter_at = 16;
 constexpr std::size_t length_at = 24;
@@ -115,6 +117,8 @@ Bytes encode_slot(const HardState& state, std::uint64_t counter) {
     MUSTER_ASSERT(payload_at + payload.size() <= checksum_at);
     Bytes slot(slot_size, '\0');
     std::copy(magic.begin(), magic.end(), slot.begin());
+    if (state.record && state.record->annex)
+        slot[magic.size() - 1] = static_cast<char>(annex_slot_version);
     put(counter, counter_at, slot);
     put(static_cast<std::uint32_t>(payload.size()), length_at, slot);
     std::copy(payload.begin(), payload.end(), slot.begin() + payload_at);
@@ -124,13 +128,16 @@ Bytes encode_slot(const HardState& state, std::uint64_t counter) {
 
 namespace {
 
-// Returns the slot's format version, or nullopt if the slot is not intact.
+bool has_valid_checksum(BytesView bytes) {
+    return bytes.size() == slot_size &&
+           get<std::uint32_t>(bytes, checksum_at) == swim::crc32(bytes.substr(0, checksum_at));
+}
+
+// Returns the format version in the slot's header, or nullopt if it has no header.
 std::optional<unsigned> version_of(BytesView bytes) {
     const std::size_t at = magic.size() - 1;
-    if (bytes.size() != slot_size || bytes.substr(0, at) != magic.substr(0, at) ||
-        get<std::uint32_t>(bytes, checksum_at) != swim::crc32(bytes.substr(0, checksum_at))) {
+    if (bytes.size() <= at || bytes.substr(0, at) != magic.substr(0, at))
         return std::nullopt;
-    }
     return static_cast<unsigned char>(bytes[at]);
 }
 
@@ -139,9 +146,10 @@ std::optional<unsigned> version_of(BytesView bytes) {
 Result<Slot> decode_slot(BytesView bytes) {
     if (bytes.size() != slot_size)
         return Error{"truncated or unreadable"};
-    if (get<std::uint32_t>(bytes, checksum_at) != swim::crc32(bytes.substr(0, checksum_at)))
+    if (!has_valid_checksum(bytes))
         return Error{"checksum mismatch"};
-    if (bytes.substr(0, magic.size()) != magic)
+    const std::optional<unsigned> version = version_of(bytes);
+    if (version != slot_version && version != annex_slot_version)
         return Error{"unknown format or version"};
     const auto length = get<std::uint32_t>(bytes, length_at);
     if (length > checksum_at - payload_at)
@@ -159,7 +167,8 @@ LoadedState choose_slot(BytesView first, BytesView second, BytesView node_name) 
     for (std::size_t i = 0; i < 2; ++i) {
         if (blank(slots[i]))
             continue;
-        if (const auto version = version_of(slots[i]); version && *version > slot_version) {
+        if (const auto version = version_of(slots[i]);
+            version && *version > annex_slot_version && has_valid_checksum(slots[i])) {
             LoadedState refused;
             refused.newer_version = version;
             return refused;
@@ -186,6 +195,22 @@ LoadedState choose_slot(BytesView first, BytesView second, BytesView node_name) 
             "one copy of the election state was damaged (" + damage + "); the other copy is intact";
     }
     return loaded;
+}
+
+void choose_annex(BytesView first, BytesView second, LoadedState& loaded) {
+    if (!loaded.slot || !loaded.slot->state.lacks_annex())
+        return;
+    AnnexRef& annex = *loaded.slot->state.record->annex;
+    annex.content = Annex::decode(first, annex.hash);
+    if (!annex.content) {
+        annex.content = Annex::decode(second, annex.hash);
+        loaded.annex_slot = 1;
+    }
+    if (!annex.content) {
+        loaded.problem =
+            "election.annex is missing or damaged: this agent votes, but cannot lead until it has "
+            "fetched a copy from another voter";
+    }
 }
 
 }  // namespace muster::election

@@ -7,6 +7,9 @@
 // equal before the state is used. One torn or corrupted slot therefore loses nothing that was
 // acknowledged (F22). If both slots are damaged, or belong to another node name, the node becomes a
 // new voter with a new id, which never made the lost promises (F1).
+// The record's annex is in a second file, which has two slots too. A new annex is written before
+// the state, to the slot that the stored state does not use.
+//
 //
 // These functions are pure. agent/store performs the I/O.
 #pragma once
@@ -44,6 +47,9 @@ struct HardState {
     bool operator==(const HardState&) const = default;
 
     Key key() const { return record ? record->key : Key{}; }
+    // Returns the record's annex, or null if it has none or this node's copy is damaged.
+    AnnexPtr annex() const { return record && record->annex ? record->annex->content : nullptr; }
+    bool lacks_annex() const { return record && record->lacks_annex(); }
     // Returns true if other nodes rely on this one, because it is in its record or is prepared.
     bool is_bound() const { return prepared || (record && record->in_electorate(id)); }
 };
@@ -71,9 +77,13 @@ struct LoadedState {
     // Set if an intact slot has a newer format version. `slot` is then empty, and only the musterd
     // that wrote the file may vote with it.
     std::optional<unsigned> newer_version;
+    std::size_t annex_slot = 0;  // the slot of the annex file that has the record's annex
 };
 // Picks the state from the two slots as they were read. A slot is short or empty if the file is
 // truncated or missing. A slot of zeros has never been written.
 LoadedState choose_slot(BytesView first, BytesView second, BytesView node_name);
+// Finds the annex that the loaded record names, if any, in the two slots of the annex file. Sets
+// `problem` if neither has it.
+void choose_annex(BytesView first, BytesView second, LoadedState& loaded);
 
 }  // namespace muster::election

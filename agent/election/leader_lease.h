@@ -43,6 +43,7 @@ public:
         bool ready = false;
         bool wants = false;
         bool departing = false;
+        bool supports_annex = false;
         std::uint64_t wall = 0;
     };
 

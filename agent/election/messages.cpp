@@ -15,6 +15,18 @@ static void encode_value(const Record& record, Bytes& out) {
     encode(record, out);
 }
 
+static void encode_value(const AnnexPage::Data& data, Bytes& out) {
+    swim::write_string(data.bytes, out);
+}
+
+static bool decode_value(swim::MsgpackReader& reader, AnnexPage::Data& data) {
+    BytesView bytes;
+    if (!reader.read_string(bytes) || bytes.empty() || bytes.size() > annex_page_size)
+        return false;
+    data.bytes = bytes;
+    return true;
+}
+
 namespace {
 
 // A FieldReader that also reads records, which have their own decoder and validation.
@@ -80,6 +92,7 @@ void describe_append(Fields& field, M& body) {
         field("departing", body.departing);
         field("wall", body.wall);
         field("stranded", body.stranded);
+        field("annex", body.supports_annex);
     }
 }
 
@@ -99,6 +112,7 @@ void describe_bootstrap_and_query(Fields& field, M& body) {
         field("term_floor", body.term_floor);
         field("record", body.record);
         field("reason", body.reason);
+        field("annex", body.annex_intact);
     }
     if constexpr (is<M, BootstrapCommit>)
         field("record", body.record);
@@ -116,6 +130,21 @@ void describe_bootstrap_and_query(Fields& field, M& body) {
     }
 }
 
+template <class Fields, class M>
+void describe_annex_transfer(Fields& field, M& body) {
+    if constexpr (is<M, AnnexRequest> || is<M, AnnexPage>) {
+        field("hash", body.hash);
+        field("base", body.base);
+    }
+    if constexpr (is<M, AnnexRequest>)
+        field("pages", body.pages);
+    if constexpr (is<M, AnnexPage>) {
+        field("index", body.index);
+        field("total", body.total);
+        field("data", body.data);
+    }
+}
+
 template <class Fields, class H, class M>
 void describe(Fields& field, H& header, M& body) {
     field("c", header.cluster);
@@ -126,6 +155,7 @@ void describe(Fields& field, H& header, M& body) {
     describe_vote(field, body);
     describe_append(field, body);
     describe_bootstrap_and_query(field, body);
+    describe_annex_transfer(field, body);
 }
 
 // In the order of Body.
@@ -146,6 +176,8 @@ constexpr std::array kind_names = {
     "BootstrapOutcomeRequest",
     "LeaderRequest",
     "LeaderResponse",
+    "AnnexRequest",
+    "AnnexPage",
 };
 static_assert(std::variant_size_v<Body> == kind_names.size());
 
@@ -154,6 +186,26 @@ template <std::size_t... I>
 bool make_body(std::uint8_t kind, Body& body, std::index_sequence<I...> /*all*/) {
     return ((std::variant_alternative_t<I, Body>::kind == kind && (body.emplace<I>(), true)) ||
             ...);
+}
+
+template <class Pointer, class Variant>
+Pointer find_record(Variant& variant) {
+    return std::visit(
+        [](auto& body) -> Pointer {
+            if constexpr (requires { body.record->key; })
+                return body.record ? &*body.record : nullptr;
+            else if constexpr (requires { body.record.key; })
+                return &body.record;
+            else
+                return nullptr;
+        },
+        variant);
+}
+
+std::uint8_t version_for(const Body& body) {
+    const Record* record = record_in(body);
+    const bool has_annex = record != nullptr && record->annex;
+    return has_annex || is_annex_transfer(body) ? annex_message_version : message_version;
 }
 
 Result<void> validate_ranges(const Message& message) {
@@ -165,6 +217,10 @@ Result<void> validate_ranges(const Message& message) {
         if (append->record && append->record->key != append->key)
             return Error{"the record's key does not match"};
     }
+    if (const auto* page = std::get_if<AnnexPage>(&message.body)) {
+        if (page->index >= page->total || page->total > max_annex_size / annex_page_size)
+            return Error{"page out of range"};
+    }
     return {};
 }
 
@@ -174,15 +230,25 @@ const char* to_string(const Body& body) {
     return kind_names[body.index()];
 }
 
+bool is_annex_transfer(const Body& body) {
+    return std::holds_alternative<AnnexRequest>(body) || std::holds_alternative<AnnexPage>(body);
+}
+
+const Record* record_in(const Body& body) {
+    return find_record<const Record*>(body);
+}
+
+Record* record_in(Body& body) {
+    return find_record<Record*>(body);
+}
+
 Term greatest_term(const Message& message) {
     Term greatest = message.header.term;
     const auto note = [&greatest](Term term) { greatest = std::max(greatest, term); };
+    if (const Record* record = record_in(message.body))
+        note(record->key.term);
     std::visit(
         [&](const auto& body) {
-            if constexpr (requires { body.record->key; })
-                note(body.record ? body.record->key.term : 0);
-            if constexpr (requires { body.record.key; })
-                note(body.record.key.term);
             if constexpr (requires { body.plan; })
                 note(body.plan.key.term);
             if constexpr (requires { body.term_floor; })
@@ -203,7 +269,7 @@ Bytes encode(const Message& message) {
             describe(writer, message.header, body);
         },
         message.body);
-    Bytes out{message_type, static_cast<char>(message_version), static_cast<char>(kind)};
+    Bytes out{message_type, static_cast<char>(version_for(message.body)), static_cast<char>(kind)};
     writer.finish(out);
     return out;
 }
@@ -213,9 +279,9 @@ Result<Message> decode_message(BytesView bytes) {
         return Error{"election message: missing or invalid header"};
     if (bytes.size() > max_message_size)
         return Error{"election message: too large (" + std::to_string(bytes.size()) + " bytes)"};
-    if (octet(bytes[1]) != message_version) {
+    if (octet(bytes[1]) != message_version && octet(bytes[1]) != annex_message_version) {
         return Error{"election message: version " + std::to_string(octet(bytes[1])) +
-                     " is not supported (expected 1)"};
+                     " is not supported (expected 1 or 2)"};
     }
     Message message;
     if (!make_body(octet(bytes[2]), message.body,

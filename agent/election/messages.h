@@ -21,6 +21,9 @@ namespace muster::election {
 
 inline constexpr char message_type = '\x4D';
 inline constexpr std::uint8_t message_version = 1;
+// The version of a message that concerns an annex. Agents that cannot store one drop it (F27).
+inline constexpr std::uint8_t annex_message_version = 2;
+inline constexpr std::size_t annex_page_size = 1024;
 // Fits an Append with the largest record.
 inline constexpr std::size_t max_message_size = 1380;
 
@@ -72,6 +75,7 @@ struct AppendResponse {
     std::uint64_t wall = 0;  // its wall clock, in Unix seconds
     // Names that its clients wait for and that the leader does not hold (standbys.h). Optional.
     std::optional<std::vector<Bytes>> stranded = {};
+    std::optional<bool> supports_annex = {};
 };
 // The leader of header.term has resigned, and releases the recipient from its promise.
 struct Release {
@@ -95,6 +99,8 @@ struct BootstrapPrepareResponse {
     Term term_floor = 0;
     std::optional<Record> record;  // in a recovery, the sender's current record
     Bytes reason;                  // why the sender refused
+    // False if the annex of `record` is damaged. Not set by versions that cannot store an annex.
+    std::optional<bool> annex_intact = {};
 };
 // Announces the decision of a bootstrap or recovery.
 struct BootstrapCommit {
@@ -132,11 +138,30 @@ struct LeaderResponse {
     std::vector<Bytes> answering;
     std::optional<bool> locks = {};  // with `self`: the sender serves locks (agent/locks)
 };
+// Requests pages of an annex. Any node that has it responds.
+struct AnnexRequest {
+    static constexpr std::uint8_t kind = 17;
+    std::uint64_t hash = 0;
+    std::optional<std::uint64_t> base;  // the annex that the sender has
+    std::vector<std::uint32_t> pages;
+};
+struct AnnexPage {
+    static constexpr std::uint8_t kind = 18;
+    // 1 to annex_page_size bytes, which is more than other strings may have.
+    struct Data {
+        Bytes bytes;
+    };
+    std::uint64_t hash = 0;
+    std::optional<std::uint64_t> base;  // set if the pages form a patch for this annex
+    std::uint32_t index = 0;
+    std::uint32_t total = 0;
+    Data data;
+};
 
 using Body = std::variant<PreVote, PreVoteResponse, Vote, VoteResponse, Append, AppendResponse,
                           Release, TransferNow, BootstrapPrepare, BootstrapPrepareResponse,
                           BootstrapCommit, BootstrapCommitResponse, Cancel, BootstrapOutcomeRequest,
-                          LeaderRequest, LeaderResponse>;
+                          LeaderRequest, LeaderResponse, AnnexRequest, AnnexPage>;
 
 struct Header {
     ClusterId cluster = no_cluster;
@@ -162,6 +187,10 @@ Bytes encode(const Message& message);
 // Decodes a complete user message, including the type byte. The error names the kind and the field.
 Result<Message> decode_message(BytesView bytes);
 const char* to_string(const Body& body);
+bool is_annex_transfer(const Body& body);
+// These return the record that a message carries, or null. A bootstrap's plan does not count.
+const Record* record_in(const Body& body);
+Record* record_in(Body& body);
 // Returns the highest term in the message's header, records, term floor and leader term.
 Term greatest_term(const Message& message);
 

@@ -34,6 +34,14 @@ std::vector<std::uint64_t> known_wall_clocks(const LeaderContext& context, std::
     return walls;
 }
 
+std::string unsafe_change_error(const Record& record, const Change& change) {
+    std::string text =
+        "cannot change the voters safely: too few voters respond, or the new voter does not";
+    if (change.add && record.annex)
+        text += " (it must run a version of musterd that supports the annex)";
+    return text;
+}
+
 // An extension and a full table of keys together could leave no room to replace a voter.
 bool has_room_for_once_key(const Record& record, const Record& next) {
     return fits(next) &&
@@ -158,12 +166,8 @@ std::optional<Record> Reconfigurator::next_change_record(TimePoint now,
     pending_voter_ = next->add;
     const bool too_soon = last_change_ != never && now - last_change_ < context.config.change_pause;
     if (too_soon || !safe_to_begin(now, context, *next)) {
-        if (requested && now >= pending_change_->deadline) {
-            finish_change(
-                "cannot change the voters safely: too few voters respond, or the new voter does "
-                "not",
-                out);
-        }
+        if (requested && now >= pending_change_->deadline)
+            finish_change(unsafe_change_error(context.record, *next), out);
         return std::nullopt;
     }
     Record record = with_change(context.record, *next, context.lease.term());

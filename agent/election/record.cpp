@@ -9,6 +9,14 @@ namespace muster::election {
 
 static_assert(max_voters <= max_list_size && max_once <= max_list_size);
 
+static void encode_value(const AnnexRef& value, Bytes& out) {
+    encode_value(value.hash, out);
+}
+
+static bool decode_value(swim::MsgpackReader& reader, AnnexRef& value) {
+    return decode_value(reader, value.hash);
+}
+
 namespace {
 
 // A key is an array of two integers, each of 1 to 9 bytes.
@@ -41,6 +49,7 @@ void describe_record(Fields& field, Rec& rec) {
     field("b", rec.lease_before);
     field("o", rec.once);
     field("f", rec.after_reset);
+    field("A", rec.annex);
     field.rest(rec.extension, rec.extension_entries);
 }
 

@@ -18,6 +18,7 @@
 #include <string>
 #include <vector>
 
+#include "agent/election/annex.h"
 #include "agent/election/ids.h"
 #include "swim/base/bytes.h"
 #include "swim/base/result.h"
@@ -67,9 +68,12 @@ struct Record {
     std::uint8_t extension_entries = 0;
     // Set if one of the first voters had been reset out of an earlier cluster.
     std::optional<bool> after_reset;
+    std::optional<AnnexRef> annex;
 
     bool operator==(const Record&) const = default;
 
+    // Returns true if the record names an annex that this node does not have.
+    bool lacks_annex() const { return annex && !annex->content; }
     bool in_flight() const { return added || removed || lease_before != 0; }
     // While the lease is being changed, the leader counts on the shorter one and requests promises
     // for the longer one.

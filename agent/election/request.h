@@ -70,6 +70,7 @@ struct UseOnce {
 // attempt has failed.
 struct Recover {
     std::vector<Bytes> names;
+    bool accept_annex_loss = false;  // continue even if none of them has the newest annex
 };
 
 // Leaves the cluster and becomes a new voter with the id Reply::id. That voter does not vote for
@@ -78,8 +79,14 @@ struct Reset {
     bool force = false;
 };
 
+// Leader only. Moves the jobs and kept holds to the annex, or back to the record. Enabling
+// completes with the commit, and disabling when every voter has stored the change.
+struct SetAnnex {
+    bool enabled = false;
+};
+
 using Request = std::variant<QueryLeader, CheckToken, LeaseClaim, Released, Resign, ChangeVoters,
-                             UseOnce, Recover, Reset>;
+                             UseOnce, Recover, Reset, SetAnnex>;
 
 struct Reply {
     std::uint64_t request = 0;

@@ -59,6 +59,10 @@ void fill_voter_status(const StatusContext& context, LeaderStatus& status) {
         status.age_ms = age_in_ms(context.now, observed.seen_at);
         status.lease_ms =
             std::min(context.ballot.promise_left_ms(context.now), record.counted_lease_ms());
+    } else if (status.reachable >= status.needed && context.awaits_annex) {
+        status.reason =
+            "this voter lacks the annex (if no voter has an intact copy, see `muster voters "
+            "recover --help`)";
     } else if (status.reachable >= status.needed && some_may_lead) {
         status.reason = "an election is in progress";
     } else {

@@ -29,6 +29,7 @@ struct StatusContext {
     bool is_voter;
     bool is_leader;
     bool can_vote;
+    bool awaits_annex;
 };
 
 LeaderStatus leader_status(const StatusContext& context);

@@ -188,10 +188,36 @@ bool safe_to_begin(TimePoint now, const LeaderContext& context, const Change& ch
     // A response alone does not show that the new voter can store a record.
     if (change.add && context.lease.peer(change.add->id)->key.term != record.key.term)
         return false;
+    if (change.add && record.annex && !context.lease.peer(change.add->id)->supports_annex)
+        return false;
     const Record next = with_change(record, change, record.key.term);
     const Duration next_lease = milliseconds(next.counted_lease_ms());
     return context.lease.lease_end(record, context.self) >= now + lease / 2 &&
            context.lease.lease_end(next, context.self) >= now + next_lease / 2;
+}
+
+const Voter* voter_without_annex_support(const LeaderContext& context) {
+    for (const Voter& voter : context.record.voters) {
+        const LeaderLease::Peer* peer = context.lease.peer(voter.id);
+        if (voter.id != context.self && (peer == nullptr || !peer->supports_annex))
+            return &voter;
+    }
+    return nullptr;
+}
+
+std::vector<Bytes> lagging_peers(const LeaderContext& context, Key key) {
+    std::vector<Bytes> names;
+    for (const Voter& voter : context.record.voters) {
+        const LeaderLease::Peer* peer = context.lease.peer(voter.id);
+        if (voter.id != context.self && (peer == nullptr || peer->key < key))
+            names.push_back(voter.name);
+    }
+    for (const Voter& spare : spares(context)) {
+        const LeaderLease::Peer* peer = context.lease.peer(spare.id);
+        if (peer != nullptr && peer->supports_annex && peer->key < key)
+            names.push_back(spare.name);
+    }
+    return names;
 }
 
 std::vector<Voter> spares(const LeaderContext& context) {

@@ -16,7 +16,8 @@ WriteGate::WriteGate(const LoadedState& loaded)
     : stored_(loaded.slot ? loaded.slot->state : HardState{}),
       counter_(loaded.slot ? loaded.slot->counter : 0),
       stale_slot_(loaded.stale_slot),
-      in_both_slots_(loaded.slot && loaded.in_both_slots) {}
+      in_both_slots_(loaded.slot && loaded.in_both_slots),
+      annex_slot_(loaded.annex_slot) {}
 
 bool WriteGate::stalled(TimePoint now) const {
     return busy() && now - write_began_ >= write_timeout;
@@ -34,7 +35,14 @@ Write WriteGate::begin_write(TimePoint now, const HardState& state) {
     in_flight_ = state;
     ++counter_;
     write_began_ = now;
-    return {counter_, in_both_slots_ ? 0 : stale_slot_, encode_slot(state, counter_)};
+    Write write{counter_, in_both_slots_ ? 0 : stale_slot_, encode_slot(state, counter_)};
+    const AnnexPtr annex = state.annex();
+    if (annex && (!stored_.annex() || stored_.annex()->hash() != annex->hash())) {
+        annex_slot_ = 1 - annex_slot_;  // a crash must leave the stored state its annex
+        write.annex = annex;
+        write.annex_slot = annex_slot_;
+    }
+    return write;
 }
 
 bool WriteGate::complete_write(std::uint64_t ticket) {
@@ -56,7 +64,8 @@ bool WriteGate::fail_write(std::uint64_t ticket) {
 }
 
 void WriteGate::queue(const Message& message) {
-    if (const auto* append = std::get_if<Append>(&message.body)) {
+    const auto* append = std::get_if<Append>(&message.body);
+    if (append != nullptr && append->record && !append->record->lacks_annex()) {
         std::erase_if(queued_, [&](const Message& each) {
             const auto* earlier = std::get_if<Append>(&each.body);
             return earlier != nullptr && each.header.term == message.header.term &&

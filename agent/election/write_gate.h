@@ -49,8 +49,9 @@ public:
     bool complete_write(std::uint64_t ticket);
     bool fail_write(std::uint64_t ticket);
 
-    // Queues an incoming message. Drops the oldest one if the queue is full. An Append replaces the
-    // earlier ones of its term, so that a slow disk skips the records in between.
+    // Queues an incoming message. Drops the oldest one if the queue is full. An Append with a
+    // complete record replaces the earlier ones of its term, so that a slow disk skips the records
+    // in between.
     void queue(const Message& message);
     // Removes and returns the oldest queued message. Returns nullopt if there is none, or if
     // `state` has to be written first.
@@ -66,6 +67,7 @@ private:
     std::uint64_t counter_;   // of the last write that was begun; also its ticket
     std::size_t stale_slot_;  // the slot that was older or damaged at startup
     bool in_both_slots_;      // both slots contain `stored_`
+    std::size_t annex_slot_;  // the slot of the annex file that was loaded or last written
     bool failed_ = false;
     TimePoint write_began_ = never;
     std::deque<Message> queued_;

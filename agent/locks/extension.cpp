@@ -46,6 +46,59 @@ std::uint64_t take_big_endian(unsigned size, BytesView& bytes) {
     return number;
 }
 
+bool is_valid_hold(const KeptHold& hold) {
+    return !hold.name.empty() && hold.name.size() <= max_name_size &&
+           hold.member.size() <= election::max_name && hold.slot < max_limit && hold.limit > 0 &&
+           hold.limit <= max_limit;
+}
+
+// Each row of the annex is a tuple that begins with its kind.
+enum class RowKind : std::uint8_t { Job = 1, KeptHold = 2 };
+constexpr std::size_t longest_row = 40 + max_name_size + election::max_name;
+static_assert(longest_row <= election::max_row_size &&
+              (max_jobs + max_kept) * (longest_row + 1) < election::max_annex_size);
+
+election::AnnexPtr make_annex(const Extension& extension) {
+    std::vector<Bytes> rows;
+    rows.reserve(extension.jobs.size() + extension.kept.size());
+    for (const Job& job : extension.jobs) {
+        encode_tuple(rows.emplace_back(), RowKind::Job, job.hash, job.start, job.end, job.claimant,
+                     job.name, job.member);
+    }
+    for (const KeptHold& hold : extension.kept) {
+        encode_tuple(rows.emplace_back(), RowKind::KeptHold, hold.name, hold.member, hold.slot,
+                     hold.limit, hold.token, hold.since);
+    }
+    return election::Annex::from_rows(std::move(rows));
+}
+
+template <class... T>
+bool decode_row(BytesView row, RowKind expected, T&... values) {
+    swim::Scratch scratch;
+    swim::MsgpackReader reader(row, scratch);
+    RowKind kind{};
+    return decode_tuple(reader, kind, values...) && kind == expected;
+}
+
+// Skips the rows that no leader can have written, so that the next annex is within its limits.
+void read_annex(const election::Annex& annex, Extension& extension) {
+    for (const BytesView row : annex.rows()) {
+        Job job;
+        KeptHold hold;
+        if (decode_row(row, RowKind::Job, job.hash, job.start, job.end, job.claimant, job.name,
+                       job.member)) {
+            if (job.name.size() <= max_name_size && job.member.size() <= election::max_name &&
+                extension.jobs.size() < max_jobs) {
+                extension.jobs.push_back(std::move(job));
+            }
+        } else if (decode_row(row, RowKind::KeptHold, hold.name, hold.member, hold.slot, hold.limit,
+                              hold.token, hold.since) &&
+                   is_valid_hold(hold) && extension.kept.size() < max_kept) {
+            extension.kept.push_back(std::move(hold));
+        }
+    }
+}
+
 }  // namespace
 
 static void encode_value(const StampedCovers& value, Bytes& out) {
@@ -72,8 +125,7 @@ static void encode_value(const KeptHold& value, Bytes& out) {
 
 static bool decode_value(swim::MsgpackReader& reader, KeptHold& value) {
     return decode_tuple(reader, value.name, value.member, value.slot, value.limit, value.token) &&
-           validate_name(value.name).empty() && value.slot < max_limit && value.limit > 0 &&
-           value.limit <= max_limit;
+           is_valid_hold(value);
 }
 
 static void encode_value(const PackedJobs& value, Bytes& out) {
@@ -114,17 +166,23 @@ StoredExtension read_extension(const election::Record& record) {
     std::optional<StampedCovers> stamped;
     std::optional<std::vector<KeptHold>> kept;
     std::optional<PackedJobs> packed;
+    std::optional<bool> no_annex;
     std::optional<Mark> mark;
     field("h", stamped);
     field("m", mark);
     field("p", kept);
     field("j", packed);
+    field("N", no_annex);
 
     StoredExtension stored;
     Extension& extension = stored.extension;
     field.rest(extension.unknown, extension.unknown_entries);
     stored.present = stamped.has_value();
     extension.covers.fill(longest_cover);
+    if (record.annex)
+        extension.annex = AnnexMode::Enabled;
+    if (record.annex && record.annex->content)
+        read_annex(*record.annex->content, extension);
     if (!field.error().empty())
         return stored;
     if (stamped && stamped->epoch == epoch_of(record)) {
@@ -134,14 +192,19 @@ StoredExtension read_extension(const election::Record& record) {
         extension.covers.fill(0);
     }
     extension.mark = mark;
+    if (record.annex)
+        return stored;
     if (kept)
         extension.kept = std::move(*kept);
     if (packed)
         extension.jobs = std::move(packed->jobs);
+    if (no_annex.value_or(false))
+        extension.annex = AnnexMode::Disabled;
     return stored;
 }
 
-election::Record with_extension(election::Record record, const Extension& extension) {
+// Replaces the entries in the record itself. An annex gets a placeholder with the longest hash.
+static election::Record with_entries(election::Record record, const Extension& extension) {
     record.extension.clear();
     record.extension_entries = extension.unknown_entries;
     const auto add = [&record](const char* key, const auto& value) {
@@ -154,12 +217,30 @@ election::Record with_extension(election::Record record, const Extension& extens
         StampedCovers{epoch_of(record), Bytes(extension.covers.begin(), extension.covers.end())});
     if (extension.mark)
         add("m", *extension.mark);
-    if (!extension.kept.empty())
+    record.annex.reset();
+    if (extension.annex == AnnexMode::Enabled)
+        record.annex = election::AnnexRef{UINT64_MAX};
+    if (extension.annex == AnnexMode::Disabled)
+        add("N", true);
+    if (!record.annex && !extension.kept.empty())
         add("p", extension.kept);
-    if (!extension.jobs.empty())
+    if (!record.annex && !extension.jobs.empty())
         add("j", PackedJobs{extension.jobs});
     record.extension += extension.unknown;
     return record;
+}
+
+election::Record with_extension(election::Record record, const Extension& extension) {
+    record = with_entries(std::move(record), extension);
+    if (record.annex) {
+        record.annex->content = make_annex(extension);
+        record.annex->hash = record.annex->content->hash();
+    }
+    return record;
+}
+
+std::size_t size_with_extension(const election::Record& record, const Extension& extension) {
+    return election::greatest_size(with_entries(record, extension));
 }
 
 }  // namespace muster::locks

@@ -1,5 +1,6 @@
 // Extension is what the locks store in the voters' record: covers, kept holds and jobs. The
 // election passes it on without reading it, and so do voters that run a version without locks.
+// The kept holds and jobs may be in the record's annex instead (docs/internals/annex.md).
 #pragma once
 
 #include <array>
@@ -25,6 +26,7 @@ struct KeptHold {
     std::uint32_t slot = 0;
     std::uint32_t limit = 1;
     Token token = 0;
+    std::uint64_t since = 0;  // Unix seconds, or 0 if unknown; stored only in the annex
     bool operator==(const KeptHold&) const = default;
 };
 Entry to_entry(const KeptHold& hold);
@@ -35,6 +37,9 @@ struct Job {
     std::uint32_t start = 0;  // Unix seconds
     std::uint32_t end = 0;
     std::uint32_t claimant = 0;  // 32 bits derived from the claim's ID
+    // These are stored only in the annex, so they may be empty.
+    Bytes name = {};
+    Bytes member = {};  // the short name of the claimant's member
     bool operator==(const Job&) const = default;
 };
 
@@ -46,6 +51,12 @@ struct Mark {
     bool operator==(const Mark&) const = default;
 };
 
+enum class AnnexMode : std::uint8_t {
+    WhenNeeded,  // the rows are in the record, and move to the annex when they outgrow it
+    Enabled,
+    Disabled,  // by the operator, for a downgrade
+};
+
 struct Extension {
     Covers covers{};
     std::optional<Mark> mark;
@@ -54,6 +65,7 @@ struct Extension {
     // The encoded entries that a newer version added, and their number.
     Bytes unknown;
     std::uint8_t unknown_entries = 0;
+    AnnexMode annex = AnnexMode::WhenNeeded;
     bool operator==(const Extension&) const = default;
 };
 
@@ -65,7 +77,9 @@ struct StoredExtension {
 // Reads the extension of `record`. Every cover is the longest TTL if the stored covers may be
 // incomplete: after a recovery or a reset, or if they cannot be decoded (rule 12).
 StoredExtension read_extension(const election::Record& record);
-// Returns `record` with its extension replaced.
+// Returns `record` with its extension and its annex replaced.
 election::Record with_extension(election::Record record, const Extension& extension);
+// Returns the greatest_size() of that record, without building the annex.
+std::size_t size_with_extension(const election::Record& record, const Extension& extension);
 
 }  // namespace muster::locks

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "agent/election/once.h"
+#include "agent/election/short_name.h"
 #include "swim/base/hash.h"
 
 namespace muster::locks {
@@ -31,10 +32,13 @@ bool is_shifted_period(const Job& last, const Job& job) {
 
 }  // namespace
 
-Job make_job(const ClaimJob& claim) {
-    return {xxh3_64(claim.name) >> 16U, static_cast<std::uint32_t>(claim.start),
+Job make_job(const ClaimJob& claim, BytesView member) {
+    return {xxh3_64(claim.name) >> 16U,
+            static_cast<std::uint32_t>(claim.start),
             static_cast<std::uint32_t>(claim.start + claim.period),
-            static_cast<std::uint32_t>(xxh3_64(hex16(claim.id)))};
+            static_cast<std::uint32_t>(xxh3_64(hex16(claim.id))),
+            claim.name,
+            election::short_name(member)};
 }
 
 const Job* find_job(const std::vector<Job>& jobs, const Job& job) {
@@ -45,8 +49,10 @@ const Job* find_job(const std::vector<Job>& jobs, const Job& job) {
 
 JobVerdict judge_claim(const std::vector<Job>& jobs, const Job& job, const VoterClocks& clocks) {
     const Job* last = find_job(jobs, job);
-    if (last != nullptr && *last == job)
+    if (last != nullptr && last->start == job.start && last->end == job.end &&
+        last->claimant == job.claimant) {
         return JobVerdict::Yours;
+    }
     const auto is_current = [&job](std::uint64_t wall) {
         return has_begun(job, wall) && wall < job.end + max_clock_skew_s;
     };
@@ -77,6 +83,14 @@ void store_job(const Job& job, std::vector<Job>& jobs) {
 void remove_ended_jobs(const VoterClocks& clocks, std::vector<Job>& jobs) {
     const std::uint64_t wall = election::majority_wall(clocks.walls, clocks.voters);
     std::erase_if(jobs, [wall](const Job& each) { return each.end + job_retention_s <= wall; });
+}
+
+void remove_abandoned_jobs(const VoterClocks& clocks, std::vector<Job>& jobs) {
+    const std::uint64_t wall = election::majority_wall(clocks.walls, clocks.voters);
+    std::erase_if(jobs, [wall](const Job& each) {
+        const std::uint64_t period = each.end - each.start;
+        return each.end + std::max(job_retention_s, 2 * period) <= wall;
+    });
 }
 
 }  // namespace muster::locks

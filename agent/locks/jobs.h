@@ -15,7 +15,7 @@
 
 namespace muster::locks {
 
-// An entry may be removed this long after its period has ended.
+// An entry prevents nothing any more this long after its period has ended.
 inline constexpr std::uint64_t job_retention_s = 300;
 
 struct VoterClocks {
@@ -25,7 +25,7 @@ struct VoterClocks {
 
 // Returns the entry that `claim` would store. The hash in it must never change.
 // REQUIRES: `claim` is valid.
-Job make_job(const ClaimJob& claim);
+Job make_job(const ClaimJob& claim, BytesView member = {});
 // Returns the entry with the same hash as `job`, or null.
 const Job* find_job(const std::vector<Job>& jobs, const Job& job);
 
@@ -41,5 +41,8 @@ JobVerdict judge_claim(const std::vector<Job>& jobs, const Job& job, const Voter
 void store_job(const Job& job, std::vector<Job>& jobs);
 // Removes the entries whose period ended job_retention_s ago by the clocks of a majority.
 void remove_ended_jobs(const VoterClocks& clocks, std::vector<Job>& jobs);
+// Like remove_ended_jobs(), but a job must also have missed two periods. A new job therefore never
+// takes the entry of one that still runs.
+void remove_abandoned_jobs(const VoterClocks& clocks, std::vector<Job>& jobs);
 
 }  // namespace muster::locks

@@ -63,14 +63,15 @@ std::string error_text(const Body& request, const Response& response) {
             return "the cluster has reached its limit of 2048 lock holders and waiters (see "
                    "`muster locks`)";
         case Reason::TooManyKept:
-            return "the cluster has reached its limit of 8 kept holds: end one with `muster "
+            return "the cluster has reached its limit of 256 kept holds: end one with `muster "
                    "unlock` (see `muster locks`)";
         case Reason::TooManyJobs:
-            return "the cluster has reached its limit of 32 jobs: combine jobs, or wait until the "
-                   "last period of one has been over for 5 minutes";
+            return "the cluster has reached its limit of 1000 jobs: remove one that is no longer "
+                   "needed (see `muster jobs`)";
         case Reason::RecordFull:
-            return "the voters' record is full: use fewer kept holds, jobs or --once keys, or "
-                   "shorter lock and member names";
+            return "the voters' record is full (at most 32 jobs and 8 kept holds): upgrade all "
+                   "voters and run `muster voters enable-annex`, or use fewer kept holds, jobs or "
+                   "--once keys";
         case Reason::Clock: {
             const auto* claim = std::get_if<ClaimJob>(&request);
             return claim != nullptr ? clock_error(*claim, response.wall) : "";

@@ -13,6 +13,8 @@
 
 #include "agent/election/record.h"
 #include "agent/locks/extension.h"
+#include "agent/locks/jobs.h"
+#include "swim/base/result.h"
 
 namespace muster::locks {
 
@@ -37,10 +39,19 @@ public:
     // Makes `next` the wanted version. Returns false, and changes nothing, if that would grow
     // `record` beyond `max_size`.
     bool want(Extension next, const election::Record& record, std::size_t max_size);
-    bool has_changes() const { return wanted_ != proposed_; }
+    // Like want(), for a version with one more kept hold or job. Makes room by removing abandoned
+    // jobs, and then by moving the rows to the annex. Returns the limit that remains, or None.
+    Reason want_more(Extension next, const election::Record& record, const VoterClocks& clocks);
+    // Wants the rows in the annex, or back in the record, because the operator has asked for it.
+    Result<void> want_annex(bool enabled, const election::Record& record,
+                            const VoterClocks& clocks);
+    // Sets whether every voter can store an annex.
+    void set_annex_supported(bool supported) { annex_supported_ = supported; }
+    bool has_changes() const { return has_changes_; }
     // Returns `record` with the wanted extension, which the caller must propose under the next key.
-    // Drops the changes and returns nullopt if the record has lost the room for them.
-    // REQUIRES: `record` is committed, and on_committed() has been told so.
+    // Drops the changes and returns nullopt if the record has lost the room for them, or if they
+    // need an annex that a voter cannot store. REQUIRES: `record` is committed, and on_committed()
+    // has been told so.
     std::optional<election::Record> propose(const election::Record& record);
     // Reports the key of the newest committed record. Returns true if it commits a proposal.
     bool on_committed(election::Key key);
@@ -49,6 +60,8 @@ private:
     Extension committed_;
     Extension proposed_;
     Extension wanted_;
+    bool has_changes_ = false;  // wanted_ != proposed_
+    bool annex_supported_ = false;
     std::optional<election::Key> in_flight_;  // of the record that has proposed_
 };
 

@@ -27,10 +27,12 @@ inline constexpr std::uint32_t max_limit = 256;
 inline constexpr std::uint32_t min_ttl_ms = 2000;  // a TTL is a whole number of seconds
 inline constexpr std::uint32_t max_ttl_ms = 60000;
 inline constexpr std::size_t max_entries = 2048;  // holders and waiters in the cluster
-inline constexpr std::size_t max_kept = 8;        // kept holds in the cluster
-inline constexpr std::size_t max_jobs = 32;       // jobs whose last period has not long ended
+inline constexpr std::size_t max_kept = 256;      // kept holds in the cluster
+inline constexpr std::size_t max_jobs = 1000;     // jobs whose last period has not long ended
 inline constexpr std::size_t max_pending = 4096;  // unanswered requests on one agent
-// Kept holds and jobs are refused if the voters' record would grow beyond this size.
+// Beyond any of these, the kept holds and jobs move from the voters' record to its annex.
+inline constexpr std::size_t max_kept_in_record = 8;
+inline constexpr std::size_t max_jobs_in_record = 32;
 inline constexpr std::size_t max_record_bytes = 900;
 inline constexpr std::uint64_t min_period_s = 60;
 inline constexpr std::uint64_t max_period_s = std::uint64_t{366} * 24 * 3600;
@@ -163,7 +165,7 @@ enum class Reason : std::uint8_t {
     TableFull,    // max_entries
     TooManyKept,  // max_kept
     TooManyJobs,  // max_jobs
-    RecordFull,   // the voters' record has no room
+    RecordFull,   // the voters' record has no room, and the annex cannot be used
     Clock,        // the period is too far from the voters' clocks
     // Lost:
     Revoked,  // see Revoke
@@ -302,6 +304,7 @@ struct Stats {
     bool mirrored = false;         // a successor could adopt it if this leader crashed now
                                    // On every voter, as its record shows them.
     std::vector<Entry> kept_holds;
+    std::size_t annex_bytes = 0;  // 0 without an annex
 
     // What this agent has done as the leader since it started.
     std::uint64_t grants = 0, reclaims = 0, expirations = 0, tables_adopted = 0;

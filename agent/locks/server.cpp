@@ -399,12 +399,11 @@ Response Server::respond(const Context& context, const Keep& request) {
                     [&hold](const KeptHold& each) { return each.token == hold.token; })) {
         return response;
     }
-    if (next.kept.size() >= max_kept)
-        return {State::Refused, Reason::TooManyKept};
     next.kept.push_back({hold.name, election::short_name(context.from.member), response.slot,
-                         table_.find(hold.name, hold.id)->limit, hold.token});
-    return want_more(context, std::move(next)) ? response
-                                               : Response{State::Refused, Reason::RecordFull};
+                         table_.find(hold.name, hold.id)->limit, hold.token,
+                         election::median_wall(context.clocks.walls)});
+    const Reason limit = replicated_.want_more(std::move(next), context.record, context.clocks);
+    return limit == Reason::None ? response : Response{State::Refused, limit};
 }
 
 // Gives the member's kept hold a new token, so that a delayed Unkeep of the old one cannot end it.
@@ -459,7 +458,7 @@ Response Server::respond(const Context& context, const Unkeep& request) {
 // "Taken" also waits for the commit. Otherwise every member could skip a period whose claim is lost
 // together with the leader.
 Response Server::respond(const Context& context, const ClaimJob& request) {
-    const Job job = make_job(request);
+    const Job job = make_job(request, context.from.member);
     if (!replicated_.is_settled(job) || 2 * context.clocks.walls.size() <= context.clocks.voters)
         return {State::Waiting, Reason::Commit};
     switch (judge_claim(replicated_.wanted().jobs, job, context.clocks)) {
@@ -477,20 +476,13 @@ Response Server::respond(const Context& context, const ClaimJob& request) {
     }
     Extension next = replicated_.wanted();
     store_job(job, next.jobs);
-    if (next.jobs.size() > max_jobs)
-        remove_ended_jobs(context.clocks, next.jobs);
-    if (next.jobs.size() > max_jobs)
-        return {State::Refused, Reason::TooManyJobs};
-    return want_more(context, std::move(next)) ? Response{State::Waiting, Reason::Commit}
-                                               : Response{State::Refused, Reason::RecordFull};
-}
-
-// Wants an extension with a new kept hold or job, if rule 13 allows it. Ended jobs make room.
-bool Server::want_more(const Context& context, Extension next) {
-    if (replicated_.want(next, context.record, max_record_bytes))
-        return true;
-    remove_ended_jobs(context.clocks, next.jobs);
-    return replicated_.want(std::move(next), context.record, max_record_bytes);
+    Reason limit = Reason::None;
+    if (next.jobs.size() > replicated_.wanted().jobs.size())
+        limit = replicated_.want_more(std::move(next), context.record, context.clocks);
+    else if (!replicated_.want(std::move(next), context.record, election::max_record_size))
+        limit = Reason::RecordFull;
+    return limit == Reason::None ? Response{State::Waiting, Reason::Commit}
+                                 : Response{State::Refused, limit};
 }
 
 // Without a token this only looks the job up, so that a delayed copy cannot remove a later claim.
@@ -534,7 +526,11 @@ Response Server::respond(const Context& /*context*/, const JobsPage& request) co
     Response page{State::Listed};
     PageBudget budget;
     for (const Job* job : jobs) {
-        JobEntry entry{.hash = job->hash, .start = job->start, .end = job->end};
+        JobEntry entry{.hash = job->hash,
+                       .name = job->name,
+                       .member = job->member,
+                       .start = job->start,
+                       .end = job->end};
         if (const auto claim = claims_.find(job->hash);
             claim != claims_.end() && claim->second.start == job->start) {
             entry = claim->second;

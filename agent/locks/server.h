@@ -81,6 +81,13 @@ public:
     // ---- The record ----
 
     bool has_proposal() const;
+    // See Replicated.
+    void set_annex_supported(bool supported) { replicated_.set_annex_supported(supported); }
+    Result<void> want_annex(bool enabled, const election::Record& record,
+                            const VoterClocks& clocks) {
+        return replicated_.want_annex(enabled, record, clocks);
+    }
+    bool has_changes() const { return replicated_.has_changes(); }
     // See Replicated::propose().
     std::optional<election::Record> propose(const election::Record& record);
     // Reports the key of the newest committed record.
@@ -134,7 +141,6 @@ private:
     Response refresh_kept(const Context& context, const Hold& request);
     Response kept_response(const KeptHold& hold) const;
     void remember_claim(const JobEntry& claim);
-    bool want_more(const Context& context, Extension next);
     std::vector<Entry> entries_of(const Context& context, const Bytes& name) const;
 
     bool raise_cover(const Context& context, std::size_t bucket, std::uint32_t ttl_ms);

@@ -332,9 +332,17 @@ void ElectionDriver::confirm_leader(TimePoint now, Effects& effects) {
     flush(now, effects);
 }
 
-void ElectionDriver::extend_record(TimePoint now, const Bytes& entries, std::uint8_t count,
-                                   Effects& effects) {
-    election_->extend(now, entries, count, out_);
+void ElectionDriver::extend_record(TimePoint now, const election::Record& next, Effects& effects) {
+    election_->extend(now, next, out_);
+    flush(now, effects);
+}
+
+void ElectionDriver::on_annex_proposed(TimePoint now, const Result<void>& outcome,
+                                       Effects& effects) {
+    if (outcome)
+        requests_.on_annex_proposed(election_->state().key());
+    else
+        requests_.on_annex_proposed(outcome.error());
     flush(now, effects);
 }
 

@@ -15,6 +15,7 @@
 #include "agent/election/gossip_hints.h"
 #include "agent/election/leader_status.h"
 #include "agent/election/output.h"
+#include "agent/election/record.h"
 #include "agent/election/request.h"
 #include "agent/election/setup.h"
 #include "agent/node/effects.h"
@@ -78,8 +79,11 @@ public:
     // Asks all voters who leads. The leader's own response shows up in Election::confirmed().
     void confirm_leader(TimePoint now, Effects& effects);
     // See Election::extend() and Election::resign().
-    void extend_record(TimePoint now, const Bytes& entries, std::uint8_t count, Effects& effects);
+    void extend_record(TimePoint now, const election::Record& next, Effects& effects);
     void resign(TimePoint now, Effects& effects);
+    // See LeaderRequests. Success means that the election's current record has the change.
+    std::optional<election::SetAnnex> annex_request() const { return requests_.annex_request(); }
+    void on_annex_proposed(TimePoint now, const Result<void>& outcome, Effects& effects);
 
     // ---- leaving and draining ----
 

@@ -26,6 +26,7 @@ constexpr Duration wants_leadership_for = std::chrono::seconds(2);
 // The lease that a holder gets in view mode. It only sets how soon the holder must renew.
 constexpr std::uint32_t unfenced_lease_ms = 2000;
 constexpr Duration recover_timeout = std::chrono::seconds(10);
+constexpr Duration annex_timeout = std::chrono::seconds(8);
 constexpr std::size_t max_held_off_names = 256;
 
 constexpr char write_failed_error[] =
@@ -249,6 +250,10 @@ bool LeaderRequests::try_finish(TimePoint now, const Election& election, Pending
             }
             if (election.state().decided == pending.attempt)
                 return !election.writing();
+            if (election.recovery_error()) {
+                pending.reply.error = election.recovery_error()->text;
+                return true;
+            }
             if (expired || !election.state().prepared) {
                 pending.reply.error =
                     "not all listed voters agreed, so nothing was changed (all must be running and "
@@ -256,6 +261,9 @@ bool LeaderRequests::try_finish(TimePoint now, const Election& election, Pending
                 return true;
             }
             return false;
+        case Until::AnnexProposed:
+        case Until::AnnexStored:
+            return try_finish_annex(now, election, pending);
         case Until::ResetStored:
             if (election.write_failed()) {
                 pending.reply.error = write_failed_error;
@@ -436,8 +444,11 @@ void LeaderRequests::handle(const Context& context, const election::Recover& req
         reply.error = "this agent is not a voter: run the command on one of the listed voters";
         return;
     }
-    if (!succeeded(context.election->recover(context.now, request.names, context.out), reply))
+    if (!succeeded(context.election->recover(context.now, request.names, context.out,
+                                             request.accept_annex_loss),
+                   reply)) {
         return;
+    }
     const auto& state = context.election->state();
     Pending& pending = defer(reply, Until::RecoveryEnded, context.now + recover_timeout);
     pending.attempt = state.prepared ? state.prepared->attempt : state.decided;
@@ -450,6 +461,66 @@ void LeaderRequests::handle(const Context& context, const election::Reset& reque
     }
     if (succeeded(context.election->reset(context.now, request.force, context.out), reply))
         defer(reply, Until::ResetStored);
+}
+
+// ---- the annex ----
+
+void LeaderRequests::handle(const Context& context, const election::SetAnnex& request,
+                            Reply& reply) {
+    if (!require_leader(context, "only the leader can enable or disable the annex", reply))
+        return;
+    const election::LeaderContext leader = context.election->leader_context();
+    const election::Voter* outdated = election::voter_without_annex_support(leader);
+    reply.term = leader.lease.term();
+    if (std::any_of(pending_.begin(), pending_.end(), [](const Pending& each) {
+            return each.until == Until::AnnexProposed || each.until == Until::AnnexStored;
+        })) {
+        reply.error = "another change of the annex is in progress";
+    } else if (request.enabled && !leader.record.annex && outdated != nullptr) {
+        reply.error = outdated->name +
+                      " is down or cannot store the annex: start it, upgrade its musterd, or "
+                      "remove it with `muster voters remove`";
+    } else {
+        defer(reply, Until::AnnexProposed, context.now + annex_timeout).annex = request;
+    }
+}
+
+std::optional<election::SetAnnex> LeaderRequests::annex_request() const {
+    for (const Pending& pending : pending_)
+        if (pending.until == Until::AnnexProposed)
+            return pending.annex;
+    return std::nullopt;
+}
+
+void LeaderRequests::on_annex_proposed(const Result<election::Key>& key) {
+    for (Pending& pending : pending_) {
+        if (pending.until != Until::AnnexProposed)
+            continue;
+        pending.until = Until::AnnexStored;
+        if (succeeded(key, pending.reply))
+            pending.key = *key;
+    }
+}
+
+bool LeaderRequests::try_finish_annex(TimePoint now, const Election& election, Pending& pending) {
+    std::string& error = pending.reply.error;
+    if (election.lease_term() != pending.reply.term)
+        error = "leadership was lost: run the command again on the new leader";
+    if (!error.empty())
+        return true;
+    Bytes lagging = "the majority";
+    if (pending.until == Until::AnnexStored && election.lease()->committed >= pending.key) {
+        const std::vector<Bytes> names =
+            election::lagging_peers(election.leader_context(), pending.key);
+        if (pending.annex.enabled || names.empty())
+            return true;
+        lagging = names.front();
+    }
+    if (now < pending.deadline)
+        return false;
+    error = lagging +
+            " has not stored the change yet: check `muster voters list`, and run the command again";
+    return true;
 }
 
 }  // namespace muster

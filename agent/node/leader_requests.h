@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "agent/cluster/membership/members.h"
@@ -46,6 +47,11 @@ public:
     void poll(TimePoint now, const election::Election& election, std::vector<Reply>& replies);
     TimePoint next_deadline() const;
 
+    // Returns the SetAnnex request that waits for the lock server, which owns the rows.
+    std::optional<election::SetAnnex> annex_request() const;
+    // Reports that the lock server has refused that request, or the key of the record that has it.
+    void on_annex_proposed(const Result<election::Key>& key);
+
     // Returns true if a client has recently reported that it is waiting for this node to lead.
     bool wants_leadership(TimePoint now) const { return now < wants_until_; }
 
@@ -57,6 +63,8 @@ private:
         Done,           // the election reports the request in Output::done
         RecoveryEnded,  // the recovery has succeeded or failed
         ResetStored,    // the new voter ID is on disk
+        AnnexProposed,
+        AnnexStored,
     };
     struct Pending {
         Until until = Until::Done;
@@ -65,6 +73,8 @@ private:
         election::Term token = 0;  // for TokenChecked
         std::uint64_t lookup = 0;  // for TokenChecked: from query_leader()
         election::ClusterId attempt = election::no_cluster;  // for RecoveryEnded
+        election::SetAnnex annex = {};                       // for AnnexProposed and AnnexStored
+        election::Key key = {};                              // for AnnexStored
     };
 
     // Each handler either completes `reply` or passes it to defer().
@@ -77,9 +87,12 @@ private:
     void handle(const Context& context, const election::UseOnce& request, Reply& reply);
     void handle(const Context& context, const election::Recover& request, Reply& reply);
     void handle(const Context& context, const election::Reset& request, Reply& reply);
+    void handle(const Context& context, const election::SetAnnex& request, Reply& reply);
     bool refuse_if_held_off(TimePoint now, const Bytes& name, Reply& reply) const;
     Pending& defer(const Reply& reply, Until until, TimePoint deadline = never);
     static bool try_finish(TimePoint now, const election::Election& election, Pending& pending);
+    static bool try_finish_annex(TimePoint now, const election::Election& election,
+                                 Pending& pending);
 
     std::vector<Pending> pending_;
     std::map<Bytes, TimePoint> held_off_;  // until when each name is refused

@@ -28,6 +28,11 @@ election::Term serving_term(const election::Election& state) {
     return serves && state.lease_term() <= UINT32_MAX ? state.lease_term() : 0;
 }
 
+// REQUIRES: this node has been elected.
+bool voters_support_annex(const election::Election& state) {
+    return election::voter_without_annex_support(state.leader_context()) == nullptr;
+}
+
 template <class... Kinds>
 bool is_one_of_lock_kinds(const locks::Body& body) {
     return (std::holds_alternative<Kinds>(body) || ...);
@@ -193,6 +198,7 @@ void LockDriver::serve(TimePoint now, const locks::Peer& from, std::uint64_t seq
     }
     const election::Record& record = *state->state().record;
     const locks::VoterClocks clocks{state->wall_clocks(now), record.voters.size()};
+    server_->set_annex_supported(voters_support_annex(*state));
     server_->serve({now, record, clocks, from, seq}, body);
 }
 
@@ -204,10 +210,26 @@ void LockDriver::propose(TimePoint now, Effects& effects) {
         election_.resign(now, effects);
         follow_leadership(now);
         deliver(now, effects);
-    } else if (server_->has_proposal() && state.can_extend(now)) {
-        if (const auto record = server_->propose(*state.state().record))
-            election_.extend_record(now, record->extension, record->extension_entries, effects);
+    } else if ((server_->has_proposal() || election_.annex_request()) && state.can_extend(now)) {
+        extend_record(now, effects);
     }
+}
+
+// Proposes the server's changes, together with an operator's change of the annex.
+void LockDriver::extend_record(TimePoint now, Effects& effects) {
+    const election::Election& state = *election_.election();
+    const election::Record& record = *state.state().record;
+    server_->set_annex_supported(voters_support_annex(state));
+    const std::optional<election::SetAnnex> request = election_.annex_request();
+    Result<void> accepted;
+    if (request) {
+        accepted = server_->want_annex(request->enabled, record,
+                                       {state.wall_clocks(now), record.voters.size()});
+    }
+    if (const auto next = server_->has_proposal() ? server_->propose(record) : std::nullopt)
+        election_.extend_record(now, *next, effects);
+    if (request && (!accepted || !server_->has_changes()))
+        election_.on_annex_proposed(now, accepted, effects);
 }
 
 // ---- messages ----
@@ -361,6 +383,8 @@ locks::Stats LockDriver::stats(TimePoint now) const {
     for (const locks::KeptHold& hold : stored.extension.kept)
         result.kept_holds.push_back(locks::to_entry(hold));
     restore_names(result.kept_holds);
+    if (const election::AnnexPtr annex = state->state().annex())
+        result.annex_bytes = annex->bytes().size();
     if (server_) {
         server_->describe(now, result);
         result.record_bytes = election::greatest_size(record);

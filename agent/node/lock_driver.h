@@ -54,6 +54,7 @@ private:
     std::vector<Bytes> other_voters() const;
     void update_route(TimePoint now);
     void propose(TimePoint now, Effects& effects);
+    void extend_record(TimePoint now, Effects& effects);
     void deliver(TimePoint now, Effects& effects);
     void dispatch(TimePoint now, const locks::Peer& from, std::uint64_t seq, locks::Body body);
     void dispatch_to_voter(TimePoint now, const locks::Peer& from, std::uint64_t seq,

@@ -9,6 +9,10 @@ Bytes election_slot_key(std::size_t slot) {
     return "election-" + std::to_string(slot);
 }
 
+Bytes annex_slot_key(std::size_t slot) {
+    return "annex-" + std::to_string(slot);
+}
+
 void Host::persist(const Effects& effects, TimePoint now, Duration interval, Random& random) {
     constexpr std::size_t max_journaled = 1000;
     journaled_events.insert(journaled_events.end(), effects.user_events.begin(),
@@ -50,6 +54,11 @@ void Host::load_election_state() {
         return bytes;
     };
     config.election->loaded = election::choose_slot(slot(0), slot(1), config.swim.name);
+    const auto annex = [&](std::size_t number) {
+        const auto found = disk.records().find(annex_slot_key(number));
+        return found == disk.records().end() ? BytesView() : BytesView(found->second);
+    };
+    election::choose_annex(annex(0), annex(1), config.election->loaded);
     slot_failed = false;
 }
 

@@ -58,6 +58,8 @@ inline constexpr std::uint64_t no_ticket = 0;
 
 // Returns the disk key of one of the two slots that hold the election state.
 Bytes election_slot_key(std::size_t slot);
+// Likewise for the annex.
+Bytes annex_slot_key(std::size_t slot);
 
 struct Host {
     // Persists the effects of one input, as the agent does. `now` is world time. User events are

@@ -404,6 +404,8 @@ void World::rearm(Host& host) {
 
 // Writes the two slots in sequence, as ElectionStore does. Only the second write has the ticket.
 void World::write_election(Host& host, const election::Write& write) {
+    if (write.annex)
+        store(host.id, {no_ticket, annex_slot_key(write.annex_slot), write.annex->bytes()});
     store(host.id, {no_ticket, election_slot_key(write.first), write.slot});
     store(host.id, {write.ticket, election_slot_key(1 - write.first), write.slot});
 }

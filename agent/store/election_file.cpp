@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -52,6 +53,17 @@ int write_at(int fd, std::size_t offset, BytesView bytes) {
     return 0;
 }
 
+// Returns 0 on success, or an errno value.
+int sync_directory_of(const std::string& path) {
+    const std::string directory = path.substr(0, path.rfind('/'));
+    const int dir_fd = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (dir_fd < 0)
+        return errno;
+    const int result = fsync(dir_fd) == 0 ? 0 : errno;
+    close(dir_fd);
+    return result;
+}
+
 // Extends the file to its full size, then syncs it and its directory. Returns 0 or an errno value.
 int reserve(int fd, const std::string& path) {
     struct stat file{};
@@ -64,13 +76,45 @@ int reserve(int fd, const std::string& path) {
         return error;
     if (fsync(fd) != 0)
         return errno;
-    const std::string directory = path.substr(0, path.rfind('/'));
-    const int dir_fd = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (dir_fd < 0)
+    return sync_directory_of(path);
+}
+
+std::string annex_path(const std::string& state_path) {
+    return state_path.substr(0, state_path.rfind('/') + 1) + "election.annex";
+}
+
+// Calls `use` with the open annex file. Returns its result, or the errno value of open().
+template <class Use>
+int with_annex_file(const std::string& state_path, int flags, Use use) {
+    const int fd = ::open(annex_path(state_path).c_str(), flags | O_CLOEXEC, 0600);
+    if (fd < 0)
         return errno;
-    const int result = fsync(dir_fd) == 0 ? 0 : errno;
-    close(dir_fd);
+    const int result = use(fd);
+    close(fd);
     return result;
+}
+
+void load_annex(const std::string& state_path, election::LoadedState& loaded) {
+    if (!loaded.slot || !loaded.slot->state.lacks_annex())
+        return;
+    Bytes contents[slots];
+    (void)with_annex_file(state_path, O_RDONLY, [&contents](int fd) {
+        for (std::size_t i = 0; i < slots; ++i)
+            contents[i] = read_at(fd, i * election::max_annex_size, election::max_annex_size);
+        return 0;
+    });
+    election::choose_annex(contents[0], contents[1], loaded);
+}
+
+// Most clusters never use the annex, so a failure is ignored, and the last free space is left to
+// the databases.
+void reserve_annex(const std::string& state_path) {
+    (void)with_annex_file(state_path, O_RDWR | O_CREAT, [](int fd) {
+        constexpr std::size_t size = slots * election::max_annex_size;
+        struct statvfs disk{};
+        const bool has_room = fstatvfs(fd, &disk) == 0 && disk.f_bavail * disk.f_frsize >= 4 * size;
+        return has_room ? posix_fallocate(fd, 0, size) : ENOSPC;
+    });
 }
 
 }  // namespace
@@ -90,6 +134,7 @@ ElectionFile::Opened ElectionFile::open(const std::string& path, BytesView node_
     const Bytes first = fd < 0 ? Bytes() : read_at(fd, 0, election::slot_size);
     const Bytes second = fd < 0 ? Bytes() : read_at(fd, election::slot_size, election::slot_size);
     out.found = election::choose_slot(first, second, node_name);
+    load_annex(path, out.found);
     out.has_state =
         election::decode_slot(first).has_value() || election::decode_slot(second).has_value();
     out.is_damaged = existed && !out.has_state &&
@@ -98,7 +143,9 @@ ElectionFile::Opened ElectionFile::open(const std::string& path, BytesView node_
     if (error == 0)
         error = reserve(fd, path);
     if (error != 0)
-        out.failure = out.file->fail("cannot open", error).error();
+        out.failure = out.file->fail("cannot open " + path, error).error();
+    else if (!out.found.newer_version)
+        reserve_annex(path);
     return out;
 }
 
@@ -108,7 +155,7 @@ ElectionFile::~ElectionFile() {
 }
 
 Result<void> ElectionFile::fail(const std::string& what, int error) {
-    error_ = Error{what + " " + path_ + ": " + std::generic_category().message(error)};
+    error_ = Error{what + ": " + std::generic_category().message(error)};
     return *error_;
 }
 
@@ -118,7 +165,23 @@ Result<void> ElectionFile::write(std::size_t first, BytesView slot) {
         return *error_;
     for (const std::size_t at : {first, 1 - first})
         if (const int error = write_at(fd_, at * election::slot_size, slot); error != 0)
-            return fail("cannot write", error);
+            return fail("cannot write " + path_, error);
+    return {};
+}
+
+// The file is opened for each write and created if necessary, so deleting it does no lasting harm.
+Result<void> ElectionFile::write_annex(std::size_t slot, const election::Annex& annex) {
+    MUSTER_ASSERT(slot < slots);
+    if (error_)
+        return *error_;
+    const bool is_linked = std::exchange(annex_is_linked_, true) && exists(annex_path(path_));
+    int error = with_annex_file(path_, O_WRONLY | O_CREAT | O_DSYNC, [&](int fd) {
+        return write_at(fd, slot * election::max_annex_size, annex.bytes());
+    });
+    if (error == 0 && !is_linked)
+        error = sync_directory_of(path_);
+    if (error != 0)
+        return fail("cannot write " + annex_path(path_), error);
     return {};
 }
 

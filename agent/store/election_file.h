@@ -4,6 +4,9 @@
 //
 // The file is filled with zeros when it is created, so a node with a full disk can still vote. It
 // is opened with O_DSYNC. SQLite is not used because its WAL may lose the last commits.
+// The record's annex is in election.annex beside it, which has two slots of 256 KiB. Their space is
+// reserved at startup too, so that a job cannot stop a voter whose disk has filled up.
+//
 //
 // After one write fails, all later writes fail. The kernel may have dropped the dirty page and
 // would report success the next time.
@@ -35,10 +38,12 @@ public:
     ElectionFile(const ElectionFile&) = delete;
     ElectionFile& operator=(const ElectionFile&) = delete;
 
-    // Writes `slot` to position `first` (0 or 1) and then to the other. Returns nullopt once both
+    // Writes `slot` to position `first` (0 or 1) and then to the other. Returns once both
     // copies are on disk.
     // REQUIRES: slot.size() == election::slot_size
     Result<void> write(std::size_t first, BytesView slot);
+    // Writes `annex` to one slot (0 or 1) of the annex file. Returns once it is on disk.
+    Result<void> write_annex(std::size_t slot, const election::Annex& annex);
 
 private:
     ElectionFile(std::string path, int fd) : path_(std::move(path)), fd_(fd) {}
@@ -46,6 +51,7 @@ private:
 
     const std::string path_;
     int fd_;
+    bool annex_is_linked_ = false;  // the annex file's directory entry has been synced
     std::optional<Error> error_;
 };
 

@@ -45,10 +45,11 @@ Result<std::optional<election::LoadedState>> ElectionStore::open(const std::stri
     }
     ElectionFile::Opened opened = ElectionFile::open(path, node_name);
     if (opened.found.newer_version) {
-        return Error{"cannot use " + path + ": its format is version " +
-                     std::to_string(*opened.found.newer_version) +
-                     ", but this musterd supports only version 1 (run the musterd version that "
-                     "wrote it, or use a different --data-dir)"};
+        return Error{
+            "cannot use " + path + ": its format is version " +
+            std::to_string(*opened.found.newer_version) +
+            ", but this musterd supports only versions 1 and 2 (run the musterd version that "
+            "wrote it, or use a different --data-dir)"};
     }
     // Only a candidate overwrites a damaged file. Any other agent would report it at every start.
     check_for_loss(opened.has_state, opened.is_damaged && candidate);
@@ -70,10 +71,13 @@ Result<std::optional<election::LoadedState>> ElectionStore::open(const std::stri
 
 void ElectionStore::write(election::Write&& write) {
     const std::uint64_t ticket = write.ticket;
-    const bool submitted = worker_->submit(
-        ticket,
-        [file = file_, marker = marker_, first = write.first, slot = std::move(write.slot)] {
-            Result<void> result = file->write(first, slot);
+    const bool submitted =
+        worker_->submit(ticket, [file = file_, marker = marker_, job = std::move(write)] {
+            Result<void> result;
+            if (job.annex)
+                result = file->write_annex(job.annex_slot, *job.annex);
+            if (result)
+                result = file->write(job.first, job.slot);
             if (result)
                 (void)set_marker(marker, true);
             return result;

@@ -303,9 +303,12 @@ struct VotersChange final : Command {
 
 struct VotersRecover final : Command {
     std::vector<Bytes> survivors;
+    bool accept_annex_loss = false;
 
     void declare(FlagSet& flags) override {
         flags.argument("MEMBER", survivors, "all surviving voters, including this host").required();
+        flags.toggle("--accept-annex-loss", accept_annex_loss,
+                     "continue if no listed voter has the newest jobs and kept holds");
     }
     ExitStatus run(const Context& context) override {
         const auto show = [&](Client& client, const api::ElectionReply&) {
@@ -317,7 +320,27 @@ struct VotersRecover final : Command {
             }
             return show_voters(context, reply);
         };
-        return change_election(context, commands::voters_recover, {survivors}, show);
+        return change_election(context, commands::voters_recover, {survivors, accept_annex_loss},
+                               show);
+    }
+};
+
+struct VotersAnnex final : Command {
+    bool enable;
+
+    explicit VotersAnnex(bool chosen) : enable(chosen) {}
+
+    ExitStatus run(const Context& context) override {
+        const auto show = [&](Client&, const api::ElectionReply&) {
+            if (!context.json()) {
+                return context.print(enable ? "the annex is enabled\n"
+                                            : "the annex is disabled on every voter\n");
+            }
+            return context.print(
+                api::json_object([&](auto& json) { json_field(json, "annex", enable); }));
+        };
+        return change_election(context, commands::voters_annex, {enable ? "enable" : "disable"},
+                               show);
     }
 };
 
@@ -381,6 +404,17 @@ void add_leader_commands(CommandTable& table) {
                                                     "voters replace db-3 db-4", on_leader});
     table.add<VotersChange, VotersChange::SetTarget>(
         {"voters target", topic, "Set the number of voters", "voters target 5", on_leader});
+    table.add<VotersAnnex, true>({"voters enable-annex", topic,
+                                  "Store jobs and kept holds in a file of their own",
+                                  "voters enable-annex",
+                                  "The annex has room for 1,000 jobs, with their names, and 256 "
+                                  "kept holds. The leader enables it when it needs the room, "
+                                  "unless you have disabled it. Run this on the leader."});
+    table.add<VotersAnnex, false>(
+        {"voters disable-annex", topic, "Prepare the voters for a downgrade",
+         "voters disable-annex",
+         "Moves the jobs and kept holds back to the voters' record, where older versions can read "
+         "them. At most 32 jobs and 8 kept holds fit. Run this on the leader."});
     table.add<VotersRecover>(
         {"voters recover", topic, "Form a new voter set after the majority is lost",
          "voters recover db-1 db-2",

@@ -140,9 +140,10 @@ def a_kept_lock_lasts_until_it_is_unlocked(run):
     expect(first, f"unlock reboot --member {second.name}", 0)
     check_equal([entry["kept"] for entry in wait_for_lock(voter, "reboot", [voter])], [True], "the last hold")
 
+    expect(voter, "voters disable-annex", 0)
     for number in range(7):
         expect(first, f"lock {number} --keep -- true", 0)
-    expect(first, "lock ninth --keep -- true", 1, "limit of 8 kept holds")
+    expect(first, "lock ninth --keep -- true", 1, "8 kept holds")
     check_equal(listing(voter, "ninth"), ([], []), "the lock that was refused")
 
 

@@ -3,6 +3,7 @@ add_library(muster_corpus_replay OBJECT EXCLUDE_FROM_ALL replay.cpp)
 target_link_libraries(muster_corpus_replay PRIVATE muster_test_options)
 
 # One fuzz target for each decoder, and one for the node. See tests/CMakeLists.txt.
+muster_fuzz(annex annex_fuzz.cpp LIBS muster_locks)
 muster_fuzz(api api_fuzz.cpp LIBS muster_fake_backend)
 muster_fuzz(config config_fuzz.cpp LIBS muster_daemon)
 muster_fuzz(dns dns_fuzz.cpp LIBS muster_dns resolv)

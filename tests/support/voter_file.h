@@ -1,5 +1,5 @@
-// VoterFile models a voter's `election.state` for every test driver of the election. The driver
-// decides when a write ends and how far it gets.
+// VoterFile models a voter's `election.state` and `election.annex` for every test driver of the
+// election. The driver decides when a write ends and how far it gets.
 #pragma once
 
 #include <cstdint>
@@ -26,6 +26,9 @@ public:
     }
 
     void apply(const Write& write, Progress progress = Progress::Complete) {
+        // The annex is written first, so it is torn if the write got no further.
+        if (write.annex)
+            annexes_[write.annex_slot] = progress == Progress::None ? "torn" : write.annex->bytes();
         Bytes& first = slots_[write.first];
         Bytes& second = slots_[1 - write.first];
         if (progress != Progress::None)
@@ -37,14 +40,21 @@ public:
             second = write.slot;
     }
 
+    void damage_annex() { annexes_[0] = annexes_[1] = "damaged"; }
+
     // These return what the voter called `name` would read if it started now.
-    LoadedState load(BytesView name) const { return choose_slot(slots_[0], slots_[1], name); }
+    LoadedState load(BytesView name) const {
+        LoadedState loaded = choose_slot(slots_[0], slots_[1], name);
+        choose_annex(annexes_[0], annexes_[1], loaded);
+        return loaded;
+    }
     HardState state(BytesView name) const {
         const LoadedState loaded = load(name);
         return loaded.slot ? loaded.slot->state : HardState{};
     }
 
 private:
+    Bytes annexes_[2];
     Bytes slots_[2] = {Bytes(slot_size, '\0'), Bytes(slot_size, '\0')};
 };
 

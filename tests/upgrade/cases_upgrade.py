@@ -148,7 +148,7 @@ def newer_election(path):
         slots = bytearray(file.read())
     for start in range(0, len(slots), 4096):
         if any(slots[start:start + 4096]):
-            slots[start + 15] += 1
+            slots[start + 15] = 3
             slots[start + 4092:start + 4096] = zlib.crc32(slots[start:start + 4092]).to_bytes(4, "little")
     with open(path, "wb") as file:
         file.write(slots)

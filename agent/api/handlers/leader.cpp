@@ -140,7 +140,13 @@ public:
     }
 
     void recover(const RecoverRequest& request, const ElectionCall& call) {
-        submit(election::Recover{request.nodes}, call);
+        submit(election::Recover{request.nodes, request.accept_annex_loss}, call);
+    }
+
+    void set_annex(const SetAnnexRequest& request, const ElectionCall& call) {
+        if (request.action != "enable" && request.action != "disable")
+            return call.fail("field Action must be enable or disable");
+        submit(election::SetAnnex{request.action == "enable"}, call);
     }
 
 private:
@@ -173,6 +179,7 @@ void add_leader_handlers(Router& router, Backend& backend) {
     add(commands::leader_reset, &LeaderHandlers::reset);
     add(commands::voters_change, &LeaderHandlers::change_voters);
     add(commands::voters_recover, &LeaderHandlers::recover);
+    add(commands::voters_annex, &LeaderHandlers::set_annex);
 }
 
 }  // namespace muster::api

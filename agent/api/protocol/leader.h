@@ -193,8 +193,17 @@ struct ChangeVotersRequest {
 
 struct RecoverRequest {
     std::vector<Bytes> nodes = {};
+    bool accept_annex_loss = false;
 
-    Fields fields() { return {{"Nodes", nodes}}; }
+    Fields fields() {
+        return {{"Nodes", nodes}, {"AcceptAnnexLoss", accept_annex_loss, Field::OmitIfEmpty}};
+    }
+};
+
+struct SetAnnexRequest {
+    Bytes action = {};  // "enable" or "disable"
+
+    Fields fields() { return {{"Action", action}}; }
 };
 
 namespace commands {
@@ -211,6 +220,7 @@ inline constexpr ElectionCommand<OnceRequest> leader_once{"leader-once", Write};
 inline constexpr ElectionCommand<ResetRequest> leader_reset{"leader-reset", Write};
 inline constexpr ElectionCommand<ChangeVotersRequest> voters_change{"voters-change", Write};
 inline constexpr ElectionCommand<RecoverRequest> voters_recover{"voters-recover", Write};
+inline constexpr ElectionCommand<SetAnnexRequest> voters_annex{"voters-annex", Write};
 }  // namespace commands
 
 }  // namespace muster::api

@@ -53,6 +53,8 @@ void Invariants::check_state(HostId host, const Election& election) {
                            " after " + std::to_string(floor.term) + ", record " +
                            words(state.key()) + " after " + words(floor.key()));
     }
+    if (state.lacks_annex())
+        complain("I3", world_[host].name + " has a record without its annex");
     known.memory = state;
     known.acknowledged = election.stored_state();
     if (known.acknowledged.record)

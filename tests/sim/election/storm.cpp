@@ -76,6 +76,7 @@ Storm::Storm(StormOptions options)
     if (options_.changes) {
         choices_.push_back({24, &Storm::change_voters});
         choices_.push_back({3, &Storm::use_once});
+        choices_.push_back({10, &Storm::change_annex});
     }
     if (options_.wipes)
         choices_.push_back({3, &Storm::wipe});
@@ -363,6 +364,23 @@ void Storm::change_voters() {
     }
     world_.input(*leader, [&](Election& election, TimePoint now, Output& out) {
         (void)election.change(now, next_request_++, change, out);
+    });
+}
+
+void Storm::change_annex() {
+    const auto leader = world_.leader();
+    if (!leader)
+        return;
+    std::vector<Bytes> rows(random_.below(std::uint64_t{20}));
+    for (Bytes& row : rows)
+        row = std::to_string(random_.below(std::uint64_t{20})) + Bytes(200, 'x');
+    const AnnexPtr annex = Annex::from_rows(rows);
+    Record next;
+    if (!rows.empty())
+        next.annex = AnnexRef{annex->hash(), annex};
+    world_.input(*leader, [&](Election& election, TimePoint now, Output& out) {
+        if (election.can_extend(now))
+            election.extend(now, next, out);
     });
 }
 

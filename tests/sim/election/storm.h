@@ -67,6 +67,7 @@ private:
     void change_voters();
     void wipe();
     void use_once();
+    void change_annex();
     const Record* greatest_record() const;
     bool can_lose_a_disk() const;
 

@@ -27,6 +27,8 @@ LockFaults::LockFaults(Agents& agents, LockChecker& checker, Random random, Drif
         later(3s, [this] { lose_majority(); });
     else
         changes_voters_ = agents_.voters() >= 3 && random_.chance(0.3);
+    if (!mixes_versions() && random_.chance(0.6))
+        later(1s, [this] { toggle_annex(); });
     world_.watch([this](HostId host, const Effects& effects) { aim(host, effects); });
     agents_.filter([this](const SentDatagram& sent) { return intercept(sent); });
     later(interval_, [this] { next(); });
@@ -200,6 +202,12 @@ void LockFaults::hand_over() {
         resign.target = world_.name(static_cast<HostId>((*leader + step) % agents_.voters()));
     }
     world_.leader_request(*leader, resign);
+}
+
+void LockFaults::toggle_annex() {
+    later(3s, [this] { toggle_annex(); });
+    if (const std::optional<HostId> leader = agents_.leader())
+        world_.leader_request(*leader, election::SetAnnex{random_.chance(0.7)});
 }
 
 void LockFaults::change_voters() {

@@ -26,8 +26,8 @@ TEST_CASE("lock_findings: each limit is reported from seven eighths") {
     LockFacts facts;
     facts.table.holders = 1000;
     facts.table.waiters = 791;
-    facts.table.kept = 6;
-    facts.table.jobs = 27;
+    facts.table.kept = 223;
+    facts.table.jobs = 874;
     facts.table.record_bytes = 787;
     CHECK(lock_findings(facts).empty());
     for (std::size_t* used :

@@ -1,4 +1,5 @@
 muster_test(election_tests
+    annex_test.cpp
     codec_test.cpp
     long_leadership_test.cpp
     missing_voters_test.cpp

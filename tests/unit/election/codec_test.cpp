@@ -162,9 +162,9 @@ TEST_CASE("Election codec: arbitrary bytes are decoded or rejected without a cra
 
 TEST_CASE("Election codec: an unknown version or kind or an oversized message is rejected") {
     Bytes bytes = message_of(PreVote{});
-    bytes[1] = 2;
+    bytes[1] = 3;
     CHECK(decode_message(bytes).error().text ==
-          "election message: version 2 is not supported (expected 1)");
+          "election message: version 3 is not supported (expected 1 or 2)");
     bytes[1] = 1;
     bytes[2] = 99;
     CHECK(decode_message(bytes).error().text == "election message: kind 99 is unknown");
@@ -216,14 +216,14 @@ TEST_CASE("Election codec: a slot from a newer version is not mistaken for a cor
         return slot;
     };
     REQUIRE(changed(15, 1, true) == ours);
-    const Bytes later = changed(15, 2, true);
-    CHECK(choose_slot(later, later, "n1").newer_version == 2U);
-    CHECK(choose_slot(later, ours, "n1").newer_version == 2U);
-    CHECK(choose_slot(ours, later, "n1").newer_version == 2U);
+    const Bytes later = changed(15, 3, true);
+    CHECK(choose_slot(later, later, "n1").newer_version == 3U);
+    CHECK(choose_slot(later, ours, "n1").newer_version == 3U);
+    CHECK(choose_slot(ours, later, "n1").newer_version == 3U);
     CHECK_FALSE(choose_slot(later, ours, "n1").slot);
     CHECK_FALSE(choose_slot(ours, ours, "n1").newer_version);
     // A flipped bit or an unrelated file counts as corruption.
-    CHECK_FALSE(choose_slot(changed(15, 2, false), ours, "n1").newer_version);
+    CHECK_FALSE(choose_slot(changed(15, 3, false), ours, "n1").newer_version);
     CHECK_FALSE(choose_slot(changed(3, 'X', true), ours, "n1").newer_version);
 }
 

@@ -196,13 +196,13 @@ TEST_CASE("Lock server: each limit has its own reason") {
         CHECK(leader.ask(queued).state == State::Waiting);
     }
     SECTION("kept holds") {
-        for (Id id = 1; id <= max_kept; ++id)
+        for (Id id = 1; id <= max_kept_in_record; ++id)
             CHECK(leader.settle(Keep{leader.acquire({"x", id, 20})}).state == State::Kept);
-        CHECK(leader.ask(Keep{leader.acquire({"x", 99, 20})}).reason == Reason::TooManyKept);
+        CHECK(leader.ask(Keep{leader.acquire({"x", 99, 20})}).reason == Reason::RecordFull);
     }
     SECTION("the record") {
         Response response;
-        for (Id id = 1; id <= max_kept; ++id) {
+        for (Id id = 1; id <= max_kept_in_record; ++id) {
             response =
                 leader.settle(Keep{leader.acquire({Bytes(64, 'x'), id, 20})}, Bytes(255, 'm'));
         }
@@ -210,16 +210,53 @@ TEST_CASE("Lock server: each limit has its own reason") {
         CHECK(election::greatest_size(leader.record) <= max_record_bytes);
     }
     SECTION("jobs, until their periods have long ended") {
-        for (Id id = 1; id <= max_jobs; ++id) {
+        for (Id id = 1; id <= max_jobs_in_record; ++id) {
             CHECK(leader.settle(ClaimJob{std::to_string(id), id, noon, 60}).state ==
                   State::Claimed);
         }
         leader.clocks.walls = {noon + 60, noon + 60, noon + 99999};
-        CHECK(leader.ask(ClaimJob{"new", 1, noon + 60, 60}).reason == Reason::TooManyJobs);
+        CHECK(leader.ask(ClaimJob{"new", 1, noon + 60, 60}).reason == Reason::RecordFull);
         leader.clocks.walls = {noon + 360, noon + 360, noon + 360};
         CHECK(leader.settle(ClaimJob{"new", 1, noon + 360, 60}).state == State::Claimed);
         CHECK(leader.ask(ClaimJob{"1", 50, noon, 60}).reason == Reason::Clock);
     }
+}
+
+TEST_CASE("Lock server: a full annex refuses newcomers and displaces no job that still runs") {
+    constexpr std::uint64_t day = 86400;
+    const Bytes member(64, 'm');
+    const auto name = [](Id id) { return Bytes(60, 'n') + std::to_string(1000 + id); };
+    Extension full;
+    full.annex = AnnexMode::Enabled;
+    for (Id id = 1; id < max_jobs; ++id)
+        full.jobs.push_back(make_job({name(id), id, noon, day}, member));
+    for (Id id = 1; id < max_kept; ++id)
+        full.kept.push_back({name(id), member, 0, 1, id, noon});
+    Leader leader;
+    leader.record = with_extension(leader.record, full);
+    leader.elect();
+    CHECK(leader.settle(Keep{leader.acquire({"last", 1})}).state == State::Kept);
+    CHECK(leader.settle(ClaimJob{"last", 1, noon, day}).state == State::Claimed);
+    CHECK(leader.settle(Keep{leader.acquire({"new", 2})}).reason == Reason::TooManyKept);
+    CHECK_FALSE(leader.server->want_annex(false, leader.record, leader.clocks));
+
+    leader.clocks.walls.assign(3, noon + 2 * day - 60);
+    CHECK(leader.settle(ClaimJob{"new", 1, noon + day, day}).reason == Reason::TooManyJobs);
+    CHECK(leader.settle(ClaimJob{name(1), 1, noon + day, day}).state == State::Claimed);
+    leader.clocks.walls.assign(3, noon + 3 * day);
+    CHECK(leader.settle(ClaimJob{"new", 1, noon + 3 * day, day}).state == State::Claimed);
+    const Extension stored = read_extension(leader.record).extension;
+    CHECK(stored.jobs.size() == 2);
+    CHECK(stored.kept.size() == max_kept);
+}
+
+TEST_CASE("Lock server: the annex is not proposed unless every voter still supports it") {
+    Leader leader;
+    CHECK_FALSE(leader.server->want_annex(true, leader.record, leader.clocks));
+    leader.server->set_annex_supported(true);
+    REQUIRE(leader.server->want_annex(true, leader.record, leader.clocks));
+    leader.server->set_annex_supported(false);
+    CHECK_FALSE(leader.server->propose(leader.record));
 }
 
 TEST_CASE("Lock server: a period has one claimant, also across a failover") {

@@ -13,6 +13,7 @@
 #include <fstream>
 
 #include "tests/support/temp_dir.h"
+#include "tests/support/voter_file.h"
 #include "tests/unit/store/full_disk.h"
 
 namespace {
@@ -206,6 +207,27 @@ TEST_CASE("ElectionFile: preallocation lets writes succeed on a full disk") {
     CHECK_FALSE(again.failure);
     REQUIRE(again.found.slot);
     CHECK(again.found.slot->state == state(4));
+}
+
+TEST_CASE("ElectionFile: the annex is preallocated and is found in either slot") {
+    const TempDir directory;
+    const auto opened = open_election_file(directory);
+    CHECK(std::filesystem::file_size(directory.file("election.annex")) ==
+          2 * election::max_annex_size);
+    const election::AnnexPtr annex = election::Annex::from_rows({"row"});
+    HardState stored = state(4);
+    stored.record = election::bootstrap_record(election::ClusterId{1}, 1, {});
+    stored.record->voters = {{"n1", stored.id}};
+    stored.record->annex = election::AnnexRef{annex->hash(), annex};
+    const std::size_t slot = GENERATE(0U, 1U);
+    REQUIRE(opened.file->write_annex(slot, *annex));
+    REQUIRE(opened.file->write(0, election::encode_slot(stored, 9)));
+    REQUIRE(opened.file->write_annex(1 - slot, *election::Annex::from_rows({"next"})));
+    const election::LoadedState found = open_election_file(directory).found;
+    CHECK(found.slot.value().state == stored);
+    CHECK(found.annex_slot == slot);
+    std::filesystem::remove(directory.file("election.annex"));
+    CHECK(open_election_file(directory).found.slot.value().state.lacks_annex());
 }
 
 TEST_CASE("ElectionFile: rejects all writes after one has failed") {

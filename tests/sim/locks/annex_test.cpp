@@ -1,0 +1,63 @@
+// Jobs and kept holds on their way to the annex and back.
+#include "tests/sim/locks/cluster.h"
+
+namespace muster::sim {
+namespace {
+
+// Claims this many jobs at once, and returns how many claims ended as `state`.
+std::ptrdiff_t claim_jobs(LockCluster& c, std::size_t count, locks::State state) {
+    std::vector<const JobClient*> jobs(count);
+    for (std::size_t i = 0; i < count; ++i)
+        jobs[i] = &c.clients.claim(4, "job" + std::to_string(i));
+    for (const JobClient* job : jobs)
+        c.await([job] { return job->outcome.has_value(); }, 10s);
+    return std::count_if(jobs.begin(), jobs.end(),
+                         [state](const JobClient* job) { return job->ended_as(state); });
+}
+
+election::Reply set_annex(LockCluster& c, bool enabled) {
+    const RequestId request = c.sim.leader_request(c.leader(), election::SetAnnex{enabled});
+    c.await([&] { return c.sim.leader_reply(request) != nullptr; }, 10s);
+    return *c.sim.leader_reply(request);
+}
+
+TEST_CASE("Annex: rows move there when they outgrow the record, and survive any crash") {
+    LockCluster c(GENERATE(from_range(seeds(1))));
+    c.hold(3, {.name = "reboot", .keep = true});
+    REQUIRE(claim_jobs(c, 32, locks::State::Claimed) == 32);
+    CHECK_FALSE(c.agents.record(c.leader())->annex);
+    c.sim.after(1ms * GENERATE(2, 5, 9, 14, 100), [&c] {
+        for (HostId voter = 0; voter < 3; ++voter) {
+            c.sim.crash(voter);
+            c.sim.boot(voter);
+        }
+    });
+    CHECK(claim_jobs(c, 50, locks::State::Claimed) == 18);
+    c.sim.run_for(1s);
+    c.fail_over();
+    CHECK(claim_jobs(c, 50, locks::State::Taken) == 50);
+    CHECK(c.extension(c.leader()).kept.size() == 1);
+    CHECK_THAT(set_annex(c, false).error, Catch::Contains("would have 50, 1 and"));
+}
+
+TEST_CASE("Annex: disabling waits for every voter and lasts until it is enabled") {
+    LockCluster c(GENERATE(from_range(seeds(1))));
+    REQUIRE(set_annex(c, true).error.empty());
+    REQUIRE(claim_jobs(c, 3, locks::State::Claimed) == 3);
+    CHECK(c.extension(c.leader()).jobs[0].member == c.sim.name(4));
+    const HostId absent = c.after(c.leader());
+    c.sim.kill(absent);
+    CHECK_THAT(set_annex(c, false).error, Catch::StartsWith(c.sim.name(absent)));
+    c.sim.boot(absent);
+    REQUIRE(set_annex(c, false).error.empty());
+    CHECK_FALSE(c.sim.node(absent).election()->stored_state().record->annex);
+    CHECK(c.extension(absent).jobs.size() == 3);
+    c.fail_over();
+    c.sim.run_for(2s);
+    CHECK(claim_jobs(c, 33, locks::State::Refused) == 1);
+    REQUIRE(set_annex(c, true).error.empty());
+    CHECK(claim_jobs(c, 33, locks::State::Claimed) == 1);
+}
+
+}  // namespace
+}  // namespace muster::sim
