@@ -52,7 +52,8 @@ constexpr std::size_t min_http_clients = 16;
 
 // Raises the descriptor limit for `requested` HTTP clients. Returns how many of them fit.
 std::size_t reserve_http_clients(std::size_t requested, Log& log) {
-    const std::size_t limit = os::raise_descriptor_limit(requested + reserved_descriptors);
+    const std::size_t limit =
+        os::raise_descriptor_limit(requested + reserved_descriptors + api::Limits().waiters);
     if (limit >= requested + reserved_descriptors)
         return requested;
     const std::size_t clients =

@@ -72,6 +72,7 @@ Section streams(const net::StreamCounters& streams) {
 
 Section api_section(const StatsSource& source) {
     Section section{{"connections", std::to_string(source.api.connections)},
+                    {"lock_waiters", std::to_string(source.api.waiters)},
                     {"accepted", std::to_string(source.api.accepted)},
                     {"requests", std::to_string(source.api.requests)},
                     {"records_dropped", std::to_string(source.api.records_dropped)},

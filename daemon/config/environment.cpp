@@ -1,5 +1,6 @@
 #include "daemon/config/environment.h"
 
+#include <grp.h>
 #include <pwd.h>
 #include <unistd.h>
 
@@ -51,6 +52,17 @@ std::optional<std::uint32_t> uid_of(const std::string& name) {
     return entry.pw_uid;
 }
 
+std::optional<std::uint32_t> gid_of(const std::string& name) {
+    std::vector<char> buffer(1024 * 1024);  // the entry lists all members
+    group entry{};
+    group* found = nullptr;
+    if (getgrnam_r(name.c_str(), &entry, buffer.data(), buffer.size(), &found) != 0 ||
+        found == nullptr) {
+        return std::nullopt;
+    }
+    return entry.gr_gid;
+}
+
 }  // namespace
 
 Environment process_environment() {
@@ -64,7 +76,8 @@ Environment process_environment() {
             .exists = [](const std::string& path) { return access(path.c_str(), F_OK) == 0; },
             .variables = variable_names,
             .check_program = check_program,
-            .find_user = uid_of};
+            .find_user = uid_of,
+            .find_group = gid_of};
 }
 
 }  // namespace muster

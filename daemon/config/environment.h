@@ -34,6 +34,8 @@ struct Environment {
         {};
     // Returns the uid of a user, or nullopt if there is no such user. May be null.
     std::function<std::optional<std::uint32_t>(const std::string&)> find_user = {};
+    // The same for the gid of a group.
+    std::function<std::optional<std::uint32_t>(const std::string&)> find_group = {};
 };
 
 // Returns the environment of this process.

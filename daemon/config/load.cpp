@@ -1,6 +1,7 @@
 #include "daemon/config/load.h"
 
 #include <algorithm>
+#include <charconv>
 #include <iterator>
 #include <utility>
 
@@ -85,6 +86,7 @@ public:
         warn_about_subnets();
         add_hooks();
         add_services();
+        resolve_lock_access();
         resolve_storage();
         if (auto result = find_keys(out_.settings, environment_); !result) {
             out_.only_keyring_failed =
@@ -284,6 +286,34 @@ private:
             return;
         for (const services::Spec& spec : s.agent.services)
             warn_about_program(spec, environment_, out_.warnings);
+    }
+
+    // An unknown name is only a warning, so that the agent starts while a directory service is
+    // down.
+    void resolve_lock_access() {
+        const auto ids_of = [this](const std::vector<std::string>& names, const auto& find,
+                                   const char* problem) {
+            std::vector<std::uint32_t> ids;
+            for (const std::string& name : names) {
+                std::optional<std::uint32_t> id = 0;
+                const char* const end = name.data() + name.size();
+                const std::from_chars_result number = std::from_chars(name.data(), end, *id);
+                if (number.ec != std::errc() || number.ptr != end)
+                    id = find && name.find('\0') == std::string::npos ? find(name) : std::nullopt;
+                if (id) {
+                    ids.push_back(*id);
+                } else {
+                    out_.warnings.push_back(problem + format::printable(name) +
+                                            "', so it is ignored");
+                }
+            }
+            return ids;
+        };
+        Settings& s = out_.settings;
+        s.agent.api.lock_users = ids_of(s.lock_users, environment_.find_user,
+                                        "lock_users: this host has no user named '");
+        s.agent.api.lock_groups = ids_of(s.lock_groups, environment_.find_group,
+                                         "lock_groups: this host has no group named '");
     }
 
     // Resolves data_dir against ephemeral, and defaults them. If both are set, the source of higher

@@ -651,6 +651,12 @@ std::vector<Option> all_options() {
          "The path of the Unix socket for clients, at most 107 bytes. A user other than root "
          "defaults to `$XDG_RUNTIME_DIR/muster.sock` if that variable is set.",
          with_flag(FlagGroup::Clients, "PATH", "Unix socket for muster and the client libraries")},
+        {"", "lock_users", list_field<&Settings::lock_users>(),
+         "Users, by name or uid, who may take locks and claim jobs through `api`, but make no "
+         "other change. They must be able to open the socket, so add them to the group `muster`. "
+         "Names are looked up at startup, and an unknown one gives a warning."},
+        {"", "lock_groups", list_field<&Settings::lock_groups>(),
+         "Like `lock_users`, for the members of these groups, by name or gid."},
         {"", "rpc_addr", address_value<&ApiConfig::rpc, &AddressNames::rpc, default_rpc_port>(),
          "Also serve Serf's RPC on this TCP address, for Serf's tools. The default port is 7373. "
          "An address other than loopback, or a name other than localhost, requires `rpc_auth`.",

@@ -51,6 +51,9 @@ struct Settings {
     bool serves_http = false;
     bool serves_dns = false;  // agent.dns.listen may have only its port so far
     AddressNames names;
+    // Names or numbers, as configured. agent.api has their IDs.
+    std::vector<std::string> lock_users;
+    std::vector<std::string> lock_groups;
     LogConfig log;
     ServiceSettings service;
     swim::Profile profile = swim::Profile::Lan;  // the base values of agent.node.swim

@@ -86,7 +86,7 @@ Deadline Client::deadline_after(Clock::duration time) const {
 
 Result<Client::Message> Client::round_trip(const CommandInfo& command, const std::string& body,
                                            CallOptions options) {
-    const bool is_slow = command.permission == Permission::Write || command.is(CommandInfo::Slow);
+    const bool is_slow = command.permission != Permission::Read || command.is(CommandInfo::Slow);
     if (!options.deadline)
         options.deadline = deadline_after(is_slow ? change_timeout : read_timeout);
     if (auto result = send(command, body, options); !result)

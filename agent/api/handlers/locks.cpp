@@ -5,30 +5,13 @@
 #include <utility>
 
 #include "agent/api/handlers/all.h"
+#include "agent/api/handlers/waiter_state.h"
 
 namespace muster::api {
 
 namespace {
 
 using LockCall = Call<LockReply>;
-
-// Cancels a connection's unanswered request when it closes, so that a client that has gone is not
-// granted a lock. A hold is never released this way, because its client may reconnect.
-class PendingLockRequest final : public SessionState {
-public:
-    PendingLockRequest() = default;
-    ~PendingLockRequest() override {
-        if (cancel_)
-            cancel_();
-    }
-    PendingLockRequest(const PendingLockRequest&) = delete;
-    PendingLockRequest& operator=(const PendingLockRequest&) = delete;
-
-    void set(std::function<void()> cancel) { cancel_ = std::move(cancel); }
-
-private:
-    std::function<void()> cancel_;
-};
 
 Error lock_error(const locks::Reply& reply) {
     using enum locks::Reason;
@@ -74,8 +57,18 @@ public:
             submit(request.to_hold(), call, /*is_holder=*/true);
             return;
         }
-        const auto pending = call.caller().state<PendingLockRequest>();
-        pending->set(submit(request.to_hold(), call));
+        const auto waiter = call.caller().state<WaiterState>(waiters_);
+        const bool may_wait = waiter->admit(request, call.caller().config().limits);
+        locks::Hold attempt = request.to_hold();
+        attempt.wait = attempt.wait && may_wait;  // a free lock is granted even at the limit
+        const auto respond = [this, call, attempt, may_wait](const locks::Reply& reply) {
+            if (reply.state != locks::State::Waiting && reply.state != locks::State::Unavailable)
+                call.caller().state<WaiterState>(waiters_)->stop_waiting();
+            else if (!may_wait && reply.reason != locks::Reason::Commit)
+                return refuse_waiter(attempt, call);
+            answer_lock_call(call, reply, /*is_holder=*/false);
+        };
+        waiter->cancel_on_close(backend_->lock_request(attempt, call.then(respond)));
     }
 
     void keep(const LockRequest& request, const LockCall& call) {
@@ -83,6 +76,7 @@ public:
     }
 
     void release(const LockReleaseRequest& request, const LockCall& call) {
+        call.caller().state<WaiterState>(waiters_)->stop_waiting();
         submit(locks::Release{request.name, request.id}, call);
     }
 
@@ -104,15 +98,27 @@ public:
     }
 
 private:
-    std::function<void()> submit(const locks::Request& request, const LockCall& call,
-                                 bool is_holder = false) {
+    void refuse_waiter(const locks::Hold& attempt, const LockCall& call) {
+        ++call.caller().stats().refused["too-many-waiters"];
+        const Limits& limits = call.caller().config().limits;
+        call.fail(Error{"too many clients of this agent are waiting: the limit is " +
+                            std::to_string(limits.waiters_per_lock) + " for one lock and " +
+                            std::to_string(limits.waiters) +
+                            " in all (look for a stuck holder in `muster locks`)",
+                        ErrorCode::LockLimit});
+        backend_->lock_request(locks::Release{attempt.name, attempt.id},
+                               [](const locks::Reply&) {});
+    }
+
+    void submit(const locks::Request& request, const LockCall& call, bool is_holder = false) {
         const auto respond = [call, is_holder](const locks::Reply& reply) {
             answer_lock_call(call, reply, is_holder);
         };
-        return backend_->lock_request(request, call.then(respond));
+        backend_->lock_request(request, call.then(respond));
     }
 
     LockBackend* backend_;
+    std::shared_ptr<WaiterState::Names> waiters_ = std::make_shared<WaiterState::Names>();
 };
 
 }  // namespace

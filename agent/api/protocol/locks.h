@@ -190,11 +190,11 @@ struct LocksReply {
 };
 
 namespace commands {
-inline constexpr Command<LockRequest, LockReply> lock_hold{"lock-hold", Write};
-inline constexpr Command<LockReleaseRequest, LockReply> lock_release{"lock-release", Write};
+inline constexpr Command<LockRequest, LockReply> lock_hold{"lock-hold", TakeLocks};
+inline constexpr Command<LockReleaseRequest, LockReply> lock_release{"lock-release", TakeLocks};
 inline constexpr Command<LockRequest, LockReply> lock_keep{"lock-keep", Write};
 inline constexpr Command<LockUnkeepRequest, LockReply> lock_unkeep{"lock-unkeep", Write};
-inline constexpr Command<JobClaimRequest, LockReply> job_claim{"job-claim", Write};
+inline constexpr Command<JobClaimRequest, LockReply> job_claim{"job-claim", TakeLocks};
 inline constexpr Command<LocksRequest, LocksReply> locks{"locks", Read};
 }  // namespace commands
 

@@ -29,6 +29,8 @@ public:
 
     // Returns true if it may still send records, so that the connection must stay open.
     virtual bool is_active() const { return false; }
+    // Returns true if the connection counts towards Limits::waiters, not Limits::connections.
+    virtual bool is_waiter() const { return false; }
     // The connection may have room for more output.
     virtual void resume() {}
     // Returns true if it sends `change` once the journal has written it.

@@ -20,6 +20,10 @@ namespace muster::api {
 struct Limits {
     std::size_t connections = 256;
     std::size_t kept_for_root = 8;  // of those, so that root can see what uses up the rest
+    // Clients that wait for a lock have these connections in addition. One lock cannot use them
+    // all.
+    std::size_t waiters = 320;
+    std::size_t waiters_per_lock = 256;
     std::size_t request_bytes = std::size_t{1} << 20;
     // While a client has more unread output than this, its stream records are dropped and counted,
     // and its further requests wait.
@@ -38,6 +42,9 @@ struct ServerConfig {
     unsigned mode = 0660;
     // Users who may write through the Unix socket, besides root and the daemon's own user.
     std::vector<uid_t> writers;
+    // Users and groups who may take locks and claim jobs through the Unix socket.
+    std::vector<uid_t> lock_users;
+    std::vector<gid_t> lock_groups;
     // Serf's RPC over TCP. An address other than loopback requires an auth_key.
     std::optional<Endpoint> rpc;
     std::string auth_key;    // the token of TCP clients; empty if none is required
@@ -48,6 +55,7 @@ struct ServerConfig {
 
 struct ServerStats {
     std::size_t connections = 0;  // open now
+    std::size_t waiters = 0;      // of those, see Limits::waiters
     std::uint64_t accepted = 0;
     std::uint64_t requests = 0;
     std::uint64_t records_dropped = 0;  // because their client did not read in time

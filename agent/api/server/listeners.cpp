@@ -9,15 +9,14 @@
 #include <cstring>
 #include <system_error>
 
-#include "swim/base/errno_text.h"
 #include "agent/os/socket.h"
+#include "swim/base/errno_text.h"
 
 namespace muster::api {
 
 namespace {
 
 constexpr int backlog = 128;
-
 
 sockaddr_un unix_address(const std::string& path) {
     sockaddr_un address{};
@@ -52,7 +51,6 @@ Result<void> remove_stale_socket(const std::string& path) {
     return Error{"cannot replace the old socket " + path + ": " + errno_text(errno) +
                  " (remove it, or change --api)"};
 }
-
 
 }  // namespace
 
@@ -95,7 +93,7 @@ Result<int> listen_tcp(const Endpoint& endpoint, bool clients_authenticate) {
                      "127.0.0.1, or set rpc_auth)"};
     }
     os::Descriptor socket = os::open_server_socket(plain, SOCK_STREAM);
-if (!socket) {
+    if (!socket) {
         return Error{"cannot serve the RPC on " + plain.to_string() + ": " + errno_text(errno) +
                      (errno == EADDRINUSE ? " (is another musterd or serf running? see --rpc-addr)"
                                           : " (see --rpc-addr)")};
@@ -103,13 +101,25 @@ if (!socket) {
     return socket.release();
 }
 
-
 std::optional<uid_t> peer_uid(int descriptor) {
     ucred credentials{};
     socklen_t size = sizeof credentials;
     if (::getsockopt(descriptor, SOL_SOCKET, SO_PEERCRED, &credentials, &size) != 0)
         return std::nullopt;
     return credentials.uid;
+}
+
+std::vector<gid_t> peer_groups(int descriptor) {
+    socklen_t size = 0;
+    ::getsockopt(descriptor, SOL_SOCKET, SO_PEERGROUPS, nullptr, &size);  // only sets the size
+    std::vector<gid_t> groups(size / sizeof(gid_t));
+    if (::getsockopt(descriptor, SOL_SOCKET, SO_PEERGROUPS, groups.data(), &size) != 0)
+        groups.clear();
+    ucred credentials{};
+    size = sizeof credentials;
+    if (::getsockopt(descriptor, SOL_SOCKET, SO_PEERCRED, &credentials, &size) == 0)
+        groups.push_back(credentials.gid);
+    return groups;
 }
 
 }  // namespace muster::api

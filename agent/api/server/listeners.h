@@ -6,6 +6,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "swim/base/endpoint.h"
 #include "swim/base/result.h"
@@ -31,5 +32,7 @@ Result<int> listen_tcp(const Endpoint& endpoint, bool clients_authenticate);
 
 // Returns the uid of the process that connected, or nullopt if the kernel does not report it.
 std::optional<uid_t> peer_uid(int descriptor);
+// Returns the primary and supplementary groups that the process had when it connected.
+std::vector<gid_t> peer_groups(int descriptor);
 
 }  // namespace muster::api

@@ -156,6 +156,10 @@ bool RpcSession::is_subscribed() const {
            std::any_of(states_.begin(), states_.end(), std::mem_fn(&SessionState::is_active));
 }
 
+bool RpcSession::is_waiter() const {
+    return std::any_of(states_.begin(), states_.end(), std::mem_fn(&SessionState::is_waiter));
+}
+
 void RpcSession::receive(BytesView bytes) {
     if (ended_)
         return;
@@ -317,9 +321,13 @@ void RpcSession::take_request(const Value& body) {
     const CommandInfo& command = *route_->command;
     if (access_.needs_auth && !command.is(CommandInfo::BeforeAuth))
         return reject("authentication-required", errors::auth_required);
-    if (command.permission == Permission::Write && !access_.may_change) {
+    const bool is_lock = command.permission == Permission::TakeLocks;
+    if (command.permission != Permission::Read && !access_.may_change &&
+        !(is_lock && access_.may_lock)) {
         count("permission");
-        return answer({"permission denied: " + access_.denial}, nullptr);
+        const char* hint =
+            is_lock ? "; to let other users take locks, set lock_users or lock_groups" : "";
+        return answer({"permission denied: " + access_.denial + hint}, nullptr);
     }
     if (encoding_ == format::Encoding::Json && body.map() != nullptr)
         log_unknown_field(*body.map(), *route_, context_.config);

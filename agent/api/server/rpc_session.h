@@ -68,6 +68,7 @@ public:
     bool is_busy() const { return busy_ || deferred_; }
     // Returns true if a stream, monitor, watch or query may still send records.
     bool is_subscribed() const;
+    bool is_waiter() const;  // see SessionState::is_waiter()
     // Returns a count that identifies the request that the client owes. It stays 0 until the client
     // has authenticated.
     std::uint64_t requests() const { return access_.needs_auth ? 0 : requests_; }

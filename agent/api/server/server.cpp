@@ -29,6 +29,14 @@ using Tcp = asio::ip::tcp;
 // How long to stop accepting after an error, such as running out of descriptors.
 constexpr auto accept_pause = std::chrono::milliseconds(100);
 
+bool is_lock_user(const ServerConfig& config, uid_t peer, int descriptor) {
+    if (std::count(config.lock_users.begin(), config.lock_users.end(), peer) > 0)
+        return true;
+    const std::vector<gid_t> groups = peer_groups(descriptor);
+    return std::find_first_of(groups.begin(), groups.end(), config.lock_groups.begin(),
+                              config.lock_groups.end()) != groups.end();
+}
+
 }  // namespace
 
 struct Server::Impl final : ConnectionOwner, events::Subscriber {
@@ -43,6 +51,7 @@ struct Server::Impl final : ConnectionOwner, events::Subscriber {
     void begin(SocketConnection::Socket socket, bool is_local);
     void begin(SocketConnection::Socket socket, Access access, SocketConnection::Client client);
     void log(const Notice& notice) const;
+    std::size_t count_waiters() const;
 
     // ConnectionOwner
     std::span<char> read_buffer() override { return {buffer.get(), buffer_size}; }
@@ -126,7 +135,6 @@ void Server::stop() {
     impl.tcp_pause.cancel();
     for (const auto& connection : std::exchange(impl.connections, {}))
         connection->close();
-    impl.stats.connections = 0;
 }
 
 void Server::adopt(int descriptor, Access access) {
@@ -135,7 +143,10 @@ void Server::adopt(int descriptor, Access access) {
 }
 
 ServerStats Server::stats() const {
-    return impl_->stats;
+    ServerStats stats = impl_->stats;
+    stats.waiters = impl_->count_waiters();
+    stats.connections = impl_->connections.size();
+    return stats;
 }
 
 Endpoint Server::rpc_endpoint() const {
@@ -179,17 +190,18 @@ void Server::Impl::begin(SocketConnection::Socket socket, bool is_local) {
     ++stats.accepted;
     const std::optional<uid_t> peer = is_local ? peer_uid(socket.native_handle()) : std::nullopt;
     const std::size_t kept = peer == uid_t{0} ? 0 : config.limits.kept_for_root;
-    if (connections.size() + kept >= config.limits.connections) {
+    const std::size_t open = connections.size() - count_waiters();
+    if (open + kept >= config.limits.connections) {
         ++stats.refused["too-many-connections"];
-        return log({Notice::Level::Warning,
-                    "rejected an API client: " + std::to_string(connections.size()) +
-                        " clients are connected, which is the limit"});
+        return log({Notice::Level::Warning, "rejected an API client: " + std::to_string(open) +
+                                                " clients are connected, which is the limit"});
     }
     Access access;
     if (is_local) {
         if (!peer)
             return;
         access = unix_access(*peer, ::geteuid(), config.writers);
+        access.may_lock = !access.may_change && is_lock_user(config, *peer, socket.native_handle());
     } else {
         access.may_change = true;
         access.needs_auth = !config.auth_key.empty();
@@ -202,8 +214,13 @@ void Server::Impl::begin(SocketConnection::Socket socket, Access access,
     const auto connection = std::make_shared<SocketConnection>(std::move(socket), *this, context(),
                                                                std::move(access), client);
     connections.push_back(connection);
-    stats.connections = connections.size();
     connection->start();
+}
+
+std::size_t Server::Impl::count_waiters() const {
+    const auto is_waiter = [](const auto& connection) { return connection->session().is_waiter(); };
+    return static_cast<std::size_t>(
+        std::count_if(connections.begin(), connections.end(), is_waiter));
 }
 
 void Server::Impl::enforce_output_limit() {
@@ -231,7 +248,6 @@ void Server::Impl::enforce_output_limit() {
 
 void Server::Impl::ended(const std::shared_ptr<SocketConnection>& connection, const char* reason) {
     connections.remove(connection);
-    stats.connections = connections.size();
     if (reason == nullptr)
         return;
     ++stats.refused[reason];

@@ -1,4 +1,5 @@
 #include <catch2/catch.hpp>
+#include <list>
 
 #include "agent/api/protocol/locks.h"
 #include "tests/unit/api/fake_backend.h"
@@ -131,4 +132,55 @@ TEST_CASE_METHOD(LockClient, "stream: lock events are sent only if they are name
     CHECK_THAT(conn.take_output(),
                Contains(R"("Event":"lock-lost","Name":"a","Reason":"expired","Slot":1,)") &&
                    Contains(R"("Token":"7")"));
+}
+
+TEST_CASE_METHOD(LockClient,
+                 "lock-hold: at the limit of waiters, only a newcomer that must wait is refused") {
+    std::list<TestSession> waiters;
+    const auto hold = [](TestSession& session, const std::string& fields) {
+        return session.send(R"({"Command":"lock-hold","ID":1,)" + fields + "}\n");
+    };
+    const auto arrive = [&](const std::string& fields) {
+        return hold(waiters.emplace_back(conn, unix_access(0, 0, {})), fields);
+    };
+    const std::string first = R"("Name":"a","Wait":true)";
+    const auto refused = Contains("too many clients of this agent are waiting");
+    script(GENERATE(locks::State::Waiting, locks::State::Unavailable));
+    while (waiters.size() < Limits().waiters_per_lock)
+        REQUIRE_THAT(arrive(first), !refused);
+    CHECK_THAT(hold(conn, first), refused);
+    CHECK(std::holds_alternative<locks::Release>(backend.fake_locks.requests.back()));
+    while (waiters.size() < Limits().waiters)
+        REQUIRE_THAT(arrive(R"("Name":"b","Wait":true)"), !refused);
+    CHECK_THAT(arrive(R"("Name":"c","Wait":true)"), refused);
+
+    CHECK_THAT(hold(waiters.front(), first), !refused);
+    CHECK_THAT(arrive(first + R"(,"Place":7)"), !refused);
+    CHECK_THAT(arrive(R"("Name":"a")"), !refused);
+    CHECK_THAT(hold(waiters.back(), first + R"(,"Place":8)"), refused);
+
+    // A waiter makes room when it disconnects, and when it gets the lock.
+    waiters.pop_front();
+    CHECK_THAT(arrive(first), !refused);
+    script(locks::State::Held);
+    CHECK_THAT(arrive(R"("Name":"free","Wait":true)"), Contains(R"("State":"held")"));
+    hold(waiters.front(), first);
+    script(locks::State::Waiting);
+    CHECK_THAT(arrive(first), !refused);
+    CHECK_THAT(arrive(first), refused);
+}
+
+TEST_CASE_METHOD(LockClient,
+                 "lock commands: a lock user may take leases and claim jobs, and nothing else") {
+    Access access = unix_access(1000, 0, {});
+    access.may_lock = GENERATE(true, false);
+    TestSession user(conn, access);
+    const auto is_allowed = [&](const std::string& command) {
+        return user.send(R"({"Command":")" + command + "\"}\n").find("permission denied") ==
+               std::string::npos;
+    };
+    for (const char* command : {"lock-hold", "lock-release", "job-claim"})
+        CHECK(is_allowed(command) == access.may_lock);
+    for (const char* command : {"lock-keep", "lock-unkeep", "list-keys", "leave", "tags", "event"})
+        CHECK_FALSE(is_allowed(command));
 }
