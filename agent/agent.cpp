@@ -123,7 +123,7 @@ struct Agent::Impl {
     MessagingController messaging{loop, driver, keyring, config.event_limits};
     RingController rings{loop, driver, snapshotter, bus, log};
     LeaderController leader{loop, driver, log, notices};
-    LockController lock_relay{loop, driver, recorder};
+    LockController lock_relay{loop, driver, recorder, log};
     HistoryController history{loop.clock(), driver, journal, transport.decrypt_failures(),
                               config.node.cluster.forget_after};
     HookController hooks{dispatcher, journal};

@@ -11,10 +11,12 @@ add_library(muster_cli STATIC
     commands/keys/rotation_plan.cpp
     commands/leader.cpp
     commands/leased_command.cpp
+    commands/locks/jobs.cpp
     commands/locks/lock_guard.cpp
     commands/locks/locks.cpp
     commands/locks/once.cpp
     commands/locks/period.cpp
+    commands/locks/revoke.cpp
     commands/locks/text.cpp
     commands/members.cpp
     commands/messaging.cpp

@@ -1,4 +1,6 @@
 #include "agent/controllers/lock_controller.h"
+#include "agent/api/protocol/locks.h"
+#include "agent/events/log_lines.h"
 
 #include <algorithm>
 #include <chrono>
@@ -6,8 +8,17 @@
 
 namespace muster {
 
+namespace {
+
+bool is_listing(const locks::Request& request) {
+    return std::holds_alternative<locks::List>(request) ||
+           std::holds_alternative<locks::ListJobs>(request);
+}
+
+}  // namespace
+
 std::function<void()> LockController::lock_request(const locks::Request& request, Done done) {
-    if (!std::holds_alternative<locks::List>(request))
+    if (!is_listing(request))
         ++counters_.requests;
     if (const auto* release = std::get_if<locks::Release>(&request)) {
         const TimePoint now = loop_.now();
@@ -39,7 +50,7 @@ std::function<void()> LockController::lock_request(const locks::Request& request
 
 void LockController::on_reply(const locks::Request& request, const locks::Reply& reply) {
     using locks::State;
-    if (std::holds_alternative<locks::List>(request))
+    if (is_listing(request))
         return;  // the web page lists the locks even if the cluster does not use them
     const TimePoint now = loop_.now();
     problems_.on_reply(now, reply);
@@ -52,10 +63,29 @@ void LockController::on_reply(const locks::Request& request, const locks::Reply&
         on_hold_reply(now, *hold, reply);
     if (const auto* keep = std::get_if<locks::Keep>(&request))
         on_hold_reply(now, keep->hold, reply);
+    if (const auto* claim = std::get_if<locks::ClaimJob>(&request);
+        claim != nullptr && (reply.state == State::Claimed || reply.state == State::Taken)) {
+        const history::Kind kind =
+            reply.state == State::Claimed ? history::Kind::JobClaimed : history::Kind::JobSkipped;
+        counters_.events_omitted += recorder_.record(now, kind, *claim) ? 0U : 1U;
+    }
+    if (reply.state == State::Released && reply.token != 0)
+        log_intervention(request);
     if (const auto* unkeep = std::get_if<locks::Unkeep>(&request);
         unkeep != nullptr && reply.state == State::Released && reply.token != 0) {
         report(now, history::LockEvent{history::Kind::LockReleased, unkeep->name, reply.token,
                                        reply.slot, history::lock_unlocked});
+    }
+}
+
+void LockController::log_intervention(const locks::Request& request) {
+    if (const auto* revoked = std::get_if<locks::Revoke>(&request)) {
+        log_.info("a client revoked lock " + events::quote_name(revoked->name) + " (token " +
+                  std::to_string(revoked->token) + ")");
+    } else if (const auto* removal = std::get_if<locks::RemoveJob>(&request)) {
+        log_.info("a client removed job " + (removal->name.empty()
+                                                 ? api::job_id(removal->hash)
+                                                 : events::quote_name(removal->name)));
     }
 }
 
@@ -120,6 +150,10 @@ api::Stats::mapped_type LockController::stats() const {
              {"leader_grants", table.grants},
              {"leader_reclaims", table.reclaims},
              {"leader_expirations", table.expirations},
+             {"leader_revocations", table.revocations},
+             {"leader_mirrors", table.mirrors},
+             {"leader_mirrored", table.mirrored ? 1U : 0U},
+             {"leader_mirrors_adopted", table.mirrors_adopted},
              {"leader_tables_adopted", table.tables_adopted}}) {
         section[key] = std::to_string(value);
     }

@@ -20,8 +20,8 @@ namespace muster {
 
 class LockController final : public api::LockBackend {
 public:
-    LockController(EventLoop& loop, NodeDriver& driver, EventRecorder& recorder)
-        : loop_(loop), driver_(driver), recorder_(recorder) {}
+    LockController(EventLoop& loop, NodeDriver& driver, EventRecorder& recorder, Log& log)
+        : loop_(loop), driver_(driver), recorder_(recorder), log_(log) {}
 
     std::function<void()> lock_request(const locks::Request& request, Done done) override;
 
@@ -47,12 +47,14 @@ private:
     };
 
     void on_reply(const locks::Request& request, const locks::Reply& reply);
+    void log_intervention(const locks::Request& request);
     void on_hold_reply(TimePoint now, const locks::Hold& hold, const locks::Reply& reply);
     void report(TimePoint now, const std::optional<history::LockEvent>& event);
 
     EventLoop& loop_;
     NodeDriver& driver_;
     EventRecorder& recorder_;
+    Log& log_;
     history::LockTracker tracker_;
     diagnostics::RecentLockProblems problems_;
     Counters counters_;

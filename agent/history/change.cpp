@@ -42,6 +42,9 @@ constexpr Field lock_fields[] = {{Source::Subject, "lock", "MUSTER_LOCK"},
                                  {Source::PayloadText, "token", "MUSTER_LOCK_TOKEN"},
                                  {Source::Number, "slot", "MUSTER_LOCK_SLOT"},
                                  {Source::CauseIfAny, "reason", "MUSTER_REASON"}};
+constexpr Field job_fields[] = {{Source::Subject, "job", "MUSTER_JOB"},
+                                {Source::PayloadText, "member", "MUSTER_MEMBER"},
+                                {Source::Number, "period", "MUSTER_PERIOD"}};
 
 constexpr KindInfo kind_table[] = {
     {Kind::Start, "start", Category::Other, Streams::None, start_fields},
@@ -71,6 +74,8 @@ constexpr KindInfo kind_table[] = {
     {Kind::LockReleased, "lock-released", Category::Lock, Streams::ByName, lock_fields},
     {Kind::LockLost, "lock-lost", Category::Lock, Streams::ByName, lock_fields},
     {Kind::LockKept, "lock-kept", Category::Lock, Streams::ByName, lock_fields},
+    {Kind::JobClaimed, "job-claimed", Category::Job, Streams::None, job_fields},
+    {Kind::JobSkipped, "job-skipped", Category::Job, Streams::None, job_fields},
 };
 
 constexpr bool has_each_kind_in_order() {
@@ -149,6 +154,10 @@ bool is_service_event(Kind kind) {
 
 bool is_lock_event(Kind kind) {
     return info_of(kind).category == Category::Lock;
+}
+
+bool is_job_event(Kind kind) {
+    return info_of(kind).category == Category::Job;
 }
 
 BytesView service_name_in(BytesView payload) {

@@ -51,8 +51,10 @@ enum class Kind : std::uint8_t {
     LockReleased,
     LockLost,
     LockKept,
+    JobClaimed,  // by a client of this agent
+    JobSkipped,  // a client of this agent found the period claimed
 };
-inline constexpr Kind last_kind = Kind::LockKept;
+inline constexpr Kind last_kind = Kind::JobSkipped;
 
 // A set of kinds, with one bit for each.
 using KindBits = std::uint32_t;
@@ -69,6 +71,7 @@ enum class Category : std::uint8_t {
     // `tags` are those of the member while the instance was healthy.
     Service,
     Lock,  // `subject` is the lock, `payload` is the token in decimal, and `number` is the slot
+    Job,   // `subject` is the job, `payload` is this member, and `number` is the period's start
     Other,
 };
 
@@ -145,6 +148,7 @@ struct Change {
 
     std::uint64_t term() const { return number; }                       // Category::Leader
     std::uint64_t ltime() const { return number; }                      // Kind::UserEvent
+    std::uint64_t period_start() const { return number; }               // Category::Job
     std::uint64_t lost() const { return number; }                       // Kind::Gap
     std::uint64_t fingerprint() const { return number; }                // Kind::Ring
     std::uint64_t fingerprint_before() const { return number_before; }  // Kind::Ring
@@ -162,6 +166,7 @@ bool is_member_event(Kind kind);
 bool is_leader_event(Kind kind);
 bool is_service_event(Kind kind);
 bool is_lock_event(Kind kind);
+bool is_job_event(Kind kind);
 // These split the payload of a service event.
 BytesView service_name_in(BytesView payload);
 BytesView instance_id_in(BytesView payload);

@@ -17,6 +17,7 @@ Bytes subject_of(history::Kind kind, BytesView name) {
     const char group = history::is_member_event(kind)     ? 'm'
                        : history::is_service_event(kind)  ? 's'
                        : history::is_lock_event(kind)     ? 'k'
+                       : history::is_job_event(kind)      ? 'j'
                        : kind == history::Kind::UserEvent ? 'u'
                        : kind == history::Kind::Ring      ? 'r'
                        : kind == history::Kind::Conflict  ? 'c'

@@ -101,11 +101,20 @@ constexpr std::array scalar_metrics{
                  "Requests about locks and jobs from this agent's clients, excluding listings.",
                  "locks", "requests"},
     ScalarMetric{"muster_lock_events_omitted_total", Type::Counter,
-                 "Lock events that the rate limit kept out of the history.", "locks",
+                 "Lock and job events that the rate limit kept out of the history.", "locks",
                  "events_omitted"},
     ScalarMetric{"muster_jobs_claimed_total", Type::Counter,
                  "Successful claims of a job's period by this agent's clients.", "locks",
                  "jobs_claimed"},
+    ScalarMetric{"muster_lock_mirrors", Type::Gauge,
+                 "Other voters that mirror the lock table. 0 unless this host is the leader.",
+                 "locks", "leader_mirrors"},
+    ScalarMetric{"muster_lock_table_mirrored", Type::Gauge,
+                 "1 if this host is the leader and a successor could adopt its lock table.",
+                 "locks", "leader_mirrored"},
+    ScalarMetric{"muster_lock_mirrors_adopted_total", Type::Counter,
+                 "Failovers in which this host adopted a mirrored lock table.", "locks",
+                 "leader_mirrors_adopted"},
     ScalarMetric{"muster_lock_record_bytes", Type::Gauge,
                  "Size of the voters' record, which locks may grow to 900 bytes. 0 unless this "
                  "host is the leader.",
@@ -198,14 +207,16 @@ constexpr std::array labelled_metrics{
                      {"waiter", "locks", "leader_waiters"},
                      {"kept", "locks", "leader_kept"},
                      {"job", "locks", "leader_jobs"}}}},
-    LabelledMetric{"muster_lock_table_changes_total",
-                   Type::Counter,
-                   "Holds that this host granted, restored after a failover and expired as the "
-                   "leader.",
-                   "change",
-                   {{{"granted", "locks", "leader_grants"},
-                     {"reclaimed", "locks", "leader_reclaims"},
-                     {"expired", "locks", "leader_expirations"}}}},
+    LabelledMetric{
+        "muster_lock_table_changes_total",
+        Type::Counter,
+        "Holds that this host granted, restored after a failover, expired and revoked as the "
+        "leader.",
+        "change",
+        {{{"granted", "locks", "leader_grants"},
+          {"reclaimed", "locks", "leader_reclaims"},
+          {"expired", "locks", "leader_expirations"},
+          {"revoked", "locks", "leader_revocations"}}}},
 };
 
 std::string seconds(std::chrono::nanoseconds time) {

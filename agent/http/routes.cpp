@@ -24,6 +24,8 @@ constexpr Duration ring_status_timeout = std::chrono::seconds(2);
 constexpr Duration ring_status_ttl = std::chrono::seconds(5);
 // Listing the locks takes one round trip to the leader for each page.
 constexpr Duration locks_ttl = std::chrono::seconds(1);
+// Listing the jobs may also search the history.
+constexpr Duration jobs_ttl = std::chrono::seconds(5);
 // After this long an agent counts as started even if it has not joined. Its seeds may be gone.
 constexpr Duration startup_timeout = std::chrono::minutes(1);
 
@@ -50,11 +52,11 @@ Response failure_response(const api::CommandInfo& command, const Error& error) {
 }
 
 // A cluster that cannot have locks has none, so the list is empty and says why.
-Response locks_failure_response(const Error& error) {
+Response locks_failure_response(const Error& error, std::string_view list) {
     if (error.code != ErrorCode::NoVoters && error.code != ErrorCode::LocksUnsupported)
         return error_response(unavailable, error.text);
     return make_response(api::json_object([&](format::JsonEncoder& json) {
-        api::json_field(json, "locks", std::vector<api::LockInfo>());
+        api::json_field(json, list, std::vector<api::LockInfo>());
         json.text_field("reason", error.text);
         json.text_field("code", api::error_code_name(error.code));
     }));
@@ -109,6 +111,8 @@ void Routes::add_routes() {
                                    std::bind_front(&Routes::serve_ring_status, this))},
         {"/v1/locks", custom<api::LocksRequest>({param("name", &api::LocksRequest::name)},
                                                 std::bind_front(&Routes::serve_locks, this))},
+        {"/v1/jobs",
+         custom<api::NoBody>({}, [this](api::NoBody, const Done& done) { serve_jobs(done); })},
         {"/v1/members", std::bind_front(&Routes::serve_members, this)},
         {"/v1/services", std::bind_front(&Routes::serve_services, this)},
         {"/v1/sd", std::bind_front(&Routes::serve_discovery, this)},
@@ -356,7 +360,7 @@ void Routes::serve_locks(const api::LocksRequest& request, const Done& done) {
         return done(error_response(bad_request, result.error().text));
     const auto respond = [name = request.name, done](const Result<Cache::Shared>& cached) {
         if (!cached)
-            return done(locks_failure_response(cached.error()));
+            return done(locks_failure_response(cached.error(), "locks"));
         if (name.empty())
             return done((*cached)->response<api::LocksReply>());
         const auto& all = (*cached)->as<api::LocksReply>();
@@ -366,6 +370,14 @@ void Routes::serve_locks(const api::LocksRequest& request, const Done& done) {
         done(make_response(to_json(selected)));
     };
     cache(connections_.locks, commands::locks, {}, locks_ttl).get(clock_.now(), respond);
+}
+
+void Routes::serve_jobs(const Done& done) {
+    const auto respond = [done](const Result<Cache::Shared>& cached) {
+        done(cached ? (*cached)->response<api::JobsReply>()
+                    : locks_failure_response(cached.error(), "jobs"));
+    };
+    cache(connections_.locks, commands::jobs, {}, jobs_ttl).get(clock_.now(), respond);
 }
 
 // ---- history ----

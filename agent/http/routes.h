@@ -133,6 +133,7 @@ private:
     void serve_ring(const api::RingRequest& request, const Done& done);
     void serve_ring_status(api::RingStatusRequest request, const Done& done);
     void serve_locks(const api::LocksRequest& request, const Done& done);
+    void serve_jobs(const Done& done);
     void serve_metrics(const Done& done);
     void add_service_metrics(const std::shared_ptr<MetricsInput>& input, const Done& done);
     enum class Health : std::uint8_t { Live, Ready, Startup };

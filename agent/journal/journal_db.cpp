@@ -274,8 +274,9 @@ Result<history::Page> JournalDb::read(const history::Query& query) {
         from = std::max(from, last_seq_at(connection_->db, *retained, *query.since_ns - 1) + 1);
     const std::uint64_t limit = std::clamp<std::uint64_t>(query.limit, 1, history::max_page_size);
     const std::uint64_t first = std::min(from, retained->newest + 1);
-    const std::optional<RowsRead> rows =
-        read_changes(connection_->db, {first, limit, query.member, query.newest}, page.changes);
+    const std::optional<RowsRead> rows = read_changes(
+        connection_->db, {first, limit, query.member, query.newest, query.latest_job_events},
+        page.changes);
     if (!rows)
         return io_error("read", path_, connection_->db.fault());
     page.more = !query.newest && rows->count == limit && rows->last < retained->newest;

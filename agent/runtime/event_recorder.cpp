@@ -141,4 +141,19 @@ bool EventRecorder::record(TimePoint now, const history::LockEvent& event) {
     return is_recorded;
 }
 
+bool EventRecorder::record(TimePoint now, history::Kind kind, const locks::ClaimJob& claim) {
+    using Verdict = history::JobEventLimiter::Verdict;
+    const Verdict verdict = job_limiter_.admit(now, claim);
+    if (verdict == Verdict::Record) {
+        history::Change change;
+        change.kind = kind;
+        change.subject = claim.name;
+        change.payload = driver_.node().name();
+        change.number = claim.start;
+        append(std::move(change));
+        journal_.flush(now);
+    }
+    return verdict != Verdict::Omit;
+}
+
 }  // namespace muster

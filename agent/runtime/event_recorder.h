@@ -8,6 +8,7 @@
 
 #include "agent/events/event_bus.h"
 #include "agent/history/change.h"
+#include "agent/history/job_event_limiter.h"
 #include "agent/history/lock_event_limiter.h"
 #include "agent/journal/journal.h"
 #include "agent/log/log.h"
@@ -36,6 +37,8 @@ public:
     void record(const events::Reachability& reachability);
     // Streams get every lock event. Returns false if the rate limit kept it out of the history.
     bool record(TimePoint now, const history::LockEvent& event);
+    // The same for a job event, which streams do not carry. Ignores a repeated request.
+    bool record(TimePoint now, history::Kind kind, const locks::ClaimJob& claim);
 
 private:
     void append(history::Change change);
@@ -46,6 +49,7 @@ private:
     journal::Journal& journal_;
     events::EventBus& bus_;
     history::LockEventLimiter lock_limiter_;
+    history::JobEventLimiter job_limiter_;
 };
 
 }  // namespace muster

@@ -11,6 +11,7 @@
 #include "agent/format/suggest.h"
 #include "agent/format/timestamp.h"
 #include "agent/history/describe.h"
+#include "cli/commands/locks/text.h"
 
 namespace muster::cli {
 
@@ -98,6 +99,14 @@ std::string generic_phrase(const ChangeRecord& change) {
     return text;
 }
 
+std::string job_phrase(const ChangeRecord& change) {
+    const std::string period =
+        "the period from " + period_text(static_cast<std::int64_t>(change.number * 1'000'000'000));
+    return change.event == "job-claimed"
+               ? "claimed job " + change.subject + " for " + period
+               : "skipped job " + change.subject + ": " + period + " was already claimed";
+}
+
 std::string raw_description(const ChangeRecord& change) {
     const Bytes& event = change.event;
     const Bytes& subject = change.subject;
@@ -133,6 +142,8 @@ std::string raw_description(const ChangeRecord& change) {
         if (const std::optional<history::Change> known = history::change_from(change))
             return history::describe_lock_change(*known, subject);
     }
+    if (event == "job-claimed" || event == "job-skipped")
+        return job_phrase(change);
     if (event == "conflict")
         return "the name " + subject + " is also claimed by " + history::claimant_address(change);
     if (history::is_reachability_event(change)) {

@@ -1,4 +1,5 @@
 """The timeline, shareable URLs, tag filters, groups, roles, services and locks."""
+import re
 import time
 from datetime import datetime
 from urllib.parse import parse_qsl, urlsplit
@@ -296,18 +297,19 @@ def locks_are_listed_with_their_holders_and_waiters(run):
     def listed(*clients):
         for agent, number in clients:    # a holder must renew its lease, and a waiter its place
             hold(agent, number)
-        return browser.texts("#locks :is(.item-name, .item-count, .holders li, .waiters li)")
+        texts = browser.texts("#locks :is(.item-name, .item-count, .holders li, .waiters li)")
+        return [re.sub(r"for \d+ (s|min),", "for AGE,", text) for text in texts]
 
     def acquire(agent, number):
         wait_until(lambda: hold(agent, number).get("State") == "held", 60, "a grant")
         return wait_until(lambda: int(hold(agent, number)["Token"]), 60, "the token")
 
     token = acquire(first, 1)
-    expect(lambda: listed((first, 1), (second, 2)), [name, "held, 1 waiting", f"n1 token {token}", "n2"], "the queue")
+    expect(lambda: listed((first, 1), (second, 2)), [name, "held, 1 waiting", f"n1 for AGE, token {token}", "n2"], "the queue")
     check_equal(faint(browser)[1], [], "text that is too faint")
     services.call(first, "lock-release", Name=name, ID="1")
     token = acquire(second, 2)
-    expect(lambda: listed((second, 2)), [name, "held", f"n2 token {token}"], "the next holder")
+    expect(lambda: listed((second, 2)), [name, "held", f"n2 for AGE, token {token}"], "the next holder")
     activate(browser, ".holders .open")
     wait_until(lambda: f"holds {name}" in browser.texts("#details dd"), 30, "the lock in the holder's details")
     wait_until(lambda: f'released lock "{name}"' in browser.text("#changes"), 30, "the release in the history")

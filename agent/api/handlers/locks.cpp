@@ -1,11 +1,13 @@
 // Each command becomes one request to the leader, and is answered when that request ends.
 #include "agent/api/protocol/locks.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
 #include "agent/api/handlers/all.h"
 #include "agent/api/handlers/waiter_state.h"
+#include "agent/locks/jobs.h"
 
 namespace muster::api {
 
@@ -48,6 +50,43 @@ void answer_lock_call(const LockCall& call, const locks::Reply& reply, bool is_h
                 .grace = std::chrono::milliseconds(reply.grace_ms)});
 }
 
+// Fills in the names and members that the leader does not know from this agent's job events.
+JobsReply named_jobs(std::vector<locks::JobEntry> jobs,
+                     const std::vector<history::Change>& events) {
+    for (const history::Change& event : events) {
+        const std::uint64_t hash = locks::make_job({event.subject}).hash;
+        const auto job = std::partition_point(
+            jobs.begin(), jobs.end(), [hash](const auto& each) { return each.hash < hash; });
+        if (job == jobs.end() || job->hash != hash)
+            continue;
+        job->name = event.subject;
+        if (job->member.empty() && event.kind == history::Kind::JobClaimed &&
+            event.period_start() == job->start) {
+            job->member = event.payload;
+        }
+    }
+    return JobsReply::of(jobs);
+}
+
+void list_jobs(Backend& backend, NoBody, const Call<JobsReply>& call) {
+    call.caller().yield();
+    const auto respond = [&backend, call](const locks::Reply& reply) {
+        if (reply.state != locks::State::Listed)
+            return call.fail(lock_error(reply));
+        const auto lacks_member = [](const locks::JobEntry& job) { return job.member.empty(); };
+        if (std::none_of(reply.jobs.begin(), reply.jobs.end(), lacks_member))
+            return call.reply(JobsReply::of(reply.jobs));
+        history::Query query;
+        query.newest = true;
+        query.latest_job_events = true;
+        const auto add_names = [call, jobs = reply.jobs](const Result<history::Page>& page) {
+            call.reply(page ? named_jobs(jobs, page->changes) : JobsReply::of(jobs));
+        };
+        backend.history.changes(query, call.then(add_names));
+    };
+    backend.locks.lock_request(locks::ListJobs{}, call.then(respond));
+}
+
 class LockHandlers {
 public:
     explicit LockHandlers(LockBackend& backend) : backend_(&backend) {}
@@ -86,6 +125,14 @@ public:
 
     void claim(const JobClaimRequest& request, const LockCall& call) {
         submit(request.to_claim(), call);
+    }
+
+    void revoke(const LockRevokeRequest& request, const LockCall& call) {
+        submit(locks::Revoke{request.name, request.token}, call);
+    }
+
+    void remove_job(const JobRemoveRequest& request, const LockCall& call) {
+        submit(request.to_removal(), call);
     }
 
     void list(const LocksRequest& request, const Call<LocksReply>& call) {
@@ -131,6 +178,9 @@ void add_lock_handlers(Router& router, Backend& backend) {
     router.add(commands::lock_unkeep, &LockHandlers::unkeep, handlers);
     router.add(commands::job_claim, &LockHandlers::claim, handlers);
     router.add(commands::locks, &LockHandlers::list, handlers);
+    router.add(commands::lock_revoke, &LockHandlers::revoke, handlers);
+    router.add(commands::job_remove, &LockHandlers::remove_job, handlers);
+    router.add(commands::jobs, list_jobs, backend);
 }
 
 }  // namespace muster::api

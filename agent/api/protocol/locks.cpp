@@ -8,6 +8,9 @@ namespace muster::api {
 
 namespace {
 
+constexpr std::size_t job_id_digits = 12;
+constexpr std::uint64_t max_age_ms = Duration::max() / std::chrono::milliseconds(1);
+
 // Returns nullopt unless `text` is empty or has 16 hex digits.
 std::optional<election::ClusterId> parse_cluster_id(BytesView text) {
     if (text.empty())
@@ -88,6 +91,27 @@ locks::ClaimJob JobClaimRequest::to_claim() const {
     return {name, id, start, static_cast<std::uint64_t>(every / std::chrono::seconds(1))};
 }
 
+Result<void> LockRevokeRequest::validate() const {
+    return check_lock_request(locks::Revoke{name, token});
+}
+
+Result<void> JobRemoveRequest::validate() const {
+    if (name.empty() == id.empty())
+        return Error{"either the job's name or its ID is required, but not both"};
+    const locks::RemoveJob removal = to_removal();
+    if (name.empty() && removal.hash == 0)
+        return Error{"a job's ID has 12 hex digits (see `muster jobs`)"};
+    return check_lock_request(removal);
+}
+
+locks::RemoveJob JobRemoveRequest::to_removal() const {
+    std::uint64_t hash = 0;
+    const char* const end = id.data() + id.size();
+    const bool is_valid =
+        id.size() == job_id_digits && std::from_chars(id.data(), end, hash, 16).ptr == end;
+    return {name, is_valid ? hash : 0, token};
+}
+
 Result<void> LocksRequest::validate() const {
     return check_lock_request(locks::List{name});
 }
@@ -99,8 +123,11 @@ LocksReply LocksReply::of(const std::vector<muster::locks::Entry>& entries) {
         if (reply.locks.empty() || reply.locks.back().name != entry.name)
             reply.locks.push_back({.name = entry.name, .limit = entry.limit});
         LockInfo& lock = reply.locks.back();
+        std::optional<Duration> age;
+        if (entry.age_ms)
+            age = std::chrono::milliseconds(std::min(*entry.age_ms, max_age_ms));
         if (entry.state == State::Waiting) {
-            lock.waiters.push_back({entry.member, entry.place});
+            lock.waiters.push_back({entry.member, entry.place, age});
             continue;
         }
         lock.limit = std::min<std::uint64_t>(lock.limit, entry.limit);
@@ -108,8 +135,29 @@ LocksReply LocksReply::of(const std::vector<muster::locks::Entry>& entries) {
                                 .slot = entry.slot,
                                 .token = entry.token,
                                 .ttl = std::chrono::milliseconds(entry.ttl_ms),
-                                .kept = entry.state == State::Kept});
+                                .kept = entry.state == State::Kept,
+                                .age = age,
+                                .revoked = entry.revoked});
     }
+    return reply;
+}
+
+Bytes job_id(std::uint64_t hash) {
+    return hex16(hash).substr(16 - job_id_digits);
+}
+
+JobsReply JobsReply::of(const std::vector<locks::JobEntry>& entries) {
+    const auto to_ns = [](std::uint64_t seconds) {
+        return static_cast<std::int64_t>(seconds * 1'000'000'000);
+    };
+    JobsReply reply;
+    for (const locks::JobEntry& entry : entries) {
+        reply.jobs.push_back(
+            {job_id(entry.hash), entry.name, entry.member, to_ns(entry.start), to_ns(entry.end)});
+    }
+    std::stable_sort(reply.jobs.begin(), reply.jobs.end(), [](const JobInfo& a, const JobInfo& b) {
+        return !a.name.empty() && (b.name.empty() || a.name < b.name);
+    });
     return reply;
 }
 

@@ -69,7 +69,7 @@ struct LockRequest {
     locks::Hold to_hold() const;
 };
 
-// The reply to every command here but `locks`. Fields that do not apply are 0 or empty.
+// The reply to every command here but the listings. Unused fields are 0 or empty.
 struct LockReply {
     Bytes state = {};   // see lock_state
     Bytes reason = {};  // `waiting`: see lock_reason. `unavailable`: a sentence for people.
@@ -131,7 +131,33 @@ struct JobClaimRequest {
     locks::ClaimJob to_claim() const;
 };
 
-// ---- The listing ----
+// Ends another client's lease. The state is `released`, and Grace is the longest time until the
+// slot is free. It is `lost` if no holder has this token, and `kept` for a kept hold, which stays.
+struct LockRevokeRequest {
+    Bytes name = {};
+    std::uint64_t token = 0;
+
+    Fields fields() { return {{"Name", name}, {"Token", token, Field::Decimal}}; }
+    Result<void> validate() const;
+};
+
+// Removes a job, so that its last period can be claimed again. The state is `released` even if
+// there is none. The reply's token is then 0.
+struct JobRemoveRequest {
+    Bytes name = {};
+    Bytes id = {};            // JobInfo::id, instead of the name
+    std::uint64_t token = 0;  // from an `unavailable` reply, so that a retry spares a newer claim
+
+    Fields fields() {
+        return {{"Name", name, Field::OmitIfEmpty},
+                {"ID", id, Field::OmitIfEmpty},
+                {"Token", token, Field::Decimal | Field::OmitIfEmpty}};
+    }
+    Result<void> validate() const;
+    locks::RemoveJob to_removal() const;
+};
+
+// ---- The listings ----
 
 struct LockHolder {
     Bytes member = {};
@@ -139,22 +165,29 @@ struct LockHolder {
     std::uint64_t token = 0;
     Duration ttl = {};  // the length of its lease; 0 for a kept hold
     bool kept = false;
+    std::optional<Duration> age = {};  // since the grant; nullopt if the leader does not know
+    bool revoked = false;
 
     Fields fields() {
         return {{"Member", "member", member},
                 {"Slot", "slot", slot},
                 {"Token", "token", token, Field::Decimal},
                 {"Ttl", "ttl_ms", ttl, Field::WholeMillis},
-                {"Kept", "kept", kept}};
+                {"Kept", "kept", kept},
+                {"Age", "age_ms", age, Field::WholeMillis},
+                {"Revoked", "revoked", revoked}};
     }
 };
 
 struct LockWaiter {
     Bytes member = {};
     std::uint64_t place = 0;
+    std::optional<Duration> age = {};  // since it began to wait
 
     Fields fields() {
-        return {{"Member", "member", member}, {"Place", "place", place, Field::Decimal}};
+        return {{"Member", "member", member},
+                {"Place", "place", place, Field::Decimal},
+                {"Age", "age_ms", age, Field::WholeMillis}};
     }
 };
 
@@ -189,6 +222,33 @@ struct LocksReply {
     static LocksReply of(const std::vector<muster::locks::Entry>& entries);
 };
 
+// Returns the 12 hex digits that identify the job whose name has this hash.
+Bytes job_id(std::uint64_t hash);
+
+struct JobInfo {
+    Bytes id = {};              // see job_id()
+    Bytes name = {};            // empty if unknown
+    Bytes member = {};          // the member that claimed the last period; empty if unknown
+    std::int64_t start_ns = 0;  // of that period
+    std::int64_t end_ns = 0;
+
+    Fields fields() {
+        return {{"ID", "id", id},
+                {"Name", "name", name, Field::JsonNullIfEmpty},
+                {"Member", "member", member, Field::JsonNullIfEmpty},
+                {"Start", "start", start_ns, Field::Timestamp},
+                {"End", "end", end_ns, Field::Timestamp}};
+    }
+};
+
+// The command `jobs` fails as `locks` does.
+struct JobsReply {
+    std::vector<JobInfo> jobs = {};  // sorted by name, with the unnamed ones last
+
+    Fields fields() { return {{"Jobs", "jobs", jobs}}; }
+    static JobsReply of(const std::vector<locks::JobEntry>& entries);
+};
+
 namespace commands {
 inline constexpr Command<LockRequest, LockReply> lock_hold{"lock-hold", TakeLocks};
 inline constexpr Command<LockReleaseRequest, LockReply> lock_release{"lock-release", TakeLocks};
@@ -196,6 +256,9 @@ inline constexpr Command<LockRequest, LockReply> lock_keep{"lock-keep", Write};
 inline constexpr Command<LockUnkeepRequest, LockReply> lock_unkeep{"lock-unkeep", Write};
 inline constexpr Command<JobClaimRequest, LockReply> job_claim{"job-claim", TakeLocks};
 inline constexpr Command<LocksRequest, LocksReply> locks{"locks", Read};
+inline constexpr Command<LockRevokeRequest, LockReply> lock_revoke{"lock-revoke", Write};
+inline constexpr Command<NoBody, JobsReply> jobs{"jobs", Read};
+inline constexpr Command<JobRemoveRequest, LockReply> job_remove{"job-remove", Write};
 }  // namespace commands
 
 }  // namespace muster::api

@@ -518,6 +518,8 @@ Invocation Dispatcher::make_test_invocation(const Spec& spec, const Caller& call
     change.from = change.to = history::MemberState::Alive;
     if (history::is_service_event(change.kind))
         change.payload = test_name;
+    if (history::is_job_event(change.kind))
+        change.payload = std::exchange(change.subject, test_name);
     if (history::is_lock_event(change.kind)) {
         change.subject = test_name;
         change.payload = "0";  // no lock has this token

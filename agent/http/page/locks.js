@@ -4,7 +4,7 @@ import {by_id, el, set_text} from "./dom.js";
 import {draw_expanded, Pager} from "./paging.js";
 import {id_of, state} from "./state.js";
 import {badge, member_link, placeholder, render} from "./widgets.js";
-import {plural, shown} from "./words.js";
+import {duration, plural, shown} from "./words.js";
 
 /** @typedef {import("./types.js").Lock} Lock */
 
@@ -106,7 +106,8 @@ function member_list(lock_name, title, class_name, entries, detail) {
 function lock_item({name, limit: slots, holders, waiters}) {
     const held = slots > 1 ? `${holders.length} of ${slots} held` : holders.length ? "held" : "free";
     const describe = (/** @type {Lock["holders"][0]} */ holder) =>
-        el("span", {class: "hint"}, holder.kept ? badge("kept") : null, ` token ${shown(holder.token)}`);
+        el("span", {class: "hint"}, holder.kept ? badge("kept") : null, holder.revoked ? badge("revoked") : null,
+           typeof holder.age_ms === "number" ? ` for ${duration(holder.age_ms)},` : null, ` token ${shown(holder.token)}`);
     return el("li", {class: "item"},
               el("p", {class: "item-head"},
                  el("bdi", {class: "item-name"}, shown(name)),

@@ -61,6 +61,13 @@ paths:
       responses:
         "200": {description: Locks, content: {application/json: {schema: {$ref: "#/components/schemas/Locks"}}}}
         default: {$ref: "#/components/responses/Refused"}
+  /v1/jobs:
+    get:
+      summary: List the jobs of `muster once`, with their last period
+      description: The list may be 5 seconds old. Failures are reported as for /v1/locks.
+      responses:
+        "200": {description: Jobs, content: {application/json: {schema: {$ref: "#/components/schemas/Jobs"}}}}
+        default: {$ref: "#/components/responses/Refused"}
   /v1/coordinates:
     get:
       summary: List network coordinates and estimated round-trip times
@@ -212,6 +219,27 @@ components:
         reason: {type: string, description: "Why the cluster cannot have locks, and what to do"}
         code: {type: string, enum: [no-voters, locks-unsupported], description: "Present together with `reason`"}
       additionalProperties: false
+    Jobs:
+      type: object
+      required: [jobs]
+      properties:
+        jobs:
+          type: array
+          items:
+            type: object
+            required: [id, name, member, start, end]
+            properties:
+              id: {type: string, description: "12 hex digits, derived from the name"}
+              name: {type: string, nullable: true, description: "Null if unknown"}
+              name_base64: {type: string}
+              member: {type: string, nullable: true, description: "The member that claimed the period; null if unknown"}
+              member_base64: {type: string}
+              start: {type: string, format: date-time}
+              end: {type: string, format: date-time}
+            additionalProperties: false
+        reason: {type: string}
+        code: {type: string, enum: [no-voters, locks-unsupported]}
+      additionalProperties: false
     Lock:
       type: object
       required: [name, limit, holders, waiters]
@@ -224,7 +252,7 @@ components:
           description: Sorted by slot
           items:
             type: object
-            required: [member, slot, token, ttl_ms, kept]
+            required: [member, slot, token, ttl_ms, kept, age_ms, revoked]
             properties:
               member: {type: string}
               member_base64: {type: string}
@@ -232,17 +260,20 @@ components:
               token: {type: string, description: "The fencing token, a decimal number of up to 64 bits"}
               ttl_ms: {type: integer, description: "The length of the lease; 0 for a kept hold"}
               kept: {type: boolean}
+              age_ms: {type: integer, nullable: true, description: "The time since the grant; null if the leader does not know it"}
+              revoked: {type: boolean}
             additionalProperties: false
         waiters:
           type: array
           description: The next in line first
           items:
             type: object
-            required: [member, place]
+            required: [member, place, age_ms]
             properties:
               member: {type: string}
               member_base64: {type: string}
               place: {type: string, description: "A decimal number of up to 64 bits; lower places are served first"}
+              age_ms: {type: integer, nullable: true, description: "The time since it began to wait"}
             additionalProperties: false
       additionalProperties: false
     TargetGroups:
@@ -402,7 +433,7 @@ components:
           enum: [start, member-join, member-leave, member-failed, member-update, member-reap, member-suspect, member-cleared,
                  conflict, user, leader-acquired, leader-lost, new-leader, quorum-lost, quorum-regained, ring-changed, gap,
                  members-missing, members-back, service-up, service-down, lock-acquired, lock-released, lock-lost,
-                 lock-kept]
+                 lock-kept, job-claimed, job-skipped]
         health: {type: integer}
         service: {type: string, description: "service-up, service-down: the service's name"}
         id: {type: string, description: "service-up, service-down: the instance's ID, which may be empty"}
@@ -410,6 +441,8 @@ components:
         lock: {type: string, description: "Lock events: the lock's name"}
         token: {type: string, description: "Lock events: the fencing token, in decimal"}
         slot: {type: integer, description: "Lock events: the slot"}
+        job: {type: string, description: "Job events: the job's name"}
+        period: {type: integer, description: "Job events: the period's start, in seconds since 1970"}
         removed: {type: array, items: {type: string}, description: "ring-changed: members that left the ring"}
         added: {type: array, items: {type: string}, description: "ring-changed: members that entered the ring"}
         updated: {type: array, items: {type: string}, description: "ring-changed: members whose weight or zone changed"}

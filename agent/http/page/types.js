@@ -50,7 +50,7 @@
  * @typedef {object} Lock
  * @property {string} name
  * @property {number} limit
- * @property {{member: string, slot: number, token: string, ttl_ms: number, kept: boolean}[]} holders
+ * @property {{member: string, slot: number, token: string, ttl_ms: number, kept: boolean, age_ms: ?number, revoked: boolean}[]} holders
  * @property {{member: string}[]} waiters In the order in which they get the lock.
  */
 

@@ -124,6 +124,8 @@ const sentences = {
     "lock-released": (c) => describe_lock(c, "released"),
     "lock-lost": (c) => describe_lock(c, "lost"),
     "lock-kept": (c) => describe_lock(c, "kept"),
+    "job-claimed": (c, name) => `${name} claimed job ${shown(c.job)}`,
+    "job-skipped": (c, name) => `${name} skipped job ${shown(c.job)}: its period was already claimed`,
 };
 export const events = Object.keys(sentences);
 
@@ -144,7 +146,7 @@ export function kind(change) {
         return "ring";
     if (change.event.startsWith("service-"))
         return "service";
-    if (change.event.startsWith("lock-"))
+    if (/^(lock|job)-/.test(change.event))
         return "lock";
     if (/^(leader-|new-leader|quorum-)/.test(change.event))
         return "leader";

@@ -180,15 +180,18 @@ void add_lock_commands(CommandTable& table) {
     table.add<ListLocks>(
         {"locks", topic, "List the holders of locks, and their waiters",
          "locks\nlocks backup --format json",
-         "The waiter that is next comes first. Fails if there is no leader.\n\n"
+         "The waiter that is next comes first. AGE is the time since the grant, or since the wait "
+         "began. It is - (null in JSON) if the leader does not know it. Fails if there is no "
+         "leader.\n\n"
          R"(JSON: {"locks":[{"name":"backup", "limit":1, "holders":[{"member":"n1", )"
-         R"("slot":0, "token":"4294967298", "ttl_ms":10000, "kept":false}], )"
-         R"("waiters":[{"member":"n2", "place":"4294967299"}]}]})"});
+         R"("slot":0, "token":"4294967298", "ttl_ms":10000, "kept":false, )"
+         R"("age_ms":5200, "revoked":false}], )"
+         R"("waiters":[{"member":"n2", "place":"4294967299", "age_ms":900}]}]})"});
     table.add<Unlock>(
         {"unlock", topic, "Release a lock that was taken with --keep",
          "unlock reboot\nunlock reboot --member web-3",
          "Succeeds also if the member keeps no such lock. To release a lock that is held "
-         "without --keep, stop its `muster lock` process.\n\n"
+         "without --keep, stop its `muster lock` process or use `muster revoke`.\n\n"
          R"(JSON: {"released":true}, or false if nothing was kept)"});
     table.add<OnceCommand>(
         {"once", topic, "Run a job on at most one member in each period",

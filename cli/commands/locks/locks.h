@@ -6,5 +6,7 @@
 namespace muster::cli {
 
 void add_lock_commands(CommandTable& table);
+void add_revoke_command(CommandTable& table);
+void add_job_commands(CommandTable& table);
 
 }  // namespace muster::cli

@@ -1,4 +1,4 @@
-// Repeats a request until the leader has handled it, for `muster once` and `muster unlock`.
+// Repeats a request until the leader has handled it, for the commands that hold no lease.
 #pragma once
 
 #include <algorithm>
@@ -31,11 +31,12 @@ Result<api::LockReply> request_until_handled(const Context& context,
         if (!outcome && is_setup_error(outcome.error()))
             return Error{lock_error_text(outcome.error())};
         if (outcome && outcome->error)
-            return Error{lock_error_text(*outcome->error)};
-        // An unlock that times out returns the token of the hold that it found. Send that token in
+            return Error{lock_error_text(*outcome->error, command)};
+        // An unlock or a removal that times out returns the token that it found. Send that token in
         // each retry, so that a retry cannot release a newer hold. Also keep it in the reply, so
         // that the command reports the release even if an earlier attempt performed it.
-        if constexpr (std::is_same_v<Request, api::LockUnkeepRequest>) {
+        if constexpr (std::is_same_v<Request, api::LockUnkeepRequest> ||
+                      std::is_same_v<Request, api::JobRemoveRequest>) {
             if (outcome) {
                 outcome->reply.token = request.token =
                     std::max(request.token, outcome->reply.token);

@@ -4,33 +4,59 @@
 
 #include "agent/format/duration.h"
 #include "agent/format/escape.h"
+#include "agent/format/timestamp.h"
+#include "cli/commands/top/style.h"
 #include "cli/table.h"
 
 namespace muster::cli {
 
-std::string lock_error_text(const Error& error) {
+std::string lock_error_text(const Error& error, const api::CommandInfo& command) {
     if (error.code == ErrorCode::UnknownCommand)
-        return "this agent does not support locks: upgrade musterd";
+        return "this agent does not support " + std::string(command.name) + ": upgrade musterd";
     return error.text;
 }
 
 std::string locks_table(const api::LocksReply& reply) {
-    std::vector<Row> rows{{"LOCK", "LIMIT", "MEMBER", "STATE", "SLOT", "TTL", "TOKEN"}};
+    const auto age_text = [](const std::optional<Duration>& age) {
+        return age ? coarse_duration(age->count()) : "-";
+    };
+    std::vector<Row> rows{{"LOCK", "LIMIT", "MEMBER", "STATE", "SLOT", "TTL", "TOKEN", "AGE"}};
     for (const api::LockInfo& lock : reply.locks) {
         const std::string name = format::printable(lock.name);
         const std::string limit = std::to_string(lock.limit);
         for (const api::LockHolder& holder : lock.holders) {
             rows.push_back({name, limit, format::printable(holder.member),
-                            holder.kept ? "kept" : "held", std::to_string(holder.slot),
+                            holder.kept      ? "kept"
+                            : holder.revoked ? "revoked"
+                                             : "held",
+                            std::to_string(holder.slot),
                             holder.kept ? "-" : format::duration_to_string(holder.ttl),
-                            std::to_string(holder.token)});
+                            std::to_string(holder.token), age_text(holder.age)});
         }
         for (const api::LockWaiter& waiter : lock.waiters) {
-            rows.push_back(
-                {name, limit, format::printable(waiter.member), "waiting", "-", "-", "-"});
+            rows.push_back({name, limit, format::printable(waiter.member), "waiting", "-", "-", "-",
+                            age_text(waiter.age)});
         }
     }
     return render_table(rows);
+}
+
+std::string jobs_table(const api::JobsReply& reply) {
+    const auto cell = [](const Bytes& text) {
+        return text.empty() ? "-" : format::printable(text);
+    };
+    std::vector<Row> rows{{"JOB", "PERIOD", "LENGTH", "MEMBER", "ID"}};
+    for (const api::JobInfo& job : reply.jobs) {
+        rows.push_back({cell(job.name), period_text(job.start_ns),
+                        format::duration_to_string(Duration(job.end_ns - job.start_ns)),
+                        cell(job.member), cell(job.id)});
+    }
+    return render_table(rows);
+}
+
+std::string period_text(std::int64_t start_ns) {
+    const std::string text = format::to_rfc3339(start_ns);
+    return text.substr(0, text.find_first_of(".Z")) + "Z";
 }
 
 std::string contention_text(const api::LockInfo& lock, locks::Place place) {

@@ -8,10 +8,17 @@
 namespace muster::cli {
 
 // Returns the text to print for the error of a lock request.
-std::string lock_error_text(const Error& error);
+std::string lock_error_text(const Error& error,
+                            const api::CommandInfo& command = api::commands::locks);
 
 // Returns the table of `muster locks`, with one row for each holder and waiter.
 std::string locks_table(const api::LocksReply& reply);
+
+// Returns the table of `muster jobs`.
+std::string jobs_table(const api::JobsReply& reply);
+
+// Returns the start of a period, such as "2026-01-02T03:00:00Z".
+std::string period_text(std::int64_t start_ns);
 
 // Returns why the waiter at `place` cannot have the lock, such as "held by n1, n2; 1 waiter ahead".
 // The names are not escaped.

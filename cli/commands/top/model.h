@@ -10,6 +10,7 @@
 
 #include "agent/api/protocol/history.h"
 #include "agent/api/protocol/leader.h"
+#include "agent/api/protocol/locks.h"
 #include "agent/api/protocol/members.h"
 #include "agent/api/protocol/ring.h"
 
@@ -51,6 +52,8 @@ struct Model {
     api::CoordinatesReply coordinates;
     std::optional<api::LeaderReply> leader;
     std::optional<api::RingReply> ring;
+    std::optional<api::LocksReply> locks;
+    std::int64_t locks_polled_ns = 0;  // Unix time to which the ages in `locks` refer
     RecentChanges history;
     MemberExplanation explanation;
 

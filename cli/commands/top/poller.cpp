@@ -10,6 +10,8 @@
 #include <utility>
 
 #include "agent/api/client/reconnecting_client.h"
+#include "agent/api/protocol/status.h"
+#include "agent/os/clock.h"
 #include "cli/flag_set.h"
 
 namespace muster::cli {
@@ -19,6 +21,7 @@ namespace {
 constexpr auto poll_request_timeout = std::chrono::seconds(5);
 // The agent builds the ring on the first request, which is slow with thousands of members.
 constexpr auto poll_ring_timeout = std::chrono::seconds(60);
+constexpr auto poll_locks_interval = std::chrono::seconds(3);
 constexpr auto poll_interval = std::chrono::milliseconds(1000);
 
 // Sends a request and stores its reply, or nullopt if the agent replies with an error. Returns an
@@ -57,6 +60,27 @@ Result<void> update_history(Client& client, RecentChanges& history) {
     return {};
 }
 
+// The agent forwards this request to the leader, so it is sent less often than the others.
+Result<void> update_locks(Client& client, Model& model) {
+    const bool has_leader = model.leader && model.leader->mode == "quorum" && model.leader->leader;
+    const std::int64_t now_ns = os::wall_now();
+    if (has_leader &&
+        std::chrono::abs(Duration(now_ns - model.locks_polled_ns)) < poll_locks_interval) {
+        return {};
+    }
+    model.locks.reset();
+    if (!has_leader)
+        return {};
+    model.locks_polled_ns = now_ns;
+    // An agent without locks would close the connection.
+    std::optional<api::StatsReply> stats;
+    if (auto result = poll_reply(client, commands::stats, stats);
+        !result || !stats || !stats->sections.contains("locks")) {
+        return result;
+    }
+    return poll_reply(client, commands::locks, model.locks);
+}
+
 Result<void> update_explanation(Client& client, const Bytes& member,
                                 MemberExplanation& explanation) {
     if (member.empty()) {
@@ -93,6 +117,8 @@ Result<void> update(Client& client, Model& model) {
             !result) {
             return result;
         }
+        if (auto result = update_locks(client, model); !result)
+            return result;
         if (auto result = update_history(client, model.history); !result)
             return result;
     }

@@ -153,6 +153,38 @@ Line suspects_line(const Model& model, std::size_t columns, std::int64_t now_ns)
         .take();
 }
 
+// Adds a line for each holder of a lock that fits, oldest first. An unknown age counts as oldest.
+void add_lock_holders(const Model& model, Size available, std::int64_t now_ns, Frame& out) {
+    if (!model.locks)
+        return;
+    std::multimap<Duration, std::string, std::greater<>> holders;
+    for (const api::LockInfo& lock : model.locks->locks) {
+        for (const api::LockHolder& holder : lock.holders) {
+            std::string text = printable(lock.name) + (holder.kept ? ": kept by " : ": held by ") +
+                               printable(holder.member);
+            if (holder.age) {
+                text += " for " +
+                        coarse_duration(holder.age->count() + (now_ns - model.locks_polled_ns));
+            }
+            text += holder.revoked ? ", revoked" : "";
+            if (!lock.waiters.empty())
+                text += ", " + std::to_string(lock.waiters.size()) + " waiting";
+            holders.emplace(holder.age.value_or(Duration::max()), std::move(text));
+        }
+    }
+    const std::size_t shown = std::min(holders.size(), available.lines);
+    auto next = holders.begin();
+    for (std::size_t i = 0; i < shown; ++i, ++next) {
+        LineBuilder line(available.columns);
+        line.add(i == 0 ? "Locks" : "", Style::Bold).go_to(label_width).add(next->second);
+        if (i + 1 == shown && shown < holders.size()) {
+            line.add("; " + std::to_string(holders.size() - shown) + " more in muster locks",
+                     Style::Muted);
+        }
+        out.push_back(line.take());
+    }
+}
+
 // ---- Member table ----
 
 struct Column {
@@ -411,6 +443,8 @@ Frame render_frame(const Model& model, UiState& ui, Size size, std::int64_t now_
     constexpr std::size_t max_changes = 10;
     const std::size_t lines = std::max(size.lines, min_lines);
     Frame all = summary_lines(model, size.columns, now_ns);
+    if (ui.page == UiState::Page::Members)
+        add_lock_holders(model, {size.columns, lines / 8}, now_ns, all);
     const std::vector<MemberRow> rows = member_rows(model, ui, now_ns);
     const std::size_t available = lines - all.size() - 1;
     if (ui.page == UiState::Page::Help) {
@@ -440,6 +474,7 @@ Frame render_full_frame(const Model& model, std::size_t columns, std::int64_t no
     constexpr std::size_t changes = 11;
     UiState ui;
     Frame all = summary_lines(model, columns, now_ns);
+    add_lock_holders(model, {columns, SIZE_MAX}, now_ns, all);
     const std::vector<MemberRow> rows = member_rows(model, ui, now_ns);
     ui.page_size = rows.size();
     add_members(model, rows, ui, columns, now_ns, all);

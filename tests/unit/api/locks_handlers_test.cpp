@@ -2,6 +2,7 @@
 #include <list>
 
 #include "agent/api/protocol/locks.h"
+#include "agent/locks/jobs.h"
 #include "tests/unit/api/fake_backend.h"
 #include "tests/unit/api/test_session.h"
 
@@ -55,6 +56,9 @@ TEST_CASE_METHOD(LockClient, "lock-hold: 64-bit values pass through JSON unchang
 TEST_CASE_METHOD(LockClient, "lock commands: invalid fields are rejected before they are relayed") {
     const auto [command, fields, error] = GENERATE(table<const char*, std::string, const char*>({
         {"lock-hold", R"("ID":1)", "1 to 64 bytes"},
+        {"lock-revoke", R"("Name":"a")", "token must not be 0"},
+        {"job-remove", R"("Name":"a","ID":"0123456789ab")", "not both"},
+        {"job-remove", R"("ID":"0123456789ax")", "12 hex digits"},
         {"lock-hold", R"("ID":1,"Name":")" + std::string(65, 'x') + "\"", "1 to 64 bytes"},
         {"lock-hold", R"("Name":"a")", "ID must not be 0"},
         {"lock-hold", R"("Name":"a","ID":"x")", "field ID"},
@@ -181,6 +185,25 @@ TEST_CASE_METHOD(LockClient,
     };
     for (const char* command : {"lock-hold", "lock-release", "job-claim"})
         CHECK(is_allowed(command) == access.may_lock);
-    for (const char* command : {"lock-keep", "lock-unkeep", "list-keys", "leave", "tags", "event"})
+    for (const char* command : {"lock-keep", "lock-unkeep", "lock-revoke", "job-remove",
+                                "list-keys", "leave", "tags", "event"}) {
         CHECK_FALSE(is_allowed(command));
+    }
+}
+
+TEST_CASE_METHOD(LockClient,
+                 "jobs: the history gives the name, and the member only for its own last claim") {
+    script(locks::State::Listed);
+    next.jobs = {{.hash = locks::make_job({"report"}).hash, .start = 120, .end = 180}};
+    history::Change& event = backend.history_page->changes.emplace_back();
+    event.kind = GENERATE(history::Kind::JobClaimed, history::Kind::JobSkipped);
+    event.number = GENERATE(60U, 120U);
+    event.subject = "report";
+    event.payload = "n1";
+    const std::string member =
+        event.kind == history::Kind::JobClaimed && event.number == 120 ? "n1" : "";
+    CHECK_THAT(call("jobs", R"("Seq":1)"),
+               Contains(R"("Member":")" + member + R"(","Name":"report")"));
+    backend.history_page = Error{"unreadable"};
+    CHECK_THAT(call("jobs", R"("Seq":2)"), Contains(R"("Name":"","Start":120000000000)"));
 }

@@ -21,13 +21,13 @@ TEST_CASE("once: hosts that start around a boundary get the same period") {
 TEST_CASE("locks: the table has a row for each holder and waiter, with names escaped") {
     const api::LockInfo lock{.name = "a\n",
                              .limit = 2,
-                             .holders = {{"n1", 0, 7, 10s, false}, {"n2", 1, 8, 0s, true}},
-                             .waiters = {{"n\x1b", 9}}};
+                             .holders = {{"n1", 0, 7, 10s, false, 42s}, {"n2", 1, 8, 0s, true}},
+                             .waiters = {{"n\x1b", 9, 3s}}};
     CHECK(locks_table({{lock}}) ==
-          "LOCK   LIMIT  MEMBER  STATE    SLOT  TTL  TOKEN\n"
-          "a\\x0a  2      n1      held     0     10s  7\n"
-          "a\\x0a  2      n2      kept     1     -    8\n"
-          "a\\x0a  2      n\\x1b   waiting  -     -    -\n");
+          "LOCK   LIMIT  MEMBER  STATE    SLOT  TTL  TOKEN  AGE\n"
+          "a\\x0a  2      n1      held     0     10s  7      42s\n"
+          "a\\x0a  2      n2      kept     1     -    8      -\n"
+          "a\\x0a  2      n\\x1b   waiting  -     -    -      3s\n");
 }
 
 TEST_CASE("lock: a waiter is told who holds the lock and how many are ahead") {

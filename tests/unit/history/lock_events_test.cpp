@@ -1,6 +1,7 @@
 #include <catch2/catch.hpp>
 
 #include "agent/history/describe.h"
+#include "agent/history/job_event_limiter.h"
 #include "agent/history/lock_event_limiter.h"
 #include "agent/history/lock_tracker.h"
 
@@ -84,6 +85,17 @@ TEST_CASE("LockTracker: a kept hold does not expire") {
     CHECK_FALSE(tracker.on_kept(lock_epoch, backup_hold));
     CHECK_FALSE(tracker.on_release(lock_epoch, "backup", 7));
     CHECK(tracker.expire(lock_epoch + 1h).empty());
+}
+
+TEST_CASE("JobEventLimiter: ignores a retry, and a busy job does not hide another") {
+    using enum JobEventLimiter::Verdict;
+    JobEventLimiter limiter;
+    CHECK(limiter.admit(lock_epoch, {"busy", 1, 60, 60}) == Record);
+    CHECK(limiter.admit(lock_epoch, {"busy", 1, 60, 60}) == Repeated);
+    for (locks::Id id = 2; id <= 201; ++id)
+        REQUIRE(limiter.admit(lock_epoch, {"busy", id, 60, 60}) == Record);
+    CHECK(limiter.admit(lock_epoch, {"busy", 202, 60, 60}) == Omit);
+    CHECK(limiter.admit(lock_epoch, {"daily", 203, 0, 86400}) == Record);
 }
 
 TEST_CASE("LockEventLimiter: a busy lock is recorded in pairs, and hides nothing else") {
