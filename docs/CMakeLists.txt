@@ -10,6 +10,7 @@ install(SCRIPT install.cmake)
 set(examples ${CMAKE_INSTALL_DOCDIR}/examples)
 install(FILES examples/vip/README.md examples/vip/vip.service DESTINATION ${examples}/vip)
 install(PROGRAMS examples/vip/vip.py DESTINATION ${examples}/vip)
+install(DIRECTORY examples/templates DESTINATION ${examples})
 install(FILES examples/cron/README.md examples/cron/hourly examples/cron/nightly DESTINATION ${examples}/cron)
 install(FILES examples/locks/README.md examples/locks/singleton.service examples/locks/rolling-reboot.service
     examples/locks/rolling-reboot.timer examples/locks/rolling-reboot-unlock.service DESTINATION ${examples}/locks)

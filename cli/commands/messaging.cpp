@@ -287,14 +287,15 @@ void add_messaging_commands(CommandTable& table) {
     table.add<SendQuery>(
         {"query", Topic::Messages, "Send a query and print the responses",
          "query uptime\nquery load 15m --tag role=web --timeout 2s",
-         "Prints the responses as they arrive, until every selected member has responded or "
-         "reported why it cannot. Members without a response do not change the exit code. "
-         "--filter-tag "
-         "matches anywhere in the value, and a missing tag counts as empty. Relays help to"
-         " tolerate packet loss. JSON payloads are in base64.\n\n"
+         "Prints the responses as they arrive, and then why the other members sent none, which "
+         "does not change the exit code. Returns once every member that matches in this agent's "
+         "list has answered. It waits for the timeout if none matches, or if a Serf agent, an "
+         "older musterd or a client that streams the query stays silent. A missing tag counts as "
+         "empty. Relays help to tolerate packet loss. JSON payloads are in base64.\n\n"
          R"(JSON: {"type":"ack", "from":"n2"} or {"type":"response", "from":"n2", )"
-         R"("payload":"MS4wMgo="}, and finally {"type":"done", "acks":5, "responses":5, )"
-         R"("lost":0})"});
+         R"("payload":"MS4wMgo="}, and finally {"type":"done", "acks":2, "responses":1, )"
+         R"("lost":0, "unanswered":[{"from":"n3", "outcome":"failed", "detail":"..."}]}. )"
+         "The outcomes are no-hook, skipped, no-output, too-large, failed, timeout and down."});
     table.add<CheckReachability>(
         {"reachability", Topic::Diagnostics, "Check that every live member responds",
          "reachability",
