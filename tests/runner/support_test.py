@@ -39,8 +39,8 @@ class Packages(ScriptTest):
             {command}""")
 
     def test_each_debian_release_installs_its_own_packages(self) -> None:
-        self.assertIn("recommends binutils catch2\n", self.on("debian", "12", "install_packages unit")[1])
-        self.assertIn("recommends binutils libcatch2-dev\n", self.on("debian", "13", "install_packages unit")[1])
+        self.assertIn("recommends binutils catch2 tzdata\n", self.on("debian", "12", "install_packages unit")[1])
+        self.assertIn("recommends binutils libcatch2-dev tzdata\n", self.on("debian", "13", "install_packages unit")[1])
 
     def test_other_systems_get_a_list_of_what_is_missing(self) -> None:
         self.write("include/asio.hpp", "")
