@@ -40,12 +40,12 @@ class Writer:
         path.chmod(mode)
         return path
 
-    def write(self, name, *flags, script='exec "$@"', text="new", status=0):
+    def write(self, name, *flags, script='exec "$@"', text="new"):
         """Runs the command through `script`, in a mount namespace of its own."""
         done = subprocess.run(["unshare", "-m", "sh", "-ec", script, "sh", self.program, "render", "-",
                                f"--rpc-addr={self.agent.rpc_ip}:{RPC_PORT}", f"--write={name}", *flags],
                               input=text, text=True, capture_output=True, cwd=self.folder, timeout=60)
-        check_equal(done.returncode, status, f"the exit code after {done.stderr!r}")
+        check_equal(done.returncode, 0, f"the exit code after {done.stderr!r}")
         check_equal(list(self.folder.glob(".*")), [], "temporary files")
         return done
 
@@ -60,18 +60,18 @@ def a_written_file_keeps_its_metadata_and_links(run):
     os.setxattr(labelled, "system.posix_acl_access", acl(33))
     os.setxattr(labelled, "trusted.label", b"a\0b")
     os.setxattr(writer.folder, "system.posix_acl_default", acl(44))
-    os.link(linked, writer.folder / "second-name")
-    for path, flags, atomic in (plain, (), True), (labelled, (), True), (linked, (), False), (pinned, ["--in-place"], False):
+    os.link(linked, writer.folder / "backup")
+    for path, flags, atomic in (plain, (), True), (labelled, (), True), (linked, (), True), (pinned, ["--in-place"], False):
         before, inode = metadata(path), path.stat().st_ino
-        writer.write(path, *flags)
+        check_equal("warning" in writer.write(path, *flags).stderr, path == linked, f"a warning about {path.name}")
         check_equal((path.read_text(), metadata(path), path.stat().st_ino != inode), ("new", before, atomic), path.name)
     check_equal(other.read_text(), "the old content", "a neighbouring file")
 
-    link = writer.folder / "link"
-    link.symlink_to("target")
-    for text in "created", "replaced":
-        writer.write("link", text=text)
-        check_equal((link.is_symlink(), link.read_text()), (True, text), "the link")
+    for name, target in ("valid", "plain"), ("dangling", "missing/file"), ("loop", "loop"):
+        link = writer.folder / name
+        link.symlink_to(target)
+        writer.write(name, text=name)
+        check_equal((link.is_symlink(), link.read_text()), (name == "valid", name), "the link")
 
 
 @case(needs="root")
@@ -91,9 +91,10 @@ def a_written_file_may_be_a_mount_point_and_survives_a_full_disk(run):
 
 
 @case(needs="root")
-def a_written_file_of_another_user_stays_readable(run):
+def a_written_file_of_another_user_is_replaced_with_a_warning(run):
     writer = run.closing(Writer(run))
-    for mode, status, content, owner in (0o660, 0, "new", 1234), (0o640, 1, "the old content", 1234), (0o644, 0, "new", NOBODY):
+    for mode, flags, owner in (0o660, ["--in-place"], 1234), (0o660, (), NOBODY), (0o640, (), NOBODY), (0o400, (), NOBODY):
         path = writer.old_file("file", mode)
-        writer.write(path, status=status, script=f'setpriv --reuid={NOBODY} --regid={NOBODY} --clear-groups "$@"')
-        check_equal((path.read_text(), path.stat().st_uid, path.stat().st_mode & 0o777), (content, owner, mode), oct(mode))
+        done = writer.write(path, *flags, script=f'setpriv --reuid={NOBODY} --regid={NOBODY} --clear-groups "$@"')
+        check_equal((path.read_text(), path.stat().st_uid, path.stat().st_mode & 0o777), ("new", owner, mode), oct(mode))
+        check_equal("could not keep its owner" in done.stderr, owner == NOBODY, f"the warning in {done.stderr!r}")

@@ -20,13 +20,11 @@ namespace muster::cli {
 
 namespace {
 
-// Unlike realpath(), this also follows a link whose target does not exist yet.
-std::filesystem::path follow_links(std::filesystem::path path) {
-    constexpr int max_links = 40;
-    std::error_code ignored;
-    for (int i = 0; i < max_links && std::filesystem::is_symlink(path, ignored); ++i)
-        path = path.parent_path() / std::filesystem::read_symlink(path, ignored);
-    return path;
+// Follows symbolic links. A link that leads nowhere is itself the file to replace.
+std::filesystem::path follow_links(const std::filesystem::path& path) {
+    std::error_code error;
+    const std::filesystem::path target = std::filesystem::canonical(path, error);
+    return error ? path : target;
 }
 
 bool may_overwrite(const std::string& path) {
@@ -55,12 +53,18 @@ bool copy_extended_attributes(const std::string& from, int to) {
 }
 
 bool copy_file_metadata(const std::string& from, const struct stat& status, int to) {
-    const bool has_group = ::fchown(to, static_cast<uid_t>(-1), status.st_gid) == 0;
-    const bool has_owner = ::fchown(to, status.st_uid, static_cast<gid_t>(-1)) == 0;
+    struct stat created{};
+    if (::fstat(to, &created) != 0)
+        return false;
+    // A sandbox may forbid chown(), so it is called only if necessary. The owner comes last,
+    // because the other steps require owning the file.
+    const bool has_group =
+        created.st_gid == status.st_gid || ::fchown(to, static_cast<uid_t>(-1), status.st_gid) == 0;
     const bool has_attributes = copy_extended_attributes(from, to);
-    // The set-ID bits must not pass to another user or group.
-    const mode_t mode = status.st_mode & (has_owner && has_group ? 07777U : 0777U);
-    return ::fchmod(to, mode) == 0 && has_owner && has_group && has_attributes;
+    const bool has_mode = ::fchmod(to, status.st_mode & 0777U) == 0;
+    const bool has_owner =
+        created.st_uid == status.st_uid || ::fchown(to, status.st_uid, static_cast<gid_t>(-1)) == 0;
+    return has_group && has_attributes && has_mode && has_owner;
 }
 
 // The file is never empty in between, and a full disk is noticed before it changes.
@@ -80,39 +84,41 @@ Result<void> overwrite_in_place(const std::string& path, const std::string& cont
 // Writes `temporary` and renames it. Returns false if the target must be overwritten instead. `old`
 // is null if it does not exist.
 Result<bool> replace_through(const std::string& temporary, const std::string& target,
-                             const struct stat* old, const std::string& content) {
+                             const struct stat* old, const std::string& content,
+                             const WriteOptions& options) {
     const os::Descriptor file(::open(temporary.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
                                      old != nullptr ? 0600 : 0644));
     if (!file || !os::write_all(file.get(), content))
         return Error{"cannot write " + target + ": " + errno_text(errno)};
-    if (old != nullptr && !copy_file_metadata(target, *old, file.get())) {
-        if (may_overwrite(target))
-            return false;
-        if ((old->st_mode & S_IROTH) == 0) {
-            return Error{"cannot keep the owner and permissions of " + target +
-                         ": run as root, or allow this user to write it"};
-        }
+    const bool keeps_metadata = old == nullptr || copy_file_metadata(target, *old, file.get());
+    if (::fsync(file.get()) != 0 || std::rename(temporary.c_str(), target.c_str()) != 0) {
+        if (errno == EBUSY)
+            return false;  // a mount point, such as a container's /etc/hosts
+        return Error{"cannot replace " + target + ": " + errno_text(errno)};
     }
-    if (::fsync(file.get()) == 0 && std::rename(temporary.c_str(), target.c_str()) == 0)
-        return true;
-    if (errno == EBUSY)
-        return false;  // a mount point, such as a container's /etc/hosts
-    return Error{"cannot replace " + target + ": " + errno_text(errno)};
+    if (!keeps_metadata && options.warn) {
+        options.warn(target +
+                     " could not keep its owner, group or attributes: restore them, and run as "
+                     "root or use --in-place");
+    }
+    if (old != nullptr && old->st_nlink > 1 && options.warn) {
+        options.warn("the other hard links to " + target +
+                     " keep the old content (--in-place preserves hard links)");
+    }
+    return true;
 }
 
 Result<void> write_output_file(const std::filesystem::path& target, const std::string& content,
-                               bool in_place) {
+                               const WriteOptions& options) {
     struct stat old{};
     const bool exists = ::stat(target.c_str(), &old) == 0;
-    if (exists &&
-        (in_place || !os::can_replace(target) || (old.st_nlink > 1 && may_overwrite(target)))) {
+    if (exists && (options.in_place || !os::can_replace(target)))
         return overwrite_in_place(target, content);
-    }
     // Programs that read a whole directory skip hidden files.
     const std::string temporary =
         target.parent_path() / (".muster-" + std::to_string(std::random_device()()));
     const Result<bool> replaced =
-        replace_through(temporary, target, exists ? &old : nullptr, content);
+        replace_through(temporary, target, exists ? &old : nullptr, content, options);
     if (replaced && *replaced)
         return os::sync_replacement(target);
     ::unlink(temporary.c_str());
@@ -133,24 +139,20 @@ bool file_has_content(const std::string& path, const std::string& content) {
 
 Result<void> check_output_file(const std::string& path) {
     struct stat status{};
-    if (::stat(path.c_str(), &status) != 0) {
-        if (errno != ENOENT)
-            return Error{"cannot write " + path + ": " + errno_text(errno)};
-    } else if (!S_ISREG(status.st_mode)) {
+    if (::stat(path.c_str(), &status) == 0 && !S_ISREG(status.st_mode))
         return Error{"cannot replace " + path + ": it is not a regular file"};
-    }
-    return may_overwrite(path) ? Result<void>() : os::can_replace(follow_links(path));
+    return may_overwrite(path) ? Result<void>() : os::can_replace(path);
 }
 
 Result<bool> update_output_file(const std::string& path, const std::string& content,
-                                bool in_place) {
+                                const WriteOptions& options) {
     if (std::error_code ignored;
         std::filesystem::is_regular_file(path, ignored) && file_has_content(path, content)) {
         return false;
     }
     if (auto result = check_output_file(path); !result)
         return result.error();
-    if (auto result = write_output_file(follow_links(path), content, in_place); !result)
+    if (auto result = write_output_file(follow_links(path), content, options); !result)
         return result.error();
     return true;
 }

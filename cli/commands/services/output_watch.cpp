@@ -9,6 +9,12 @@ namespace muster::cli {
 
 namespace {
 
+Result<bool> write_and_warn(const Context& context, const OutputOptions& options,
+                            const std::string& content) {
+    const auto warn = [&](const std::string& text) { context.warn("warning: " + text); };
+    return update_output_file(options.file, content, {options.in_place, warn});
+}
+
 // ReloadCommand runs the user's command on request, at most once a second, until it succeeds.
 class ReloadCommand {
 public:
@@ -144,7 +150,7 @@ void OutputWatch::write(const WatchedOutput& output) {
         !file_has_content(file, output.content)) {
         return file_log_.failed("keeping " + file + " until " + output.keep_until);
     }
-    const Result<bool> replaced = update_output_file(file, output.content, options_.in_place);
+    const Result<bool> replaced = write_and_warn(context_, options_, output.content);
     // A file may have been replaced although syncing its directory failed.
     if (!replaced || *replaced)
         unloaded_ = true;
@@ -170,7 +176,7 @@ void OutputOptions::declare(FlagSet& flags) {
 ExitStatus OutputOptions::emit(const Context& context, const std::string& content) const {
     if (file.empty())
         return context.print(content);
-    const Result<bool> replaced = update_output_file(file, content, in_place);
+    const Result<bool> replaced = write_and_warn(context, *this, content);
     return replaced ? ExitStatus::Done : context.fail(replaced.error());
 }
 
