@@ -13,7 +13,7 @@ from harness.cases import case
 from harness.waiting import check, check_equal, wait_until
 from harness.world import World
 
-ODD_TEXT = "a b\n[Peer]\r\"'\\ #{{x}} $(y) %41 \u2028\x7f ü"
+ODD_TEXT = "a b\n[Peer]\r\"'\\ #{{x}} $(y) %41 \u2028\uffff\x7f ü"
 
 
 def write_template(run, text) -> str:
@@ -56,7 +56,7 @@ def render_examples_stay_well_formed_whatever_the_tags_contain(run):
 
     template = write_template(run, '[{{#members}}"{{tags.wg_ip}}"{{^last}},{{/last}}{{/members}}]')
     text = agent.cli("render", template, "--escape=json").stdout
-    check(len(json.loads(text)) == 3 and json.loads(text) == yaml.safe_load(text), text)
+    check(ODD_TEXT in json.loads(text) and json.loads(text) == yaml.safe_load(text), text)
 
 
 @case(needs="muster")

@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "agent/format/escape.h"
 #include "cli/commands/render/template_data.h"
 
 namespace muster::cli {
@@ -132,12 +133,17 @@ private:
         const std::string& name = node.tag.name;
         const TemplateData* value = scopes_.get(name);
         if (value == nullptr || !record_use(name)) {
-            return error_at(node.position, "unknown field '" + name +
+            return error_at(node.position, "unknown field '" + format::printable(name) +
                                                "' (`muster render --help` lists the fields)");
         }
         if (!node.tag.is_section_begin()) {
             if (value->is_string())
                 return {};
+            if (name == "self" || name == "leader") {
+                return error_at(
+                    node.position,
+                    "'" + name + "' is a member: use a field, such as {{" + name + ".name}}");
+            }
             return error_at(node.position, "'" + name + "' is not text: use it as a section, {{#" +
                                                name + "}}...{{/" + name + "}}");
         }
@@ -191,11 +197,16 @@ private:
 
 }  // namespace
 
-Result<Template> Template::compile(const std::string& source) {
-    if (source.empty())
-        return Error{"the template is empty"};
+Result<Template> Template::compile(std::string source) {
     if (source.size() > max_size)
         return Error{"the template is larger than 64 KiB"};
+    // No tag would be recognised, so the template would be copied to the output.
+    if (source.find('\0') != std::string::npos)
+        return Error{"the template is in UTF-16 or is not text (save it as UTF-8)"};
+    if (constexpr BytesView byte_order_mark = "\xef\xbb\xbf"; source.starts_with(byte_order_mark))
+        source.erase(0, byte_order_mark.size());
+    if (source.empty())
+        return Error{"the template is empty"};
     Template compiled;
     Result<std::string> marked = TemplateChecker(source, compiled.uses_).run();
     if (!marked)

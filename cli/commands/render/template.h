@@ -30,7 +30,7 @@ public:
 
     // Checks the syntax, and every field whether or not its section would be rendered. An error
     // gives the line.
-    static Result<Template> compile(const std::string& source);
+    static Result<Template> compile(std::string source);
 
     // Returns an error if the output exceeds a limit.
     Result<std::string> render(const ClusterView& view, Escaping escaping) const;

@@ -14,9 +14,10 @@ namespace {
 // Returns true if this UTF-8 character cannot end a word, a quoted value or a line.
 bool is_inert_character(BytesView character) {
     if (character.size() > 1) {
-        // All of Unicode's spaces, line breaks and typographic quotes begin with one of these.
+        // All of Unicode's spaces, line breaks and typographic quotes begin with one of these, as
+        // do U+FFFE and U+FFFF, which YAML rejects.
         for (const BytesView prefix :
-             {"\xC2", "\xE1\x9A\x80", "\xE2\x80", "\xE2\x81", "\xE3\x80\x80"}) {
+             {"\xC2", "\xE1\x9A\x80", "\xE2\x80", "\xE2\x81", "\xE3\x80\x80", "\xEF\xBF"}) {
             if (character.starts_with(prefix))
                 return false;
         }
@@ -27,13 +28,20 @@ bool is_inert_character(BytesView character) {
            BytesView("._-:/+=@,").find(c) != BytesView::npos;
 }
 
-std::string escape_for_template(BytesView text, Escaping escaping) {
+std::string json_escaped(BytesView text) {
     std::string out;
-    if (escaping == Escaping::Json) {
-        // JSON allows some raw characters that YAML and TOML reject or read as line breaks.
-        format::append_json_string(format::printable(text), out);
-        return out.substr(1, out.size() - 2);
-    }
+    format::append_json_string(text, out);
+    // JSON allows these, but the first would end a single-quoted value and YAML rejects the others.
+    constexpr std::pair<BytesView, BytesView> escapes[] = {
+        {"'", "\\u0027"}, {"\xEF\xBF\xBE", "\\ufffe"}, {"\xEF\xBF\xBF", "\\uffff"}};
+    for (const auto& [raw, escaped] : escapes)
+        for (std::size_t at = out.find(raw); at != std::string::npos; at = out.find(raw, at))
+            out.replace(at, raw.size(), escaped);
+    return out.substr(1, out.size() - 2);
+}
+
+std::string percent_escaped(BytesView text) {
+    std::string out;
     constexpr std::string_view digits = "0123456789ABCDEF";
     for (std::size_t at = 0; at < text.size();) {
         const BytesView character = text.substr(at, format::utf8_length(text, at));
@@ -88,7 +96,7 @@ private:
     TemplateData of_text(BytesView text) const {
         if (text.empty() && !is_schema_)
             return false;
-        return escape_for_template(text, escaping_);
+        return escaping_ == Escaping::Json ? json_escaped(text) : percent_escaped(text);
     }
 
     // Returns the fields that members and instances have in common.

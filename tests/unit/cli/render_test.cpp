@@ -70,7 +70,7 @@ TEST_CASE("Template: a mistake is reported with its line, even in a section that
           "{{members}}", "{{self.alive}}", "{{#services.db}}{{prot}}{{/services.db}}",
           "{{^members}}{{name}}{{/members}}", "{{self.tags.}}",
           "{{#services.web.port}}{{/services.web.port}}", "{{#self.tags.no}}{{x}}{{/self.tags.no}}",
-          "{{>self}}"}) {
+          "{{>self}}", "{{leader}}"}) {
         CAPTURE(source);
         CHECK_THAT(rendered(std::string("\n") + source), Catch::StartsWith("line 2: "));
     }
@@ -97,8 +97,13 @@ TEST_CASE("Template: no form of tag prints a name or a tag unescaped") {
           "{{#self.tags}}{{key}}{{/self.tags}}", "{{#self.tags}}{{value}}{{/self.tags}}"}) {
         CHECK(rendered(source, members) == "ü%20a%0A%22%27%5C%23%7B%24%25%FF%E2%80%A8");
     }
-    members[0].name = "ü a\n\"";
-    CHECK(rendered("{{self.name}}", members, {}, Escaping::Json) == R"(ü a\\x0a\")");
+    members[0].name = "ü a\n\"'\xEF\xBF\xBF";
+    CHECK(rendered("{{self.name}}", members, {}, Escaping::Json) == "ü a\\n\\\"\\u0027\\uffff");
+}
+
+TEST_CASE("Template: a byte order mark is skipped, and UTF-16 is rejected") {
+    CHECK(rendered("\xEF\xBB\xBF{{! comment }}\n{{self.name}}") == "a");
+    CHECK_THAT(rendered(std::string("\xFF\xFE{\0{\0", 6)), Catch::Contains("save it as UTF-8"));
 }
 
 TEST_CASE("ClusterView: filters select members and instances, but never this member") {
