@@ -235,7 +235,7 @@ std::string query_record_json(const api::QueryResponse& record, const QueryCount
             json.uint_field("acks", counts.acks);
             json.uint_field("responses", counts.responses);
             api::json_field(json, "lost", record.lost);
-            if (record.unanswered)
+            if (record.unanswered && !record.unanswered->empty())
                 api::json_field(json, "unanswered", *record.unanswered);
             return;
         }
@@ -295,7 +295,8 @@ void add_messaging_commands(CommandTable& table) {
          R"(JSON: {"type":"ack", "from":"n2"} or {"type":"response", "from":"n2", )"
          R"("payload":"MS4wMgo="}, and finally {"type":"done", "acks":2, "responses":1, )"
          R"("lost":0, "unanswered":[{"from":"n3", "outcome":"failed", "detail":"..."}]}. )"
-         "The outcomes are no-hook, skipped, no-output, too-large, failed, timeout and down."});
+         "`unanswered` is omitted if empty. The outcomes are no-hook, skipped, no-output, "
+         "too-large, failed, timeout and down."});
     table.add<CheckReachability>(
         {"reachability", Topic::Diagnostics, "Check that every live member responds",
          "reachability",

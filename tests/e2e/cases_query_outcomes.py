@@ -13,7 +13,7 @@ def outcomes(agent, *arguments, timeout="1h"):
     check_equal(done.returncode, 0, f"the exit code of query: {done.stderr}")
     lines = [json.loads(line) for line in done.stdout.splitlines()]
     found = {line["from"]: "response" for line in lines if line["type"] == "response"}
-    return found | {member["from"]: member["outcome"] for member in lines[-1]["unanswered"]}
+    return found | {member["from"]: member["outcome"] for member in lines[-1].get("unanswered", [])}
 
 
 @case(budget=90)

@@ -112,7 +112,7 @@ TEST_CASE("query: prints each record and a summary") {
           "{\"type\":\"ack\",\"from\":\"n1\"}\n"
           "{\"type\":\"response\",\"from\":\"n1\",\"payload\":\"MS4wMgo=\"}\n"
           "{\"type\":\"ack\",\"from\":\"n2\"}\n"
-          "{\"type\":\"done\",\"acks\":2,\"responses\":1,\"lost\":0,\"unanswered\":[]}\n");
+          "{\"type\":\"done\",\"acks\":2,\"responses\":1,\"lost\":0}\n");
     CHECK_FALSE(agent.backend.queries.at(1).wanted.wants_acks);
 }
 
