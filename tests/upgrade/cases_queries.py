@@ -1,17 +1,60 @@
-"""Query outcomes in a cluster with the first release."""
-from cases_upgrade import use
-from harness.cases import case
-from harness.waiting import check
-from releases import FIRST
+"""Query outcomes and the retries of key queries, in a cluster with a release and Serf."""
+import base64
+import concurrent.futures
+import pathlib
+
+from cases_upgrade import KEY, TODAY, use
+from harness.waiting import check, check_equal, holds_for, wait_until
+from harness.world import World
+from releases import case_for_each_release
 
 
-@case(budget=60)
-def a_release_neither_sends_nor_receives_query_outcomes(run):
+def keyring_of(run, agent):
+    return pathlib.Path(run.directory, f"{agent.name}.keyring")
+
+
+def mixed_cluster(run, previous, hosts=(None,) * 3):
+    """Returns a current agent, a released one and a Serf agent, which share a key."""
     cluster = run.cluster()
-    old = use(cluster.add("muster"), FIRST).start()
-    new = cluster.add("muster").start(old)
+    agents = [cluster.add(kind, host=host, profile="lan", tags={"role": role})
+              for kind, role, host in zip(("muster", "muster", "serf"), ("web", "webdb", "db"), hosts)]
+    use(agents[1], previous)
+    for agent in agents:
+        keyring = keyring_of(run, agent)
+        keyring.touch(0o600)
+        keyring.write_text(f'["{KEY}"]')
+        agent.extra.append(f"--keyring={keyring}" if agent.kind == "muster" else f"-keyring-file={keyring}")
+        agent.start(*cluster.running[:1])
     cluster.converge()
-    text = old.cli("query", "load").stdout
-    check("2 acks, 0 responses" in text and "no answer" not in text, text)
-    text = new.cli("query", "load").stdout
-    check(f"no answer from {old.name}: only its ack" in text and f"no answer from {new.name}: no hook" in text, text)
+    return agents
+
+
+@case_for_each_release(budget=90)
+def only_current_programs_exchange_query_outcomes(run, previous):
+    new, old, serf = mixed_cluster(run, previous)
+    use(new, TODAY)
+    for agent, client in (old, previous), (old, TODAY), (new, previous):
+        done = agent.cli("--format=json", "query", "load", by=client)
+        check_equal((done.returncode, done.stdout.splitlines()[3:]), (0, ['{"type":"done","acks":3,"responses":0,"lost":0}']),
+                    f"the query of {client['muster']} at {agent}")
+    text = new.cli("query", "load", "--relay-factor=2").stdout
+    for agent, reason in (new, "no hook"), (old, "only its ack"), (serf, "only its ack"):
+        check(f"no answer from {agent.name}: {reason}" in text, text)
+    text = new.cli("query", "load", "--tag=role=web|db").stdout
+    check(f"ack from {serf.name}" in text and old.name not in text, text)
+
+
+@case_for_each_release(budget=90, needs="root")
+def a_key_query_is_repeated_after_its_responses_were_lost(run, previous):
+    world = run.closing(World(3))
+    agents = mixed_cluster(run, previous, world.hosts)
+    key = base64.b64encode(b"n" * 32).decode()
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        for action in "install", "remove":
+            world.cut_one_way(world.hosts[1:], world.hosts[:1])
+            command = pool.submit(agents[0].cli, "keys", action, key)
+            wait_until(lambda: all((key in keyring_of(run, each).read_text()) == (action == "install") for each in agents),
+                       30, "the change in every keyring")
+            holds_for(lambda: not command.done(), 0.2, "the command waits for the responses")
+            world.heal()
+            check_equal(command.result().returncode, 0, f"the exit code of {command.result()}")
