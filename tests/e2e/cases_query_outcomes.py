@@ -30,7 +30,8 @@ def a_query_reports_the_outcome_of_each_member(run):
     for agent in (web, webdb):
         for name in ("response", "failed", "too-large", "no-output"):
             check_equal(outcomes(agent, name), {web.name: name, webdb.name: "no-hook"}, f"the outcomes at {agent}")
-    counts = {each["name"]: (each["done"], each["failed"]) for each in web.json("hooks", "status")["hooks"]}
+    hooks = map(json.loads, web.cli("--format=json", "hooks", "status").stdout.splitlines())
+    counts = {each["name"]: (each["done"], each["failed"]) for each in hooks}
     check_equal(counts, {"good": (2, 0), "bad": (0, 4), "large": (0, 2), "quiet": (4, 0)}, "the hooks' counters")
     text = webdb.cli("query", "failed").stdout
     check(f"no answer from {web.name}: hook bad: exit code 3\n" in text and "secret" not in text, text)
