@@ -62,7 +62,7 @@ public:
             path_ == "-" ? context.terminal().in(Template::max_size) : read_template_file(path_);
         Result<Template> compiled = source ? Template::compile(*source) : source.error();
         if (!compiled)
-            return context.fail(path_ + ": " + compiled.error().text);
+            return context.fail((path_ == "-" ? "" : path_ + ": ") + compiled.error().text);
         template_ = *std::move(compiled);
         if (const Result<void> result = output_.check(); !result)
             return context.fail(result.error());
