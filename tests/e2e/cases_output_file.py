@@ -56,12 +56,14 @@ class Writer:
 @case(needs="root")
 def a_written_file_keeps_its_metadata_and_links(run):
     writer = run.closing(Writer(run))
-    plain, labelled, linked, pinned, other = map(writer.old_file, ("plain", "labelled", "linked", "pinned", "plain.new"))
+    plain, labelled, linked, pinned, other = map(writer.old_file,
+                                                 ("plain", "labelled", "linked", "pinned", "plain.new"))
     os.setxattr(labelled, "system.posix_acl_access", acl(33))
     os.setxattr(labelled, "trusted.label", b"a\0b")
     os.setxattr(writer.folder, "system.posix_acl_default", acl(44))
     os.link(linked, writer.folder / "backup")
-    for path, flags, atomic in (plain, (), True), (labelled, (), True), (linked, (), True), (pinned, ["--in-place"], False):
+    for path, flags, atomic in ((plain, (), True), (labelled, (), True), (linked, (), True),
+                                (pinned, ["--in-place"], False)):
         before, inode = metadata(path), path.stat().st_ino
         check_equal("warning" in writer.write(path, *flags).stderr, path == linked, f"a warning about {path.name}")
         check_equal((path.read_text(), metadata(path), path.stat().st_ino != inode), ("new", before, atomic), path.name)
@@ -93,8 +95,10 @@ def a_written_file_may_be_a_mount_point_and_survives_a_full_disk(run):
 @case(needs="root")
 def a_written_file_of_another_user_is_replaced_with_a_warning(run):
     writer = run.closing(Writer(run))
-    for mode, flags, owner in (0o660, ["--in-place"], 1234), (0o660, (), NOBODY), (0o640, (), NOBODY), (0o400, (), NOBODY):
+    for mode, flags, owner in ((0o660, ["--in-place"], 1234), (0o660, (), NOBODY), (0o640, (), NOBODY),
+                               (0o400, (), NOBODY)):
         path = writer.old_file("file", mode)
         done = writer.write(path, *flags, script=f'setpriv --reuid={NOBODY} --regid={NOBODY} --clear-groups "$@"')
-        check_equal((path.read_text(), path.stat().st_uid, path.stat().st_mode & 0o777), ("new", owner, mode), oct(mode))
+        check_equal((path.read_text(), path.stat().st_uid, path.stat().st_mode & 0o777),
+                    ("new", owner, mode), oct(mode))
         check_equal("could not keep its owner" in done.stderr, owner == NOBODY, f"the warning in {done.stderr!r}")

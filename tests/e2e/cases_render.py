@@ -49,9 +49,11 @@ def render_examples_stay_well_formed_whatever_the_tags_contain(run):
                 sorted(f"{each.ip} {each.name}.cluster.internal" for each in agents), "the hosts")
     peers = configparser.ConfigParser()     # rejects a second [Peer]
     peers.read_string(example("wireguard"))
-    check_equal(dict(peers["Peer"]), {"publickey": key, "allowedips": "10.9.0.2/32", "endpoint": f"{peer.ip}:51820"}, "the peer")
+    check_equal(dict(peers["Peer"]),
+                {"publickey": key, "allowedips": "10.9.0.2/32", "endpoint": f"{peer.ip}:51820"}, "the peer")
     hosts = yaml.safe_load(example("ansible"))["muster"]["hosts"]
-    check_equal(hosts[peer.name], {"ansible_host": peer.ip, "muster_tags": {"wg_key": key, "wg_ip": "10.9.0.2"}}, "the host")
+    check_equal(hosts[peer.name],
+                {"ansible_host": peer.ip, "muster_tags": {"wg_key": key, "wg_ip": "10.9.0.2"}}, "the host")
     check_equal(urllib.parse.unquote(hosts[odd.name]["muster_tags"]["wg_ip"]), ODD_TEXT, "the tag")
 
     template = write_template(run, '[{{#members}}"{{tags.wg_ip}}"{{^last}},{{/last}}{{/members}}]')
@@ -64,11 +66,13 @@ def render_leaves_the_file_alone_after_a_mistake(run):
     agent, = run.cluster().form("muster")
     file = pathlib.Path(run.directory, "output")
     file.write_text("old")
-    for text, flag, error in (("{{#members}}", "--watch", "line 1"), ("{{#services}}{{prot}}{{/services}}", "--watch", "'prot'"),
+    for text, flag, error in (("{{#members}}", "--watch", "line 1"),
+                              ("{{#services}}{{prot}}{{/services}}", "--watch", "'prot'"),
                               ("", "--healthy", "empty"), ("x", "--name=(", "name")):
         done = agent.cli("render", write_template(run, text), f"--write={file}", flag)
         check(done.returncode != 0 and error in done.stderr, f"{done}")
-    for template, error in (file, "overwrite the template"), (run.directory, "cannot read"), (f"{file}.no", "cannot read"):
+    for template, error in ((file, "overwrite the template"), (run.directory, "cannot read"),
+                            (f"{file}.no", "cannot read")):
         done = agent.cli("render", str(template), f"--write={file}")
         check(done.returncode != 0 and error in done.stderr, f"{done}")
     check_equal(file.read_text(), "old", "the file")
@@ -82,7 +86,8 @@ def render_keeps_its_file_through_an_isolation_and_a_restart(run):
     agent, stays, dies = run.cluster().form(*["muster"] * 3, hosts=world.hosts)
     file, loaded = pathlib.Path(run.directory, "output"), pathlib.Path(run.directory, "loaded")
     template = write_template(run, "{{#members}}{{name}} {{/members}}{{#services.web}}{{port}}{{/services.web}}")
-    command = ("render", template, "--status=alive", "--healthy", f"--write={file}", "--watch", "--", "cp", "output", "loaded")
+    command = ("render", template, "--status=alive", "--healthy", f"--write={file}", "--watch",
+               "--", "cp", "output", "loaded")
     watch = Background.muster(run, agent, *command)
     wait_for_words(loaded, [agent.name, stays.name, dies.name])
     dies.cli("tags", "set", "svc.web=8080/up")

@@ -35,7 +35,8 @@ def only_current_programs_exchange_query_outcomes(run, previous):
     use(new, TODAY)
     for agent, client in (old, previous), (old, TODAY), (new, previous):
         done = agent.cli("--format=json", "query", "load", by=client)
-        check_equal((done.returncode, done.stdout.splitlines()[3:]), (0, ['{"type":"done","acks":3,"responses":0,"lost":0}']),
+        check_equal((done.returncode, done.stdout.splitlines()[3:]),
+                    (0, ['{"type":"done","acks":3,"responses":0,"lost":0}']),
                     f"the query of {client['muster']} at {agent}")
     text = new.cli("query", "load", "--relay-factor=2").stdout
     for agent, reason in (new, "no hook"), (old, "only its ack"), (serf, "only its ack"):
@@ -53,7 +54,8 @@ def a_key_query_is_repeated_after_its_responses_were_lost(run, previous):
         for action in "install", "remove":
             world.cut_one_way(world.hosts[1:], world.hosts[:1])
             command = pool.submit(agents[0].cli, "keys", action, key)
-            wait_until(lambda: all((key in keyring_of(run, each).read_text()) == (action == "install") for each in agents),
+            wait_until(lambda: all((key in keyring_of(run, each).read_text()) == (action == "install")
+                                   for each in agents),
                        30, "the change in every keyring")
             holds_for(lambda: not command.done(), 0.2, "the command waits for the responses")
             world.heal()
