@@ -147,6 +147,7 @@ api::Stats::mapped_type LockController::stats() const {
              {"leader_jobs", table.jobs},
              {"leader_grace_ms", table.grace_ms},
              {"leader_record_bytes", table.record_bytes},
+             {"annex_bytes", table.annex_bytes},
              {"leader_grants", table.grants},
              {"leader_reclaims", table.reclaims},
              {"leader_expirations", table.expirations},

@@ -154,8 +154,11 @@ std::size_t bucket_of(BytesView name) {
     return xxh3_64(name) % bucket_count;
 }
 
-Entry to_entry(const KeptHold& hold) {
-    return {hold.name, hold.member, State::Kept, hold.limit, hold.slot, hold.token};
+Entry to_entry(const KeptHold& hold, std::uint64_t wall) {
+    Entry entry{hold.name, hold.member, State::Kept, hold.limit, hold.slot, hold.token};
+    if (hold.since != 0 && wall != 0)
+        entry.age_ms = 1000 * (wall - std::min(wall, hold.since));
+    return entry;
 }
 
 StoredExtension read_extension(const election::Record& record) {

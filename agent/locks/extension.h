@@ -29,7 +29,8 @@ struct KeptHold {
     std::uint64_t since = 0;  // Unix seconds, or 0 if unknown; stored only in the annex
     bool operator==(const KeptHold&) const = default;
 };
-Entry to_entry(const KeptHold& hold);
+// `wall` is the time in Unix seconds. Without it, the age is unknown.
+Entry to_entry(const KeptHold& hold, std::uint64_t wall = 0);
 
 // The last period that was claimed for one job.
 struct Job {

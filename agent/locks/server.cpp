@@ -547,7 +547,7 @@ std::vector<Entry> Server::entries_of(const Context& context, const Bytes& name)
     std::vector<Entry> entries;
     for (const KeptHold& hold : replicated_.committed().kept)
         if (hold.name == name)
-            entries.push_back(to_entry(hold));
+            entries.push_back(to_entry(hold, election::median_wall(context.clocks.walls)));
     if (const auto lock = table_.all().find(name); lock != table_.all().end()) {
         for (const Client& each : lock->second.holders) {
             entries.push_back({name, each.peer.member, State::Held, each.limit, each.slot,

@@ -99,6 +99,9 @@ void LockDriver::poll(TimePoint now, Effects& effects) {
         if (reply.reason == locks::Reason::NoLeader)
             explain_no_leader(now, reply);
         restore_names(reply.entries);
+        for (locks::JobEntry& job : reply.jobs)
+            if (const auto* member = find_by_short_name(members_, job.member))
+                job.member = member->first;
         effects.lock_replies.push_back(std::move(reply));
     }
     replies_.clear();

@@ -51,6 +51,7 @@ def the_annex_keeps_1000_jobs_and_256_holds_through_crashes_and_a_lost_copy(run)
     refused = intact.cli("once", "newcomer", "--every=1d", "--", "true")
     check(refused.returncode == 1 and "limit of 1000 jobs" in refused.stderr, refused)
     check_equal(term_of(leader), term, "the term")
+    check(leader.json("info")["locks"]["annex_bytes"] > 1000 * 64, "the size of the annex")
     for voter in voters:
         voter.kill()
     os.remove(annex_of(damaged))

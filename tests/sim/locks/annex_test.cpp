@@ -40,6 +40,24 @@ TEST_CASE("Annex: rows move there when they outgrow the record, and survive any 
     CHECK_THAT(set_annex(c, false).error, Catch::Contains("would have 50, 1 and"));
 }
 
+TEST_CASE("Annex: a new leader lists the names and hosts of jobs and the ages of kept holds") {
+    LockCluster c(GENERATE(from_range(seeds(1))));
+    const bool enabled = GENERATE(false, true);
+    REQUIRE(set_annex(c, enabled).error.empty());
+    c.hold(3, {.name = "reboot", .keep = true});
+    const TimePoint kept_at = c.sim.now();
+    REQUIRE(claim_jobs(c, 1, locks::State::Claimed) == 1);
+    c.fail_over();
+    c.sim.run_for(5s);
+    const locks::JobEntry job = c.ask(5, locks::ListJobs{}).jobs.at(0);
+    CHECK(job.name == (enabled ? "job0" : ""));
+    CHECK(job.member == (enabled ? c.sim.name(4) : ""));
+    const auto age_ms = c.ask(5, locks::List{}).entries.at(0).age_ms;
+    REQUIRE(age_ms.has_value() == enabled);
+    if (enabled)
+        CHECK(std::chrono::abs(c.sim.now() - kept_at - std::chrono::milliseconds(*age_ms)) < 2s);
+}
+
 TEST_CASE("Annex: disabling waits for every voter and lasts until it is enabled") {
     LockCluster c(GENERATE(from_range(seeds(1))));
     REQUIRE(set_annex(c, true).error.empty());

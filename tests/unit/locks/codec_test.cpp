@@ -127,6 +127,9 @@ TEST_CASE("Extension: covers count as 60 s after a recovery or a reset") {
     extension.mark = Mark{5, 2, UINT64_MAX};
     extension.kept = {{"x", "m", 1, 2, 3}};
     extension.jobs = {make_job({"report", 1, 1800000000, 60})};
+    extension.annex = GENERATE(AnnexMode::WhenNeeded, AnnexMode::Enabled, AnnexMode::Disabled);
+    if (extension.annex != AnnexMode::Enabled)
+        extension.jobs[0].name.clear();  // only the annex stores it
     extension.unknown = "\xa1z\x01";
     extension.unknown_entries = 1;
     SECTION("with covers") {
