@@ -11,6 +11,7 @@ namespace {
 constexpr Duration min_spread = std::chrono::milliseconds(1);
 constexpr unsigned failures_per_doubling = 4;
 constexpr unsigned max_spread_doublings = 3;  // 2^3 = 8
+constexpr unsigned spreads_if_yielding = 2;
 constexpr unsigned spreads_if_drained = 4;
 // One write that hung says little about the next, and must not delay another election for long.
 constexpr Duration max_expected_write = std::chrono::seconds(2);
@@ -45,6 +46,7 @@ bool Campaign::eligible(const HardState& state) {
 void Campaign::digest(const Ballot& ballot, Digest& digest) const {
     digest.add(static_cast<std::uint64_t>(phase_));
     digest.add_deadline(due(ballot));
+    digest.add_deadline(yields_until_);
     digest.add(transfer_of_);
     digest.add(failures_);
     for (const auto* ids : {&granted_, &votes_, &responded_}) {
@@ -64,8 +66,9 @@ TimePoint Campaign::due(const Ballot& ballot) const {
         return never;
     const TimePoint free_at =
         std::max({ballot.promise().until, ballot.wait_until(), hold_off_, since_});
-    const unsigned extra_spreads =
-        (others_preferred_ ? 1 : 0) + (drained_ ? spreads_if_drained : 0);
+    const unsigned extra_spreads = (others_preferred_ ? 1 : 0) +
+                                   (is_yielding(free_at) ? spreads_if_yielding : 0) +
+                                   (drained_ ? spreads_if_drained : 0);
     return std::max(free_at + jitter_ + extra_spreads * spread_, retry_);
 }
 
@@ -83,6 +86,7 @@ void Campaign::begin(TimePoint now, const HardState& state, Random& random) {
 void Campaign::begin_transfer(TimePoint now, Term transfer_of, Random& random) {
     begin_vote();
     transfer_of_ = transfer_of;
+    yields_until_ = TimePoint::min();
     jitter_ = random.below(current_spread());
     retry_ = now + current_spread() + jitter_;
 }

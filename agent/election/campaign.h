@@ -3,6 +3,7 @@
 //
 //     due = max(promise.until, wait_until, hold-off, since) + U[0, J]
 //           + J if another voter has a higher priority
+//           + 2 J if this node is yielding, because its command has just ended
 //           + 4 J if this node is drained
 //
 // An attempt is a pre-vote and then, if a majority grants it, a vote in a new term. A failed
@@ -84,8 +85,12 @@ public:
     void allow_for_write(Duration took);
     // Prevents attempts before `until`.
     void hold_off(TimePoint until) { hold_off_ = std::max(hold_off_, until); }
-    // Like hold_off(), but also shortens an earlier hold-off.
-    void set_hold_off(TimePoint until) { hold_off_ = until; }
+    void cancel_hold_off() { hold_off_ = TimePoint::min(); }
+    // Lets other voters go first until `until`, or until leadership is transferred to this node.
+    void yield(TimePoint until) { yields_until_ = std::max(yields_until_, until); }
+    bool is_yielding(TimePoint now) const { return now < yields_until_; }
+    // Returns true if hold_off() or yield() is in effect.
+    bool is_held_off(TimePoint now) const { return now < hold_off_ || is_yielding(now); }
     // Sets whether another voter in the record has a higher priority.
     void set_others_preferred(bool others) { others_preferred_ = others; }
     // Sets whether this node is drained. A drained node campaigns late, so that others go first.
@@ -97,6 +102,7 @@ private:
     Duration spread_;
     TimePoint since_;
     TimePoint hold_off_ = TimePoint::min();
+    TimePoint yields_until_ = TimePoint::min();
     TimePoint retry_ = TimePoint::min();
     Duration jitter_{};
     unsigned failures_ = 0;

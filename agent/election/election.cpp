@@ -30,6 +30,10 @@ bool bypasses_write_queue(const Body& body) {
            std::holds_alternative<LeaderResponse>(body);
 }
 
+bool has_unwritten_vote(const HardState& state, const HardState& stored) {
+    return state.term != stored.term || state.voted_for != stored.voted_for;
+}
+
 // Returns true if a node with this state has a use for the missing annex of `record`. A recovery
 // may fall back on an older annex.
 bool needs_annex_of(const Record& record, const HardState& state) {
@@ -121,6 +125,12 @@ void Election::receive(TimePoint now, const Endpoint& from, BytesView bytes, Out
 void Election::admit(TimePoint now, Message message, Output& out) {
     resolve_annex(now, message, out);
     if (write_gate_.busy() && !bypasses_write_queue(message.body)) {
+        // The response would race with the vote, and could restart an election that is about to
+        // succeed. On slow disks that costs several writes.
+        if (std::holds_alternative<PreVote>(message.body) &&
+            has_unwritten_vote(state(), stored_state())) {
+            return;
+        }
         auto* append = std::get_if<Append>(&message.body);
         if (append == nullptr ||
             !write_gate_.covers_promise(now, state(), message.header.term, append->promise_ms)) {
@@ -197,8 +207,7 @@ void Election::update_clusters(const MemberHint& member, Output& out) {
 
 void Election::stored(TimePoint now, std::uint64_t ticket, Output& out) {
     catch_up(now, out);
-    const bool is_vote =
-        stored_state().term != state().term || stored_state().voted_for != state().voted_for;
+    const bool is_vote = has_unwritten_vote(state(), stored_state());
     if (!write_gate_.complete_write(ticket))
         return;
     if (is_vote)
@@ -273,7 +282,7 @@ void Election::tick(TimePoint now, Output& out) {
         step_down(now, "the disk is not responding", out);
     }
     if (is_leader(now) && handover_.all_vanished(now))
-        yield(now, out);
+        yield(now, Duration::zero(), out);
     if (lease_ && handover_.resigning() && !handover_.any_active(now))
         finish_resigning(now, out);
     if (lease_ && now >= renewal_due())
@@ -414,6 +423,8 @@ void Election::handle(TimePoint now, const Message& message, const Append& body,
     response.departing = departing_;
     response.wall = wall_clock_;
     response.supports_annex = true;
+    if (campaign_.is_held_off(now))
+        response.held_off = true;
     if (!write_gate_.busy())
         reply(message, response, out);
     // The promise need not wait for the record, but must not acknowledge it (F25).
@@ -732,11 +743,31 @@ Result<void> Election::resign(TimePoint now, const Resignation& resignation, Out
     return {};
 }
 
-void Election::yield(TimePoint now, Output& out) {
+TimePoint Election::yield(TimePoint now, Duration hold_off, Output& out) {
     Resignation resignation;
-    resignation.target = waiting_successor(now, leader_context()).value_or(no_voter);
+    resignation.target = successor_after_command(now, leader_context()).value_or(no_voter);
+    resignation.hold_off = hold_off;
     resignation.yields = true;
     (void)resign(now, resignation, out);
+    const TimePoint until = hold_off_end(now, hold_off);
+    // If no other voter can take over, waiting would only leave the locks without a leader. The
+    // node transfers to itself, because a pre-vote could overtake the Release and be rejected.
+    if (resignation.target == no_voter) {
+        campaign_.cancel_hold_off();
+        if (!write_gate_.busy() && ballot_.is_free(now) && Campaign::eligible(state())) {
+            campaign_.begin_transfer(now, state().term, random_);
+            campaign_.yield(until);
+            ballot_.vote_for_self(state().term + 1);
+            persist(now, out);
+        }
+    }
+    return until;
+}
+
+// The minimum gives the other voters time for an election.
+TimePoint Election::hold_off_end(TimePoint now, Duration hold_off) const {
+    const Duration promise = milliseconds(state().record->requested_promise_ms());
+    return now + std::max(hold_off, 2 * (promise + spread()));
 }
 
 // Releases the voters from their promises. REQUIRES: no holder is acting. Otherwise the next leader
@@ -755,13 +786,11 @@ void Election::finish_resigning(TimePoint now, Output& out) {
             send({voter.id, voter.name, Release{}}, out);
     if (can_transfer)
         send({resignation.target, record.voter(resignation.target)->name, TransferNow{}}, out);
-    const Duration promise = milliseconds(record.requested_promise_ms());
     ballot_.release(now, state().id, lease_->term());
-    // Another voter campaigns within two spreads, even if it has a lower priority.
     if (resignation.yields)
-        campaign_.set_hold_off(best_successor(now, leader_context()) ? now + 3 * spread() : now);
+        campaign_.yield(hold_off_end(now, resignation.hold_off));
     else
-        campaign_.hold_off(now + std::max(resignation.hold_off, 2 * (promise + spread())));
+        campaign_.hold_off(hold_off_end(now, resignation.hold_off));
     step_down(now, "it resigned", out);
 }
 
@@ -848,8 +877,10 @@ void Election::propose_and_send(TimePoint now, Record record, Output& out) {
 }
 
 void Election::consider_transfer(TimePoint now, Output& out) {
-    const Reconfigurator::Usage usage{
-        .is_leader = is_leader(now), .held = handover_.any_active(now), .wanted = wants_to_lead_};
+    const Reconfigurator::Usage usage{.is_leader = is_leader(now),
+                                      .held = handover_.any_active(now),
+                                      .wanted = wants_to_lead_,
+                                      .yielding = is_yielding(now)};
     if (const auto target = reconfigurator_.consider_transfer(now, leader_context(), usage)) {
         Resignation resignation;
         resignation.target = *target;
@@ -933,10 +964,12 @@ void Election::handle(TimePoint now, const Message& message, const BootstrapPrep
 void Election::decide_attempt(TimePoint now, Output& out) {
     const PreparedBootstrap prepared = *state().prepared;
     const Result<Record> record = bootstrap_.decide(prepared);
-    if (!record)
-        recovery_error_ = record.error();
-    if (!record || !validate(*record) || !can_inherit(*record))
+    if (!record || !validate(*record) || !can_inherit(*record)) {
+        recovery_error_ =
+            record ? Error{"the recovered record would be invalid or too large: list fewer voters"}
+                   : record.error();
         return cancel_attempt(now, out);
+    }
     adopt_decision(now, prepared, *record);
     enqueue_all(bootstrap_.announce(now, config_, state(), prepared.plan), out);
 }

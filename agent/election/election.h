@@ -84,9 +84,10 @@ public:
     void released(TimePoint now, HolderId holder, Output& out);
     // Resigns as soon as no holder is acting. Leader only.
     Result<void> resign(TimePoint now, const Resignation& resignation, Output& out);
-    // Ends the term after its last command has ended, in favour of a voter with a waiting client.
-    // See Resignation::yields. REQUIRES: is_leader(now)
-    void yield(TimePoint now, Output& out);
+    // Ends the term after its last command has ended (see Resignation::yields). Returns the end of
+    // the hold-off, which has a minimum. REQUIRES: is_leader(now), and no holder is acting.
+    TimePoint yield(TimePoint now, Duration hold_off, Output& out);
+    bool is_yielding(TimePoint now) const { return campaign_.is_yielding(now); }
 
     // Requests a change of the record. The outcome is reported in Output::done. Leader only.
     Result<void> change(TimePoint now, RequestId request, const Change& change, Output& out);
@@ -221,6 +222,7 @@ private:
     void advance(TimePoint now, Output& out);
     void step_down(TimePoint now, const char* reason, Output& out);
     void finish_resigning(TimePoint now, Output& out);
+    TimePoint hold_off_end(TimePoint now, Duration hold_off) const;
     TimePoint renewal_due() const;
     TimePoint acquisition_due() const;
 

@@ -26,8 +26,8 @@ struct Resignation {
     std::optional<RequestId> request;
     VoterId target = no_voter;  // the voter to transfer to; no_voter for an ordinary election
     Duration hold_off{};        // do not campaign again for at least this long
-    // The leader resigns only because its command has ended. It lets other voters go first, but is
-    // elected again if none of them is. `hold_off` is ignored.
+    // The leader resigns only because its command has ended. During `hold_off` it lets
+    // other voters go first, but is elected again if none of them is.
     bool yields = false;
 };
 

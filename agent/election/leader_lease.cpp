@@ -68,6 +68,7 @@ void LeaderLease::on_response(TimePoint now, VoterId id, const AppendResponse& r
     peer.ready = response.ready;
     peer.wants = response.wants;
     peer.departing = response.departing;
+    peer.held_off = response.held_off.value_or(false);
     peer.supports_annex = response.supports_annex.value_or(false);
     peer.wall = response.wall;
     if (peer.steady_since == never)

@@ -44,6 +44,7 @@ public:
         bool wants = false;
         bool departing = false;
         bool supports_annex = false;
+        bool held_off = false;
         std::uint64_t wall = 0;
     };
 

@@ -93,6 +93,7 @@ void describe_append(Fields& field, M& body) {
         field("wall", body.wall);
         field("stranded", body.stranded);
         field("annex", body.supports_annex);
+        field("held_off", body.held_off);
     }
 }
 

@@ -76,6 +76,7 @@ struct AppendResponse {
     // Names that its clients wait for and that the leader does not hold (standbys.h). Optional.
     std::optional<std::vector<Bytes>> stranded = {};
     std::optional<bool> supports_annex = {};
+    std::optional<bool> held_off = {};  // see Campaign::is_held_off(); sent only if true
 };
 // The leader of header.term has resigned, and releases the recipient from its promise.
 struct Release {

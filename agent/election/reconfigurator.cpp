@@ -204,7 +204,7 @@ std::optional<VoterId> Reconfigurator::consider_transfer(TimePoint now,
     if (!usage.is_leader || usage.held || now < next_transfer_)
         return std::nullopt;
     const std::optional<VoterId> target =
-        preferred_successor(now, context, usage.wanted, now - unused_since_);
+        preferred_successor(now, context, usage.wanted, now - unused_since_, usage.yielding);
     if (target) {
         const bool was_quiet = now >= next_transfer_ + max_transfer_backoff;
         transfer_backoff_ = was_quiet ? min_transfer_backoff

@@ -58,6 +58,7 @@ public:
         bool is_leader = false;  // the lease is valid and the leader is not resigning
         bool held = false;       // a holder is acting under the lease
         bool wanted = false;     // a local client is waiting to lead
+        bool yielding = false;   // see Campaign::yield()
     };
     // Returns the voter to transfer leadership to now, or nullopt. Call on every tick as leader.
     std::optional<VoterId> consider_transfer(TimePoint now, const LeaderContext& context,

@@ -37,8 +37,8 @@ struct LeaseClaim {
     bool one_off = false;   // the client runs a job, so it is not a standby (standbys.h)
 };
 // Reports that everything the holder started has stopped. With `resign`, the leader also resigns if
-// it has no other holder, and the holder's name is refused on this node for `hold_off`. The node
-// itself may be elected again, so that locks and other commands keep a leader.
+// it has no other holder, and yields to other voters for `hold_off`. If none of them takes over,
+// it leads again for the sake of locks and other commands, and keeps this name waiting.
 struct Released {
     HolderId holder = 0;
     bool resign = false;

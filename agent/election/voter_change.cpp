@@ -30,14 +30,14 @@ bool may_lead(const LeaderContext& context, const Voter& voter) {
     return voter.priority > 0 && (hint == nullptr || !hint->drained);
 }
 
-std::optional<VoterId> find_successor(TimePoint now, const LeaderContext& context, bool must_want) {
+std::optional<VoterId> find_successor(TimePoint now, const LeaderContext& context,
+                                      bool (*qualifies)(const LeaderLease::Peer&)) {
     const Duration window = milliseconds(context.record.counted_lease_ms()) / 2;
     const Voter* best = nullptr;
     for (const Voter& voter : context.record.voters) {
         const LeaderLease::Peer* peer = context.lease.peer(voter.id);
         const bool suitable = voter.id != context.self && peer != nullptr && peer->ready &&
-                              !peer->departing && (peer->wants || !must_want) &&
-                              may_lead(context, voter) &&
+                              !peer->departing && qualifies(*peer) && may_lead(context, voter) &&
                               context.lease.responded_within(voter.id, now, window);
         if (suitable && (best == nullptr || voter.priority > best->priority))
             best = &voter;
@@ -244,7 +244,10 @@ bool is_ready_spare(TimePoint now, const LeaderContext& context, const Voter& sp
 }
 
 std::optional<VoterId> preferred_successor(TimePoint now, const LeaderContext& context,
-                                           bool wanted_here, Duration unused_for) {
+                                           bool wanted_here, Duration unused_for, bool yielding) {
+    const auto may_take_over = [&](const Voter& voter, const LeaderLease::Peer& peer) {
+        return may_lead(context, voter) && !(yielding && peer.held_off);
+    };
     const Voter* self = context.record.voter(context.self);
     VoterId best = no_voter;
     std::uint8_t priority = self == nullptr ? 0 : self->priority;
@@ -253,7 +256,7 @@ std::optional<VoterId> preferred_successor(TimePoint now, const LeaderContext& c
         const bool steady = peer != nullptr && peer->ready && !peer->departing &&
                             peer->steady_since != never &&
                             now - peer->steady_since >= min_steady_time;
-        if (steady && voter.priority > priority && may_lead(context, voter)) {
+        if (steady && voter.priority > priority && may_take_over(voter, *peer)) {
             best = voter.id;
             priority = voter.priority;
         }
@@ -261,7 +264,7 @@ std::optional<VoterId> preferred_successor(TimePoint now, const LeaderContext& c
     if (best == no_voter && !wanted_here && unused_for >= min_unused_time) {
         for (const Voter& voter : context.record.voters) {
             const LeaderLease::Peer* peer = context.lease.peer(voter.id);
-            if (peer != nullptr && peer->wants && peer->ready && may_lead(context, voter))
+            if (peer != nullptr && peer->wants && peer->ready && may_take_over(voter, *peer))
                 best = voter.id;
         }
     }
@@ -269,11 +272,14 @@ std::optional<VoterId> preferred_successor(TimePoint now, const LeaderContext& c
 }
 
 std::optional<VoterId> best_successor(TimePoint now, const LeaderContext& context) {
-    return find_successor(now, context, /*must_want=*/false);
+    return find_successor(now, context, [](const LeaderLease::Peer&) { return true; });
 }
 
-std::optional<VoterId> waiting_successor(TimePoint now, const LeaderContext& context) {
-    return find_successor(now, context, /*must_want=*/true);
+std::optional<VoterId> successor_after_command(TimePoint now, const LeaderContext& context) {
+    const auto waits = [](const LeaderLease::Peer& peer) { return !peer.held_off && peer.wants; };
+    const auto is_free = [](const LeaderLease::Peer& peer) { return !peer.held_off; };
+    const std::optional<VoterId> waiting = find_successor(now, context, waits);
+    return waiting ? waiting : find_successor(now, context, is_free);
 }
 
 std::optional<Change> automatic_change(TimePoint now, const LeaderContext& context) {

@@ -67,15 +67,16 @@ bool is_ready_spare(TimePoint now, const LeaderContext& context, const Voter& sp
 // Returns the voter that an idle leader should transfer to, or nullopt. The first choice is a voter
 // with a higher priority that has responded steadily for 30 s. The second is a voter with a waiting
 // client, if no local client is waiting (`wanted_here`) and the lease has been unused
-// (`unused_for`) for 2 s.
+// (`unused_for`) for 2 s. A transfer ends a hold-off, so a leader that is `yielding` itself skips
+// the voters that are held off.
 std::optional<VoterId> preferred_successor(TimePoint now, const LeaderContext& context,
-                                           bool wanted_here, Duration unused_for);
+                                           bool wanted_here, Duration unused_for, bool yielding);
 
 // Returns a responding voter that could take over from the leader, or nullopt.
 std::optional<VoterId> best_successor(TimePoint now, const LeaderContext& context);
 
-// Returns such a voter that also has a client waiting to lead, or nullopt.
-std::optional<VoterId> waiting_successor(TimePoint now, const LeaderContext& context);
+// Returns such a voter that is not held off, preferably one with a waiting client, or nullopt.
+std::optional<VoterId> successor_after_command(TimePoint now, const LeaderContext& context);
 
 // Returns the most urgent automatic change, or nullopt. In order: replace a voter that came back
 // with a new id, one that is leaving permanently, or one that is silent; add a missing voter; apply

@@ -248,12 +248,12 @@ bool LeaderRequests::try_finish(TimePoint now, const Election& election, Pending
                 pending.reply.error = write_failed_error;
                 return true;
             }
-            if (election.state().decided == pending.attempt)
-                return !election.writing();
             if (election.recovery_error()) {
                 pending.reply.error = election.recovery_error()->text;
                 return true;
             }
+            if (election.state().decided == pending.attempt)
+                return !election.writing();
             if (expired || !election.state().prepared) {
                 pending.reply.error =
                     "not all listed voters agreed, so nothing was changed (all must be running and "
@@ -336,19 +336,25 @@ void LeaderRequests::handle(const Context& context, const election::LeaseClaim& 
         reply.error = "this agent is not a voter and cannot lead (start musterd with --voter)";
         return;
     }
-    if (refuse_if_held_off(now, request.name, reply))
+    // A follower still reports its waiting client, so that an idle leader hands over to it.
+    const bool leads = election.is_leader(now);
+    if (leads && request.waits && election.is_yielding(now) &&
+        !election.handover().holding(request.holder, now) &&
+        refuse_if_held_off(now, request.name, reply)) {
         return;
+    }
     if (request.waits) {
         wants_until_ = now + wants_leadership_for;
         election.set_wants_to_lead(true);
         if (!request.one_off)
             election.add_standby(now, request.name);
     }
-    const bool leads = election.is_leader(now);
     const std::optional<std::uint32_t> lease =
         election.hold(now, request.holder, request.name, context.out);
     reply.term = election.lease_term();
     if (lease) {
+        if (request.waits)
+            held_off_.erase(request.name);
         reply.lease_ms = *lease;
         reply.full_ms = election.state().record->counted_lease_ms();
         reply.cluster = election.state().record->cluster;
@@ -385,12 +391,12 @@ void LeaderRequests::handle(const Context& context, const election::Released& re
     if (!request.resign || !election.is_leader(now) || election.handover().any_active(now))
         return;
     std::erase_if(held_off_, [now](const auto& each) { return now >= each.second; });
+    const TimePoint until = election.yield(now, request.hold_off, context.out);
     if (name && held_off_.size() < max_held_off_names)
-        held_off_[*name] = now + request.hold_off;
+        held_off_[*name] = until;
     // Any other waiting client repeats its request soon.
     wants_until_ = now;
     election.set_wants_to_lead(false);
-    election.yield(now, context.out);
 }
 
 void LeaderRequests::handle(const Context& context, const election::Resign& request, Reply& reply) {

@@ -47,8 +47,9 @@ struct RunAsLeader final : Command {
         flags.option("--grace", "DURATION", grace,
                      "time from SIGTERM to SIGKILL if leadership is lost (default: 15% of the "
                      "lease)");
-        flags.option("--hold-off", "DURATION", hold_off,
-                     "do not campaign for this long after the command exits (default: 10s)");
+        flags.option(
+            "--hold-off", "DURATION", hold_off,
+            "after the command exits, let other hosts run it first for this long (default: 10s)");
         flags
             .option("--lost-status", "N", lost_status,
                     "exit code if leadership is lost (default: 4)")

@@ -149,10 +149,17 @@ void LockFaults::revive(HostId host) {
     }
 }
 
+// Voters often share their storage, so sometimes all of their disks are slow.
 void LockFaults::change_disk() {
-    const HostId host = victim();
-    world_.set_disk(host, {.delay_mean = 2ms + random_.below(300ms)});
-    later(5s, [this, host] { world_.set_disk(host, {}); });
+    const HostId chosen = victim();
+    const bool is_shared = random_.chance(0.5);
+    const Duration longest = random_.chance(0.5) ? 300ms : 1000ms;
+    for (HostId host = 0; host < world_.size(); ++host) {
+        if (is_shared || host == chosen) {
+            world_.set_disk(host, {.delay_mean = 2ms + random_.below(longest)});
+            later(5s, [this, host] { world_.set_disk(host, {}); });
+        }
+    }
 }
 
 // The ends of the range are the hardest cases. A wall clock may be wrong by any amount.

@@ -30,6 +30,65 @@ TEST_CASE("Slow disks: a dead leader is replaced, whether one survivor is slow o
     c.await([&] { return c.agents.leader().has_value(); }, 3s + 12 * delay);
 }
 
+// Waits on `host` as `muster run` does. Returns whether the command may start within `bound`.
+bool starts_within(LockCluster& c, HostId host, Duration bound) {
+    for (const TimePoint end = c.sim.now() + bound; c.sim.now() < end; c.sim.run_for(100ms)) {
+        const RequestId claim = c.sim.leader_request(host, election::LeaseClaim{1, "app", true});
+        if (c.sim.leader_reply(claim)->error.empty())
+            return true;
+    }
+    return false;
+}
+
+// Runs the command on the leader, where it exits with a long hold-off. Returns that host.
+HostId run_and_exit(LockCluster& c) {
+    const HostId host = c.leader();
+    REQUIRE(starts_within(c, host, 100ms));
+    c.sim.leader_request(host, election::Released{1, true, 1h});
+    c.await([&] { return c.agents.leader().has_value(); }, 200ms);
+    c.sim.run_for(200ms);
+    return host;
+}
+
+TEST_CASE("Leader commands: an idle leader hands over to a host that is held off") {
+    LockCluster c(GENERATE(from_range(seeds(1))), GENERATE(2U, 3U));
+    const HostId host = run_and_exit(c);
+    CHECK(c.leader() != host);
+    CHECK(starts_within(c, host, 3s));
+}
+
+TEST_CASE("Leader commands: a hold-off on every voter stops neither cron nor a transfer") {
+    LockCluster c(GENERATE(from_range(seeds(1))), 2);
+    const HostId first = run_and_exit(c);
+    const HostId last = run_and_exit(c);
+    CHECK_FALSE(starts_within(c, last, 1s));
+    CHECK_FALSE(starts_within(c, first, 5s));
+    const RequestId cron = c.sim.leader_request(last, election::LeaseClaim{2, "app", false});
+    CHECK(c.sim.leader_reply(cron)->error.empty());
+    c.sim.leader_request(last, election::Released{2});
+    c.transfer_to(first);
+    CHECK(starts_within(c, first, 100ms));
+}
+
+TEST_CASE("Leader commands: a host that is held off succeeds a dead leader only as a last resort") {
+    LockCluster c(GENERATE(from_range(seeds(3))));
+    const HostId first = run_and_exit(c);
+    const bool is_last_resort = GENERATE(false, true);
+    if (is_last_resort)
+        run_and_exit(c);
+    c.sim.kill(c.leader());
+    c.await([&] { return c.agents.leader().has_value(); }, 3s);
+    CHECK((is_last_resort || c.leader() != first));
+}
+
+TEST_CASE("Leader commands: leadership does not return to a host that an operator holds off") {
+    LockCluster c(GENERATE(from_range(seeds(1))), 2);
+    const HostId resigned = c.leader();
+    c.sim.leader_request(resigned, election::Resign{{}, 1h});
+    run_and_exit(c);
+    CHECK(c.leader() != resigned);
+}
+
 TEST_CASE("Leader commands: one that fails everywhere is held off, but its voters are not") {
     const HostId voters = GENERATE(1U, 2U, 3U);
     LockCluster c(GENERATE(from_range(seeds(1))), voters);

@@ -178,6 +178,18 @@ TEST_CASE("Annex: a recovery gives every survivor the newest annex") {
     }
 }
 
+TEST_CASE("Annex: a survivor waits for the annex before it adopts the recovered record") {
+    AnnexCluster fixture;
+    fixture.leave_c_behind();
+    fixture.withhold("AnnexPage");
+    fixture.recover("B");
+    REQUIRE(fixture.on_disk("B").record->voters.size() == 2);
+    CHECK(fixture.stores("C", 1));
+    fixture.stop_withholding();
+    fixture.run({"B", "C"}, 3s);
+    CHECK(fixture.stores("C", 2));
+}
+
 TEST_CASE("Annex: a recovery without the newest annex needs the operator's consent") {
     AnnexCluster fixture;
     fixture.leave_c_behind();
@@ -209,6 +221,26 @@ TEST_CASE("Annex: a recovery refuses a survivor that cannot store it") {
     fixture.deliver({"C", "B", encode(response)});
     REQUIRE(fixture.at("B").recovery_error());
     CHECK_THAT(fixture.at("B").recovery_error()->text, Catch::StartsWith("C cannot store"));
+}
+
+TEST_CASE("Annex: an agent that does not report support is refused as a new voter") {
+    AnnexCluster fixture;
+    fixture.start("D");
+    fixture.withhold("AppendResponse");
+    fixture.apply_input("A", [&](Election& election, TimePoint now, Output& out) {
+        REQUIRE(election.change(now, 1, Change{Voter{"D", fixture.at("D").state().id}}, out));
+    });
+    const bool supports = GENERATE(false, true);
+    for (int round = 0; round < 40; ++round) {
+        fixture.run({"A"}, 50ms);
+        for (const SentMessage& sent : std::exchange(fixture.withheld, {})) {
+            Message response = sent.message();
+            if (sent.from == "D" && !supports)
+                std::get<AppendResponse>(response.body).supports_annex.reset();
+            fixture.deliver({sent.from, sent.to, encode(response)});
+        }
+    }
+    CHECK(fixture.at("D").is_voter() == supports);
 }
 
 TEST_CASE("Annex: a new voter is added only when it has a copy") {
