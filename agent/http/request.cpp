@@ -72,6 +72,8 @@ const char* reason_phrase(int status) {
             return "Not Found";
         case 405:
             return "Method Not Allowed";
+        case 413:
+            return "Content Too Large";
         case 503:
             return "Service Unavailable";
         default:

@@ -44,6 +44,8 @@ constexpr int idle_seconds = 60;
 constexpr std::size_t max_streams = 2000;
 // Limit on a client's buffered input: one request and a few pipelined ones.
 constexpr std::size_t max_input_bytes = std::size_t{64} * 1024;
+// No request needs a body. A small one is read, so that serve() can say what is wrong.
+constexpr ev_ssize_t max_body_bytes = ev_ssize_t{16} * 1024;
 constexpr suseconds_t tick_microseconds = 250'000;
 constexpr auto thread_exit_timeout = std::chrono::seconds(1);
 
@@ -211,7 +213,7 @@ bool Server::Impl::open_http(os::Descriptor socket) {
                                                EVHTTP_REQ_CONNECT | EVHTTP_REQ_PATCH);
     constexpr ev_ssize_t max_headers = 8192;
     evhttp_set_max_headers_size(http.get(), max_headers);
-    evhttp_set_max_body_size(http.get(), 0);
+    evhttp_set_max_body_size(http.get(), max_body_bytes);
     evhttp_set_timeout(http.get(), idle_seconds);
     evhttp_set_gencb(
         http.get(),
@@ -286,6 +288,11 @@ void Server::Impl::serve(evhttp_request* request) const {
     const bool is_head = evhttp_request_get_command(request) == EVHTTP_REQ_HEAD;
     if (!is_head && evhttp_request_get_command(request) != EVHTTP_REQ_GET)
         return refuse_method(request, "GET, HEAD", "only GET and HEAD are allowed");
+    if (evbuffer_get_length(evhttp_request_get_input_buffer(request)) > 0) {
+        return send(request,
+                    error_response(HTTP_ENTITYTOOLARGE,
+                                   "a request cannot have a body: put parameters in the URL"));
+    }
     // Allow a missing Host header. Browsers always send one, but HTTP/1.0 health checks do not.
     const std::string_view host = header(request, "Host");
     if (!host.empty() && !is_allowed_host(host, config.names)) {

@@ -165,6 +165,12 @@ def http_says_what_is_wrong_with_a_request_and_serves_nothing_else(run):
         check(get(agent, path).status in (400, 404), path)
     for method in ("POST", "PUT", "DELETE", "OPTIONS", "TRACE", "PATCH"):
         check("only GET" in error(agent, "/v1/members", 405, method=method), method)
+    for method, size, status, text in (("POST", 3, 405, b'{"error":"only GET'), ("PUT", 16384, 405, b'{"error":"only GET'),
+                                       ("GET", 3, 413, b'{"error":"a request cannot have a body')):
+        with socket.create_connection((agent.ip, HTTP_PORT), timeout=10) as connection, connection.makefile("rb") as reply:
+            connection.sendall(f"{method} /v1/members HTTP/1.0\r\nContent-Length: {size}\r\n\r\n{'x' * size}".encode())
+            response = reply.read()
+            check(response.startswith(b"HTTP/1.0 %d" % status) and text in response, f"{method} with a body: {response}")
     head = get(agent, "/v1/members", method="HEAD")
     check_equal((head.status, head.body), (200, b""), "HEAD")
     # On one connection: what follows the headers of the first answer is the second.
