@@ -157,15 +157,45 @@ std::string with_suggestion(std::string error, const std::string& word,
     return closest.empty() ? error : error.append("; did you mean '" + closest + "'?");
 }
 
+// Returns a hint for a word that other tools use as a command, or an empty string.
+std::string hint_for_guess(std::string_view parent, const std::string& word) {
+    struct Guess {
+        std::string_view parent;
+        std::string_view word;
+        const char* hint;
+    };
+    static constexpr Guess guesses[] = {
+        {"", "status", "'muster info' for this agent, or 'muster members' for the cluster"},
+        {"", "health", "'muster doctor'"},
+        {"", "nodes", "'muster members'"},
+        {"", "hosts", "'muster members'"},
+        {"", "peers", "'muster members'"},
+        {"", "list", "'muster members'"},
+        {"", "logs", "'muster monitor' for the agent's log, or 'muster history' for past changes"},
+        {"", "log", "'muster monitor'"},
+        {"", "agent", "'musterd'"},
+        {"", "undrain", "'muster drain off'"},
+        {"members", "list", "'muster members'"},
+        {"tags", "list", "'muster members', which shows each member's tags"},
+        {"service", "list", "'muster services'"}};
+    for (const Guess& guess : guesses)
+        if (guess.parent == parent && guess.word == (word == "ls" ? "list" : word))
+            return std::string("; use ") + guess.hint;
+    return {};
+}
+
 std::string unknown_command(const CommandTable& table, std::string_view parent,
                             const std::string& word) {
+    const std::string error = "unknown command '" + word + "'";
+    if (const std::string hint = hint_for_guess(parent, word); !hint.empty())
+        return error + hint;
     std::vector<std::string> known;
     if (parent.empty())
         known.emplace_back("help");
     for (const CommandSpec& spec : table.all())
         if (spec.parent() == parent)
             known.emplace_back(spec.word());
-    return with_suggestion("unknown command '" + word + "'", word, known);
+    return with_suggestion(error, word, known);
 }
 
 Usage usage_error(std::string_view command, const std::string& error) {
@@ -250,7 +280,7 @@ std::string Parser::unexpected(const Level& level, const std::string& argument) 
     const auto is_child = [&](const CommandSpec& spec) { return spec.parent() == level.name(); };
     if (std::any_of(table_.all().begin(), table_.all().end(), is_child))
         return unknown_command(table_, level.name(), argument);
-    return "unexpected argument '" + argument + "'";
+    return "unexpected argument '" + argument + "'" + hint_for_guess(level.name(), argument);
 }
 
 Usage Parser::help(ExitStatus status, std::string_view command) const {
@@ -300,8 +330,10 @@ std::variant<Invocation, Usage> Parser::parse() {
         if (!result)
             return usage_error(level.name(), result.error().text);
     }
-    if (version_)
-        return parse_command_line(table_, {"version", "--format", options_.format});
+    if (version_) {
+        return parse_command_line(table_,
+                                  {"version", "--format", options_.json() ? "json" : "text"});
+    }
     if (level.command == nullptr)
         return help(ExitStatus::Usage, level.name());
     if (const std::string error = level.command->validate(options_.json()); !error.empty())
@@ -328,6 +360,7 @@ void GlobalOptions::declare(FlagSet& flags) {
                  "the token for --rpc-addr (default: $MUSTER_RPC_AUTH)");
     flags.option("--format", "text|json", format, "output format (default: text)")
         .one_of({"text", "json"});
+    flags.toggle("--json", json_flag, "the same as --format json").excludes("--format");
 }
 
 std::variant<Invocation, Usage> parse_command_line(const CommandTable& table,

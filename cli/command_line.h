@@ -17,9 +17,10 @@ struct GlobalOptions {
     std::string rpc_addr;  // HOST:PORT; empty selects the socket
     std::string rpc_auth;
     std::string format = "text";
+    bool json_flag = false;
 
     void declare(FlagSet& flags);
-    bool json() const { return format == "json"; }
+    bool json() const { return json_flag || format == "json"; }
 };
 
 struct Invocation {

@@ -121,6 +121,10 @@ struct ListServices final : Command {
         const Result<api::ServicesReply> reply = context.request(commands::services, request);
         if (!reply)
             return context.fail(service_error_text(reply.error()));
+        if (reply->instances.empty() && (request.name == "list" || request.name == "ls")) {
+            context.warn("found no service named '" + request.name +
+                         "'; use 'muster services' to list all");
+        }
         return output.emit(context, render(*reply));
     }
 

@@ -319,6 +319,13 @@ TEST_CASE("command line: an error names the problem and points to the help") {
         {"info --format [a]", "got '[a]' (see"},
         {"wait --timeout 1s --member [a]", "got '[a]' (see"},
         {"membrs", "unknown command 'membrs'; did you mean 'members'?"},
+        {"status", "unknown command 'status'; use 'muster info'"},
+        {"nodes --json", "use 'muster members'"},
+        {"logs -f", "use 'muster monitor'"},
+        {"help logs", "use 'muster monitor'"},
+        {"tags list", "use 'muster members'"},
+        {"members ls", "unexpected argument 'ls'; use 'muster members'"},
+        {"members --json --format text", "--json cannot be combined with --format"},
         {"hel", "did you mean 'help'?"},
         {"ring owner k",
          "unknown command 'owner'; did you mean 'owners'? (see muster ring --help)"},
@@ -334,6 +341,12 @@ TEST_CASE("command line: an error names the problem and points to the help") {
     CHECK(error.status == ExitStatus::Usage);
     CHECK_THAT(error.text, StartsWith("muster: ") && Contains(text) && Contains("(see muster") &&
                                EndsWith(" --help)\n"));
+}
+
+TEST_CASE("command line: --json selects JSON, unless it belongs to a wrapped command") {
+    for (const char* line : {"--json members", "ring show --json", "services --json", "-v --json"})
+        CHECK(accepted(split_at(line)).options.json());
+    CHECK_FALSE(accepted(split_at("lock a -- report --json")).options.json());
 }
 
 TEST_CASE("command line: keywords have any letter case, and doubtful values get a warning") {
