@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "agent/cluster/tags/muster_tag.h"
+#include "agent/cluster/tags/service_tag.h"
 #include "agent/election/gossip_hints.h"
 #include "agent/history/lock_event.h"
 
@@ -78,18 +79,22 @@ Phrases muster_tag_phrases(const format::TextMap& before, const format::TextMap&
     return phrases;
 }
 
+bool is_internal_tag(BytesView key) {
+    return key == cluster::muster_tag_name || key == cluster::service_counter_tag_name;
+}
+
 Phrases user_tag_phrases(const format::TextMap& before, const format::TextMap& after) {
     Phrases phrases;
     for (const auto& [key, value] : after) {
         const auto old = before.find(key);
-        if (key == cluster::muster_tag_name || (old != before.end() && old->second == value))
+        if (is_internal_tag(key) || (old != before.end() && old->second == value))
             continue;
         phrases.push_back(
             printable_or_quotes(key) + "=" + printable_or_quotes(value) +
             (old == before.end() ? " (new)" : " (was " + printable_or_quotes(old->second) + ")"));
     }
     for (const auto& [key, value] : before)
-        if (key != cluster::muster_tag_name && !after.contains(key))
+        if (!is_internal_tag(key) && !after.contains(key))
             phrases.push_back(printable_or_quotes(key) + " removed");
     return phrases;
 }
@@ -100,6 +105,8 @@ std::string describe_tag_change(const format::TextMap& before, const format::Tex
     Phrases phrases = muster_tag_phrases(before, after);
     if (const Phrases tags = user_tag_phrases(before, after); !tags.empty())
         phrases.push_back("changed tags: " + join_phrases(tags, ", "));
+    if (phrases.empty() && before != after)  // only the counter of announcements differs
+        return "announced its services";
     return join_phrases(phrases, "; ");
 }
 

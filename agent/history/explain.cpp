@@ -7,6 +7,7 @@
 #include <iterator>
 #include <utility>
 
+#include "agent/cluster/tags/muster_tag.h"
 #include "agent/format/duration.h"
 #include "agent/format/escape.h"
 #include "agent/history/describe.h"
@@ -375,7 +376,20 @@ private:
                 "What to do: check this agent first (muster doctor). Its health score is " +
                 std::to_string(live_.health) + " (0 is healthy), so the problem may be local.");
         }
+        if (is_drained()) {
+            add_sentence(
+                "What to do: it is drained. To return it to services, rings and leadership, run "
+                "muster drain off on its host.");
+        }
         add_state_advice(port, /*is_advised=*/explanation_.sentences.size() > count_before);
+    }
+
+    bool is_drained() const {
+        const auto last = std::find_if(changes_.rbegin(), changes_.rend(), [](const Change& each) {
+            return is_member_event(each.kind);
+        });
+        return live_.state == MemberState::Alive && !live_.leaving && last != changes_.rend() &&
+               cluster::is_drained(cluster::decode_tags(last->tags));
     }
 
     // Returns whether the member still holds its name and a host at another address claims it.

@@ -265,6 +265,7 @@ def services_are_listed_with_their_instances_and_health(run):
     db = ["db", "0 of 1 healthy", "a main", "down"]
     expect(listed, [db, ["web", "2 of 2 healthy", "a", "healthy", "b", "healthy"]], "the services")
     check_equal(browser.texts("#member-rows .tag"), ["svc.note=an ordinary tag"], "the tags in the table")
+    expect(lambda: browser.tile("Services"), "✕ db unavailable", "the summary")
     simulated.fail("b")
     expect(listed, [db, ["web", "1 of 2 healthy", "b", "failed", "a", "healthy"]], "the services after a failure")
     for scheme in ("light", "dark"):
@@ -277,6 +278,18 @@ def services_are_listed_with_their_instances_and_health(run):
     check_equal(browser.requests("/v1/locks"), 0, "requests for locks in a cluster without voters")
     activate(browser, "#changes button")
     expect(lambda: browser.text("#service-list"), "Services are shown only in the live view.", "a past view")
+    browser.check_sound()
+
+
+@case(budget=120)
+def the_summary_counts_healthy_instances(run):
+    agent, simulated = simulate(run, {"a": {"svc.web": "80/up"}, "b": {"svc.web": "80/up"}})
+    browser = run.closing(Browser()).open(agent, members=3)
+    expect(lambda: browser.tile("Services"), "✓ 2 of 2 healthy", "the summary")
+    simulated.fail("b")
+    expect(lambda: browser.tile("Services"), "! 1 of 2 healthy", "the summary after a failure")
+    activate(browser, "#changes button")
+    expect(lambda: browser.tile("Services"), "unknown", "the summary of a past view")
     browser.check_sound()
 
 

@@ -1,6 +1,7 @@
 // The summary, the suspicions and the leader: small, and drawn anew.
 import {now} from "./agent.js";
 import {by_id, el, set_text} from "./dom.js";
+import * as services from "./services.js";
 import {last_leader, members_shown, ring_shown, state, suspicion_of} from "./state.js";
 import {by_whom, duration, moment, plural, shown, status_of, statuses, term_of, why} from "./words.js";
 
@@ -37,6 +38,7 @@ export function draw_summary() {
     put("leader", "Leader", leader_words(), !state.past && state.leader && !state.leader.leader ? "bad" : "");
     put("quorum", "Quorum", quorum_words(), has_quorum() === false ? "bad" : "");
     put("ring", "Ring", ring_words(), !state.past && state.ring?.pending ? "doubt" : "");
+    put("services", "Services", ...services.summary());
     const trouble = counts.failed ? `${counts.failed} failed` : counts.suspect ? `${counts.suspect} suspect` : "";
     document.title = `${state.past ? "PAST, " : ""}${trouble ? trouble + ", " : ""}muster${state.node ? ` on ${shown(state.node)}` : ""}`;
 }

@@ -146,6 +146,24 @@ function by_service() {
     return [...services].sort((a, b) => is_up(a[1]) - is_up(b[1]) || compare_text(a[0], b[0]));
 }
 
+/**
+ * Returns the text and the mood of the summary's tile.
+ * @returns {[string, string]}
+ */
+export function summary() {
+    if (state.past || !catalog)
+        return ["unknown", ""];
+    const total = catalog.instances.length;
+    if (total === 0)
+        return ["none", ""];
+    const down = by_service().filter(([, instances]) => !instances.some((each) => each.healthy));
+    if (down.length)
+        return [`✕ ${down.length === 1 ? shown(down[0][0]) : plural(down.length, "service")} unavailable`, "bad"];
+    const healthy = catalog.instances.filter((each) => each.healthy).length;
+    const text = `${healthy.toLocaleString("en")} of ${total.toLocaleString("en")} healthy`;
+    return healthy < total ? [`! ${text}`, "doubt"] : [`✓ ${text}`, ""];
+}
+
 /** @returns {string} */
 function empty_text() {
     if (state.past)

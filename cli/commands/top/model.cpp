@@ -33,4 +33,25 @@ Bytes Model::node() const {
     return self != members.members.end() ? self->name : coordinates.self;
 }
 
+services::Catalog Model::catalog() const {
+    using cluster::Status;
+    std::deque<Bytes> encoded;  // the hosts refer to these
+    std::vector<services::Host> hosts;
+    for (const api::MemberInfo& member : members.members) {
+        Result<Bytes> tags = cluster::encode_tags(member.tags);
+        if (!tags)
+            continue;
+        services::Host host{.name = member.name,
+                            .endpoint = member.endpoint,
+                            .tags = encoded.emplace_back(*std::move(tags)),
+                            .status = Status::Failed,
+                            .held_out = member.held_until_ns.has_value()};
+        for (const Status status : {Status::Alive, Status::Leaving, Status::Left})
+            if (member.status == cluster::to_string(status))
+                host.status = status;
+        hosts.push_back(host);
+    }
+    return services::Catalog(hosts);
+}
+
 }  // namespace muster::cli

@@ -13,6 +13,7 @@
 #include "agent/api/protocol/locks.h"
 #include "agent/api/protocol/members.h"
 #include "agent/api/protocol/ring.h"
+#include "agent/services/catalog.h"
 
 namespace muster::cli {
 
@@ -59,6 +60,8 @@ struct Model {
 
     // Returns the name of the polled agent, or an empty string if it is unknown.
     Bytes node() const;
+    // Derives the instances from the members, as the agent does.
+    services::Catalog catalog() const;
 };
 
 }  // namespace muster::cli

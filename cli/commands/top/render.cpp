@@ -153,6 +153,45 @@ Line suspects_line(const Model& model, std::size_t columns, std::int64_t now_ns)
         .take();
 }
 
+struct ServiceHealth {
+    BytesView name;
+    std::size_t total = 0;
+    std::size_t healthy = 0;
+    std::size_t drained = 0;
+
+    double share() const { return static_cast<double>(healthy) / static_cast<double>(total); }
+};
+
+// Adds a line with each service's health, worst first, unless there are no services.
+void add_service_health(const Model& model, std::size_t columns, Frame& out) {
+    const services::Catalog catalog = model.catalog();
+    if (catalog.all().empty())
+        return;
+    std::vector<ServiceHealth> all;
+    for (const services::Instance& instance : catalog.all()) {
+        if (all.empty() || all.back().name != instance.name.service)
+            all.push_back({instance.name.service});
+        ++all.back().total;
+        all.back().healthy += instance.healthy() ? 1U : 0U;
+        all.back().drained += instance.health == services::Health::Drained ? 1U : 0U;
+    }
+    std::stable_sort(all.begin(), all.end(),
+                     [](const auto& a, const auto& b) { return a.share() < b.share(); });
+    LineBuilder line(columns);
+    line.add("Services", Style::Bold).go_to(label_width);
+    for (const ServiceHealth& each : all) {
+        const Style style = each.healthy == 0           ? Style::Bad
+                            : each.healthy < each.total ? Style::Warning
+                                                        : Style::Plain;
+        line.add(&each == all.data() ? "" : "; ")
+            .add(fmt::format("{} {}/{} healthy", printable(each.name), each.healthy, each.total),
+                 style);
+        if (each.drained > 0)
+            line.add(fmt::format(", {} drained", each.drained), style);
+    }
+    out.push_back(line.take());
+}
+
 // Adds a line for each holder of a lock that fits, oldest first. An unknown age counts as oldest.
 void add_lock_holders(const Model& model, Size available, std::int64_t now_ns, Frame& out) {
     if (!model.locks)
@@ -443,8 +482,11 @@ Frame render_frame(const Model& model, UiState& ui, Size size, std::int64_t now_
     constexpr std::size_t max_changes = 10;
     const std::size_t lines = std::max(size.lines, min_lines);
     Frame all = summary_lines(model, size.columns, now_ns);
-    if (ui.page == UiState::Page::Members)
-        add_lock_holders(model, {size.columns, lines / 8}, now_ns, all);
+    if (ui.page == UiState::Page::Members) {
+        const std::size_t max_summary_lines = all.size() + lines / 8;
+        add_service_health(model, size.columns, all);
+        add_lock_holders(model, {size.columns, max_summary_lines - all.size()}, now_ns, all);
+    }
     const std::vector<MemberRow> rows = member_rows(model, ui, now_ns);
     const std::size_t available = lines - all.size() - 1;
     if (ui.page == UiState::Page::Help) {
@@ -474,6 +516,7 @@ Frame render_full_frame(const Model& model, std::size_t columns, std::int64_t no
     constexpr std::size_t changes = 11;
     UiState ui;
     Frame all = summary_lines(model, columns, now_ns);
+    add_service_health(model, columns, all);
     add_lock_holders(model, {columns, SIZE_MAX}, now_ns, all);
     const std::vector<MemberRow> rows = member_rows(model, ui, now_ns);
     ui.page_size = rows.size();

@@ -196,7 +196,8 @@ struct ShowTop final : Command {
 void add_top_command(CommandTable& table) {
     table.add<ShowTop>(
         {"top", Topic::Diagnostics, "Show a live view of the cluster", "top\ntop --once",
-         "Shows the members, suspicions, leader, ring and recent changes, and keeps "
+         "Shows the members, suspicions, leader, ring, services, locks and recent changes, and "
+         "keeps "
          "running while the agent restarts. Set $NO_COLOR to disable colours. There is no "
          "JSON output.\n\n"
          "Press s to change the sort column, r to reverse the order, / to search, m for a "

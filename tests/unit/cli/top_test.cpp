@@ -393,3 +393,23 @@ TEST_CASE("top: the map groups members in one cell and names the most severe") {
     CHECK_THAT(frame_to_text(render_map(model, member_rows(model, ui, now), {60, 4}), false),
                Contains("3 n3 +2"));
 }
+
+TEST_CASE("top: shows the worst services and the oldest holders first, and keeps the members") {
+    using std::chrono::seconds;
+    Model model = sample_model();
+    model.members.members[0].tags = {{"svc.api", "81/up"}, {"svc.web", "80/up"}};
+    model.members.members[1].tags = {{"muster", "1d"}, {"svc.web", "80/up"}};
+    model.members.members[2].tags = {{"svc.db", "5432/up"}};
+    model.locks_polled_ns = now - 2 * second;
+    model.locks.emplace().locks = {
+        {.name = "a", .holders = {{.member = "n1", .age = seconds(1)}}},
+        {.name = "b", .holders = {{.member = "n2", .age = seconds(40), .revoked = true}}},
+        {.name = "c", .holders = {{.member = "n1", .kept = true, .age = seconds(5)}}}};
+    UiState ui;
+    CHECK_THAT(drawn(model, ui),
+               Contains("Services   db 0/1 healthy; web 1/2 healthy, 1 drained; api 1/1 healthy\n"
+                        "Locks      b: held by n2 for 42 s, revoked\n"
+                        "           c: kept by n1 for 7 s; 1 more in muster locks\n"));
+    for (std::size_t lines = 12; lines <= 24; ++lines)
+        CHECK_THAT(drawn(model, ui, {80, lines}), Contains("10.0.0."));
+}

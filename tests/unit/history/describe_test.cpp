@@ -44,6 +44,14 @@ TEST_CASE("describe_tag_change: lists changed, new and removed tags") {
     CHECK(describe_tag_change(before, before).empty());
 }
 
+TEST_CASE("describe_tag_change: hides the counter of service announcements") {
+    const format::TextMap up{{"muster.svc", "01"}, {"svc.web", "80/up"}};
+    CHECK(describe_tag_change({}, up) == "changed tags: svc.web=80/up (new)");
+    CHECK(describe_tag_change(up, {}) == "changed tags: svc.web removed");
+    CHECK(describe_tag_change(up, {{"muster.svc", "03"}, {"svc.web", "80/up"}}) ==
+          "announced its services");
+}
+
 TEST_CASE("describe_metadata_change: empty metadata has no tags") {
     CHECK(describe_metadata_change("", *cluster::encode_tags({{"zone", "a"}})) ==
           "changed tags: zone=a (new)");
