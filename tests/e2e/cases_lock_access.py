@@ -53,5 +53,6 @@ def lock_users_and_groups_take_locks_and_change_nothing_else(run):
         check(is_allowed(command, 4002, gid=5001), "a primary group by number")
         check(is_allowed(command, 4002, group=grp.getgrnam("daemon").gr_gid), "a supplementary group by name")
         check(not is_allowed(command, 4002), "a reader is denied")
-    for command in ("keys list", "leave", "event x", "lock a --keep -- true", "unlock a"):
+    expect(agent, "lock b --keep -- true", 0)
+    for command in ("keys list", "leave", "event x", "lock a --keep -- true", "unlock a", "jobs remove a", "revoke b"):
         check(not is_allowed(command, 4001), f"{command} is denied")

@@ -2,6 +2,7 @@
 import json
 import os
 import signal
+from unittest.mock import ANY
 
 from cases_http import answer, serving
 from harness.cases import case
@@ -64,7 +65,8 @@ def a_kept_hold_is_listed_over_http_and_reported_when_its_member_fails(run):
         token = api.until("kept", "lock-keep", **api.acquire("reboot", 1))["Token"]
     check_equal([event for event, _ in written_lock_events(worker, "reboot", 2)], ["lock-acquired", "lock-kept"],
                 "the events")
-    holder = {"member": worker.name, "slot": 0, "token": token, "ttl_ms": 0, "kept": True}
+    holder = {"member": worker.name, "slot": 0, "token": token, "ttl_ms": 0, "kept": True, "age_ms": ANY,
+              "revoked": False}
     check_equal(answer(worker, "/v1/locks").json,
                 {"locks": [{"name": "reboot", "limit": 1, "holders": [holder], "waiters": []}]}, "the list")
 

@@ -112,17 +112,20 @@ TEST_CASE("lock-hold: a client that disconnects cancels an acquisition, but not 
 
 TEST_CASE("locks: entries are grouped by name, with the smallest limit of the holders") {
     using locks::State;
-    const LocksReply reply = LocksReply::of({{"a", "n1", State::Held, 3, 0, 7, 0, 10000},
-                                             {"a", "n2", State::Kept, 2, 1, 8, 0, 0},
-                                             {"a", "n3", State::Waiting, 1, 0, 0, 9, 10000},
-                                             {"b", "n1", State::Waiting, 4, 0, 0, 10, 10000}});
-    CHECK(to_json(reply) ==
-          R"({"locks":[{"name":"a","limit":2,"holders":[)"
-          R"({"member":"n1","slot":0,"token":"7","ttl_ms":10000,"kept":false},)"
-          R"({"member":"n2","slot":1,"token":"8","ttl_ms":0,"kept":true}],)"
-          R"("waiters":[{"member":"n3","place":"9"}]},)"
-          R"({"name":"b","limit":4,"holders":[],"waiters":[{"member":"n1","place":"10"}]}]})"
-          "\n");
+    const LocksReply reply =
+        LocksReply::of({{"a", "n1", State::Held, 3, 0, 7, 0, 10000, 1500, true},
+                        {"a", "n2", State::Kept, 2, 1, 8, 0, 0},
+                        {"a", "n3", State::Waiting, 1, 0, 0, 9, 10000},
+                        {"b", "n1", State::Waiting, 4, 0, 0, 10, 10000}});
+    CHECK(to_json(reply) == R"({"locks":[{"name":"a","limit":2,"holders":[)"
+                            R"({"member":"n1","slot":0,"token":"7","ttl_ms":10000,"kept":false,)"
+                            R"("age_ms":1500,"revoked":true},)"
+                            R"({"member":"n2","slot":1,"token":"8","ttl_ms":0,"kept":true,)"
+                            R"("age_ms":null,"revoked":false}],)"
+                            R"("waiters":[{"member":"n3","place":"9","age_ms":null}]},)"
+                            R"({"name":"b","limit":4,"holders":[],)"
+                            R"("waiters":[{"member":"n1","place":"10","age_ms":null}]}]})"
+                            "\n");
 }
 
 TEST_CASE_METHOD(LockClient, "stream: lock events are sent only if they are named") {

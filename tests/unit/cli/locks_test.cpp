@@ -25,9 +25,9 @@ TEST_CASE("locks: the table has a row for each holder and waiter, with names esc
                              .waiters = {{"n\x1b", 9, 3s}}};
     CHECK(locks_table({{lock}}) ==
           "LOCK   LIMIT  MEMBER  STATE    SLOT  TTL  TOKEN  AGE\n"
-          "a\\x0a  2      n1      held     0     10s  7      42s\n"
+          "a\\x0a  2      n1      held     0     10s  7      42 s\n"
           "a\\x0a  2      n2      kept     1     -    8      -\n"
-          "a\\x0a  2      n\\x1b   waiting  -     -    -      3s\n");
+          "a\\x0a  2      n\\x1b   waiting  -     -    -      3 s\n");
 }
 
 TEST_CASE("lock: a waiter is told who holds the lock and how many are ahead") {
