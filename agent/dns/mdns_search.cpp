@@ -6,6 +6,10 @@ namespace {
 
 constexpr Duration first_query_interval = std::chrono::milliseconds(250);
 constexpr Duration query_interval_per_member = std::chrono::seconds(10);
+// Hosts and switches that start together get their links at different times, and Serf does not
+// query when its link comes up. Queries are therefore more frequent at first.
+constexpr Duration eager_search_period = std::chrono::minutes(10);
+constexpr Duration eager_interval_per_member = std::chrono::seconds(1);
 // Long enough for four queries after a restart.
 constexpr Duration search_timeout = std::chrono::seconds(2);
 // How long the first response waits for others, so that they share one join.
@@ -17,6 +21,7 @@ constexpr Duration min_search_gap = std::chrono::seconds(1);
 void MdnsSearch::restart(TimePoint now) {
     interval_ = first_query_interval;
     query_at_ = now;
+    eager_until_ = now + eager_search_period;
     if (found_.empty())
         report_at_ = never;
 }
@@ -30,8 +35,9 @@ bool MdnsSearch::take_query(TimePoint now, std::size_t alive) {
         return false;
     earliest_query_ = now + min_search_gap;
     query_at_ = now + interval_ - random_.below(interval_ / 4);
-    const auto members = static_cast<Duration::rep>(alive);
-    interval_ = std::min(2 * interval_, query_interval_per_member * members);
+    const Duration per_member =
+        now < eager_until_ ? eager_interval_per_member : query_interval_per_member;
+    interval_ = std::min(2 * interval_, per_member * static_cast<Duration::rep>(alive));
     report_at_ = std::min(report_at_, now + search_timeout);
     return true;
 }

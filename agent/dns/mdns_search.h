@@ -41,6 +41,7 @@ private:
     Duration interval_{};
     TimePoint query_at_ = never;
     TimePoint report_at_ = never;
+    TimePoint eager_until_;
     TimePoint earliest_query_;
     TimePoint earliest_report_;
     std::set<Endpoint> found_;

@@ -6,9 +6,9 @@
 
 namespace muster::net {
 
-// Returns a non-blocking socket that becomes readable when an address changes. Returns an empty
-// descriptor if the kernel or a sandbox does not offer one.
-os::Descriptor open_address_notifications();
+// Returns a non-blocking socket that becomes readable when an address changes or, `with_links`, the
+// state of an interface. Returns an empty descriptor if the kernel or a sandbox does not offer one.
+os::Descriptor open_address_notifications(bool with_links);
 
 // Reads and discards the waiting notifications.
 void discard_address_notifications(const os::Descriptor& notifications);

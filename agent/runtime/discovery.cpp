@@ -61,7 +61,7 @@ void Discovery::start(TimePoint now, const std::string& mdns_name) {
     if (address_->is_automatic())
         next_address_check_ = now + address_check_interval;
     if (address_->is_automatic() || mdns_)
-        watch_.start();
+        watch_.start(/*with_links=*/mdns_.has_value());
 }
 
 void Discovery::tick(TimePoint now) {

@@ -90,6 +90,21 @@ def discover_lets_a_single_voter_lead_only_after_a_search(run):
     wait_for_leader(agent)
 
 
+@case(needs="root", budget=120)
+def discover_searches_again_when_a_cable_is_plugged_in(run):
+    world, cluster = run.closing(World(3)), run.cluster()
+    # This turns off the other ways of bringing the member back.
+    config = '[cluster]\nretry_first = "1h"\nseed_retry_max = "1h"\n'
+    first, *others = (add(cluster, host, config=config).start() for host in world.hosts)
+    cluster.converge()
+    world.switch.run("ip", "link", "set", "port1", "down")
+    wait_until(lambda: all(agent.table()[first.name][2] == "failed" for agent in others), 70, "the failure")
+    wait_for_doctor(first, "no suitable interface")
+    world.switch.run("ip", "link", "set", "port1", "up")
+    cluster.converge()
+    wait_until(lambda: "mDNS" not in first.cli("doctor").stdout, 20, "the end of the problem")
+
+
 @case(needs="root")
 def discover_merges_groups_that_formed_apart(run):
     world, cluster = run.closing(World(4)), run.cluster()

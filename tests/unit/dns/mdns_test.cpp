@@ -102,6 +102,15 @@ TEST_CASE("MdnsSearch: a cluster's total query rate does not depend on its size"
     CHECK(per_hour <= 480);
 }
 
+TEST_CASE("MdnsSearch: queries are frequent for ten minutes after each restart") {
+    MdnsSearch search(Random(1));
+    for (const Duration start : {0h, 1h}) {
+        search.restart(TimePoint() + start);
+        CHECK(count_queries(search, start + 10min, 2) >= 300);
+        CHECK(count_queries(search, start + 20min, 2) < 50);
+    }
+}
+
 TEST_CASE("MdnsSearch: a flood causes at most one bounded report per second") {
     MdnsSearch search(Random(1));
     int reports = 0;
