@@ -84,6 +84,14 @@ std::string mismatch_error(const CLI::App& rehearse, const std::string& last_arg
     return format::option_name(last_argument) + " requires a value";
 }
 
+std::string parse_error_text(const CLI::ParseError& error) {
+    std::string text = error.what();
+    const std::size_t flag = text.find("--");
+    if (dynamic_cast<const CLI::ConversionError*>(&error) != nullptr && flag != std::string::npos)
+        text.replace(0, flag, "invalid value: ");
+    return text;
+}
+
 // A CLI11 transformer that turns the value of --format into a boolean.
 std::string is_json_format(const std::string& text) {
     const std::string word = format::keyword(text);
@@ -150,7 +158,7 @@ FlagValues read_flags(const std::vector<std::string>& arguments,
         out.errors.push_back(mismatch_error(*rehearse, *std::prev(own_end)) + " (see --help)");
         return out;
     } catch (const CLI::ParseError& error) {
-        out.errors.push_back(std::string(error.what()) + " (see --help)");
+        out.errors.push_back(parse_error_text(error) + " (see --help)");
         return out;
     }
     if (config_flag->count() > 0 && out.config.empty())

@@ -2,14 +2,12 @@
 
 #include <fmt/core.h>
 
-#include <cassert>
-
 #define TOML_EXCEPTIONS 0
 #define TOML_ENABLE_FORMATTERS 0
-// toml++ asserts that a table name starts like a key, before it reports the error for input such as
-// `[/`. With NDEBUG it would ignore TOML_ASSERT and let the compiler assume the same.
-#define TOML_ASSERT(claim) \
-    assert((claim) || std::string_view(#claim).starts_with("is_bare_key_character(*cp) ||"))
+// Some of toml++'s assertions fail on invalid input such as `[/` or `a = [}`, which it then reports
+// correctly. They are turned off here. With NDEBUG, it would let the compiler assume that they
+// hold.
+#define TOML_ASSERT(claim) static_cast<void>(0)
 #pragma push_macro("NDEBUG")
 #undef NDEBUG
 #include <toml++/toml.h>
@@ -35,6 +33,19 @@ constexpr std::size_t max_file_errors = 100;
 
 // Consul calls these tables "service". In musterd, [service] is about the service manager.
 constexpr char provide_hint[] = " (to declare a service, write [[provide]])";
+
+// Returns advice for an error that toml++ reported for `text`, or an empty string.
+const char* syntax_hint(std::string_view error, std::string_view text) {
+    constexpr std::size_t absent = std::string_view::npos;
+    if (error.find("'service'") != absent && text.find("[[service]]") != absent)
+        return provide_hint;
+    // See TomlText::ascii().
+    if (error.find("?'") != absent &&
+        std::any_of(text.begin(), text.end(), [](char c) { return octet(c) > 127; })) {
+        return " (non-ASCII characters are shown as ?, and are valid only within straight quotes)";
+    }
+    return "";
+}
 
 bool takes_list(ValueKind kind) {
     return kind == ValueKind::List || kind == ValueKind::Words || kind == ValueKind::Pairs ||
@@ -377,10 +388,8 @@ FileValues read_toml(std::string_view text, const std::string& name,
     const toml::parse_result parsed = toml::parse(source.ascii());
     if (!parsed) {
         const std::string error = format::printable(parsed.error().description());
-        const bool redefines_service = error.find("'service'") != std::string::npos &&
-                                       text.find("[[service]]") != std::string_view::npos;
         reader.fail(static_cast<unsigned>(parsed.error().source().begin.line),
-                    "invalid TOML: " + error + (redefines_service ? provide_hint : ""));
+                    "invalid TOML: " + error + syntax_hint(error, text));
         return reader.take();
     }
     reader.read(parsed.table(), "");

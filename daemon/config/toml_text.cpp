@@ -44,15 +44,26 @@ std::string to_basic_string(std::string_view literal) {
     return basic;
 }
 
+// Returns true for the non-ASCII spaces that toml++ trims after a line-ending backslash.
+bool is_unicode_space(unsigned code_point) {
+    constexpr std::u32string_view others = U"\u00a0\u1680\u180e\u202f\u205f\u2060\u3000\ufeff";
+    return (code_point >= 0x2000 && code_point <= 0x200b) ||
+           others.find(static_cast<char32_t>(code_point)) != std::u32string_view::npos;
+}
+
 // Where no escape is possible, a non-ASCII character becomes '?', which TOML allows in the same
 // places. Invalid UTF-8 is kept, so that toml++ reports it.
 void append_as_ascii(std::string_view token, std::string& out) {
     bool follows_backslash = false;
+    bool is_trimming = false;  // only white space has followed a backslash
     for (std::size_t at = 0, size = 0; at < token.size(); at += size) {
         size = std::max<std::size_t>(format::utf8_length(token, at), 1);
         unsigned code_point = octet(token[at]) & (0x7fU >> size);
         for (const char byte : token.substr(at + 1, size - 1))
             code_point = (code_point << 6U) | (octet(byte) & 0x3fU);
+        if (is_trimming && is_unicode_space(code_point))
+            continue;
+        is_trimming = (is_trimming || follows_backslash) && octet(token[at]) <= ' ';
         if (size > 1 && token[0] == '"' && !follows_backslash)
             out += fmt::format("\\U{:08x}", code_point);
         else

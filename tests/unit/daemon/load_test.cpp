@@ -321,7 +321,18 @@ literal = ''''é\
         CAPTURE(line);
         CHECK_THAT(with_file("# é\n" + line).errors(), Catch::StartsWith("m.toml:2: invalid TOML"));
     }
+    CHECK_THAT(with_file("ä = 1").errors(), Catch::Contains("non-ASCII characters are shown as ?"));
     CHECK_THAT(with_file("node = 'ä\xff'").errors(), Catch::Contains("invalid TOML"));
+}
+
+TEST_CASE("load: a line-ending backslash also trims non-ASCII spaces") {
+    const World world = with_file("[tag]\na = \"\"\"x\\\r\n\u00a0 \u3000y\u00a0z\"\"\"");
+    CHECK(world.settings().agent.node.tags == cluster::Tags{{"a", "xy\u00a0z"}});
+}
+
+TEST_CASE("load: input that violates an assertion of toml++ is an ordinary error") {
+    for (const char* file : {"[[/", "a = [}", "a = [1,}]", "a = 1979-05-27T:"})
+        CHECK_THAT(with_file(file).errors(), Catch::StartsWith("m.toml:1: invalid TOML"));
 }
 
 TEST_CASE("load: MUSTER_CONFIG selects the file") {
@@ -401,6 +412,7 @@ TEST_CASE("load: reports command line errors") {
         {{"rehearse", "--format=xml"}, "--format: must be text or json, got 'xml' (see --help)"},
         {{"rehearse", "--seed=1", "--seed=2"}, "--seed can be given only once (see --help)"},
         {{"--validate", "--validate", "--node=a", "--node=b", "--tag"}, "--tag requires a value"},
+        {{"--version=x"}, "invalid value: --version"},
         {{"--colour"}, "unknown flag --colour (see --help)"},
         {{"start"}, "unexpected argument 'start' (see --help)"},
         {{"--rpc-auth", "x"},
