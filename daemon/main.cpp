@@ -183,13 +183,13 @@ void print_version() {
 }
 
 // Scripts may compare standard output, so the list of files goes to standard error.
-void print_valid(const std::vector<std::string>& files) {
-    for (const std::string& file : files) {
+void print_valid(const LoadedConfig& loaded) {
+    for (const std::string& file : loaded.files_read) {
         std::fprintf(stderr, "read %s\n",
                      file == standard_input ? "standard input" : format::printable(file).c_str());
     }
-    if (files.empty())
-        std::fputs("read no file, only flags and variables (see --config)\n", stderr);
+    if (loaded.config_file.empty())
+        std::fputs("read no configuration file (see --config)\n", stderr);
     std::puts("configuration is valid");
 }
 
@@ -213,7 +213,7 @@ int dispatch(LoadedConfig loaded, const std::vector<std::string>& arguments) {
             print_version();
             return 0;
         case LoadedConfig::Action::Validate:
-            print_valid(loaded.files_read);
+            print_valid(loaded);
             return 0;
         case LoadedConfig::Action::Rehearse:
             return rehearse(loaded.settings, loaded.rehearsal);

@@ -88,11 +88,7 @@ public:
         add_services();
         resolve_lock_access();
         resolve_storage();
-        if (auto result = find_keys(out_.settings, environment_); !result) {
-            out_.only_keyring_failed =
-                out_.errors.empty() && !out_.settings.agent.keyring_file.empty();
-            out_.errors.push_back(result.error().text);
-        }
+        load_keys();
         if (out_.errors.empty())
             out_.errors = validate_settings(out_.settings, origins_, options_);
         if (out_.errors.empty()) {
@@ -314,6 +310,23 @@ private:
                                         "lock_users: this host has no user named '");
         s.agent.api.lock_groups = ids_of(s.lock_groups, environment_.find_group,
                                          "lock_groups: this host has no group named '");
+    }
+
+    void load_keys() {
+        Environment recording = environment_;
+        for (const auto reader : {&Environment::read_keyring, &Environment::read_credential}) {
+            recording.*reader = [this, reader](const std::string& path) {
+                Result<swim::Keyring> keyring = (environment_.*reader)(path);
+                if (keyring)
+                    out_.files_read.push_back(path);
+                return keyring;
+            };
+        }
+        if (auto result = find_keys(out_.settings, recording); !result) {
+            out_.only_keyring_failed =
+                out_.errors.empty() && !out_.settings.agent.keyring_file.empty();
+            out_.errors.push_back(result.error().text);
+        }
     }
 
     // Resolves data_dir against ephemeral, and defaults them. If both are set, the source of higher

@@ -29,7 +29,7 @@ struct LoadedConfig {
     // themselves are not kept because they may be secret.
     std::map<std::string, std::size_t> value_hashes = {};
     std::vector<api::ConfigEntry> entries = {};  // effective configuration; empty on errors
-    std::vector<std::string> files_read = {};    // config_file and those in conf.d
+    std::vector<std::string> files_read = {};    // config_file, those in conf.d, and keyrings
     std::string config_file = {};                // empty if no file was given
 };
 

@@ -14,9 +14,13 @@ def validate_names_the_files_that_it_read(run):
     extra.parent.mkdir(parents=True)
     for path in (main, extra, extra.with_suffix(".conf")):
         path.touch()
-    done = run_in(None, BINARIES["musterd"], f"--config={main}", "--validate")
+    done = run_in(None, BINARIES["musterd"], f"--config={main}", "--ephemeral", "--validate")
     check_equal((done.stdout, done.stderr), ("configuration is valid\n", f"read {main}\nread {extra}\n"), "the output")
-    check("read no file" in run_in(None, BINARIES["musterd"], "--validate").stderr, "a bare --validate does not say so")
+    keyring = Path(run.directory, "keyring")
+    keyring.touch(0o600)
+    keyring.write_text('["AAECAwQFBgcICQoLDA0ODw=="]')
+    check_equal(run_in(None, BINARIES["musterd"], f"--keyring={keyring}", "--ephemeral", "--validate").stderr,
+                f"read {keyring}\nread no configuration file (see --config)\n", "the output without --config")
 
 
 @case()
