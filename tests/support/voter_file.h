@@ -26,8 +26,9 @@ public:
     }
 
     void apply(const Write& write, Progress progress = Progress::Complete) {
-        // The annex is written first, so it is torn if the write got no further.
-        if (write.annex)
+        // The annex is written first, so a write that got no further tears it, unless it is
+        // complete.
+        if (write.annex && annexes_[write.annex_slot] != write.annex->bytes())
             annexes_[write.annex_slot] = progress == Progress::None ? "torn" : write.annex->bytes();
         Bytes& first = slots_[write.first];
         Bytes& second = slots_[1 - write.first];
