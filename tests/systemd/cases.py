@@ -502,11 +502,13 @@ def bind_mount(w):
 
 @case("agents without seeds or state find each other by mDNS inside the sandbox")
 def discovered(w):
+    w.m2.run("systemctl", "stop", "musterd-hook@upgrade")   # the gap in the history would run it again
+    # The containers share the unit's cgroup, which disappears if all agents are stopped at once. They therefore
+    # restart in turn, and the label keeps the old cluster from contacting the new one.
     for each in w.machines:
         each.run("systemctl", "stop", "musterd")
         each.run("find", "/var/lib/muster", "-mindepth", "1", "!", "-name", "keyring", "-delete")
-        each.write("/etc/muster/musterd.toml", 'discover = "test"\nvoter = true\nexpect = 3\n')
-    for each in w.machines:
+        each.write("/etc/muster/musterd.toml", 'discover = "test"\nlabel = "new"\nvoter = true\nexpect = 3\n')
         each.run("systemctl", "start", "musterd")
     for each in w.machines:
         each.run("muster", "wait", "--members", "3", "--leader", "--timeout", "30s")
