@@ -26,7 +26,8 @@ def list_stays_a_name_and_gets_a_hint_if_nothing_has_it(run):
 def history_explain_and_top_name_a_drain_and_hide_the_service_counter(run):
     cluster = run.cluster()
     observer = cluster.add("muster").start()
-    host = cluster.add("muster", config='[[provide]]\nname = "web"\nport = 80\ncheck = "ttl"\nttl = "10m"\n').start(observer)
+    config = '[[provide]]\nname = "web"\nport = 80\ncheck = "ttl"\nttl = "10m"\n'
+    host = cluster.add("muster", config=config).start(observer)
     expect(host, "service pass web", 0)
     wait_for_text(observer, "top --once", "web 1/1 healthy")
     expect(host, "drain on", 0)

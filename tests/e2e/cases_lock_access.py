@@ -4,8 +4,9 @@ import grp
 import os
 
 from cases_lock_api import STEADY, VOTER
-from cases_locks import TIMEOUT, expect
+from cases_locks import TIMEOUT, expect, start_cluster
 from harness.agents import BINARIES, run_in
+from harness.background import Background
 from harness.cases import case
 from harness.lock_api import LockApi
 from harness.waiting import check, check_equal, wait_until
@@ -56,3 +57,15 @@ def lock_users_and_groups_take_locks_and_change_nothing_else(run):
     expect(agent, "lock b --keep -- true", 0)
     for command in ("keys list", "leave", "event x", "lock a --keep -- true", "unlock a", "jobs remove a", "revoke b"):
         check(not is_allowed(command, 4001), f"{command} is denied")
+
+
+@case(needs="muster", budget=120)
+def a_waiter_does_not_list_the_queue_again_after_an_outage(run):
+    (voter,), first, second = start_cluster(run, 1)
+    expect(first, "lock db --keep -- true", 0)
+    waiter = Background.muster(run, second, "lock", "db", "--", "true")
+    wait_until(lambda: f"held by {first.name}" in waiter.output(), TIMEOUT, "the holder's name")
+    second.terminate()
+    second.start(voter)
+    wait_until(lambda: "no slot is free" in waiter.output(), TIMEOUT, "the wait to resume")
+    check_equal(waiter.output().count("held by"), 1, "the listings")

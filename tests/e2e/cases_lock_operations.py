@@ -17,7 +17,7 @@ def a_stuck_holder_shows_its_age_and_can_be_revoked(run):
     (voter,), first, second = start_cluster(run, 1)
     expect(voter, "revoke db", 1, "is not held")
     stuck = Background.muster(run, first, "lock", "db", "--", "sleep", "600")
-    wait_until(lambda: wait_for_lock(voter, "db", [first])[0]["age_ms"] >= 1000, TIMEOUT, "an age that survives renewals")
+    wait_until(lambda: wait_for_lock(voter, "db", [first])[0]["age_ms"] >= 1000, TIMEOUT, "a growing age")
     waiter = Background.muster(run, second, "lock", "db", "--", "true")
     wait_for_lock(voter, "db", [first], [second])
     expect(second, "top --once", 0, f"db: held by {first.name} for ")
@@ -29,7 +29,8 @@ def a_stuck_holder_shows_its_age_and_can_be_revoked(run):
         tokens = [api.until("held", "lock-hold", Name="pool", ID=i, Limit=2, Ttl=60 * 10**9)["Token"] for i in (1, 2)]
         expect(voter, "revoke pool", 1, "2 holders")
         check(voter.json("revoke", "pool", "--token", tokens[1])["revoked"], "the revocation")
-        check_equal([each["revoked"] for each in wait_for_lock(voter, "pool", [first, first])], [False, True], "revoked")
+        check_equal([each["revoked"] for each in wait_for_lock(voter, "pool", [first, first])], [False, True],
+                    "revoked")
         expect(second, "lock pool --limit 2 --no-wait -- true", 4, "is busy")
         api.release("pool", 2)
         expect(second, "lock pool --limit 2 -- true", 0)
@@ -59,7 +60,8 @@ def jobs_keep_their_names_through_a_failover_and_can_be_removed(run):
     first.start(second)
     job, = wait_until(lambda: listed(first), TIMEOUT, "the job")
     check_equal((job["name"], job["member"]), ("report", first.name), "the job")
-    check_equal(wait_until(lambda: listed(second), TIMEOUT, "the job")[0]["name"], "report", "the name where it was skipped")
+    check_equal(wait_until(lambda: listed(second), TIMEOUT, "the job")[0]["name"], "report",
+                "the name where it was skipped")
     check_equal(first.cli("history").stdout.count("claimed job report"), 1, "the claims in the history")
     expect(second, "history", 0, "skipped job report")
     expect(first, "jobs list", 0, time.strftime("report  %Y-%m-%dT%H:%M:%SZ  1h", time.gmtime(claim["Start"])))

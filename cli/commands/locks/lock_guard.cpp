@@ -95,6 +95,7 @@ private:
     const TimePoint started_at_ = clock_.now();
     TimePoint last_progress_ = started_at_;  // when a leader last replied
     std::string reported_;                   // see report_wait()
+    bool has_listed_ = false;
 };
 
 // Sends the holder's next request, unless its lease has just run out.
@@ -152,8 +153,12 @@ void LockGuard::report_wait() {
                              : is_unavailable()                      ? "unavailable"
                              : reply.reason == locks::Reason::Commit ? ""
                                                                      : to_string(reply.reason);
-    if (!kind.empty() && std::exchange(reported_, kind) != kind)
-        context_.warn("waiting for " + label_ + ": " + wait_reason());
+    if (kind.empty() || std::exchange(reported_, kind) == kind)
+        return;
+    // After an outage, all waiters would list the whole queue at once and overload the new leader.
+    const bool is_repeat =
+        kind == to_string(locks::Reason::Full) && std::exchange(has_listed_, true);
+    context_.warn("waiting for " + label_ + ": " + (is_repeat ? "no slot is free" : wait_reason()));
 }
 
 // A slot that is being turned into a kept hold is no longer waited for.
