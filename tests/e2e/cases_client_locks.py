@@ -160,3 +160,15 @@ def a_python_block_never_runs_unprotected_in_silence(run):
                     agent.send_signal(signal.SIGCONT)
         check_equal([("'lost'" in str(each.message), each.filename) for each in caught
                      if each.category is RuntimeWarning], [(True, __file__)], "the warnings")
+
+
+@case(needs="muster", budget=60)
+def a_python_lock_names_its_revocation(run):
+    agent = lone_voter(run)
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("always", RuntimeWarning)
+        with muster.lock("stuck", timeout=30, path=agent.socket) as held:
+            agent.json("revoke", "stuck")
+            check(held.wait_lost(30), "the loss")
+    messages = [str(each.message) for each in caught]
+    check(any(text.endswith("an operator has revoked it") for text in messages), f"the warnings: {messages}")

@@ -30,12 +30,12 @@ locks::Reply to_holder_reply(const LockReply& read) {
         if (read.state == to_string(state))
             reply.state = state;
     }
-    for (const Reason reason : {Reason::Full, Reason::Grace, Reason::Commit})
+    for (const Reason reason : {Reason::Full, Reason::Grace, Reason::Commit, Reason::Revoked})
         if (read.reason == to_string(reason))
             reply.reason = reason;
     if (reply.state == State::Unavailable)
         reply.error = read.reason;
-    if (reply.state == State::Lost && read.reason == "revoked")
+    if (reply.reason == Reason::Revoked)
         reply.error = "an operator has revoked it";
     reply.place = read.place;
     reply.token = read.token;
