@@ -10,6 +10,7 @@ add_library(muster_process STATIC
     orphan_pipes.cpp
     process_pool.cpp
     program.cpp
+    reaper.cpp
     supervisor.cpp
     unsignallable.cpp)
 target_link_libraries(muster_process PUBLIC muster_os muster_swim)

@@ -19,6 +19,7 @@
 #include "agent/process/group_witness.h"
 #include "agent/process/kill_switch.h"
 #include "agent/process/program.h"
+#include "agent/process/reaper.h"
 #include "agent/process/unsignallable.h"
 #include "swim/base/errno_text.h"
 
@@ -77,6 +78,11 @@ std::vector<std::string> environment_of(const SupervisedCommand& command) {
     program.execute();
 }
 
+[[noreturn]] void report_and_exit(int report, const CommandExit& end) {
+    (void)!write(report, &end, sizeof end);
+    _exit(0);
+}
+
 // A message from the guard to the supervisor.
 struct ControlMessage {
     std::int64_t terminate_at = 0;
@@ -89,15 +95,23 @@ ControlMessage make_message(const KillDeadlines& deadlines) {
             deadlines.kill.time_since_epoch().count(), 0};
 }
 
+// The guard as it was when it started the command.
+struct GuardProcess {
+    pid_t pid = getpid();
+    pid_t group = getpgrp();
+    bool shares_group = has_terminal();  // the command starts in `group`
+};
+
 // The supervisor's main loop, which runs in its own process.
 class Supervisor {
 public:
     Supervisor(Program& program, const SupervisedCommand& command, const CommandCgroup& cgroup,
-               int control, int report, os::Descriptor running)
+               const GuardProcess& guard, int control, int report, os::Descriptor running)
         : program_(program),
           grace_(command.grace),
           children_(command.children),
           cgroup_(cgroup),
+          guard_(guard),
           control_(control),
           report_(report),
           running_(std::move(running)) {}
@@ -124,7 +138,7 @@ private:
     // cannot stop or kill both of its watchers.
     void start_command() {
         const pid_t supervisor = getpid();
-        if (!shares_group_)
+        if (!guard_.shares_group)
             setsid();
         int gate[2] = {-1, -1};
         main_ = pipe2(gate, O_CLOEXEC) == 0 ? fork() : -1;
@@ -132,7 +146,7 @@ private:
             exit_.status = cannot_execute;
             finish();
         }
-        if (main_ > 0 && shares_group_)
+        if (main_ > 0 && guard_.shares_group)
             setsid();
         close(gate[1]);
         if (main_ == 0) {
@@ -185,12 +199,12 @@ private:
         const bool to_group = !take_pending(signal) && witnessed;
         if (children_.signal_all) {
             for (const pid_t pid : descendants_of(getpid(), {witness_.pid()}))
-                if (!to_group || getpgid(pid) != guard_group_)
+                if (!to_group || getpgid(pid) != guard_.group)
                     kill(pid, signal);
         } else if (!main_exited() && !to_group) {
             kill(main_, signal);
         } else if (const pid_t group = main_exited() ? -1 : getpgid(main_);
-                   group > 1 && group != guard_group_) {
+                   group > 1 && group != guard_.group) {
             kill(-group, signal);
             take_pending(signal);
         }
@@ -199,13 +213,13 @@ private:
     // The shell sees only the guard, so the guard stops and continues with the main process.
     void mirror_job_state(int status) {
         const bool was_stopped = std::exchange(main_stopped_, WIFSTOPPED(status));
-        if (!shares_group_ || getppid() != guard_)
+        if (!guard_.shares_group || guard_gone_ || getpgid(guard_.pid) != guard_.group)
             return;
         // SIGSTOP alone, as from a debugger, is not job control.
         if (main_stopped_ && WSTOPSIG(status) != SIGSTOP)
-            kill(guard_, WSTOPSIG(status));
+            kill(guard_.pid, WSTOPSIG(status));
         if (main_stopped_ || was_stopped)
-            kill(guard_, main_stopped_ ? command_stopped_signal : SIGCONT);
+            kill(guard_.pid, main_stopped_ ? command_stopped_signal : SIGCONT);
     }
 
     void on_main_changed(int status) {
@@ -317,25 +331,20 @@ private:
         }
     }
 
-    [[noreturn]] void finish() const {
-        (void)!write(report_, &exit_, sizeof exit_);
-        _exit(0);
-    }
+    [[noreturn]] void finish() const { report_and_exit(report_, exit_); }
 
     Program& program_;
     const Duration grace_;
     const ChildPolicy children_;
     const CommandCgroup& cgroup_;
+    const GuardProcess guard_;
     const int control_;
     const int report_;
     os::Descriptor running_;  // the write end of the guard's exit_descriptor()
     const KillSwitch inherited_group_;
     const KillSwitch own_group_;
-    const pid_t guard_ = getppid();
-    const pid_t guard_group_ = getpgrp();
-    const bool shares_group_ = has_terminal();  // the command starts in guard_group_
     DescendantKillSwitches descendant_switches_;
-    TimePoint next_switch_update_ = shares_group_ ? TimePoint() : never;
+    TimePoint next_switch_update_ = guard_.shares_group ? TimePoint() : never;
     GroupWitness witness_;
     os::Clock clock_;
     pid_t main_ = -1;
@@ -400,12 +409,24 @@ Result<void> SupervisedProcess::start(const SupervisedCommand& command,
     prctl(PR_SET_CHILD_SUBREAPER, 1);
     preexisting_ = descendants_of(getpid());
     cgroup_ = CommandCgroup::make();
+    const GuardProcess guard;
     pid_ = fork();
     if (pid_ == 0) {
         close(control[1]);
         close(report[0]);
-        Supervisor(*program, command, cgroup_, control[0], report[1], std::move(running))
-            .run(make_message(deadlines));
+        const pid_t supervisor = guard.shares_group ? fork_under_reaper() : 0;
+        if (supervisor == 0) {
+            Supervisor(*program, command, cgroup_, guard, control[0], report[1], std::move(running))
+                .run(make_message(deadlines));
+        }
+        if (supervisor < 0) {
+            print_warning("cannot start a process: " + errno_text(errno));
+            report_and_exit(report[1], {cannot_execute});
+        }
+        running.close();
+        close(control[0]);
+        close(report[1]);
+        run_reaper(supervisor);
     }
     const int error = errno;
     close(control[0]);
@@ -415,6 +436,14 @@ Result<void> SupervisedProcess::start(const SupervisedCommand& command,
     if (pid_ < 0)
         return Error{"cannot start a process: " + errno_text(error)};
     return {};
+}
+
+void SupervisedProcess::run_reaper(pid_t supervisor) {
+    while (waitpid(supervisor, nullptr, 0) < 0 && errno == EINTR) {
+    }
+    preexisting_.clear();
+    kill_all();
+    _exit(0);
 }
 
 // Neither send blocks. A stopped supervisor reads nothing, and the guard must be able to take over.

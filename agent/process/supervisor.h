@@ -9,7 +9,8 @@
 //
 // If a cgroup can be created, the command runs in it and the kernel kills it as a whole. Without
 // one, a process that the guard may not signal survives, and is reported. If the supervisor dies,
-// the kernel kills the command's processes (kill_switch.h), even if the guard is dead too.
+// the kernel kills the command's processes (kill_switch.h), even if the guard is dead too. On a
+// terminal, a third process kills those that the kernel misses (reaper.h).
 //
 // The guard enforces the same deadlines, so either process covers for the other if that one is
 // killed or stopped. The guard kills and reaps every descendant that it gains after start(), so it
@@ -111,6 +112,9 @@ public:
     bool has_cgroup() const { return static_cast<bool>(cgroup_); }
 
 private:
+    // Waits for the supervisor to exit, and kills what it leaves behind.
+    [[noreturn]] void run_reaper(pid_t supervisor);
+
     CommandCgroup cgroup_;
     std::vector<pid_t> preexisting_;  // the guard's descendants from before start()
     std::vector<pid_t> survivors_;

@@ -39,6 +39,8 @@ if worker:
 FILES = {"server": f"exec {sys.executable} -S server.py", "server.py": SERVER,
          "prompt": 'echo ready; read -r word </dev/tty; echo "<$word>"',
          "script": '"$@"; echo "<next $?>"',
+         "forker": 'trap "" TERM HUP; echo $$ >main; echo ready; read -r _\n'
+                   'sleep 100 & echo $! >child; setsid sleep 100 & echo $! >daemon; echo ready; wait',
          "pid": 'echo $$ >pid.txt; exec "$@"'}
 
 
@@ -174,32 +176,69 @@ def is_running(pid):
 @case(needs="muster", budget=120)
 def a_wrapped_command_on_a_terminal_does_not_outlive_its_lease(run):
     agent = sole_voter(run)
-
-    def kill_both(shell):
-        supervisor = shell.number("supervisor")
-
-        def armed_descriptors():
-            with contextlib.suppress(OSError):
-                return sum(bool(int(path.read_text().split()[3], 8) & os.O_ASYNC)
-                           for path in pathlib.Path(f"/proc/{supervisor}/fdinfo").iterdir())
-
-        wait_until(lambda: armed_descriptors() == 10, 20, "kill switches for two groups and three processes")
-        for number in (signal.SIGSTOP, signal.SIGKILL):
-            os.kill(supervisor, number)
-            os.kill(shell.number("pid.txt"), number)
-
-    command = "sh -c 'trap \"\" TERM HUP; setsid sleep 100 & echo $! >child; echo $PPID >supervisor; echo ready; wait'"
-    for caller, *steps in (("", CTRL_Z, see("was this process suspended")), ("", send("STOP", os.killpg)),
-                           ("", send("KILL", os.killpg)), ("bash script", kill_both, see("<next 137>"))):
+    command = "sh -c 'trap \"\" TERM HUP; setsid sleep 100 & echo $! >child; echo ready; wait'"
+    for steps in ([CTRL_Z, see("was this process suspended")], [send("STOP", os.killpg)], [send("KILL", os.killpg)]):
         with contextlib.closing(Shell(run, agent, "muster lock job --ttl 3s --")) as shell:
-            shell.perform(f"{caller} sh pid $W {command}\n", READY, *steps)
+            shell.perform(f"sh pid $W {command}\n", READY, *steps)
             expect(agent, "lock job --ttl 3s -- true", 0)
             check(not is_running(shell.number("child")), f"a process runs after the next grant: {shell.output!r}")
+
+
+def wrapper_processes(shell):
+    """Returns the name and command line of each process from the command's parent up to the wrapper, by pid."""
+    found, pid = {}, shell.number("main")
+    while pid != shell.number("pid.txt"):
+        pid = int(pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[1])
+        found[pid] = "".join(pathlib.Path(f"/proc/{pid}/{name}").read_text() for name in ("comm", "cmdline"))
+    return found
+
+
+def signal_each(pids, number):
+    for pid in pids:
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, number)
+
+
+def check_only_the_command_dies(shell, victims):
+    signal_each(victims, signal.SIGKILL)
+    shell.read_until("<next 137>")
+    wait_until(lambda: not any(is_running(shell.number(name)) for name in ("main", "child", "daemon")), 20,
+               "the end of the command's processes")
+
+
+@case(needs="muster", budget=120)
+def a_wrapped_command_on_a_terminal_dies_with_the_muster_processes(run):
+    agent = sole_voter(run)
+    for wrapper in (LOCK, SERVICE, f"{LOCK} {SERVICE}"):
+        with contextlib.closing(Shell(run, agent, wrapper)) as shell:
+            shell.perform("bash script sh pid $W sh forker\n", READY)
+            victims = [pid for pid, title in wrapper_processes(shell).items() if "muster" in title]
+            signal_each(victims, signal.SIGSTOP)    # so they never see the command's children
+            shell.perform("fork\n", READY)
+            check_only_the_command_dies(shell, victims)
+
+
+@case(needs="muster", budget=120)
+def a_wrapped_command_on_a_terminal_dies_even_without_its_reaper(run):
+    def armed_descriptors(pid):
+        with contextlib.suppress(OSError):
+            return sum(bool(int(path.read_text().split()[3], 8) & os.O_ASYNC)
+                       for path in pathlib.Path(f"/proc/{pid}/fdinfo").iterdir())
+
+    with contextlib.closing(Shell(run, sole_voter(run), LOCK)) as shell:
+        shell.perform("bash script sh pid $W sh forker\n", READY, "fork\n", READY)
+        victims = list(wrapper_processes(shell))
+        wait_until(lambda: armed_descriptors(victims[0]) == 12, 20, "kill switches for two groups and four processes")
+        signal_each(victims, signal.SIGSTOP)
+        check_only_the_command_dies(shell, victims)
 
 
 @case(needs="muster", budget=120)
 def a_wrapper_names_the_cause_of_a_lost_lock(run):
     (voter,), agent, _ = start_cluster(run, 1)
+    done = agent.cli("lock", "stuck", "--", "sh", "-c", '"$0" --api "$1" revoke stuck; exec sleep 60',
+                     BINARIES["muster"], voter.socket, timeout=TIMEOUT)
+    check(done.returncode == 4 and "was lost: an operator has revoked it" in done.stderr, str(done))
     for paused, cause in ((agent, "the agent does not answer"), (voter, "leader")):
         try:
             done = agent.cli("lock", paused.name, "--ttl=4s", "--", "sh", "-c",

@@ -9,7 +9,6 @@
 
 #include <catch2/catch.hpp>
 #include <csignal>
-#include <fstream>
 #include <string>
 
 #include "agent/os/clock.h"
@@ -68,18 +67,6 @@ private:
 
 bool nothing_left() {
     return descendants_of(getpid()).empty();
-}
-
-// Returns the supervisor, which is the ancestor of all other processes of the test.
-pid_t own_child() {
-    for (const pid_t pid : descendants_of(getpid())) {
-        std::string stat;
-        std::getline(std::ifstream("/proc/" + std::to_string(pid) + "/stat"), stat);
-        if (parent_in_stat(stat) == getpid())
-            return pid;
-    }
-    FAIL("there is no supervisor");
-    return 0;
 }
 
 TEST_CASE("Supervisor: the command's exit is signalled while its descendants are still running") {
@@ -146,9 +133,11 @@ TEST_CASE("Supervisor: an exec failure gives the shell's exit code") {
 TEST_CASE("Supervisor: sends SIGTERM when the lease renewal is overdue") {
     SupervisedProcess command;
     const Pipe pipe;
-    REQUIRE(command.start(
-        shell("trap 'echo asked" + pipe.out() + "; exit 0' TERM; while :; do sleep 1 & wait; done"),
-        under(200ms)));
+    REQUIRE(command.start(shell("trap 'echo asked" + pipe.out() + "; exit 0' TERM; echo ready" +
+                                pipe.out() + "; while :; do sleep 1 & wait; done"),
+                          under(30s)));
+    CHECK(pipe.line() == "ready");
+    command.set_deadlines({under(200ms).terminate, under(30s).kill});
     CHECK(pipe.line() == "asked");
     CHECK(wait(command).lost);
     CHECK(nothing_left());
@@ -224,8 +213,9 @@ TEST_CASE("Supervisor: renewing the lease or signalling after exit has no effect
 
 TEST_CASE("Supervisor: renewing the lease does not block if the supervisor is stopped") {
     SupervisedProcess command;
-    REQUIRE(command.start(shell("sleep 1000"), under(10s)));
-    kill(own_child(), SIGSTOP);
+    const Pipe pipe;
+    REQUIRE(command.start(shell("echo $PPID" + pipe.out() + "; sleep 1000"), under(10s)));
+    kill(std::stoi(pipe.line()), SIGSTOP);
     for (int i = 0; i < 10'000; ++i)
         command.set_deadlines(under(10s));
     command.send_signal(SIGTERM);
@@ -251,10 +241,9 @@ TEST_CASE("Supervisor: the command dies if the supervisor is killed or stopped")
     SupervisedProcess command;
     const Pipe pipe;
     REQUIRE(command.start(
-        shell("trap '' TERM; echo ready" + pipe.out() + "; while :; do sleep 1; done"),
+        shell("trap '' TERM; echo $PPID" + pipe.out() + "; while :; do sleep 1; done"),
         under(10s)));
-    CHECK(pipe.line() == "ready");
-    kill(own_child(), signal);
+    kill(std::stoi(pipe.line()), signal);
     if (signal == SIGSTOP)
         command.kill_all();  // as the guard does at the deadline
     const CommandExit end = wait(command);
