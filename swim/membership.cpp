@@ -300,7 +300,7 @@ void Membership::start_suspicion(TimePoint now, Member& member, const Suspect& s
                           {}});
 }
 
-// A verdict may come from a member that was cut off, so the accused gets one probe interval of
+// A verdict may come from a member that was cut off, so the accused gets up to one second of
 // suspicion in which to refute it (docs/internals/detection.md, S21). Returns true if the verdict
 // must wait for that. After a crash it rarely does, because the suspicion arrived seconds earlier.
 bool Membership::verify_verdict(TimePoint now, Member& member, const Dead& dead, Output& out) {
