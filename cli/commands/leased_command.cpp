@@ -21,6 +21,11 @@ process::KillDeadlines deadlines_of(const Lease& lease) {
     return {lease.countdown().terminate_at(), lease.countdown().kill_at()};
 }
 
+// A nested wrapper's name would read as if this process were meant.
+std::string subject_of(const std::string& name) {
+    return name == "muster" ? "the command" : name;
+}
+
 }  // namespace
 
 std::string program_name(const std::vector<std::string>& command) {
@@ -71,7 +76,7 @@ Result<RunExit> LeasedCommand::run(const process::SupervisedCommand& command, Le
         const std::optional<process::CommandExit> end = process_.read_exit();
         if (has_survivors())
             return survived();
-        const std::string terminated = options_.name + " was terminated because ";
+        const std::string terminated = subject_of(options_.name) + " was terminated because ";
         if (end && end->orphaned && !was_killed)
             return RunExit{options_.lost_status, terminated + "its supervisor process was killed"};
         if (end && (end->lost || end->orphaned))
@@ -99,7 +104,7 @@ void LeasedCommand::check_permissions(TimePoint now) {
             : "it may keep running beside " + std::string(options_.successor) + "'s command (" +
                   remedy + ", or in a systemd unit with Delegate=yes)";
     context_.warn("no permission to signal " + process::describe_processes(pids) + " of " +
-                  options_.name + ": " + risk);
+                  subject_of(options_.name) + ": " + risk);
 }
 
 RunExit LeasedCommand::survived() const {

@@ -236,9 +236,11 @@ def a_wrapped_command_on_a_terminal_dies_even_without_its_reaper(run):
 @case(needs="muster", budget=120)
 def a_wrapper_names_the_cause_of_a_lost_lock(run):
     (voter,), agent, _ = start_cluster(run, 1)
-    done = agent.cli("lock", "stuck", "--", "sh", "-c", '"$0" --api "$1" revoke stuck; exec sleep 60',
+    done = agent.cli("lock", "stuck", "--", BINARIES["muster"], "--api", agent.socket, "lock", "inner", "--",
+                     "sh", "-c", '"$0" --api "$1" revoke stuck; exec sleep 60',
                      BINARIES["muster"], voter.socket, timeout=TIMEOUT)
-    check(done.returncode == 4 and "was lost: an operator has revoked it" in done.stderr, str(done))
+    message = 'the command was terminated because lock "stuck" was lost: an operator has revoked it'
+    check(done.returncode == 4 and message in done.stderr, str(done))
     for paused, cause in ((agent, "the agent does not answer"), (voter, "leader")):
         try:
             done = agent.cli("lock", paused.name, "--ttl=4s", "--", "sh", "-c",
