@@ -69,6 +69,7 @@ def collect(run: Run, surface: Surface) -> None:
         client.acquire("busy", 2)
         client.until("waiting", "lock-hold", Name="busy", ID=3, Ttl=60 * SECOND)
         voter.site.get("/v1/locks?name=busy")
+        voter.cli.run("locks")      # at once, because a silent waiter expires
         collect_commands(voter)
     for number, api in enumerate(voter.apis):
         collect_rpc(api, f"1{number}", f"2{number}")
