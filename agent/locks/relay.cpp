@@ -14,7 +14,7 @@ constexpr Duration max_lookup_interval = std::chrono::milliseconds(500);
 // The interval grows with the cluster, up to request_timeout, because every member may be asking.
 constexpr Duration lookup_interval_per_member = std::chrono::milliseconds(1);
 // A new leader gets this many waiters' requests at once. The others are spread over retry_interval.
-constexpr std::size_t max_waiters_at_once = 16;
+constexpr std::size_t max_waiters_at_once = 4;
 // Bounds a listing even if its pages are forged.
 constexpr std::size_t max_listed = 8 * max_entries;
 
