@@ -15,7 +15,9 @@ namespace {
 constexpr Duration probe_interval = std::chrono::milliseconds(250);
 constexpr Duration follower_timeout = std::chrono::milliseconds(800);
 // An epoch that fails delays grants and costs two writes, so epochs begin at most this often.
+// The interval doubles while no snapshot arrives, as on a path that drops large datagrams.
 constexpr Duration min_epoch_interval = std::chrono::seconds(5);
+constexpr unsigned max_epoch_doublings = 6;
 constexpr std::size_t max_log_size = 2 * max_entries;
 // The time that a waiter has to reach the next leader. It is short, because the waiter may have
 // died with this one. A waiter that comes later still shows its place.
@@ -53,7 +55,6 @@ void MirrorFeed::on_ack(TimePoint now, const MirrorAck& ack) {
         progress.acknowledged = number;
         progress.sent = std::max(progress.sent, number);
         progress.retry_at = now + mirror_retry_interval;
-
     } else if (ack.snapshot == progress.snapshot.number() && ack.index > progress.next_page) {
         progress.next_page = ack.index;
         progress.retry_at = now;
@@ -67,6 +68,10 @@ void MirrorFeed::on_ack(TimePoint now, const MirrorAck& ack) {
         numbers.push_back(each.progress.acknowledged);
     std::sort(numbers.rbegin(), numbers.rend());
     mirrored_ = std::max(mirrored_, numbers[numbers.size() / 2]);
+    if (numbers[numbers.size() / 2] != 0) {
+        failed_epochs_ = 0;
+        begin_at_ = std::min(begin_at_, now + min_epoch_interval);
+    }
 }
 
 void MirrorFeed::tick(TimePoint now, const election::Record& record) {
@@ -75,8 +80,9 @@ void MirrorFeed::tick(TimePoint now, const election::Record& record) {
     update_log(now);
     if (now >= probe_at_) {
         probe_at_ = now + probe_interval;
+        const TableRequest probe{epoch_.cluster, probe_term};
         for (const Follower& follower : followers_)
-            out_.push_back({{follower.voter.name}, 0, TableRequest{epoch_.cluster, probe_term}});
+            out_.push_back({{follower.voter.name}, epoch_.term, probe});
     }
     for (Follower& follower : followers_)
         if (!mark_ || now >= follower.responsive_until)
@@ -133,7 +139,7 @@ void MirrorFeed::update_epoch(TimePoint now, const election::Record& record) {
 }
 
 void MirrorFeed::begin_epoch(TimePoint now, const election::Record& record) {
-    begin_at_ = now + min_epoch_interval;
+    begin_at_ = now + min_epoch_interval * (1U << std::min(failed_epochs_++, max_epoch_doublings));
     ++epoch_.index;  // the mirrors of the last epoch lack the grants since its end (M4)
     const Mark mark{epoch_.term, epoch_.index, voters_};
     if (!want_mark(record, mark))

@@ -76,6 +76,7 @@ private:
     ChangeNumber log_base_ = 0;
     TimePoint probe_at_ = never;
     TimePoint begin_at_ = TimePoint::min();  // no epoch begins before this time
+    unsigned failed_epochs_ = 0;             // begun since a majority last had a mirror
 };
 
 }  // namespace muster::locks

@@ -33,6 +33,18 @@ bool voters_support_annex(const election::Election& state) {
     return election::voter_without_annex_support(state.leader_context()) == nullptr;
 }
 
+// Versions without the annex have no mirrors either, and the oldest counts each probe as malformed.
+bool is_probe_of_older_voter(const locks::Outgoing& message, const election::Election& state) {
+    const auto* request = std::get_if<locks::TableRequest>(&message.body);
+    if (request == nullptr || request->term != locks::probe_term || !state.lease())
+        return false;
+    const auto& voters = state.state().record->voters;
+    return std::none_of(voters.begin(), voters.end(), [&](const election::Voter& voter) {
+        const auto* peer = state.lease()->peer(voter.id);
+        return voter.name == message.to.member && peer != nullptr && peer->supports_annex;
+    });
+}
+
 template <class... Kinds>
 bool is_one_of_lock_kinds(const locks::Body& body) {
     return (std::holds_alternative<Kinds>(body) || ...);
@@ -241,6 +253,8 @@ void LockDriver::extend_record(TimePoint now, Effects& effects) {
 void LockDriver::deliver(TimePoint now, Effects& effects) {
     while (!outgoing_.empty()) {
         for (locks::Outgoing& message : std::exchange(outgoing_, {})) {
+            if (server_ && is_probe_of_older_voter(message, *election_.election()))
+                continue;
             const locks::Peer& to = message.to;
             if (!to.address && to.member == name_) {
                 dispatch(now, to, message.seq, std::move(message.body));
@@ -301,7 +315,8 @@ void LockDriver::dispatch_to_voter(TimePoint now, const locks::Peer& from, std::
         transfer_.on_page(std::move(*part));
         adopt_table(now);
     } else if (const auto* probe = std::get_if<locks::TableRequest>(&body)) {
-        acknowledge = is_ours(*probe);
+        // `seq` is the leader's term. A voter that cannot store it would refuse the snapshot.
+        acknowledge = is_ours(*probe) && seq <= state.term;
     } else if (auto* page = std::get_if<locks::MirrorPage>(&body)) {
         acknowledge = is_ours(page->epoch) && mirror(now).on_page(now, std::move(*page));
     } else if (const auto* update = std::get_if<locks::MirrorUpdate>(&body)) {
@@ -333,7 +348,8 @@ void LockDriver::update_route(TimePoint now) {
     const election::Election* state = election_.election();
     if (state == nullptr)
         return;
-    relay_->set_members(members_.expected());
+    // Voters are few, and no announcement ends their wait, so it does not grow with the cluster.
+    relay_->set_members(state->is_voter() ? 0 : members_.expected());
     const election::LeaderConfirmation& confirmed = state->confirmed();
     if (server_) {
         relay_->set_leader(now, name_, server_->term());

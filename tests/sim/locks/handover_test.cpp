@@ -170,8 +170,11 @@ TEST_CASE("Handover: a voter that restarts after resigning has no table") {
 
 TEST_CASE("Handover: a successor that adopts, grants and restarts does not adopt again") {
     LockCluster c(GENERATE(from_range(seeds(3))));
-    c.set_mirrors(GENERATE(false, true));
+    const bool mirrors = GENERATE(false, true);
+    c.set_mirrors(mirrors);
     c.release(c.hold(3, {.name = "x"}));
+    if (mirrors)
+        c.await_mirrors();
     const HostId second = c.after(c.leader());
     c.withhold<TablePage>();
     c.transfer_to(second);

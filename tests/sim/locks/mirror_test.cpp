@@ -8,6 +8,8 @@ namespace {
 using locks::MirrorPage;
 using locks::MirrorUpdate;
 
+constexpr char user_message = 8;
+
 // X leads, and Y and Z are the next two voters. Clients run on n5, and the lock "x" has a cover.
 struct MirrorCluster : LockCluster {
     explicit MirrorCluster(std::uint64_t seed, std::size_t voters = 3, bool mirrors = true)
@@ -151,6 +153,50 @@ TEST_CASE("Mirror: the mark and the messages end when locks are no longer used")
     CHECK(c.withheld.empty());
 }
 
+TEST_CASE("Mirror: epochs become rare while no snapshot arrives, and resume afterwards") {
+    MirrorCluster c(GENERATE(from_range(seeds(1))));
+    c.freeze({c.y, c.z});
+    c.hold(5, {.name = "x"});
+    c.sim.run_for(30s);
+    c.pass_all();
+    c.await([&] { return c.stats(c.x).mirrored; }, 15s);
+    CHECK(c.extension(c.x).mark->epoch <= 5);
+}
+
+TEST_CASE("Mirror: a voter does not answer the probe of a term that it has not stored") {
+    MirrorCluster c(GENERATE(from_range(seeds(1))));
+    const election::Record record = *c.agents.record(c.y);
+    const election::Term ahead = GENERATE(0U, 1U);
+    c.withhold<locks::MirrorAck>();
+    const locks::TableRequest probe{record.cluster, locks::probe_term};
+    c.sim.inject(c.y, c.sim.endpoint(c.x),
+                 user_message + locks::encode({record.key.term + ahead, c.sim.name(c.x), probe}));
+    CHECK(c.withheld.size() == 1 - ahead);
+}
+
+TEST_CASE("Mirror: grants wait for no slow disk, and a crash during a write needs no grace") {
+    MirrorCluster c(GENERATE(from_range(seeds(1))));
+    const bool annex = GENERATE(false, true);
+    c.sim.leader_request(c.x, election::SetAnnex{annex});
+    c.hold(4, {.name = "reboot", .keep = true});
+    REQUIRE(c.agents.record(c.x)->annex.has_value() == annex);
+    const LockClient& other = c.hold(5, {.name = "x", .limit = 2, .ttl_ms = 60000});
+    for (const HostId voter : {c.x, c.y, c.z})
+        c.sim.set_disk(voter, {.delay_min = 400ms, .delay_mean = 400ms});
+    c.clients.claim(4, "report");
+    c.sim.run_for(1ms * GENERATE(100, 1500));
+    LockClient& before = c.clients.acquire(5, {.name = "x", .limit = 2});
+    c.await([&] { return before.holds(); }, 50ms);
+    c.release(before);
+    c.sim.run_for(20ms);
+
+    c.sim.kill(c.x);
+    const LockClient& after = c.clients.acquire(c.leader(), {.name = "x", .limit = 2});
+    c.await([&] { return after.holds(); }, 50ms);
+    CHECK(other.holds());
+    CHECK(c.extension(c.leader()).kept.size() == 1);
+}
+
 TEST_CASE("Mirror: a voter rejects an old snapshot, also after a restart (M1)") {
     MirrorCluster c(GENERATE(from_range(seeds(1))));
     const bool restarts = GENERATE(false, true);
@@ -162,7 +208,6 @@ TEST_CASE("Mirror: a voter rejects an old snapshot, also after a restart (M1)") 
         c.sim.boot(c.y);
     }
     REQUIRE_FALSE(c.first_snapshot.empty());
-    constexpr char user_message = 8;
     c.sim.inject(c.y, c.sim.endpoint(c.x), user_message + c.first_snapshot);
     CHECK(c.outwaits(a) == !restarts);
 }
