@@ -49,6 +49,7 @@ add_library(muster_agent STATIC
     runtime/mdns_discovery.cpp
     runtime/node_driver.cpp
     runtime/notice_log.cpp
+    runtime/reply_barrier.cpp
     runtime/saved_checks.cpp
     runtime/service_monitor.cpp
     runtime/shutdown.cpp)

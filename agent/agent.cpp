@@ -34,6 +34,7 @@
 #include "agent/runtime/loss_reporter.h"
 #include "agent/runtime/node_driver.h"
 #include "agent/runtime/notice_log.h"
+#include "agent/runtime/reply_barrier.h"
 #include "agent/runtime/saved_checks.h"
 #include "agent/runtime/service_monitor.h"
 #include "agent/runtime/shutdown.h"
@@ -112,6 +113,7 @@ struct Agent::Impl {
     journal::Journal journal{loop.clock(), loop.poster(), notices.writer(),
                              [this] { return driver.member_snapshot(); },
                              [this] { on_journal_written(); }};
+    ReplyBarrier barrier{loop, snapshotter, journal};
     hooks::Dispatcher dispatcher{loop.clock(), journal, hook_dependencies(), os::random_number()};
     LossReporter losses{loop.clock(), log, journal, dispatcher};
     EventRecorder recorder{driver, log, notices, journal, bus};
@@ -119,15 +121,15 @@ struct Agent::Impl {
     ServiceMonitor checks{loop, driver, snapshotter, notices.writer(), os::random_number()};
     Shutdown shutdown{loop, driver, dispatcher, log, config.node.cluster, [this] { stop(0); }};
 
-    MemberController members{loop, driver, discovery, shutdown, snapshotter};
-    MessagingController messaging{loop, driver, keyring, config.event_limits};
+    MemberController members{loop, driver, discovery, shutdown, snapshotter, barrier};
+    MessagingController messaging{loop, driver, keyring, barrier, config.event_limits};
     RingController rings{loop, driver, snapshotter, bus, log};
     LeaderController leader{loop, driver, log, notices};
     LockController lock_relay{loop, driver, recorder, log};
     HistoryController history{loop.clock(), driver, journal, transport.decrypt_failures(),
                               config.node.cluster.forget_after};
     HookController hooks{dispatcher, journal};
-    ServiceController instances{loop, driver, checks, os::random_number()};
+    ServiceController instances{loop, driver, checks, barrier, os::random_number()};
     ConfigReloader reloader{
         checks,          dispatcher, log, std::move(config.reload), std::move(config.entries),
         config.node.tags};
@@ -150,7 +152,8 @@ struct Agent::Impl {
                              losses.log(),
                              config.api,
                              instances,
-                             lock_relay}};
+                             lock_relay,
+                             reloader}};
     api::Backend backend{members,  messaging, rings, leader,    history,   hooks,
                          reloader, status,    bus,   instances, lock_relay};
 
@@ -383,6 +386,7 @@ void Agent::Impl::tick() {
     journal.tick(now);
     dispatcher.tick(now);
     checks.tick(now);
+    barrier.tick(now);
     if (!shutdown.exit_if_overdue(now))
         shutdown.maybe_exit(now);
 }
@@ -391,8 +395,8 @@ TimePoint Agent::Impl::next_deadline() const {
     return std::min({driver.node().next_deadline(), transport.next_deadline(),
                      discovery.next_deadline(), shutdown.next_deadline(), heap.next_deadline(),
                      snapshotter.next_deadline(), journal.next_deadline(),
-                     dispatcher.next_deadline(), checks.next_deadline(),
-                     lock_relay.next_deadline()});
+                     dispatcher.next_deadline(), checks.next_deadline(), lock_relay.next_deadline(),
+                     barrier.next_deadline()});
 }
 
 // ---- Effects ----
@@ -453,8 +457,8 @@ void Agent::Impl::perform(Effects effects) {
     }
     if (needs_seeds)
         discovery.resolve_seeds();
-    if (has_left)
-        shutdown.on_left();
+    if (has_left)  // the reply to a leave waits for the same write
+        barrier.after_snapshot([this] { shutdown.on_left(); });
     if (has_lost_name) {
         // Exit without a leave, as Serf does. A leave would apply to the host that holds the name.
         log.error("name conflict: most members know another host as " + driver.node().name() +

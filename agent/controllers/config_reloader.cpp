@@ -45,10 +45,12 @@ Result<api::ReloadReply> ConfigReloader::reload() {
         return Error{"this agent has no configuration to reload"};
     const Result<ReloadedConfig> config = read_();
     Result<api::ReloadReply> reloaded = config ? apply(*config) : config.error();
+    last_error_ = reloaded ? "" : reloaded.error().text;
     if (!reloaded) {
         log_.error(reloaded.error().text);
         return reloaded;
     }
+    needs_restart_ = reloaded->needs_restart;
     log_changes(*reloaded);
     return reloaded;
 }

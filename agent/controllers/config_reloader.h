@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <string>
 #include <vector>
 
 #include "agent/api/backend/config.h"
@@ -24,6 +25,10 @@ public:
     const std::vector<api::ConfigEntry>& configuration() const override { return entries_; }
     // Also logs the outcome, because a reload by signal has no client to reply to.
     Result<api::ReloadReply> reload() override;
+    // Returns why the last reload failed, or an empty string.
+    const std::string& last_error() const { return last_error_; }
+    // Returns the changed settings that the last successful reload could not apply.
+    const std::vector<std::string>& needs_restart() const { return needs_restart_; }
 
 private:
     Result<api::ReloadReply> apply(const ReloadedConfig& config);
@@ -35,6 +40,8 @@ private:
     const std::function<Result<ReloadedConfig>()> read_;
     std::vector<api::ConfigEntry> entries_;
     cluster::Tags configured_tags_;
+    std::string last_error_;
+    std::vector<std::string> needs_restart_;
 };
 
 }  // namespace muster

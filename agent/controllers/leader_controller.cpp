@@ -1,6 +1,5 @@
 #include "agent/controllers/leader_controller.h"
 
-
 namespace muster {
 
 LeaderController::LeaderController(EventLoop& loop, NodeDriver& driver, Log& log,
@@ -61,6 +60,7 @@ void LeaderController::leader_request(const election::Request& request,
 }
 
 void LeaderController::on_stored(std::uint64_t ticket, const Result<void>& result) {
+    writing_since_.reset();
     if (!driver_.has_node())
         return;
     if (!result)

@@ -24,13 +24,21 @@ public:
     // Logs what is unsafe or pointless about the election's configuration.
     void log_warnings(bool gossip_is_encrypted);
     // Writes the state, and reports the outcome to the node.
-    void store(election::Write&& write) { store_.write(std::move(write)); }
+    void store(election::Write&& write) {
+        writing_since_ = loop_.now();
+        store_.write(std::move(write));
+    }
     // Waits a bounded time for the write in progress.
     void finish() { store_.finish(); }
 
     bool is_candidate() const { return config_.candidate; }
+    std::size_t expected_voters() const { return is_candidate() ? config_.bootstrap_size() : 0; }
     // Returns why the state cannot be written, or an empty string if it can.
     const std::string& store_error() const { return store_.last_error(); }
+    // Returns how long the write in progress has taken, or zero.
+    Duration write_age() const {
+        return writing_since_ ? loop_.now() - *writing_since_ : Duration();
+    }
     // Describes the state that open() found to be lost. Returns an empty string if none was.
     const std::string& lost_state() const { return store_.loss(); }
 
@@ -46,6 +54,7 @@ private:
     Log& log_;
     NoticeLog& notices_;
     election::Config config_;
+    std::optional<TimePoint> writing_since_;
     store::ElectionStore store_;
 };
 

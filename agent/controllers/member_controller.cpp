@@ -25,6 +25,14 @@ std::vector<cluster::NamedCoordinate> MemberController::coordinates() const {
     return node().coordinates();
 }
 
+NodeDriver::Done MemberController::after_snapshot(NodeDriver::Done done) {
+    return [this, done = std::move(done)](const RequestDone& result) {
+        if (!result.error.empty())
+            return done(result);
+        barrier_.after_snapshot([done, result] { done(result); });
+    };
+}
+
 void MemberController::join(std::vector<std::string> seeds, bool replay,
                             std::function<void(api::JoinOutcome)> done) {
     discovery_.resolve(
@@ -33,25 +41,25 @@ void MemberController::join(std::vector<std::string> seeds, bool replay,
                 std::move(resolved), [this](const Endpoint& endpoint) {
                     return discovery_.address().is_self(endpoint);
                 });
-            driver_.submit(
-                [pending, done](const RequestDone& result) { done(pending->outcome(result)); },
-                &Node::join, pending->peers(), replay);
+            driver_.submit(after_snapshot([pending, done](const RequestDone& result) {
+                               done(pending->outcome(result));
+                           }),
+                           &Node::join, pending->peers(), replay);
         });
 }
 
 void MemberController::leave(bool for_good, Done done) {
     const auto on_left = [this, done = std::move(done)](const Result<void>& result) {
-        // The agent is about to exit, so the reply cannot wait for the final snapshot.
         const std::string& unsaved = snapshotter_.last_error();
         if (!result || unsaved.empty())
             return done(result);
         done(Error{unsaved + ": this agent has left, but may rejoin when it is started again"});
     };
-    shutdown_.leave("requested by a client", for_good, reply_to(on_left));
+    shutdown_.leave("requested by a client", for_good, after_snapshot(reply_to(on_left)));
 }
 
 void MemberController::member_request(const MemberRequest& request, Done done) {
-    driver_.submit(reply_to(std::move(done)), &Node::member_request, request);
+    driver_.submit(after_snapshot(reply_to(std::move(done))), &Node::member_request, request);
 }
 
 void MemberController::set_tags(const cluster::Tags& tags, Done done) {

@@ -4,6 +4,7 @@
 #include "agent/api/backend/members.h"
 #include "agent/runtime/discovery.h"
 #include "agent/runtime/node_driver.h"
+#include "agent/runtime/reply_barrier.h"
 #include "agent/runtime/shutdown.h"
 #include "agent/store/snapshotter.h"
 
@@ -12,12 +13,13 @@ namespace muster {
 class MemberController final : public api::MemberBackend {
 public:
     MemberController(EventLoop& loop, NodeDriver& driver, Discovery& discovery, Shutdown& shutdown,
-                     store::Snapshotter& snapshotter)
+                     store::Snapshotter& snapshotter, ReplyBarrier& barrier)
         : loop_(loop),
           driver_(driver),
           discovery_(discovery),
           shutdown_(shutdown),
-          snapshotter_(snapshotter) {}
+          snapshotter_(snapshotter),
+          barrier_(barrier) {}
 
     std::uint64_t index() const override { return node().index(); }
     void list(std::vector<MemberView>& out) const override { node().members(out); }
@@ -36,12 +38,15 @@ public:
 
 private:
     const Node& node() const { return driver_.node(); }
+    // Returns a completion that delays a success until the snapshot is written.
+    NodeDriver::Done after_snapshot(NodeDriver::Done done);
 
     EventLoop& loop_;
     NodeDriver& driver_;
     Discovery& discovery_;
     Shutdown& shutdown_;
     store::Snapshotter& snapshotter_;
+    ReplyBarrier& barrier_;
 };
 
 }  // namespace muster

@@ -34,9 +34,9 @@ void MessagingController::user_event(
                   std::to_string(std::chrono::ceil<std::chrono::milliseconds>(*wait).count()) +
                   " ms or raise event_rate"});
     }
-    const auto on_sent = [reply = std::move(done)](const RequestDone& sent) {
+    const auto on_sent = [this, reply = std::move(done)](const RequestDone& sent) {
         if (sent.error.empty())
-            reply(sent.ltime);
+            barrier_.after_journal([reply, ltime = sent.ltime] { reply(ltime); });
         else
             reply(Error{sent.error});
     };

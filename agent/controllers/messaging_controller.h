@@ -6,6 +6,7 @@
 #include "agent/runtime/event_loop.h"
 #include "agent/runtime/keyring_updater.h"
 #include "agent/runtime/node_driver.h"
+#include "agent/runtime/reply_barrier.h"
 #include "swim/base/token_bucket.h"
 
 namespace muster {
@@ -13,8 +14,12 @@ namespace muster {
 class MessagingController final : public api::MessagingBackend {
 public:
     MessagingController(const EventLoop& loop, NodeDriver& driver, const KeyringUpdater& keyring,
-                        const TokenBucket::Limits& event_limits)
-        : loop_(loop), driver_(driver), keyring_(keyring), event_budget_(event_limits) {}
+                        ReplyBarrier& barrier, const TokenBucket::Limits& event_limits)
+        : loop_(loop),
+          driver_(driver),
+          keyring_(keyring),
+          barrier_(barrier),
+          event_budget_(event_limits) {}
 
     void user_event(const Bytes& name, const Bytes& payload, bool coalesce,
                     std::function<void(const Result<cluster::LamportTime>&)> done) override;
@@ -31,6 +36,7 @@ private:
     const EventLoop& loop_;
     NodeDriver& driver_;
     const KeyringUpdater& keyring_;
+    ReplyBarrier& barrier_;
     TokenBucket event_budget_;
 };
 

@@ -59,8 +59,31 @@ Result<api::ServiceBackend::Detach> ServiceController::attach(
                            weight, std::move(on_revoked));
 }
 
-Result<void> ServiceController::report(const api::ServiceReportRequest& request) {
-    return monitor_.report({request.name, request.id}, {request.up.value_or(false), request.note});
+void ServiceController::report(const api::ServiceReportRequest& request,
+                               std::function<void(const Result<void>&)> done) {
+    const std::vector<services::ServiceTag> before = monitor_.instances().tags();
+    if (auto result =
+            monitor_.report({request.name, request.id}, {request.up.value_or(false), request.note});
+        !result) {
+        return done(result);
+    }
+    const auto reply = [this, reported = std::move(done)] {
+        when_announced([reported] { reported({}); });
+    };
+    // A mere renewal is not worth a sync.
+    if (monitor_.instances().tags() == before)
+        reply();
+    else
+        barrier_.after_snapshot(reply);
+}
+
+void ServiceController::when_announced(std::function<void()> done) {
+    monitor_.publish();
+    const TimePoint due = driver_.node().announcer().next_deadline(TimePoint::min());
+    if (due == never)
+        done();
+    else
+        barrier_.at(std::max(due, loop_.now()), std::move(done));
 }
 
 api::Stats::mapped_type ServiceController::stats() const {

@@ -3,6 +3,7 @@
 
 #include "agent/api/backend/services.h"
 #include "agent/api/backend/status.h"
+#include "agent/runtime/reply_barrier.h"
 #include "agent/runtime/service_monitor.h"
 
 namespace muster {
@@ -10,8 +11,8 @@ namespace muster {
 class ServiceController final : public api::ServiceBackend {
 public:
     ServiceController(const EventLoop& loop, const NodeDriver& driver, ServiceMonitor& monitor,
-                      std::uint64_t seed)
-        : loop_(loop), driver_(driver), monitor_(monitor), seed_(seed) {}
+                      ReplyBarrier& barrier, std::uint64_t seed)
+        : loop_(loop), driver_(driver), monitor_(monitor), barrier_(barrier), seed_(seed) {}
 
     bool has_joined() const override { return driver_.node().has_joined(); }
     std::vector<api::InstanceInfo> local_instances() const override;
@@ -19,7 +20,9 @@ public:
     std::uint64_t pick_seed() const override { return seed_; }
     Result<Detach> attach(const api::ServiceAttachRequest& request,
                           std::function<void()> on_revoked) override;
-    Result<void> report(const api::ServiceReportRequest& request) override;
+    void report(const api::ServiceReportRequest& request,
+                std::function<void(const Result<void>&)> done) override;
+    void when_announced(std::function<void()> done) override;
 
     // Returns the stats section `services`. It is empty if this agent has never had an instance.
     api::Stats::mapped_type stats() const;
@@ -30,6 +33,7 @@ private:
     const EventLoop& loop_;
     const NodeDriver& driver_;
     ServiceMonitor& monitor_;
+    ReplyBarrier& barrier_;
     const std::uint64_t seed_;
 };
 

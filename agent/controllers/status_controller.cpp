@@ -11,6 +11,7 @@
 #include "agent/net/error_text.h"
 #include "agent/net/interfaces.h"
 #include "agent/os/replace_file.h"
+#include "agent/ring/rings.h"
 
 namespace muster {
 
@@ -85,6 +86,50 @@ std::vector<diagnostics::Facts::Conflict> unresolved_conflicts(
         }
     }
     return unresolved;
+}
+
+std::vector<std::string> describe_voters(const Node& node, const std::vector<Bytes>& names) {
+    std::vector<std::string> texts;
+    for (const Bytes& name : names) {
+        const std::optional<MemberView> member = node.member(name);
+        std::string state = member ? to_string(member->status) : "not a member";
+        if (member && member->status == cluster::Status::Alive)
+            state += ", but not responding as a voter";
+        texts.push_back(events::quote_name(name) + " (" + state + ")");
+    }
+    return texts;
+}
+
+// Returns when the last of `names` failed or left, or nullopt unless all have. Members from the
+// snapshot are listed as failed since `started`, and do not count.
+std::optional<TimePoint> all_down_since(const Node& node, const std::vector<Bytes>& names,
+                                        TimePoint started) {
+    std::optional<TimePoint> since;
+    for (const Bytes& name : names) {
+        const std::optional<MemberView> member = node.member(name);
+        if (!member || member->status == cluster::Status::Alive || member->since <= started)
+            return std::nullopt;
+        since = std::max(since.value_or(started), member->since);
+    }
+    return since;
+}
+
+std::vector<diagnostics::Facts::Ring> ring_facts(const Node& node) {
+    std::vector<diagnostics::Facts::Ring> rings;
+    for (const ring::Tracker& tracker : node.rings().all()) {
+        const ring::RingSettings& settings = tracker.settings();
+        // Every agent has such a ring, used or not. Only drains and weights of 0 can empty it.
+        if (settings.replicas == 1 && settings.filter.empty() && settings.service.empty())
+            continue;
+        const ring::SharedMembers pending = tracker.pending();
+        const std::vector<ring::Member>& members =
+            (pending ? pending : tracker.in_use())->members();
+        const auto owners = std::count_if(members.begin(), members.end(),
+                                          [](const ring::Member& each) { return each.weight > 0; });
+        rings.push_back({events::quote_name(settings.name), members.size(),
+                         static_cast<std::size_t>(owners), settings.replicas});
+    }
+    return rings;
 }
 
 }  // namespace
@@ -242,6 +287,11 @@ std::vector<api::Finding> StatusController::findings() const {
     add_election_facts(facts);
     facts.instances = agent_.instances.local_instances();
     facts.locks = agent_.locks.facts();
+    if (agent_.driver.node().has_joined())
+        facts.rings = ring_facts(agent_.driver.node());
+    facts.hook_specs = agent_.hooks.specs();
+    facts.reload_error = agent_.reloader.last_error();
+    facts.needs_restart = agent_.reloader.needs_restart();
     facts.worst_lag = agent_.loop.lag().worst(now());
     if (const std::optional<diagnostics::HealthWindow::ClockStep> step =
             agent_.health.window().clock_step(now())) {
@@ -270,24 +320,41 @@ void StatusController::add_network_facts(diagnostics::Facts& facts) const {
     facts.conflicts = unresolved_conflicts(node, agent_.health.window().conflicts(now()));
 }
 
-void StatusController::add_election_facts(diagnostics::Facts& facts) const {
+// A problem is reported once it has outlasted a restart or an election, or as soon as gossip
+// confirms what this voter observes.
+void StatusController::add_quorum_facts(const election::LeaderStatus& status,
+                                        diagnostics::Facts& facts) const {
+    const Node& node = agent_.driver.node();
     const diagnostics::HealthWindow& window = agent_.health.window();
+    const bool is_voter = is_voter_in(status, node.name());
+    const auto began = [&](std::optional<TimePoint> sampled, const std::vector<Bytes>& voters) {
+        return sampled || !is_voter ? sampled : all_down_since(node, voters, started_);
+    };
+    if (const auto since = began(window.leaderless_since(now()), status.missing);
+        since && lacks_leader(status)) {
+        const bool is_current = is_voter || status.awaiting_bootstrap;
+        facts.no_leader = {
+            time_of_day(*since), describe_voters(node, status.missing), status.voters.size(),
+            is_current ? status.reason : agent_.health.leaderless_reason().value_or(""),
+            status.awaiting_bootstrap};
+        return;
+    }
+    const std::vector<Bytes> unreachable = unreachable_voters(status, node);
+    if (const auto since = began(window.voter_missing_since(now()), unreachable);
+        since && !unreachable.empty()) {
+        facts.reduced_quorum = {time_of_day(*since), describe_voters(node, unreachable),
+                                status.voters.size(), status.needed};
+    }
+}
+
+void StatusController::add_election_facts(diagnostics::Facts& facts) const {
     const election::LeaderStatus status = agent_.driver.leader();
-    if (const auto since = window.leaderless_since(now()); since && !can_elect(status)) {
-        diagnostics::Facts::NoLeader outage;
-        outage.since = time_of_day(*since);
-        outage.voters = status.voters.size();
-        outage.reason = status.reason;
-        for (const Bytes& name : status.missing)
-            outage.missing_voters.push_back(events::quote_name(name));
-        facts.no_leader = std::move(outage);
-    }
-    std::vector<std::string> unreachable = unreachable_voters(status, agent_.driver.node().name());
-    if (const auto since = window.voter_missing_since(now());
-        since && can_elect(status) && !unreachable.empty()) {
-        facts.reduced_quorum = {time_of_day(*since), std::move(unreachable), status.voters.size(),
-                                status.needed};
-    }
+    add_quorum_facts(status, facts);
+    facts.voter_count = {status.voters.size(), status.target, agent_.leader.expected_voters()};
+    facts.vote_write_age = agent_.leader.write_age();
+    // An agent that has not joined cannot tell whether there are voters.
+    facts.lacks_voters = status.mode == election::Mode::View && summary().joined;
+    facts.election_is_off = status.mode == election::Mode::Off;
     for (const election::StrandedStandby& standby : status.stranded) {
         facts.stranded_commands.push_back({events::quote_name(standby.name),
                                            events::quote_name(standby.voter),

@@ -9,6 +9,7 @@
 #include "agent/api/backend/status.h"
 #include "agent/api/server/server.h"
 #include "agent/controllers/agent_status.h"
+#include "agent/controllers/config_reloader.h"
 #include "agent/controllers/leader_controller.h"
 #include "agent/controllers/lock_controller.h"
 #include "agent/controllers/service_controller.h"
@@ -45,6 +46,7 @@ public:
         const api::ServerConfig& api_config;
         const ServiceController& instances;
         const LockController& locks;
+        const ConfigReloader& reloader;
     };
 
     explicit StatusController(const Sources& sources) : agent_(sources) {}
@@ -70,6 +72,7 @@ private:
     std::optional<std::string> partition_warning() const;
     diagnostics::Facts shared_facts() const;
     void add_network_facts(diagnostics::Facts& facts) const;
+    void add_quorum_facts(const election::LeaderStatus& status, diagnostics::Facts& facts) const;
     void add_election_facts(diagnostics::Facts& facts) const;
 
     const Sources agent_;

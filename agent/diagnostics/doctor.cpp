@@ -35,6 +35,7 @@ constexpr std::uint64_t min_push_pulls = 4;
 constexpr std::uint64_t min_unsent_packets = 3;
 // What a full packet takes of the receive buffer: 2,304 bytes of the doubled size.
 constexpr std::uint64_t buffer_per_packet = 1152;
+constexpr Duration stalled_vote_write = std::chrono::seconds(5);
 constexpr Duration long_stall = std::chrono::seconds(1);
 
 std::string join_names(const std::vector<std::string>& items) {
@@ -338,7 +339,8 @@ void check_missing_voters(const Facts& facts, Report& out) {
          std::to_string(reachable) + " of " + format::pluralize(found.voters, "voter", "voters") +
              " reachable, " + std::to_string(found.needed) + " needed; degraded since " +
              found.since + "; unreachable: " + join_names(found.missing_voters),
-         "restart each one with its data directory; if one is gone permanently, run "
+         "start each one, or run muster doctor there if it is running; if one is gone permanently, "
+         "run "
          "muster voters replace OLD NEW on the leader"});
 }
 
@@ -346,21 +348,79 @@ void check_leader(const Facts& facts, Report& out) {
     if (!facts.no_leader)
         return;
     const Facts::NoLeader& found = *facts.no_leader;
-    if (found.missing_voters.empty()) {
+    if (found.awaiting_bootstrap) {
         out.add({"there is no leader: the voter set is not bootstrapped",
                  found.reason + " (since " + found.since + ")",
-                 "start every voter with --voter and the same --expect; they bootstrap once all of "
-                 "them have joined"});
+                 facts.voter_count.configured == 1 && facts.alone
+                     ? "start a seed, or remove `join` on this host and restart musterd"
+                     : "start every voter with --voter and the same --expect; they bootstrap once "
+                       "all of "
+                       "them have joined"});
         return;
     }
-    // A majority may be reachable and still have no member that can lead (priority 0).
+    if (found.missing_voters.empty()) {
+        out.add({"this agent finds no leader", found.reason + " (since " + found.since + ")",
+                 "check that UDP passes between this host and the voters, and run muster doctor on "
+                 "each voter"});
+        return;
+    }
+    if (2 * found.missing_voters.size() < found.voters) {
+        out.add({"no leader can be elected: no reachable voter may lead",
+                 found.reason + "; unreachable: " + join_names(found.missing_voters),
+                 "start an unreachable voter that has a priority above 0"});
+        return;
+    }
     out.add({"no leader can be elected: too many voters are unreachable",
              "no election possible since " + found.since + "; " +
                  std::to_string(found.missing_voters.size()) + " of " +
                  format::pluralize(found.voters, "voter", "voters") +
                  " unreachable: " + join_names(found.missing_voters),
-             "restart them with their data directories; if a majority "
+             "check this host's network, and start them with their data directories; if a majority "
              "is gone permanently, see muster voters recover in docs/guides/maintain.md"});
+}
+
+void check_voter_count(const Facts& facts, Report& out) {
+    const Facts::VoterCount& count = facts.voter_count;
+    const std::size_t wanted = std::max(count.target, count.configured);
+    if (count.actual == 0 || count.actual >= wanted)
+        return;
+    const bool is_target = count.target == wanted;
+    out.add(
+        {"there are fewer voters than configured",
+         "the cluster has " + format::pluralize(count.actual, "voter", "voters") +
+             (is_target ? ", but its target is " : ", but this agent expects ") +
+             std::to_string(wanted),
+         std::string(
+             "start spares with --voter, and run muster voters add NAME on the leader; or lower ") +
+             (is_target ? "the target with muster voters target"
+                        : "`expect` or shorten `election.voters`, and restart musterd")});
+}
+
+void check_rings(const Facts& facts, Report& out) {
+    for (const Facts::Ring& each : facts.rings) {
+        if (each.owners >= each.replicas)
+            continue;
+        out.add({"ring " + each.name +
+                     (each.owners == 0 ? " has no owner" : " has fewer owners than replicas"),
+                 format::pluralize(each.replicas, "replica", "replicas") + " configured; " +
+                     format::pluralize(each.members, "live member matches", "live members match") +
+                     " the ring, " + std::to_string(each.members - each.owners) +
+                     " of them drained or of weight 0",
+                 "start or undrain members that have the ring's tags and service, or correct its "
+                 "[[ring]] table"});
+    }
+}
+
+void check_reload(const Facts& facts, Report& out) {
+    if (!facts.reload_error.empty()) {
+        out.add(
+            {"the last reload failed, so the previous configuration is in use", facts.reload_error,
+             "correct the configuration and run muster reload; until then, a restart may fail"});
+    }
+    if (!facts.needs_restart.empty()) {
+        out.add({"changed settings are not in effect", join_names(facts.needs_restart),
+                 "restart musterd"});
+    }
 }
 
 void check_stranded_commands(const Facts& facts, Report& out) {
@@ -452,6 +512,11 @@ void check_disk(const Facts& facts, Report& out) {
         out.add({"this agent does not vote", facts.vote_error,
                  check + ", then restart musterd; until then it does not count toward the quorum"});
     }
+    if (facts.vote_write_age >= stalled_vote_write) {
+        out.add({"this agent cannot store its votes",
+                 "a write to election.state has been stalled for " + rounded(facts.vote_write_age),
+                 "check the disk; the agent votes again once the write completes"});
+    }
     if (!facts.journal_error.empty()) {
         out.warn(Rank::Disk, facts.journal_error + ": retrying; new history is buffered in memory");
         out.add(
@@ -512,6 +577,39 @@ void check_hooks(const Facts& facts, Report& out) {
     }
 }
 
+void check_hook_conditions(const Facts& facts, Report& out) {
+    using Only = hooks::Spec::Only;
+    for (const hooks::Spec& spec : facts.hook_specs) {
+        const std::string problem = "hook " + spec.name + " can never run";
+        if (facts.election_is_off && (spec.only == Only::Leader || spec.only == Only::Quorum)) {
+            out.add({problem, "its `only` needs the election, which is off on this agent",
+                     "change `only` or `election.mode`"});
+        } else if (facts.lacks_voters && spec.only == Only::Quorum) {
+            out.add({problem, "it needs a quorum, but this agent uses no voters",
+                     R"(add voters (musterd --voter), or set only = "majority")"});
+        }
+    }
+}
+
+// Reports events that have waited for longer than the hook's settings explain.
+void check_hook_backlogs(const Facts& facts, Report& out) {
+    for (std::size_t i = 0; i < std::min(facts.hooks.size(), facts.hook_specs.size()); ++i) {
+        const hooks::HookStatus& hook = facts.hooks[i];
+        const hooks::Spec& spec = facts.hook_specs[i];
+        const Duration normal =
+            spec.timeout + spec.batch + spec.debounce + hooks::max_wait_for_leader;
+        if (hook.oldest <= normal || hook.waiting <= hook.running ||
+            hook.breaker != hooks::CircuitBreaker::State::Closed) {
+            continue;
+        }
+        out.add({"hook " + hook.name + " is falling behind",
+                 format::pluralize(hook.waiting, "event", "events") + " queued, the oldest for " +
+                     rounded(hook.oldest) + "; " + std::to_string(hook.running) + " running",
+                 "see muster hooks status; repair a command that hangs or fails, or raise its "
+                 "`concurrency`"});
+    }
+}
+
 void check_services(const Facts& facts, Report& out) {
     for (const api::InstanceInfo& instance : facts.instances) {
         if (!instance.check)
@@ -556,6 +654,7 @@ Report apply_rules(const Facts& facts) {
                             check_rpc_token,
                             check_leader,
                             check_missing_voters,
+                            check_voter_count,
                             check_stranded_commands,
                             check_voter_clusters,
                             check_locks,
@@ -564,7 +663,11 @@ Report apply_rules(const Facts& facts) {
                             check_clock,
                             check_data_loss,
                             check_disk,
+                            check_reload,
                             check_services,
+                            check_rings,
+                            check_hook_conditions,
+                            check_hook_backlogs,
                             check_hooks}) {
         rule(facts, out);
     }

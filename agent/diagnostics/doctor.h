@@ -83,9 +83,10 @@ struct Facts {
     // No leader can be elected.
     struct NoLeader {
         std::string since;
-        std::vector<std::string> missing_voters;  // empty if the cluster is not bootstrapped
+        std::vector<std::string> missing_voters;  // empty unless they are the cause
         std::size_t voters = 0;
         std::string reason;
+        bool awaiting_bootstrap = false;
     };
     std::optional<NoLeader> no_leader;
     // A leader can be elected, but a voter is missing.
@@ -96,6 +97,25 @@ struct Facts {
         std::size_t needed = 0;
     };
     std::optional<ReducedQuorum> reduced_quorum;
+    // Each is 0 if it is unknown.
+    struct VoterCount {
+        std::size_t actual = 0;
+        std::size_t target = 0;
+        std::size_t configured = 0;  // on this agent
+    };
+    VoterCount voter_count;
+    Duration vote_write_age{};  // of the write to election.state that is in progress
+    bool lacks_voters = false;
+    bool election_is_off = false;
+    struct Ring {
+        std::string name;
+        std::size_t members = 0;
+        std::size_t owners = 0;  // the members whose weight is not 0
+        std::size_t replicas = 0;
+    };
+    std::vector<Ring> rings;
+    std::string reload_error;                // empty unless the last reload failed
+    std::vector<std::string> needs_restart;  // settings that a reload could not apply
     // A command that has a standby, but that the leader does not run.
     struct StrandedCommand {
         std::string name;
@@ -113,6 +133,7 @@ struct Facts {
     };
     std::vector<Conflict> conflicts;  // recent name conflicts
     std::vector<hooks::HookStatus> hooks;
+    std::vector<hooks::Spec> hook_specs;       // in the same order
     std::vector<api::InstanceInfo> instances;  // this agent's, with their checks
     LockFacts locks;
 };

@@ -54,8 +54,8 @@ void HealthWindow::record_conflict(TimePoint now, const NameConflict& conflict) 
     conflicts_.push_back({now, conflict});
 }
 
-void HealthWindow::record_voters(TimePoint now, bool can_elect, bool all_present) {
-    update_since(leaderless_since_, now, !can_elect);
+void HealthWindow::record_voters(TimePoint now, bool has_leader, bool all_present) {
+    update_since(leaderless_since_, now, !has_leader);
     update_since(voter_missing_since_, now, !all_present);
 }
 

@@ -43,8 +43,8 @@ public:
     static constexpr std::size_t max_conflicts = 8;
     // Longer than a normal election or a restart of all voters.
     static constexpr Duration leaderless_timeout = std::chrono::seconds(15);
-    // Longer than a reboot of one host.
-    static constexpr Duration missing_voter_timeout = std::chrono::minutes(5);
+    // Longer than a restart of one agent.
+    static constexpr Duration missing_voter_timeout = std::chrono::seconds(15);
     static constexpr Duration conflict_ttl = std::chrono::minutes(10);
 
     struct ClockStep {
@@ -60,15 +60,15 @@ public:
     // Takes a sample. `wall_ns` is the Unix time at `now`.
     void sample(TimePoint now, std::int64_t wall_ns, const HealthCounters& counters);
     void record_conflict(TimePoint now, const NameConflict& conflict);
-    // Records whether the voters can elect a leader and whether all are reachable. Call this with
+    // Records whether there is a leader and whether all voters are reachable. Call this with
     // every sample.
-    void record_voters(TimePoint now, bool can_elect, bool all_present);
+    void record_voters(TimePoint now, bool has_leader, bool all_present);
 
     // Returns the recent increase of each counter.
     HealthCounters recent(const HealthCounters& totals) const;
     // Returns the last step of the wall clock, or nullopt if there was none in the last hour.
     std::optional<ClockStep> clock_step(TimePoint now) const;
-    // Returns since when no leader can be elected, or nullopt unless that has lasted for
+    // Returns since when there has been no leader, or nullopt unless that has lasted for
     // leaderless_timeout.
     std::optional<TimePoint> leaderless_since(TimePoint now) const;
     // Returns since when a voter has been missing, or nullopt unless that has lasted for

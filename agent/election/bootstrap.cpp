@@ -149,6 +149,7 @@ std::string Bootstrap::blocked_reason(const Config& config, const HardState& sta
     Bytes reference = config.candidate ? "this host" : "";
     std::size_t expect = config.expect;
     std::size_t present = config.candidate ? 1 : 0;
+    bool some_may_lead = config.candidate && config.priority > 0;
     for (const auto& [name, member] : hints.members()) {
         const CandidateTag& tag = member.tag;
         if (!tag.candidate || name == config.name || is_abandoned(state, member))
@@ -170,12 +171,15 @@ std::string Bootstrap::blocked_reason(const Config& config, const HardState& sta
             return text;
         }
         present += member.alive && !member.leaving ? 1 : 0;
+        some_may_lead = some_may_lead || tag.priority > 0;
     }
     const std::size_t needed = config.list.empty() ? expect : config.list.size();
     if (reference.empty())
         return {};
     if (needed == 0)
         return "the number of voters is not configured (see musterd --expect)";
+    if (present >= needed && !some_may_lead)
+        return "no voter can lead: all have priority 0 (raise election.priority on one)";
     return present < needed
                ? std::to_string(present) + " of " + std::to_string(needed) + " voters are present"
                : "all " + std::to_string(needed) + " voters are present and about to bootstrap";

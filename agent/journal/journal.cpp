@@ -288,8 +288,9 @@ void Journal::when_written(std::function<void(const Result<void>&)> callback) {
         return callback(Error{"this agent is shutting down"});
     if (!last_error_.empty())
         return callback(Error{last_error_});
-    next_waiters_.push_back(std::move(callback));
-    flush(clock_.now());
+    (writing_ && !has_queued_work() ? current_waiters_ : next_waiters_)
+        .push_back(std::move(callback));
+    flush_now();
 }
 
 void Journal::fail_waiters() {
@@ -351,6 +352,7 @@ void Journal::on_write_finished() {
             callback({});
         flush(now);
     }
+    start_postponed_reads();
     on_done_();
 }
 
@@ -461,22 +463,33 @@ void Journal::submit_read(Reader reader, Callback<T> done,
         return done(too_many_reads());
     if (stalled_ && reader != Reader::Hooks)
         return done(Error{last_error_});
-    // The read sees all recorded changes, except those that wait behind a write in progress.
     if (reader == Reader::General)
         flush_now();
     const auto found = std::make_shared<std::optional<Result<T>>>();
     pending_reads_.emplace(++last_ticket_,
                            PendingRead{reader, [found, done] { done(**found); },
-                                       [done](const Error& error) { done(error); }});
-    const bool submitted =
-        worker_->submit(last_ticket_, [db = db_, found, look_up = std::move(read_fn)] {
-            found->emplace(look_up(*db));
-            return Result<void>();
-        });
-    if (submitted)
-        return;
-    pending_reads_.erase(last_ticket_);
-    done(too_many_reads());
+                                       [done](const Error& error) { done(error); },
+                                       [db = db_, found, look_up = std::move(read_fn)] {
+                                           found->emplace(look_up(*db));
+                                           return Result<void>();
+                                       }});
+    // A client must see all recorded changes, so its read follows the next write if that has any.
+    if (reader != Reader::General || !writing_ || !has_queued_work())
+        start_read(last_ticket_);
+}
+
+void Journal::start_read(std::uint64_t ticket) {
+    if (!worker_->submit(ticket, std::exchange(pending_reads_.at(ticket).job, nullptr)))
+        pending_reads_.extract(ticket).mapped().fail(too_many_reads());
+}
+
+void Journal::start_postponed_reads() {
+    std::vector<std::uint64_t> tickets;
+    for (const auto& [ticket, pending] : pending_reads_)
+        if (pending.job && (!writing_ || ticket < write_ticket_))
+            tickets.push_back(ticket);
+    for (const std::uint64_t ticket : tickets)
+        start_read(ticket);
 }
 
 void Journal::read(const history::Query& query, Callback<history::Page> done) {

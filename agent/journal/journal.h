@@ -174,12 +174,16 @@ private:
         Reader reader = Reader::General;
         std::function<void()> done;
         std::function<void(const Error&)> fail;
+        std::function<Result<void>()> job;  // null once the worker has it
     };
 
     void on_done(std::uint64_t ticket);
     void on_write_finished();
     void on_write_timeout();
     void fail_waiters();
+    void start_read(std::uint64_t ticket);
+    void start_postponed_reads();
+    bool has_queued_work() const { return has_work() || !pending_changes_.empty(); }
     bool can_defer(const history::Change& change) const;
     bool has_work() const;  // other than deferred changes
     void flush_now();

@@ -86,10 +86,15 @@ Error not_open() {
 
 // Returns true if `batch` may assign sequence numbers. Its commit is then synced, so that a power
 // failure cannot reassign a published number. That would repeat an idempotency key, and watchers
-// would skip the second change.
+// would skip the second change. An operator's drop or replay is synced too.
 bool needs_sync(const Batch& batch) {
+    const auto is_command = [](const history::DeliveryOutcome& each) {
+        using Type = history::DeliveryOutcome::Type;
+        return each.type == Type::Dropped || each.type == Type::Replayed;
+    };
     return !batch.changes.empty() || batch.full_view || !batch.resync.empty() ||
-           !batch.forced_resync.empty();
+           !batch.forced_resync.empty() ||
+           std::any_of(batch.outcomes.begin(), batch.outcomes.end(), is_command);
 }
 
 // Returns the wall time of the last item in `batch`, or 0 if it is unknown.

@@ -401,6 +401,11 @@ LeaderStatus ElectionDriver::leader(TimePoint now) const {
                 status.leader ? cluster_.members().find(*status.leader) : nullptr) {
             status.address = leader->endpoint;
         }
+        if (status.awaiting_bootstrap && !joined_ && setup_->config.bootstrap_size() == 1) {
+            status.reason =
+                "not bootstrapped yet: this agent must first join a seed, which may already have "
+                "voters (start one, or remove it from `join`)";
+        }
         return status;
     }
     LeaderStatus off;

@@ -26,6 +26,7 @@ constexpr Duration wants_leadership_for = std::chrono::seconds(2);
 // The lease that a holder gets in view mode. It only sets how soon the holder must renew.
 constexpr std::uint32_t unfenced_lease_ms = 2000;
 constexpr Duration recover_timeout = std::chrono::seconds(10);
+constexpr Duration reset_timeout = std::chrono::seconds(10);
 constexpr Duration annex_timeout = std::chrono::seconds(8);
 constexpr std::size_t max_held_off_names = 256;
 
@@ -50,6 +51,13 @@ bool succeeded(const Result<T>& result, election::Reply& reply) {
     if (!result)
         reply.error = result.error().text;
     return result.has_value();
+}
+
+// Returns true if the state is written, or if `reply` has failed because that takes too long.
+bool finish_write(const Election& election, bool expired, election::Reply& reply) {
+    if (election.writing() && expired)
+        reply.error = "the change is not stored yet, but may still take effect (check the disk)";
+    return expired || !election.writing();
 }
 
 bool in_quorum_mode(const LeaderRequests::Context& context) {
@@ -253,7 +261,7 @@ bool LeaderRequests::try_finish(TimePoint now, const Election& election, Pending
                 return true;
             }
             if (election.state().decided == pending.attempt)
-                return !election.writing();
+                return finish_write(election, expired, pending.reply);
             if (expired || !election.state().prepared) {
                 pending.reply.error =
                     "not all listed voters agreed, so nothing was changed (all must be running and "
@@ -271,7 +279,7 @@ bool LeaderRequests::try_finish(TimePoint now, const Election& election, Pending
             }
             pending.reply.id = election.state().id;
             pending.reply.waits_ms = election.state().longest_promise_ms;
-            return !election.writing();
+            return finish_write(election, expired, pending.reply);
     }
     return true;
 }
@@ -466,7 +474,7 @@ void LeaderRequests::handle(const Context& context, const election::Reset& reque
         return;
     }
     if (succeeded(context.election->reset(context.now, request.force, context.out), reply))
-        defer(reply, Until::ResetStored);
+        defer(reply, Until::ResetStored, context.now + reset_timeout);
 }
 
 // ---- the annex ----

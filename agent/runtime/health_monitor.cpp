@@ -1,6 +1,6 @@
 #include "agent/runtime/health_monitor.h"
 
-#include "agent/events/log_lines.h"
+#include <algorithm>
 
 namespace muster {
 
@@ -11,19 +11,24 @@ constexpr Duration min_reachability_interval = std::chrono::seconds(1);
 
 }  // namespace
 
-bool can_elect(const election::LeaderStatus& status) {
-    return status.missing.empty() && !status.awaiting_bootstrap;
+bool lacks_leader(const election::LeaderStatus& status) {
+    return status.mode == election::Mode::Quorum && !status.leader;
 }
 
-std::vector<std::string> unreachable_voters(const election::LeaderStatus& status, BytesView self) {
-    std::vector<std::string> names;
-    bool is_voter = false;
+bool is_voter_in(const election::LeaderStatus& status, BytesView name) {
+    return std::any_of(status.voters.begin(), status.voters.end(),
+                       [name](const auto& voter) { return voter.name == name; });
+}
+
+std::vector<Bytes> unreachable_voters(const election::LeaderStatus& status, const Node& node) {
+    const bool observes = is_voter_in(status, node.name());
+    std::vector<Bytes> names;
     for (const election::LeaderStatus::VoterStatus& voter : status.voters) {
-        is_voter = is_voter || voter.name == self;
-        if (!voter.reachable)
-            names.push_back(events::quote_name(voter.name));
+        const std::optional<MemberView> member = node.member(voter.name);
+        if (!voter.reachable && (observes || !member || member->status != cluster::Status::Alive))
+            names.push_back(voter.name);
     }
-    return is_voter ? names : std::vector<std::string>{};
+    return names;
 }
 
 void HealthMonitor::tick(TimePoint now) {
@@ -32,6 +37,8 @@ void HealthMonitor::tick(TimePoint now) {
         check_reachability(now);
     if (window_.due(now))
         sample(now);
+    else if (leaderless_reason_ && !lacks_leader(driver_.leader()))
+        sample_voters();
 }
 
 void HealthMonitor::check_reachability(TimePoint now) {
@@ -44,14 +51,19 @@ void HealthMonitor::check_reachability(TimePoint now) {
 }
 
 void HealthMonitor::sample(TimePoint now) {
-    const election::LeaderStatus status = driver_.leader();
-    window_.record_voters(now, can_elect(status),
-                          unreachable_voters(status, driver_.node().name()).empty());
-    // A non-voter's list of voters may be stale or still empty. Looking the leader up refreshes it.
-    const bool leader_unknown = status.mode == election::Mode::Quorum && !status.leader;
-    if (leader_unknown || !can_elect(status))
-        driver_.submit(nullptr, &Node::leader_request, election::QueryLeader{});
     window_.sample(now, loop_.clock().wall(now), counters());
+    if (!lacks_leader(driver_.leader()))
+        return sample_voters();
+    // What a non-voter knows is current only just after a lookup.
+    driver_.submit<election::Reply>([this](const election::Reply&) { sample_voters(); },
+                                    &Node::leader_request, election::QueryLeader{});
+}
+
+void HealthMonitor::sample_voters() {
+    const election::LeaderStatus status = driver_.leader();
+    leaderless_reason_ = lacks_leader(status) ? std::optional(status.reason) : std::nullopt;
+    window_.record_voters(loop_.now(), !lacks_leader(status),
+                          unreachable_voters(status, driver_.node()).empty());
 }
 
 diagnostics::HealthCounters HealthMonitor::counters() const {

@@ -20,10 +20,11 @@
 
 namespace muster {
 
-bool can_elect(const election::LeaderStatus& status);
-// Returns the quoted names of the unreachable voters. Returns none unless `self` is a voter,
-// because only a voter observes the others directly.
-std::vector<std::string> unreachable_voters(const election::LeaderStatus& status, BytesView self);
+bool lacks_leader(const election::LeaderStatus& status);
+bool is_voter_in(const election::LeaderStatus& status, BytesView name);
+// Returns the unreachable voters. Only a voter observes the others directly, so any other node
+// omits those that it lists as alive.
+std::vector<Bytes> unreachable_voters(const election::LeaderStatus& status, const Node& node);
 
 class HealthMonitor {
 public:
@@ -48,10 +49,13 @@ public:
     diagnostics::HealthCounters recent_counters() const { return window_.recent(counters()); }
     // Returns since when fewer than half of the known members have been reachable.
     const std::optional<TimePoint>& partitioned_since() const { return partition_.since(); }
+    // Returns why the last lookup found no leader, or nullopt if it found one.
+    const std::optional<std::string>& leaderless_reason() const { return leaderless_reason_; }
 
 private:
     void check_reachability(TimePoint now);
     void sample(TimePoint now);
+    void sample_voters();
     diagnostics::HealthCounters counters() const;
 
     const EventLoop& loop_;
@@ -63,6 +67,7 @@ private:
 
     diagnostics::HealthWindow window_;
     diagnostics::PartitionDetector partition_;
+    std::optional<std::string> leaderless_reason_;
     TimePoint next_reachability_check_{};
     std::uint64_t checked_index_ = 0;  // the view's index at the last reachability check
 };

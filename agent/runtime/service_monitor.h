@@ -49,6 +49,8 @@ public:
                                                      std::optional<std::uint32_t> weight,
                                                      std::function<void()> on_revoked);
     Result<void> report(const services::InstanceName& name, services::CheckResult result);
+    // Gives the node the current instances without waiting for the next tick.
+    void publish();
 
     void tick(TimePoint now);
     TimePoint next_deadline() const;
@@ -64,7 +66,6 @@ private:
     void run(TimePoint now, const services::LocalInstances::Run& check);
     bool can_spare(BytesView service) const;
     void review_damping();
-    void publish();
     void log_changes();
 
     EventLoop& loop_;

@@ -127,7 +127,7 @@ void Snapshotter::write(TimePoint now, Node& node) {
         event_clock = journaled;
         throttle_.defer(now);  // save the rest once the journal has it
     }
-    if (!store_->save(++last_ticket_, std::move(delta)))
+    if (!store_->save(++last_ticket_, std::move(delta), /*sync=*/!current_callbacks_.empty()))
         on_done(last_ticket_, Error{"cannot write " + directory_ + ": earlier writes are stalled"});
 }
 

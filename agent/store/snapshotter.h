@@ -62,7 +62,7 @@ public:
     TimePoint next_deadline() const { return std::min(throttle_.due(), write_deadline_); }
     // Starts a write if one is due, and detects a stalled write.
     void tick(TimePoint now, Node& node);
-    // Calls `callback` once the node's current state is saved, or with an error if that write
+    // Calls `callback` once the node's current state is synced, or with an error if that write
     // fails. That write is not throttled. Calls it at once if nothing is persisted or a write has
     // stalled.
     void when_stored(TimePoint now, std::function<void(const Result<void>&)> callback);

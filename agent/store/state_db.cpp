@@ -124,4 +124,17 @@ Result<void> StateDb::save(const SnapshotDelta& delta) {
     return cannot_write(path_, *fault);
 }
 
+// synchronous=FULL would not do: a commit that changes no page does not sync the earlier ones.
+Result<void> StateDb::sync() {
+    sqlite3_file* wal = nullptr;
+    int code =
+        sqlite3_file_control(connection_->db.get(), "main", SQLITE_FCNTL_JOURNAL_POINTER, &wal);
+    if (code == SQLITE_OK && wal != nullptr && wal->pMethods != nullptr)
+        code = wal->pMethods->xSync(wal, SQLITE_SYNC_NORMAL);
+    if (code == SQLITE_OK)
+        return {};
+    connection_.reset();
+    return cannot_write(path_, {DbFault::Kind::Disk, sqlite3_errstr(code)});
+}
+
 }  // namespace muster::store

@@ -9,7 +9,7 @@
 // a crash loop. A full or read-only disk only prevents saving.
 //
 // Commits are not synced individually (WAL, synchronous=NORMAL). Killing the process loses none,
-// but a power failure may lose the latest. Data that must survive that is stored elsewhere.
+// but a power failure may lose those since the last sync().
 //
 // Thread safety: one connection, to be used by one thread at a time.
 #pragma once
@@ -40,6 +40,8 @@ public:
     // Applies `delta` in one transaction, reopening the file if needed. On error nothing is
     // applied, and only a full delta makes the file complete again.
     Result<void> save(const SnapshotDelta& delta);
+    // Makes all commits survive a power failure. REQUIRES: the last save() succeeded.
+    Result<void> sync();
     // Returns true if save() has set the file aside since the last call.
     bool take_loss() { return std::exchange(was_set_aside_, false); }
 

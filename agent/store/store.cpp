@@ -45,15 +45,17 @@ Result<Store::Opened> Store::open(const std::string& directory, std::int64_t wal
     return out;
 }
 
-bool Store::save(std::uint64_t ticket, SnapshotDelta delta) {
+bool Store::save(std::uint64_t ticket, SnapshotDelta delta, bool sync) {
     return worker_.submit(
         ticket,
-        [directory = directory_, state = state_, change = std::move(delta)]() -> Result<void> {
+        [directory = directory_, state = state_, sync,
+         change = std::move(delta)]() -> Result<void> {
             if (!directory->exists()) {
                 return Error{"the data directory " + directory->path() +
                              " was deleted or moved away while it was in use: restart musterd"};
             }
-            return state->save(change);
+            const Result<void> saved = state->save(change);
+            return saved && sync ? state->sync() : saved;
         });
 }
 

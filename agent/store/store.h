@@ -40,8 +40,8 @@ public:
     ~Store();
 
     // Queues a write. Returns false if the queue is full, in which case `done` is not called for
-    // it.
-    [[nodiscard]] bool save(std::uint64_t ticket, SnapshotDelta delta);
+    // it. With `sync`, the write also survives a power failure.
+    [[nodiscard]] bool save(std::uint64_t ticket, SnapshotDelta delta, bool sync = false);
     // Waits up to `timeout` for all writes to finish. Returns true if they did.
     bool flush(Duration timeout) { return worker_.flush(timeout); }
 

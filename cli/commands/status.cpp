@@ -218,13 +218,15 @@ void add_status_commands(CommandTable& table) {
          "doctor",
          "Checks the last few minutes, and exits with code 4 if it finds a problem.\n\n"
          "On this host, it looks for stalls, a poor health score, clock steps, service "
-         "instances that are down or damped, failing hooks, and state, history or logs "
+         "instances that are down or damped, hooks that fail or cannot run, an incomplete reload, "
+         "and state, history or logs "
          "that cannot be written. It reports lost data until you remove the file data-loss"
          " from the data directory.\n\n"
          "In the network, it looks for blocked UDP, a small MTU, one-way packet loss, "
          "packets that cannot be decrypted, an unreachable address, two hosts with one "
          "address or name, and fewer than half of the known members being reachable.\n\n"
-         "It also reports voters that cannot elect a leader, two voter sets, locks that "
+         "It also reports a missing leader or voter, a ring with too few owners, two voter sets, "
+         "locks that "
          "were lost or refused or are near their limits, and, on a voter, a kept hold "
          "whose member is down.\n\n"
          R"(JSON: {"findings":[{"finding":"...", "evidence":"...", "remedy":"..."}]})"});

@@ -45,6 +45,7 @@ def a_hook_that_fails_is_given_up_replayed_after_it_was_mended_and_dropped(run):
     for letter in letters:
         check_equal([letter[key] for key in ("hook", "event", "subject", "attempts", "status", "why", "output")],
                     ["page", "user", "deploy", 1, 3, "exit code 3", "trying\nno route\n"], "a dead letter")
+    check("hook page has dead letters" in agent.cli("doctor").stdout, "doctor reports them")
     first, second = (letter["seq"] for letter in letters)
     text = agent.cli("hooks", "list", "--dead").stdout
     check(f"page  {first} " in text and "exit code 3  no route\n" in text, f"the same for people:\n{text}")

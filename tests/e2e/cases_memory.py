@@ -156,6 +156,7 @@ def a_full_disk_costs_the_memory_and_nothing_else(run):
         return any("cannot write" in warning for warning in agent.json("info").get("warnings") or [])
 
     wait_until(told, 20, "a warning in `muster info`")
+    check("cannot save its state" in agent.cli("doctor").stdout, "doctor reports the disk")
     cluster.converge()
     disk.free()
     wait_until(lambda: not told(), 40, "the warning going when there is room again")

@@ -4,6 +4,7 @@ import signal
 import time
 
 from cases_leader import agreed, asked, command, leader_of, leads, term_of, voters_of
+from cases_doctor import diagnosed
 from harness.agents import BINARIES, run_in
 from harness.cases import Skipped, case
 from harness.waiting import check, check_equal, holds_for, wait_until
@@ -130,6 +131,7 @@ def two_clusters_that_meet_say_so_and_one_is_reset(run):
     check(leads(ours) and leads(theirs), "each goes on leading its own: terms are never mixed")
     check(term_of(ours) and "conflict with another voter set" in ours.cli("leader").stdout, "the text says so")
     ours.wait_for_log("voter set conflict")
+    diagnosed(ours, "more than one voter set", theirs.name)
     check("--force" in theirs.cli("leader", "reset").stderr, "a leader is not reset by mistake")
     for agent in agents[3:]:
         done = agent.cli("leader", "reset", "--force", timeout=40)

@@ -33,7 +33,12 @@ public:
     // iteration of the event loop.
     virtual Result<Detach> attach(const ServiceAttachRequest& request,
                                   std::function<void()> on_revoked) = 0;
-    virtual Result<void> report(const ServiceReportRequest& request) = 0;
+    // Calls `done` once a change of the instance's health is stored and announced.
+    virtual void report(const ServiceReportRequest& request,
+                        std::function<void(const Result<void>&)> done) = 0;
+    // Calls `done` once the member list has this agent's instances as they are now. It does not
+    // wait for a join's quiet period.
+    virtual void when_announced(std::function<void()> done) = 0;
 };
 
 }  // namespace muster::api

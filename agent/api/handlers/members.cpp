@@ -148,8 +148,8 @@ void add_member_handlers(Router& router, Backend& backend) {
     router.add(commands::join, join_cluster, members).error_body =
         Router::error_body_of(join_reply({}));
     router.add(commands::leave, leave_cluster, members);
-    router.add(commands::force_leave, force_leave, members);
-    router.add(commands::release_hold, release_hold, members);
+    router.add(commands::force_leave, force_leave, members).acts_at_once = true;
+    router.add(commands::release_hold, release_hold, members).acts_at_once = true;
     router.add(commands::tags, set_tags, members).error_body =
         [&members](format::Encoding encoding) { return encode(current_tags(members), encoding); };
     router.add(commands::get_coordinate, get_coordinate, members);

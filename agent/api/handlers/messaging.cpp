@@ -194,7 +194,9 @@ void add_messaging_handlers(Router& router, Backend& backend) {
             return encode(keys_reply({}, is_list), encoding);
         };
     };
-    router.add(commands::event, send_event, messaging).error_body = no_ltime;
+    Route& event = router.add(commands::event, send_event, messaging);
+    event.error_body = no_ltime;
+    event.acts_at_once = true;
     router.add(commands::query, send_query, messaging).error_body = no_ltime;
     router.add(commands::respond, respond_to_query, messaging);
     router.add(commands::install_key, change_key<Install>, messaging).error_body = no_keys(false);

@@ -70,19 +70,19 @@ public:
         if (!detach)
             return call.fail(detach.error());
         call.caller().state<Attachments>()->add(*std::move(detach));
-        call.reply();
+        backend_.services.when_announced(call.then([call] { call.reply(); }));
     }
 
     void detach(const NoBody& /*request*/, const Call<NoBody>& call) {
         call.caller().state<Attachments>()->end(/*planned=*/true);
-        call.reply();
+        backend_.services.when_announced(call.then([call] { call.reply(); }));
     }
 
     void report(const ServiceReportRequest& request, const Call<NoBody>& call) {
         if (!authorize({request.name, request.id}, call))
             return;
-        const Result<void> reported = backend_.services.report(request);
-        call.reply({}, reported ? Error{} : reported.error());
+        backend_.services.report(
+            request, call.then([call](const Result<void>& outcome) { call.reply({}, outcome); }));
     }
 
 private:
@@ -120,9 +120,9 @@ void add_service_handlers(Router& router, Backend& backend) {
     auto& handlers = router.make<ServiceHandlers>(backend);
     router.add(commands::services, &ServiceHandlers::list, handlers);
     router.add(commands::pick, &ServiceHandlers::pick, handlers);
-    router.add(commands::service_attach, &ServiceHandlers::attach, handlers);
-    router.add(commands::service_detach, &ServiceHandlers::detach, handlers);
-    router.add(commands::service_report, &ServiceHandlers::report, handlers);
+    router.add(commands::service_attach, &ServiceHandlers::attach, handlers).acts_at_once = true;
+    router.add(commands::service_detach, &ServiceHandlers::detach, handlers).acts_at_once = true;
+    router.add(commands::service_report, &ServiceHandlers::report, handlers).acts_at_once = true;
 }
 
 }  // namespace muster::api

@@ -33,6 +33,8 @@ struct Route {
     // Encodes the body of a failed call. Serf's clients read a body after an error, too.
     std::function<std::string(format::Encoding encoding)> error_body = {};
     std::vector<std::string_view> (*request_keys)() = nullptr;
+    // The request takes effect in order when it is handled, and only its reply may wait.
+    bool acts_at_once = false;
 };
 
 class Router {

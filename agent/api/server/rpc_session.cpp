@@ -248,6 +248,14 @@ void RpcSession::process_input() {
         received_.shrink_to_fit();
 }
 
+void RpcSession::hang_up() {
+    const std::uint64_t limit = requests_ + requests_per_iteration;
+    while (busy_ && route_->acts_at_once && requests_ < limit) {
+        busy_ = false;
+        process_input();
+    }
+}
+
 bool RpcSession::choose_framing(char first) {
     const std::optional<Framing> framing = framing_of(first);
     if (!framing || (framing == Framing::JsonLines && !access_.json)) {

@@ -42,6 +42,9 @@ public:
     void resume();
     // ReplySink::wake_after() is due.
     void on_timer();
+    // The client has gone. Runs the requests that wait only for the reply to an earlier one.
+    // REQUIRES: detach() follows.
+    void hang_up();
     // The connection has closed. Completions that are still outstanding will be ignored.
     void detach() { ended_ = true; }
 

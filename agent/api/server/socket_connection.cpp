@@ -57,6 +57,8 @@ void SocketConnection::end(const char* reason) {
     if (closed_)
         return;
     const std::shared_ptr<SocketConnection> self = shared_from_this();
+    if (reason == nullptr)
+        session_->hang_up();
     close();
     owner_->ended(self, reason);
 }

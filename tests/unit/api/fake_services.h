@@ -36,10 +36,12 @@ public:
             log->push_back((planned ? "stop " : "detach ") + name);
         });
     }
-    Result<void> report(const ServiceReportRequest& request) override {
+    void report(const ServiceReportRequest& request,
+                std::function<void(const Result<void>&)> done) override {
         calls->push_back((request.up == true ? "pass " : "fail ") + request.name);
-        return {};
+        done({});
     }
+    void when_announced(std::function<void()> done) override { done(); }
 };
 
 }  // namespace muster::api

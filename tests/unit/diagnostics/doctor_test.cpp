@@ -267,9 +267,32 @@ TEST_CASE("diagnose: reports that the voters cannot elect a leader") {
     CHECK(only(facts).evidence ==
           "no election possible since 03:12; 2 of 3 voters unreachable: n2, n3");
     CHECK_THAT(only(facts).remedy, Contains("muster voters recover in docs/guides/maintain.md"));
-    facts.no_leader = {"03:12", {}, 0, "not founded yet: 2 of 3 voters are there"};
+    facts.no_leader = {"03:12", {}, 0, "not founded yet: 2 of 3 voters are there", true};
     CHECK(only(facts).finding == "there is no leader: the voter set is not bootstrapped");
     CHECK(only(facts).evidence == "not founded yet: 2 of 3 voters are there (since 03:12)");
+}
+
+TEST_CASE("diagnose: gives the real reason when a reachable majority has no leader") {
+    diagnostics::Facts facts = healthy();
+    facts.no_leader = {"03:12", {}, 3, "this voter lacks the annex"};
+    CHECK(only(facts).finding == "this agent finds no leader");
+    CHECK_THAT(only(facts).evidence, Contains("lacks the annex"));
+    facts.no_leader = {"03:12", {"n1"}, 3, "none of them can lead (priority 0)"};
+    CHECK_THAT(only(facts).finding, EndsWith("no reachable voter may lead"));
+}
+
+TEST_CASE("diagnose: reports a hook's backlog only if its settings do not explain it") {
+    diagnostics::Facts facts = healthy();
+    hooks::Spec& spec = facts.hook_specs.emplace_back();
+    hooks::HookStatus& hook = facts.hooks.emplace_back();
+    hook.name = "page";
+    hook.waiting = hook.running = 1;
+    hook.oldest = 10min;
+    CHECK(diagnostics::diagnose(facts).empty());
+    hook.waiting = 5;
+    CHECK(only(facts).finding == "hook page is falling behind");
+    spec.batch = 10min;
+    CHECK(diagnostics::diagnose(facts).empty());
 }
 
 TEST_CASE("diagnose: reports that TCP fails while UDP works") {

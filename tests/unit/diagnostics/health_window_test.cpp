@@ -83,15 +83,15 @@ TEST_CASE("HealthWindow: allows for slewing while the host was suspended") {
 
 TEST_CASE("HealthWindow: reports a lost quorum only if it persists") {
     diagnostics::HealthWindow window;
-    window.record_voters(at(10s), /*can_elect=*/false, /*all_present=*/false);
+    window.record_voters(at(10s), /*has_leader=*/false, /*all_present=*/false);
     CHECK_FALSE(window.leaderless_since(at(24s)));
-    window.record_voters(at(20s), /*can_elect=*/false, /*all_present=*/false);
+    window.record_voters(at(20s), /*has_leader=*/false, /*all_present=*/false);
     CHECK(window.leaderless_since(at(25s)) == at(10s));
-    window.record_voters(at(30s), /*can_elect=*/true, /*all_present=*/false);
+    window.record_voters(at(30s), /*has_leader=*/true, /*all_present=*/false);
     CHECK_FALSE(window.leaderless_since(at(60s)));
-    CHECK_FALSE(window.voter_missing_since(at(5min)));
-    CHECK(window.voter_missing_since(at(5min + 10s)) == at(10s));
-    window.record_voters(at(400s), /*can_elect=*/true, /*all_present=*/true);
+    CHECK_FALSE(window.voter_missing_since(at(24s)));
+    CHECK(window.voter_missing_since(at(30s)) == at(10s));
+    window.record_voters(at(400s), /*has_leader=*/true, /*all_present=*/true);
     CHECK_FALSE(window.voter_missing_since(at(1h)));
 }
 
