@@ -20,9 +20,11 @@ constexpr Duration next_page_timeout = std::chrono::seconds(1);
 }  // namespace
 
 void AnnexTransfer::set_own(TimePoint now, const AnnexPtr& annex) {
-    if (own_ && own_ != annex)
+    if (own_ == annex)
+        return;
+    if (own_)
         remember(now, own_);
-    own_ = annex;
+    own_ = newest_ = annex;
 }
 
 void AnnexTransfer::remember(TimePoint now, const AnnexPtr& annex) {
@@ -98,7 +100,7 @@ std::optional<AnnexRequest> AnnexTransfer::fetch(TimePoint now, std::uint64_t ha
     Download& download = found->second;
     const Duration timeout = download.pages.empty() ? first_page_timeout : next_page_timeout;
     if (is_new || (download.hash != hash && now - download.progressed_at >= timeout)) {
-        download = {hash, own_, cause, false, {}, 0, now, now};
+        download = {hash, newest_, cause, false, {}, 0, now, now};
         return request_pages(now, download);
     }
     if (download.hash == hash)
@@ -151,6 +153,7 @@ AnnexTransfer::Progress AnnexTransfer::on_page(TimePoint now, VoterId from, cons
     Progress progress;
     if (const AnnexPtr annex = assemble(download)) {
         remember(now, annex);
+        newest_ = annex;
         progress.unblocked = std::move(download.cause);
     }
     std::erase_if(downloads_, [&page](const auto& each) { return each.second.hash == page.hash; });

@@ -72,6 +72,7 @@ private:
     static AnnexPtr assemble(const Download& download);
 
     AnnexPtr own_;
+    AnnexPtr newest_;  // own_, or a later download that waits for the disk; the base for patches
     std::vector<Recent> recent_;  // oldest first
     std::map<VoterId, Upload> uploads_;
     std::map<VoterId, Download> downloads_;

@@ -30,6 +30,13 @@ bool bypasses_write_queue(const Body& body) {
            std::holds_alternative<LeaderResponse>(body);
 }
 
+bool majority_responds(TimePoint now, const LeaderContext& context) {
+    const Duration window = milliseconds(context.record.counted_lease_ms()) / 2;
+    return majority(context.record, [&](VoterId id) {
+        return id == context.self || context.lease.responded_within(id, now, window);
+    });
+}
+
 bool has_unwritten_vote(const HardState& state, const HardState& stored) {
     return state.term != stored.term || state.voted_for != stored.voted_for;
 }
@@ -422,7 +429,7 @@ void Election::handle(TimePoint now, const Message& message, const Append& body,
     response.wants = wants_to_lead_;
     response.departing = departing_;
     response.wall = wall_clock_;
-    response.supports_annex = true;
+    response.supports_annex = write_gate_.annex_reserved();
     if (campaign_.is_held_off(now))
         response.held_off = true;
     if (!write_gate_.busy())
@@ -609,8 +616,9 @@ TimePoint Election::renewal_due() const {
 // while a majority promises, because only their disks are slow then.
 TimePoint Election::acquisition_due() const {
     const Duration promise = milliseconds(state().record->requested_promise_ms());
-    return std::max(lease_->began() + 3 * promise,
-                    std::min(lease_->began() + write_timeout, lease_end()));
+    const TimePoint due = std::max(lease_->began() + 3 * promise,
+                                   std::min(lease_->began() + write_timeout, lease_end()));
+    return write_gate_.busy() ? std::min(due, lease_->first_write_due) : due;
 }
 
 // Sends a round of Appends. The leader also makes the promise to itself (F7), so that it does not
@@ -667,6 +675,16 @@ void Election::handle(TimePoint now, const Message& message, const AppendRespons
 // to an Append and after each completed write.
 void Election::advance(TimePoint now, Output& out) {
     const Record& record = *state().record;
+    // Once a majority without this node has its first record, they could elect a leader with a
+    // better disk. This node's own write may take twice as long as theirs, plus half a lease.
+    const auto is_ahead = [&](VoterId id) {
+        const LeaderLease::Peer* peer = lease_->peer(id);
+        return peer != nullptr && peer->key == record.key;
+    };
+    if (!lease_->acquired && lease_->first_write_due == never && majority(record, is_ahead) &&
+        best_successor(now, leader_context())) {
+        lease_->first_write_due = now + (now - lease_->began()) + milliseconds(record.lease_ms) / 2;
+    }
     if (lease_->committed != record.key &&
         lease_->accepted(record, state().id, write_gate_.stored().key())) {
         lease_->committed = record.key;
@@ -748,13 +766,15 @@ TimePoint Election::yield(TimePoint now, Duration hold_off, Output& out) {
     resignation.target = successor_after_command(now, leader_context()).value_or(no_voter);
     resignation.hold_off = hold_off;
     resignation.yields = true;
+    const bool has_majority = majority_responds(now, leader_context());
     (void)resign(now, resignation, out);
     const TimePoint until = hold_off_end(now, hold_off);
     // If no other voter can take over, waiting would only leave the locks without a leader. The
     // node transfers to itself, because a pre-vote could overtake the Release and be rejected.
     if (resignation.target == no_voter) {
         campaign_.cancel_hold_off();
-        if (!write_gate_.busy() && ballot_.is_free(now) && Campaign::eligible(state())) {
+        if (has_majority && !write_gate_.busy() && ballot_.is_free(now) &&
+            Campaign::eligible(state())) {
             campaign_.begin_transfer(now, state().term, random_);
             campaign_.yield(until);
             ballot_.vote_for_self(state().term + 1);
@@ -791,7 +811,11 @@ void Election::finish_resigning(TimePoint now, Output& out) {
         campaign_.yield(hold_off_end(now, resignation.hold_off));
     else
         campaign_.hold_off(hold_off_end(now, resignation.hold_off));
-    step_down(now, "it resigned", out);
+    step_down(now,
+              majority_responds(now, leader_context())
+                  ? "it resigned"
+                  : "it resigned after a majority of the voters stopped responding",
+              out);
 }
 
 // ---- Reconfiguration ----
@@ -1112,6 +1136,17 @@ void Election::resolve_annex(TimePoint now, Message& message, Output& out) {
     }
     if (auto request = annexes_.fetch(now, wanted->annex->hash, message))
         send({message.header.from, message.header.from_name, *std::move(request)}, out);
+}
+
+const Voter* Election::voter_without_annex_support() const {
+    for (const Voter& voter : state().record->voters) {
+        const LeaderLease::Peer* peer = lease_->peer(voter.id);
+        const bool supports = voter.id == state().id ? write_gate_.annex_reserved()
+                                                     : peer != nullptr && peer->supports_annex;
+        if (!supports)
+            return &voter;
+    }
+    return nullptr;
 }
 
 void Election::repair_annex() {

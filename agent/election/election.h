@@ -173,6 +173,8 @@ public:
     Bytes digest(TimePoint now) const;
     // Returns true if a write has failed. The node then takes no part until it is restarted.
     bool write_failed() const { return write_gate_.failed(); }
+    // Returns a voter that is not known to be able to store an annex, or null. Leader only.
+    const Voter* voter_without_annex_support() const;
 
 private:
     // Inputs

@@ -78,6 +78,7 @@ struct LoadedState {
     // that wrote the file may vote with it.
     std::optional<unsigned> newer_version;
     std::size_t annex_slot = 0;  // the slot of the annex file that has the record's annex
+    bool annex_reserved = true;  // the annex file is allocated, so a full disk cannot fail a write
 };
 // Picks the state from the two slots as they were read. A slot is short or empty if the file is
 // truncated or missing. A slot of zeros has never been written.

@@ -14,6 +14,8 @@ void LeaderLease::digest(Duration horizon, Digest& digest) const {
     digest.add(seq_);
     digest.add(committed);
     digest.add(std::uint64_t{acquired});
+    if (!acquired && first_write_due != never)
+        digest.add_deadline(first_write_due);
     digest.add_past_time(began_, 4 * horizon);
     digest.add_past_time(last_round_, horizon);
     digest.add_past_time(own_.sent, horizon);

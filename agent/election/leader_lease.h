@@ -81,6 +81,7 @@ public:
     // The newest record that was committed in this term.
     Key committed;
     bool acquired = false;
+    TimePoint first_write_due = never;  // see Election::advance()
 
     const Peer* peer(VoterId id) const;
     // Returns true if the peer has responded within the given duration.

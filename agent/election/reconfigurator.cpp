@@ -38,7 +38,7 @@ std::string unsafe_change_error(const Record& record, const Change& change) {
     std::string text =
         "cannot change the voters safely: too few voters respond, or the new voter does not";
     if (change.add && record.annex)
-        text += " (it must run a version of musterd that supports the annex)";
+        text += " (the annex needs a current musterd that started with 2 MiB of free disk)";
     return text;
 }
 

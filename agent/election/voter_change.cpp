@@ -1,6 +1,7 @@
 #include "agent/election/voter_change.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace muster::election {
 
@@ -30,16 +31,24 @@ bool may_lead(const LeaderContext& context, const Voter& voter) {
     return voter.priority > 0 && (hint == nullptr || !hint->drained);
 }
 
+bool has_record(const LeaderContext& context, VoterId id) {
+    const LeaderLease::Peer* peer = context.lease.peer(id);
+    return id == context.self || (peer != nullptr && peer->key == context.record.key);
+}
+
 std::optional<VoterId> find_successor(TimePoint now, const LeaderContext& context,
                                       bool (*qualifies)(const LeaderLease::Peer&)) {
     const Duration window = milliseconds(context.record.counted_lease_ms()) / 2;
+    const auto rank = [&context](const Voter& voter) {
+        return std::pair(voter.priority, has_record(context, voter.id));
+    };
     const Voter* best = nullptr;
     for (const Voter& voter : context.record.voters) {
         const LeaderLease::Peer* peer = context.lease.peer(voter.id);
         const bool suitable = voter.id != context.self && peer != nullptr && peer->ready &&
                               !peer->departing && qualifies(*peer) && may_lead(context, voter) &&
                               context.lease.responded_within(voter.id, now, window);
-        if (suitable && (best == nullptr || voter.priority > best->priority))
+        if (suitable && (best == nullptr || rank(voter) > rank(*best)))
             best = &voter;
     }
     return best == nullptr ? std::nullopt : std::optional(best->id);
@@ -191,18 +200,13 @@ bool safe_to_begin(TimePoint now, const LeaderContext& context, const Change& ch
     if (change.add && record.annex && !context.lease.peer(change.add->id)->supports_annex)
         return false;
     const Record next = with_change(record, change, record.key.term);
+    // A voter whose write hangs still promises, but could not commit the change.
+    const auto is_current = [&context](VoterId id) { return has_record(context, id); };
+    if (!majority(next, is_current))
+        return false;
     const Duration next_lease = milliseconds(next.counted_lease_ms());
     return context.lease.lease_end(record, context.self) >= now + lease / 2 &&
            context.lease.lease_end(next, context.self) >= now + next_lease / 2;
-}
-
-const Voter* voter_without_annex_support(const LeaderContext& context) {
-    for (const Voter& voter : context.record.voters) {
-        const LeaderLease::Peer* peer = context.lease.peer(voter.id);
-        if (voter.id != context.self && (peer == nullptr || !peer->supports_annex))
-            return &voter;
-    }
-    return nullptr;
 }
 
 std::vector<Bytes> lagging_peers(const LeaderContext& context, Key key) {
@@ -214,7 +218,7 @@ std::vector<Bytes> lagging_peers(const LeaderContext& context, Key key) {
     }
     for (const Voter& spare : spares(context)) {
         const LeaderLease::Peer* peer = context.lease.peer(spare.id);
-        if (peer != nullptr && peer->supports_annex && peer->key < key)
+        if (peer != nullptr && peer->key != Key{} && peer->key < key)
             names.push_back(spare.name);
     }
     return names;

@@ -52,8 +52,6 @@ Result<void> validate_change(const Record& record, const Change& change, VoterId
 // leader its quorum.
 bool safe_to_begin(TimePoint now, const LeaderContext& context, const Change& change);
 
-// Returns a voter that has not reported in this term that it can store an annex, or null.
-const Voter* voter_without_annex_support(const LeaderContext& context);
 // Returns the names of the voters, and of the spares that can store an annex, that have not yet
 // acknowledged the record with this key.
 std::vector<Bytes> lagging_peers(const LeaderContext& context, Key key);

@@ -17,7 +17,8 @@ WriteGate::WriteGate(const LoadedState& loaded)
       counter_(loaded.slot ? loaded.slot->counter : 0),
       stale_slot_(loaded.stale_slot),
       in_both_slots_(loaded.slot && loaded.in_both_slots),
-      annex_slot_(loaded.annex_slot) {}
+      annex_slot_(loaded.annex_slot),
+      annex_reserved_(loaded.annex_reserved) {}
 
 bool WriteGate::stalled(TimePoint now) const {
     return busy() && now - write_began_ >= write_timeout;

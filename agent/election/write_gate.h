@@ -26,6 +26,7 @@ public:
 
     bool busy() const { return in_flight_.has_value(); }
     bool failed() const { return failed_; }
+    bool annex_reserved() const { return annex_reserved_; }
     // Returns true if the current write has been running for 10 s or more.
     bool stalled(TimePoint now) const;
     // Returns the last state that was written, or else the one that was loaded at startup.
@@ -68,6 +69,7 @@ private:
     std::size_t stale_slot_;  // the slot that was older or damaged at startup
     bool in_both_slots_;      // both slots contain `stored_`
     std::size_t annex_slot_;  // the slot of the annex file that was loaded or last written
+    bool annex_reserved_;
     bool failed_ = false;
     TimePoint write_began_ = never;
     std::deque<Message> queued_;

@@ -30,7 +30,7 @@ election::Term serving_term(const election::Election& state) {
 
 // REQUIRES: this node has been elected.
 bool voters_support_annex(const election::Election& state) {
-    return election::voter_without_annex_support(state.leader_context()) == nullptr;
+    return state.voter_without_annex_support() == nullptr;
 }
 
 // Versions without the annex have no mirrors either, and the oldest counts each probe as malformed.

@@ -83,38 +83,28 @@ std::string annex_path(const std::string& state_path) {
     return state_path.substr(0, state_path.rfind('/') + 1) + "election.annex";
 }
 
-// Calls `use` with the open annex file. Returns its result, or the errno value of open().
-template <class Use>
-int with_annex_file(const std::string& state_path, int flags, Use use) {
-    const int fd = ::open(annex_path(state_path).c_str(), flags | O_CLOEXEC, 0600);
-    if (fd < 0)
-        return errno;
-    const int result = use(fd);
-    close(fd);
-    return result;
-}
-
 void load_annex(const std::string& state_path, election::LoadedState& loaded) {
     if (!loaded.slot || !loaded.slot->state.lacks_annex())
         return;
     Bytes contents[slots];
-    (void)with_annex_file(state_path, O_RDONLY, [&contents](int fd) {
+    if (const int fd = ::open(annex_path(state_path).c_str(), O_RDONLY | O_CLOEXEC); fd >= 0) {
         for (std::size_t i = 0; i < slots; ++i)
             contents[i] = read_at(fd, i * election::max_annex_size, election::max_annex_size);
-        return 0;
-    });
+        close(fd);
+    }
     election::choose_annex(contents[0], contents[1], loaded);
 }
 
-// Most clusters never use the annex, so a failure is ignored, and the last free space is left to
-// the databases.
-void reserve_annex(const std::string& state_path) {
-    (void)with_annex_file(state_path, O_RDWR | O_CREAT, [](int fd) {
-        constexpr std::size_t size = slots * election::max_annex_size;
-        struct statvfs disk{};
-        const bool has_room = fstatvfs(fd, &disk) == 0 && disk.f_bavail * disk.f_frsize >= 4 * size;
-        return has_room ? posix_fallocate(fd, 0, size) : ENOSPC;
-    });
+// Returns true if the annex file has its full size. Most clusters never use it, so the last free
+// space is left to the databases.
+bool reserve_annex(int fd) {
+    constexpr std::size_t size = slots * election::max_annex_size;
+    struct stat file{};
+    if (fstat(fd, &file) == 0 && static_cast<std::size_t>(file.st_size) >= size)
+        return true;
+    struct statvfs disk{};
+    return fstatvfs(fd, &disk) == 0 && disk.f_bavail * disk.f_frsize >= 4 * size &&
+           posix_fallocate(fd, 0, size) == 0;
 }
 
 }  // namespace
@@ -144,14 +134,16 @@ ElectionFile::Opened ElectionFile::open(const std::string& path, BytesView node_
         error = reserve(fd, path);
     if (error != 0)
         out.failure = out.file->fail("cannot open " + path, error).error();
-    else if (!out.found.newer_version)
-        reserve_annex(path);
+    out.found.annex_reserved = error == 0 && !out.found.newer_version &&
+                               out.file->open_annex() == 0 && reserve_annex(out.file->annex_fd_);
     return out;
 }
 
 ElectionFile::~ElectionFile() {
     if (fd_ >= 0)
         close(fd_);
+    if (annex_fd_ >= 0)
+        close(annex_fd_);
 }
 
 Result<void> ElectionFile::fail(const std::string& what, int error) {
@@ -169,17 +161,33 @@ Result<void> ElectionFile::write(std::size_t first, BytesView slot) {
     return {};
 }
 
-// The file is opened for each write and created if necessary, so deleting it does no lasting harm.
+// Opens the annex file unless it is open, and creates it again if it was deleted. Returns 0 or an
+// errno value.
+int ElectionFile::open_annex() {
+    struct stat file{};
+    if (annex_fd_ >= 0) {
+        if (fstat(annex_fd_, &file) == 0 && file.st_nlink > 0)
+            return 0;
+        close(annex_fd_);
+    }
+    annex_fd_ = ::open(annex_path(path_).c_str(), O_RDWR | O_CREAT | O_DSYNC | O_CLOEXEC, 0600);
+    if (annex_fd_ < 0)
+        return errno;
+    // The file grows only after its directory has been synced.
+    const bool is_synced = fstat(annex_fd_, &file) == 0 && file.st_size > 0;
+    const int error = is_synced ? 0 : sync_directory_of(path_);
+    if (error != 0)
+        close(std::exchange(annex_fd_, -1));
+    return error;
+}
+
 Result<void> ElectionFile::write_annex(std::size_t slot, const election::Annex& annex) {
     MUSTER_ASSERT(slot < slots);
     if (error_)
         return *error_;
-    const bool is_linked = std::exchange(annex_is_linked_, true) && exists(annex_path(path_));
-    int error = with_annex_file(path_, O_WRONLY | O_CREAT | O_DSYNC, [&](int fd) {
-        return write_at(fd, slot * election::max_annex_size, annex.bytes());
-    });
-    if (error == 0 && !is_linked)
-        error = sync_directory_of(path_);
+    int error = open_annex();
+    if (error == 0)
+        error = write_at(annex_fd_, slot * election::max_annex_size, annex.bytes());
     if (error != 0)
         return fail("cannot write " + annex_path(path_), error);
     return {};

@@ -48,10 +48,11 @@ public:
 private:
     ElectionFile(std::string path, int fd) : path_(std::move(path)), fd_(fd) {}
     Result<void> fail(const std::string& what, int error);
+    int open_annex();
 
     const std::string path_;
     int fd_;
-    bool annex_is_linked_ = false;  // the annex file's directory entry has been synced
+    int annex_fd_ = -1;  // stays open, so that a lack of descriptors cannot fail a write
     std::optional<Error> error_;
 };
 

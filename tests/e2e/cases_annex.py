@@ -5,6 +5,7 @@ import time
 from cases_leader import asked, leader_of, term_of
 from harness.cases import case
 from harness.lock_api import SECOND, LockApi
+from harness.machine import Disk
 from harness.waiting import check, check_equal, wait_until
 
 YEAR = 365 * 86400
@@ -81,3 +82,21 @@ def the_loss_of_the_only_annex_must_be_accepted(run):
     wait_until(lambda: asked(voter, "voters", "recover", "--accept-annex-loss", voter.name)[0] == 0, 20, "the recovery")
     with LockApi(voter) as client:
         client.until("claimed", "job-claim", Name="report", ID=2, **PERIOD)
+
+
+@case(budget=60, needs="root")
+def a_voter_without_room_for_the_annex_costs_a_new_job_but_not_the_leader(run):
+    cluster = run.cluster()
+    full, healthy = voters = [cluster.add("muster", data=True, profile="lan", extra=["--voter", "--expect=2"])
+                              for _ in range(2)]
+    disk = run.closing(Disk(full, "1m"))
+    healthy.start(full.start())
+    with LockApi(leader_of(voters)) as client:
+        disk.fill()
+        request_all(client, "claimed", "job-claim", [dict(PERIOD, Name=f"job{n}", ID=1) for n in range(32)])
+    for leader in voters:
+        wait_until(lambda: "already the leader" in leader_of(voters).cli("leader", "transfer", leader.name).stderr,
+                   20, "the transfer")
+        check("record is full" in leader.cli("once", "newcomer", "--every=1d", "--", "true").stderr, "the refusal")
+        check(f"{full.name} is down or cannot store" in leader.cli("voters", "enable-annex").stderr, "the cause")
+        check(leader_of(voters) is leader, "the leader stays")

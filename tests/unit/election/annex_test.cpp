@@ -168,6 +168,18 @@ TEST_CASE("Annex: a download completes despite lost pages and constant changes")
     }
 }
 
+TEST_CASE("Annex: a voter with a slow disk keeps receiving small patches") {
+    AnnexCluster fixture;
+    fixture.host("C").slow_disk = true;
+    for (int version = 2; version < 20; ++version)
+        fixture.propose(version);
+    fixture.withhold("AnnexPage");
+    fixture.propose(20);
+    REQUIRE(fixture.withheld.size() == 2);
+    for (const SentMessage& page : fixture.withheld)
+        CHECK(page.bytes.size() < 200);
+}
+
 TEST_CASE("Annex: a recovery gives every survivor the newest annex") {
     AnnexCluster fixture;
     fixture.leave_c_behind();

@@ -73,6 +73,33 @@ TEST_CASE("Election: a promise waits for the write of a new term or a longer pro
     CHECK(std::get<AppendResponse>(fixture.withheld.back().message().body).seq == append.seq);
 }
 
+TEST_CASE("Election: a new leader whose first write hangs gives way to healthy voters") {
+    TestCluster fixture;
+    fixture.bootstrap({"A", "B", "C"});
+    fixture.host("A").slow_disk = true;
+    fixture.run({"A"}, 2s);
+    REQUIRE(fixture.host("A").write);
+    fixture.end_write("A");
+    REQUIRE(fixture.at("A").lease_term() != 0);
+    fixture.run({"A", "B"}, 2s);
+    CHECK(fixture.leads("B"));
+}
+
+TEST_CASE("Election: a voter whose write hangs is no successor, and no change relies on it") {
+    WritingVoter fixture;
+    fixture.heal();
+    fixture.run({"A"}, 1s);
+    Change change;
+    change.remove = fixture.at("C").state().id;
+    CHECK(fixture.at("A").transfer_target(fixture.local("A")) == change.remove);
+    fixture.apply_input("A", [&change](Election& election, TimePoint now, Output& out) {
+        REQUIRE(election.change(now, 2, change, out));
+    });
+    fixture.run({"A"}, 12s);
+    CHECK(fixture.leads("A"));
+    CHECK(fixture.on_disk("A").record->voters.size() == 3);
+}
+
 TEST_CASE("Election: a slow voter skips the records that it has missed") {
     WritingVoter fixture;
     fixture.heal();

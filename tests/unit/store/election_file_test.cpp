@@ -2,6 +2,7 @@
 #include "agent/store/election_file.h"
 
 #include <fcntl.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -228,6 +229,22 @@ TEST_CASE("ElectionFile: the annex is preallocated and is found in either slot")
     CHECK(found.annex_slot == slot);
     std::filesystem::remove(directory.file("election.annex"));
     CHECK(open_election_file(directory).found.slot.value().state.lacks_annex());
+    REQUIRE(opened.file->write_annex(slot, *annex));
+    CHECK(open_election_file(directory).found.slot.value().state == stored);
+}
+
+TEST_CASE("ElectionFile: writing the annex needs no free descriptor") {
+    const TempDir directory;
+    const auto opened = open_election_file(directory);
+    const election::AnnexPtr annex = election::Annex::from_rows({"row"});
+    rlimit before{};
+    REQUIRE(getrlimit(RLIMIT_NOFILE, &before) == 0);
+    const rlimit none{0, before.rlim_max};
+    const int limited = setrlimit(RLIMIT_NOFILE, &none);
+    const Result<void> written = opened.file->write_annex(0, *annex);
+    const int restored = setrlimit(RLIMIT_NOFILE, &before);
+    REQUIRE((limited == 0 && restored == 0));
+    CHECK(written);
 }
 
 TEST_CASE("ElectionFile: rejects all writes after one has failed") {
