@@ -100,7 +100,8 @@ void LockController::on_hold_reply(TimePoint now, const locks::Hold& hold,
         case locks::State::Kept:
             return report(now, tracker_.on_kept(now, granted));
         case locks::State::Lost:
-            return report(now, tracker_.on_lost(now, {hold.name, hold.id, hold.token, hold.slot}));
+            return report(now, tracker_.on_lost(now, {hold.name, hold.id, hold.token, hold.slot}),
+                          reply.reason == locks::Reason::Revoked);
         case locks::State::Unavailable:
             return tracker_.on_unavailable(hold.name, hold.id);
         default:
@@ -113,14 +114,16 @@ void LockController::tick(TimePoint now) {
         report(now, loss);
 }
 
-void LockController::report(TimePoint now, const std::optional<history::LockEvent>& event) {
+void LockController::report(TimePoint now, const std::optional<history::LockEvent>& event,
+                            bool by_operator) {
     if (!event)
         return;
     counters_.acquired += event->kind == history::Kind::LockAcquired ? 1U : 0U;
     counters_.released += event->kind == history::Kind::LockReleased ? 1U : 0U;
     if (event->kind == history::Kind::LockLost) {
         ++counters_.lost;
-        problems_.on_loss(now, *event);
+        if (!by_operator)
+            problems_.on_loss(now, *event);
     }
     if (!recorder_.record(now, *event))
         ++counters_.events_omitted;

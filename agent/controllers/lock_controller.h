@@ -49,7 +49,9 @@ private:
     void on_reply(const locks::Request& request, const locks::Reply& reply);
     void log_intervention(const locks::Request& request);
     void on_hold_reply(TimePoint now, const locks::Hold& hold, const locks::Reply& reply);
-    void report(TimePoint now, const std::optional<history::LockEvent>& event);
+    // A loss that an operator caused is not a problem for `muster doctor`.
+    void report(TimePoint now, const std::optional<history::LockEvent>& event,
+                bool by_operator = false);
 
     EventLoop& loop_;
     NodeDriver& driver_;

@@ -307,7 +307,8 @@ void StatusController::add_network_facts(diagnostics::Facts& facts) const {
     facts.alone = agent_.driver.reachability().alive <= 1;
     facts.unresolved_seeds = agent_.discovery.unresolved_seeds();
     facts.unreachable_seeds = agent_.discovery.silent_seeds(facts.alone);
-    facts.mdns_problem = agent_.discovery.mdns_problem(facts.alone);
+    // Peers that have failed or left explain the silence.
+    facts.mdns_problem = agent_.discovery.mdns_problem(/*alone=*/members.size() <= 1);
     facts.left_without_seeds = facts.alone && node.rejoin_skipped();
     if (const auto seed = address.own_seed(); seed && facts.alone)
         facts.own_seed = seed->to_string();

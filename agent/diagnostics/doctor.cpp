@@ -360,7 +360,8 @@ void check_leader(const Facts& facts, Report& out) {
     }
     if (found.missing_voters.empty()) {
         out.add({"this agent finds no leader", found.reason + " (since " + found.since + ")",
-                 "check that UDP passes between this host and the voters, and run muster doctor on "
+                 "see \"There is no leader\" in docs/guides/troubleshoot.md; check that UDP passes "
+                 "between this host and the voters, and run muster doctor on "
                  "each voter"});
         return;
     }

@@ -151,7 +151,7 @@ std::string describe_lock_change(const Change& change, std::string_view name) {
     else if (change.cause == lock_unavailable)
         text += ": no leader renewed it in time";
     else if (change.cause == lock_revoked)
-        text += ": the leader refused to renew it";
+        text += ": an operator or the leader revoked it";
     if (change.number_before > 0) {
         text += "; " +
                 format::pluralize(change.number_before, "earlier hold was", "earlier holds were") +

@@ -24,6 +24,7 @@ def a_stuck_holder_shows_its_age_and_can_be_revoked(run):
     expect(second, f"revoke db --member {second.name}", 1, "no such holder")
     expect(second, "revoke db", 0, f'revoked lock "db" on {first.name}')
     check_equal((stuck.wait(), waiter.wait()), (4, 0), "the exit codes")
+    check("lost locks" not in first.cli("doctor").stdout, "a revocation is not a finding")
 
     with LockApi(first) as api:
         tokens = [api.until("held", "lock-hold", Name="pool", ID=i, Limit=2, Ttl=60 * 10**9)["Token"] for i in (1, 2)]

@@ -160,3 +160,15 @@ def discover_shares_its_port_and_reports_a_program_that_does_not(run):
     other.settimeout(20)
     other.sendto(b"unicast", ("127.0.0.1", 5353))
     wait_until(lambda: other.recv(1500) == b"unicast", 20, "the other program's own packet")
+
+
+@case(needs="root")
+def discover_is_not_blamed_for_a_dead_peer(run):
+    world, cluster = run.closing(World(2)), run.cluster()
+    agent = add(cluster, world.hosts[0]).start()
+    wait_for_doctor(agent, "no other agent has responded")
+    peer = add(cluster, world.hosts[1]).start()
+    cluster.converge()
+    peer.kill()
+    cluster.converge()
+    holds_for(lambda: "mDNS" not in agent.cli("doctor").stdout, 10, "doctor blames multicast", every=1)
