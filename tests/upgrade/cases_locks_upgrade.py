@@ -23,7 +23,7 @@ def lock_commands_ask_for_an_upgrade_until_the_voters_have_it(run):
     leader_of([voter])
     commands = ("lock a -- true", "unlock a", "once a --every 1h -- true")
     for command in commands:
-        for agent, remedy in ((worker, "upgrade musterd on all voters"), (voter, "does not support locks")):
+        for agent, remedy in ((worker, "upgrade musterd on all voters"), (voter, "this agent does not support")):
             done = agent.cli(*command.split(), by=TODAY, timeout=60)
             check(done.returncode == 1 and remedy in done.stderr, done)
     voter.kill()
