@@ -196,6 +196,7 @@ TEST_CASE("Handover: a leader without locks in between costs a grace period but 
     const LockClient& reachable = c.hold(5, options);
     const LockClient& a = c.hold(3, options);
     c.isolate(3);
+    c.await_mirrors();  // a transfer during the write of the mark may elect another voter
     const HostId released = c.after(c.leader());
     c.agents.filter([&](const SentDatagram& sent) {
         return (sent.from == released || sent.to == released) && lock_message_in(sent.packet);

@@ -39,6 +39,7 @@ TEST_CASE("Locks: no grant rests on a cover that is not committed (L2)") {
 
 TEST_CASE("Locks: no grant rests on a cover whose lowering is in flight (L3)") {
     LockCluster c(GENERATE(from_range(seeds(1))));
+    c.set_mirrors(GENERATE(false, true));
     const HostId leader = c.leader();
     c.release(c.hold(3, {.name = "x"}));
     c.await([&] { return c.cover(leader, "x") == 0; }, 25s);
