@@ -49,8 +49,9 @@ class Recorder:
     def __init__(self, directory, name="calls"):
         self.path = os.path.join(directory, name)
         self.program = os.path.join(directory, "recorder.py")
-        with open(self.program, "w") as file:
-            file.write(_PROGRAM)
+        if not os.path.exists(self.program):  # A hook that starts during a rewrite would run an empty program.
+            with open(self.program, "w") as file:
+                file.write(_PROGRAM)
         self.words = [sys.executable, "-I", "-S", self.program, self.path]
         self.shell = " ".join(shlex.quote(word) for word in self.words)
 
