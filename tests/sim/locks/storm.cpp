@@ -73,6 +73,10 @@ bool makes_progress(World& world, LockClients& clients, const LockWorkload& work
             clients.unkeep(host, name, member, [](const auto& /*reply*/) {});
         if (job->ended_as(locks::State::Refused))  // the period has passed
             job = &clients.claim(host, "last-job");
+        // A member that started after the only voter had left knows none until that one rejoins.
+        for (const LockClient*& client : last)
+            if (client->holder().last_reply().reason == locks::Reason::NoVoters)
+                client = &clients.acquire(host, client->holder().options());
         const auto all_done = [&] {
             return job->ended_as(locks::State::Claimed) &&
                    std::all_of(last.begin(), last.end(),
