@@ -71,8 +71,10 @@ bool makes_progress(World& world, LockClients& clients, const LockWorkload& work
     for (const TimePoint end = world.now() + bound; world.now() < end;) {
         for (const auto& [name, member] : workload.keepers())
             clients.unkeep(host, name, member, [](const auto& /*reply*/) {});
-        if (job->ended_as(locks::State::Refused))  // the period has passed
-            job = &clients.claim(host, "last-job");
+        // The period has passed, or the clocks have just been set. Another copy of the refused
+        // request may then have taken the period, so the name changes.
+        if (job->ended_as(locks::State::Refused))
+            job = &clients.claim(host, job->claim.name + "+");
         // A member that started after the only voter had left knows none until that one rejoins.
         for (const LockClient*& client : last)
             if (client->holder().last_reply().reason == locks::Reason::NoVoters)
