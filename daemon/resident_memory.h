@@ -19,5 +19,4 @@ void use_huge_pages(std::size_t bytes);
 // before any key is read.
 void disable_memory_dumps();
 
-
 }  // namespace muster

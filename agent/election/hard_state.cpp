@@ -149,7 +149,7 @@ Result<Slot> decode_slot(BytesView bytes) {
     if (!has_valid_checksum(bytes))
         return Error{"checksum mismatch"};
     const std::optional<unsigned> version = version_of(bytes);
-    if (version != slot_version && version != annex_slot_version)
+    if (!version || (*version != slot_version && *version != annex_slot_version))
         return Error{"unknown format or version"};
     const auto length = get<std::uint32_t>(bytes, length_at);
     if (length > checksum_at - payload_at)

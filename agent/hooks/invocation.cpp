@@ -267,7 +267,6 @@ Invocation make_invocation(const QueryCall& call, const Spec& spec, const Caller
 
 // ---- JSON lines ----
 
-
 std::string change_json(const history::Change& change) {
     return history::to_json(history::record_of(change));
 }
@@ -280,7 +279,8 @@ std::string member_json(BytesView name, const history::MemberEntry& entry) {
     json.text_field("addr", entry.endpoint.plain().ip_text());
     json.uint_field("port", entry.endpoint.port());
     json.text_field("status", history::to_string(entry.state));
-    const cluster::Tags tags = entry.tags.empty() ? cluster::Tags() : cluster::decode_tags(entry.tags);
+    const cluster::Tags tags =
+        entry.tags.empty() ? cluster::Tags() : cluster::decode_tags(entry.tags);
     const std::vector<format::TextPair> pairs(tags.begin(), tags.end());
     json.key("tags");
     json.text_map(pairs);

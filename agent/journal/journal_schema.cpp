@@ -1,6 +1,5 @@
 #include "agent/journal/journal_schema.h"
 
-
 #include <array>
 
 #include "agent/history/member_snapshot.h"

@@ -22,9 +22,12 @@ std::optional<Endpoint> from_sockaddr(const sockaddr* address) {
     if (address == nullptr || (address->sa_family != AF_INET && address->sa_family != AF_INET6))
         return std::nullopt;
     sockaddr_storage copy{};
-    std::memcpy(&copy, address, address->sa_family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6));
-    if (copy.ss_family == AF_INET6 && IN6_IS_ADDR_LINKLOCAL(&reinterpret_cast<const sockaddr_in6&>(copy).sin6_addr))
+    std::memcpy(&copy, address,
+                address->sa_family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6));
+    if (copy.ss_family == AF_INET6 &&
+        IN6_IS_ADDR_LINKLOCAL(&reinterpret_cast<const sockaddr_in6&>(copy).sin6_addr)) {
         return std::nullopt;  // unusable without an interface name
+    }
     return os::to_endpoint(copy).with_port(0).plain();
 }
 
@@ -135,7 +138,8 @@ std::optional<Endpoint> source_toward(const Endpoint& target) {
     if (plain.ip().empty())
         return std::nullopt;
     sockaddr_storage to{};
-    const socklen_t size = os::to_sockaddr(plain.port() != 0 ? plain : plain.with_port(dummy_port), to);
+    const socklen_t size =
+        os::to_sockaddr(plain.port() != 0 ? plain : plain.with_port(dummy_port), to);
     const int fd = socket(to.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     if (fd < 0)
         return std::nullopt;

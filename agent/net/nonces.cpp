@@ -1,14 +1,13 @@
 #include "agent/net/nonces.h"
 
-
 #include "agent/os/random.h"
 
 namespace muster::net {
 
 swim::Nonce nonce_for(const swim::Seal& seal) {
     swim::Nonce nonce{};
-    if (seal.encrypts()) 
-os::fill_random(nonce.data(), nonce.size());
+    if (seal.encrypts())
+        os::fill_random(nonce.data(), nonce.size());
     return nonce;
 }
 

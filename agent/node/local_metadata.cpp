@@ -14,7 +14,6 @@ cluster::Tags without_keys(cluster::Tags tags, const cluster::Tags& removed) {
     return tags;
 }
 
-
 }  // namespace
 
 LocalMetadata::LocalMetadata(const cluster::Tags& configured, services::Announcer announcer,
@@ -27,7 +26,8 @@ LocalMetadata::LocalMetadata(const cluster::Tags& configured, services::Announce
       broadcast_timeout_(broadcast_timeout),
       announcer_(std::move(announcer)),
       configured_tags_(configured),
-      tags_(tags_at_start(configured, snapshot.live_tags, longest_muster_tag_, announcer_.wanted())),
+      tags_(
+          tags_at_start(configured, snapshot.live_tags, longest_muster_tag_, announcer_.wanted())),
       drain_(snapshot.drained_until) {}
 
 Bytes LocalMetadata::start(TimePoint now, Bytes muster_tag) {

@@ -98,12 +98,13 @@ cluster::Tags tags_after_reload(const cluster::Tags& current, const cluster::Tag
 }
 
 cluster::Tags tags_at_start(const cluster::Tags& configured, const cluster::Tags& live,
-                            BytesView muster_tag, const std::vector<cluster::ServiceTag>& instances) {
+                            BytesView muster_tag,
+                            const std::vector<cluster::ServiceTag>& instances) {
     cluster::Tags tags = configured;
     tags.insert(live.begin(), live.end());  // does not overwrite configured tags
     for (const auto& [key, value] : services::reserved_tags(instances))
-tags.erase(key);
-return services::check_room(tags, instances, muster_tag) ? tags : configured;
+        tags.erase(key);
+    return services::check_room(tags, instances, muster_tag) ? tags : configured;
 }
 
 }  // namespace muster

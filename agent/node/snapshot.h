@@ -22,12 +22,12 @@
 #include "agent/cluster/messaging.h"
 #include "agent/cluster/snapshot.h"
 #include "agent/cluster/tags/muster_tag.h"
+#include "agent/cluster/tags/service_tag.h"
 #include "agent/cluster/tags/tags.h"
 #include "agent/services/saved_state.h"
 #include "swim/base/bytes.h"
 #include "swim/base/endpoint.h"
 #include "swim/config.h"
-#include "agent/cluster/tags/service_tag.h"
 
 namespace muster {
 

@@ -7,19 +7,19 @@
 namespace muster::os {
 
 socklen_t to_sockaddr(const Endpoint& endpoint, sockaddr_storage& address) {
-address = {};
+    address = {};
     if (endpoint.ip().size() == sizeof(in_addr)) {
         auto& v4 = reinterpret_cast<sockaddr_in&>(address);
         v4.sin_family = AF_INET;
         v4.sin_port = htons(endpoint.port());
         std::memcpy(&v4.sin_addr, endpoint.ip().data(), endpoint.ip().size());
         return sizeof v4;
-}
-        auto& v6 = reinterpret_cast<sockaddr_in6&>(address);
-        v6.sin6_family = AF_INET6;
-        v6.sin6_port = htons(endpoint.port());
-        std::memcpy(&v6.sin6_addr, endpoint.ip().data(), endpoint.ip().size());
-        return sizeof v6;
+    }
+    auto& v6 = reinterpret_cast<sockaddr_in6&>(address);
+    v6.sin6_family = AF_INET6;
+    v6.sin6_port = htons(endpoint.port());
+    std::memcpy(&v6.sin6_addr, endpoint.ip().data(), endpoint.ip().size());
+    return sizeof v6;
 }
 
 Descriptor open_server_socket(const Endpoint& endpoint, int type) {

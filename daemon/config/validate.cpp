@@ -6,8 +6,8 @@
 #include "agent/election/record.h"
 #include "agent/format/duration.h"
 #include "agent/net/host_port.h"
-#include "swim/base/assert.h"
 #include "agent/services/announcer.h"
+#include "swim/base/assert.h"
 
 namespace muster {
 
@@ -91,7 +91,7 @@ private:
     void check_tags() {
         const Bytes muster_tag = election::longest_candidate_tag(settings_.election().candidate);
         if (auto result = services::check_room(settings_.agent.node.tags, {}, muster_tag); !result)
-fail("tag", result.error().text);
+            fail("tag", result.error().text);
     }
 
     void check_storage() {

@@ -318,7 +318,8 @@ def locks_are_listed_with_their_holders_and_waiters(run):
         return wait_until(lambda: int(hold(agent, number)["Token"]), 60, "the token")
 
     token = acquire(first, 1)
-    expect(lambda: listed((first, 1), (second, 2)), [name, "held, 1 waiting", f"n1 for AGE, token {token}", "n2"], "the queue")
+    expect(lambda: listed((first, 1), (second, 2)), [name, "held, 1 waiting", f"n1 for AGE, token {token}", "n2"],
+           "the queue")
     check_equal(faint(browser)[1], [], "text that is too faint")
     services.call(first, "lock-release", Name=name, ID="1")
     token = acquire(second, 2)

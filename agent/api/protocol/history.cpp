@@ -1,6 +1,5 @@
 #include "agent/api/protocol/history.h"
 
-
 namespace muster::api {
 
 template <>
@@ -35,7 +34,6 @@ void write_value(const FieldWriter& writer, const history::ChangeRecord& value) 
     else
         write_fields(writer, const_fields(value));
 }
-
 
 std::string gap_json(std::uint64_t from, std::optional<std::uint64_t> to) {
     return json_object([&](format::JsonEncoder& json) {

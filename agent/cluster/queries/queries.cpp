@@ -428,7 +428,7 @@ Result<void> Queries::respond(TimePoint now, QueryHandle handle, BytesView paylo
         return Error{"response is past the deadline", ErrorCode::PastDeadline};
     if (query->responded)
         return Error{"response already sent"};
-    const Result<void> result =
+    Result<void> result =
         send(now, query->querier, response_to(query->querier, 0, payload), members, out);
     query->responded = result.has_value();
     return result;
