@@ -58,7 +58,7 @@ def a_serf_is_replaced_by_a_musterd_with_its_configuration(run):
                            text=True, timeout=20, env=ENVIRONMENT)
     warning = f"musterd: warning: rpc_addr {settings['rpc_addr']} has no token: every local user can read the " \
               "cluster key (set rpc_auth)\n"
-    check_equal((valid.returncode, valid.stderr), (0, warning), "what musterd says of it")
+    check_equal((valid.returncode, valid.stderr), (0, warning + "read standard input\n"), "what musterd says of it")
 
     comes = cluster.add("muster", name="moving", ip=moves.ip, tags=moves.tags)
     cluster.agents.remove(moves)        # it has ended

@@ -2,6 +2,7 @@
 // election. The driver decides when a write ends and how far it gets.
 #pragma once
 
+#include <array>
 #include <cstdint>
 
 #include "agent/election/election.h"
@@ -55,8 +56,8 @@ public:
     }
 
 private:
-    Bytes annexes_[2];
-    Bytes slots_[2] = {Bytes(slot_size, '\0'), Bytes(slot_size, '\0')};
+    std::array<Bytes, 2> annexes_;
+    std::array<Bytes, 2> slots_ = {Bytes(slot_size, '\0'), Bytes(slot_size, '\0')};
 };
 
 // Returns the first record of a cluster with `target` voters. The caller adds the voters.

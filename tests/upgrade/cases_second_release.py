@@ -1,4 +1,5 @@
 """Locks, jobs and services in clusters that include the second release. All agents have default settings."""
+import copy
 import time
 
 from cases_upgrade import TODAY, asked, leader_of, use
@@ -25,6 +26,8 @@ def holds_and_claims_survive_the_upgrade_and_downgrade_of_their_voter(run: Run) 
         holds = [(old, old.acquire("old", 2)), (new, new.acquire("new", 3))]
         kept = asked(voter, "locks", "reboot")
         check(kept[1]["locks"][0]["holders"][0]["kept"], kept)
+        extended = copy.deepcopy(kept)
+        extended[1]["locks"][0]["holders"][0].update(age_ms=None, revoked=False)
         for programs in (TODAY, SECOND):
             voter.kill()
             use(voter, programs).start(*workers)
@@ -32,8 +35,8 @@ def holds_and_claims_survive_the_upgrade_and_downgrade_of_their_voter(run: Run) 
             for client, hold in holds:
                 check_equal(client.until("held", "lock-hold", **hold)["Token"], hold["Token"], "the renewed token")
                 client.until("taken", "job-claim", ID=2, **job)
-            for worker in workers:
-                check_equal(asked(worker, "locks", "reboot"), kept, f"the kept hold, as {worker} lists it")
+            for worker, listing in zip(workers, (kept, extended)):
+                check_equal(asked(worker, "locks", "reboot"), listing, f"the kept hold, as {worker} lists it")
 
 
 @case(budget=180)

@@ -69,7 +69,7 @@ TEST_CASE("Server: an unusable socket path is an error that gives the remedy") {
     world.config.path = world.directory / "no/such/directory.sock";
     CHECK_THAT(world.start_error(), EndsWith("No such file or directory (does its directory "
                                              "exist, and may this user write to it? see --api)"));
-    world.config.path = world.directory / std::string(120, 'x').c_str();
+    world.config.path = world.directory / std::string(120, 'x');
     CHECK_THAT(world.start_error(), EndsWith("the limit for a socket is 107 (see --api)"));
 }
 
