@@ -93,7 +93,12 @@ void RecentBroadcasts::advance(TimePoint now) {
     // A message outlasts its last offer, so that the request for it can still be answered.
     while (!stored_.empty() && now - stored_.front().at >= offer_until_ + config_.interval())
         drop_oldest();
-    while (!known_.empty() && now - known_.front().at >= config_.gossip_to_the_dead_time)
+    // A peer with a longer gossip_to_the_dead_time offers for the full period. Fetching its copy of
+    // a leave again would remove a member that has since returned.
+    const Duration remember_for =
+        std::max<Duration>(config_.gossip_to_the_dead_time,
+                           offer_from_ + config_.interval() * (probes_with_offer + 1));
+    while (!known_.empty() && now - known_.front().at >= remember_for)
         known_.pop_front();
 }
 

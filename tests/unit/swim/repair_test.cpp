@@ -68,6 +68,22 @@ TEST_CASE("RecentBroadcasts: a broadcast is offered from 1 s to 9 s and is known
     CHECK_FALSE(recent.knows(message_id("event")));
 }
 
+TEST_CASE("RecentBroadcasts: an agent that reaps early remembers an ID while peers offer it") {
+    const Config defaults;
+    Config config;
+    config.gossip_to_the_dead_time = 1s;
+    RecentBroadcasts peer(defaults);
+    RecentBroadcasts recent(config);
+    const Bytes leave = encoded_message(Dead{1, "a", "a"});
+    for (RecentBroadcasts* each : {&peer, &recent}) {
+        each->add_update("a", leave);
+        each->advance(TimePoint(100s));
+        each->advance(TimePoint(108s));
+    }
+    REQUIRE(offered_at(peer, TimePoint(108s)) == MessageIds{message_id(leave)});
+    CHECK(recent.knows(message_id(leave)));
+}
+
 TEST_CASE("RecentBroadcasts: offers a member's latest update only if it is an alive or leave") {
     const Config config;
     const TimePoint start{1000s};
