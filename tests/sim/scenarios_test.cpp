@@ -191,7 +191,7 @@ TEST_CASE("Rehearsal: encryption makes packets longer") {
     Rehearsal wanted;
     wanted.nodes = 5;
     const Report plain = rehearse(*find_scenario("mass-crash"), wanted, [](auto, auto&) {});
-    REQUIRE_FALSE(wanted.keyring.install(*swim::Key::from_bytes(Bytes(32, 'k'))));
+    REQUIRE(wanted.keyring.install(*swim::Key::from_bytes(Bytes(32, 'k'))));
     const Report sealed = rehearse(*find_scenario("mass-crash"), wanted, [](auto, auto&) {});
     CHECK(sealed.converged);
     CHECK(sealed.traffic.bytes.mean / sealed.traffic.packets.mean >

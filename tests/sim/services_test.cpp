@@ -38,7 +38,7 @@ TEST_CASE("Services: down fits although the tags were filled while the instance 
     announce_web(sim, 1, false);
     CHECK(sim.run_until([&] { return web_seen_by(sim, 0, 1) == "80/down"; }, repair));
     CHECK(sim.node(0).member(sim.name(1))->tags.size() == cluster::max_tags_size);
-    CHECK(sim.node(1).check_services({{.name = {"web", "b"}, .port = 80}}));
+    CHECK_FALSE(sim.node(1).check_services({{.name = {"web", "b"}, .port = 80}}));
 
     // The room of a removed instance is free at once, even that of the counter.
     sim.set_services(1, {});
