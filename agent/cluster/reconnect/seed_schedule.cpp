@@ -50,8 +50,11 @@ TimePoint SeedSchedule::next_deadline() const {
         return never;
     if (!joined_ && tries_ == 0)
         return last_;
+    // A lone agent that has not begun to back off uses the shortest interval.
+    const unsigned doublings =
+        alive_ <= 1 && missing_ <= max_eager_members && tries_ == 1 ? 0 : tries_;
     const Duration alone =
-        retry_interval({.first = config_.retry_first, .max = config_.seed_retry_max}, tries_, 1);
+        retry_interval({.first = config_.retry_first, .max = config_.seed_retry_max}, doublings, 1);
     const Duration interval =
         retry_interval({.first = alone, .max = config_.retry_max}, /*tries=*/0, alive_);
     return last_ + apply_jitter(interval, jitter_);

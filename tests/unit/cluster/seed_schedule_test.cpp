@@ -40,7 +40,7 @@ TEST_CASE("SeedSchedule: schedules no lookup until it is started") {
 
 TEST_CASE("SeedSchedule: a lone agent backs off only after ten minutes") {
     SeedSchedule seeds = started(at(0s));
-    CHECK(lookups(seeds, at(0s), 10min).size() >= 150);    // at most 4 s apart
+    CHECK(lookups(seeds, at(0s), 10min).size() >= 300);    // at most 2 s apart
     CHECK(lookups(seeds, at(10min), 10min).size() <= 40);  // at least 15 s apart
 }
 
