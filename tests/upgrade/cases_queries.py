@@ -45,7 +45,8 @@ def only_current_programs_exchange_query_outcomes(run, previous):
     check(f"ack from {serf.name}" in text and old.name not in text, text)
 
 
-@case_for_each_release(budget=90, needs="root")
+# A probe can fall into the cut.
+@case_for_each_release(budget=90, needs="root", provoking=["Refuting a suspect message", "but other probes failed"])
 def a_key_query_is_repeated_after_its_responses_were_lost(run, previous):
     world = run.closing(World(3))
     agents = mixed_cluster(run, previous, world.hosts)
