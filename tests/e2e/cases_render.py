@@ -5,8 +5,6 @@ import json
 import pathlib
 import urllib.parse
 
-import yaml
-
 from harness.agents import ROOT
 from harness.background import Background
 from harness.cases import case
@@ -33,6 +31,8 @@ def wait_for_words(file, words):
 
 @case(needs="muster")
 def render_examples_stay_well_formed_whatever_the_tags_contain(run):
+    import yaml  # The quick tests load this module without that package.
+
     agents = agent, peer, odd = run.cluster().form("muster", "muster", "muster")
     key = base64.b64encode(bytes(range(224, 256))).decode()
     agent.cli("tags", "set", f"wg_key={key}", "wg_ip=10.9.0.1")
