@@ -60,7 +60,7 @@ void add_job_commands(CommandTable& table) {
         {"jobs remove", Topic::Locks, "Forget a job, so that its period can be claimed again",
          "jobs remove report\njobs remove --id 5f1c0e9a7b23",
          "The next `muster once` runs the job, even if it has already run in this period. A run in "
-         "progress is not stopped. Succeeds also if there is no such job.\n\n"
+         "progress is not stopped. Also succeeds if there is no such job.\n\n"
          R"(JSON: {"removed":true}, or false if there was no such job)"});
 }
 

@@ -192,7 +192,7 @@ void add_lock_commands(CommandTable& table) {
     table.add<Unlock>(
         {"unlock", topic, "Release a lock that was taken with --keep",
          "unlock reboot\nunlock reboot --member web-3",
-         "Succeeds also if the member keeps no such lock. To release a lock that is held "
+         "Also succeeds if the member keeps no such lock. To release a lock that is held "
          "without --keep, stop its `muster lock` process or use `muster revoke`.\n\n"
          R"(JSON: {"released":true}, or false if nothing was kept)"});
     table.add<OnceCommand>(
