@@ -9,7 +9,6 @@ namespace muster::dns {
 namespace {
 
 bool is_host_label(std::string_view label) {
-    constexpr std::size_t max_label_size = 63;
     return !label.empty() && label.size() <= max_label_size && label.front() != '-' &&
            label.back() != '-' &&
            label.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") ==
@@ -37,6 +36,18 @@ Result<std::string> parse_domain(std::string_view text) {
         start = end + 1;
     }
     return domain;
+}
+
+Result<std::string> parse_datacenter(std::string_view text) {
+    std::string name = lower_case(text);
+    if (name.empty() || name.size() > max_label_size ||
+        name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_") != std::string::npos) {
+        return Error{"must have 1 to 63 letters, digits, hyphens and underscores, got '" +
+                     std::string(text) + "'"};
+    }
+    if (name == "service" || name == "node" || name == "addr")
+        return Error{"must not be service, node or addr, which have other meanings in DNS names"};
+    return name;
 }
 
 }  // namespace muster::dns

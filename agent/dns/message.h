@@ -13,6 +13,7 @@
 namespace muster::dns {
 
 inline constexpr std::size_t header_size = 12;
+inline constexpr std::size_t max_label_size = 63;
 // The UDP payload that crosses nearly every network without fragmentation.
 inline constexpr std::size_t safe_udp_size = 1232;
 

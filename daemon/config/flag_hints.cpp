@@ -37,7 +37,7 @@ std::string_view foreign_flag_hint(std::string_view name) {
         {"bootstrap", "use --voter --expect 1"},
         {"bootstrap-expect", "use --voter --expect N"},
         {"client", "use --http-addr or --rpc-addr"},
-        {"datacenter", "use --label to keep clusters apart, or --tag to record a location"},
+        {"datacenter", "use --label to keep clusters apart, or set datacenter in the file"},
         {"dev", "use --ephemeral"},
         {"http-port", "use --http-addr"},
         {"join-wan", one_cluster},

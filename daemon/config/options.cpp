@@ -64,11 +64,22 @@ Result<void> parse_address(const std::string& text, std::uint16_t fallback_port,
     return {};
 }
 
-Result<void> parse_dns_domain(const std::string& text, std::string& out) {
-    const Result<std::string> domain = dns::parse_domain(text);
-    if (!domain)
-        return domain.error();
-    out = *domain;
+template <auto Parser>
+Result<void> parse_dns_name(const std::string& text, std::string& out) {
+    const Result<std::string> name = Parser(text);
+    if (!name)
+        return name.error();
+    out = *name;
+    return {};
+}
+
+Result<void> parse_dns_ttl(const std::string& text, Duration& out) {
+    const Result<Duration> ttl = format::parse_duration(text);
+    if (!ttl)
+        return ttl.error();
+    if (*ttl > dns::max_ttl || *ttl % std::chrono::seconds(1) != Duration::zero())
+        return Error{"must be a whole number of seconds from 0s to 1h, got '" + text + "'"};
+    out = *ttl;
     return {};
 }
 
@@ -360,6 +371,11 @@ OptionValue bool_field() {
 template <auto Member>
 OptionValue duration_field() {
     return {ValueKind::Time, parse_time<Member>, show_field<Member>};
+}
+
+template <auto Member, auto Parser>
+OptionValue duration_field() {
+    return {ValueKind::Time, parse_scalar<Member, Parser>, show_field<Member>};
 }
 
 // REQUIRES: `max` fits in the field.
@@ -687,9 +703,19 @@ std::vector<Option> all_options() {
          "8600. Any client that reaches it can read the addresses and ports of services.",
          with_flag(FlagGroup::Clients, "ADDR[:PORT]",
                    "answer DNS queries for services (default port: 8600)")},
-        {"", "dns_domain", text_field<&dns::Config::domain, parse_dns_domain>(),
+        {"", "dns_domain", text_field<&dns::Config::domain, parse_dns_name<dns::parse_domain>>(),
          "The domain in which `dns_addr` answers, of at most 200 characters. The service web has "
          "the name `web.service.DOMAIN`."},
+        {"", "dns_ttl", duration_field<&dns::Config::ttl, parse_dns_ttl>(),
+         "How long resolvers may cache DNS records, in whole seconds up to 1h. A failed instance "
+         "gets traffic for this much longer. Negative answers are never cached."},
+        {"", "dns_single_address", bool_field<&dns::Config::single_address>(),
+         "Answer a service's A and AAAA queries with one address, chosen by weight. Use it to "
+         "balance clients that sort addresses, as glibc does."},
+        {"", "datacenter",
+         text_field<&dns::Config::datacenter, parse_dns_name<dns::parse_datacenter>>(),
+         "The datacenter that Consul's clients see, and an optional label in DNS names. It does "
+         "not keep clusters apart; `label` does."},
         {"", "event_rate", number_field<&TokenBucket::Limits::rate>(0, 1'000'000),
          "User events per second that clients may send through this agent; 0 removes the limit. "
          "Events are also rejected while too many are waiting to be broadcast; see limits.md."},

@@ -26,3 +26,10 @@ TEST_CASE("parse_domain: allows at most 200 characters") {
     CHECK(dns::parse_domain(longest + "a").error().text ==
           "must have at most 200 characters, got 201");
 }
+
+TEST_CASE("parse_datacenter: accepts one label that has no other meaning") {
+    CHECK(*dns::parse_datacenter("EU_west-1") == "eu_west-1");
+    CHECK(dns::parse_datacenter(std::string(63, 'a')));
+    CHECK_FALSE(dns::parse_datacenter(GENERATE(as<std::string>(), "", "eu.west", "a b", "Service",
+                                               "node", "addr", std::string(64, 'a'))));
+}
