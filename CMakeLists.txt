@@ -130,6 +130,31 @@ function(muster_program target)
     install(FILES ${made}/${target}.fish DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d)
 endfunction()
 
+# muster_static_program(TARGET) adds TARGET_static, which links the same code with every library. It is
+# built only on request. The linker warns about glibc's name lookups, which static_nss.cpp makes safe.
+function(muster_static_program target)
+    get_target_property(sources ${target} SOURCES)
+    get_target_property(folder ${target} SOURCE_DIR)
+    get_target_property(libraries ${target} LINK_LIBRARIES)
+    list(TRANSFORM sources PREPEND ${folder}/)
+    add_executable(${target}_static EXCLUDE_FROM_ALL ${sources} agent/os/static_nss.cpp)
+    target_compile_options(${target}_static PRIVATE $<TARGET_PROPERTY:${target},COMPILE_OPTIONS>)
+    # -static-pie must follow the -pie that CMake adds.
+    target_link_libraries(${target}_static PRIVATE ${libraries} -static-pie)
+endfunction()
+
+# muster_c_library(TARGET HEADER LIBRARY...) adds the interface target of a C library. It is linked by
+# name, so that the linker takes the shared library, or the archive for a static program.
+function(muster_c_library target header)
+    find_path(${target}_include ${header} REQUIRED)
+    find_library(${target}_library ${ARGV2} REQUIRED)
+    cmake_path(GET ${target}_library PARENT_PATH folder)
+    add_library(${target} INTERFACE)
+    target_include_directories(${target} SYSTEM INTERFACE ${${target}_include})
+    target_link_directories(${target} INTERFACE ${folder})
+    target_link_libraries(${target} INTERFACE ${ARGN})
+endfunction()
+
 # Each dependency is one interface target. C++ libraries are header-only or static.
 find_package(Threads REQUIRED)
 
@@ -156,20 +181,10 @@ add_library(muster_spdlog INTERFACE)
 target_compile_definitions(muster_spdlog INTERFACE SPDLOG_FMT_EXTERNAL)
 target_link_libraries(muster_spdlog INTERFACE muster_fmt Threads::Threads)
 
-# AES-GCM. A C library, shared.
-find_library(MUSTER_NETTLE_LIBRARY nettle REQUIRED)
-find_path(MUSTER_NETTLE_INCLUDE nettle/gcm.h REQUIRED)
-add_library(muster_nettle INTERFACE)
-target_include_directories(muster_nettle SYSTEM INTERFACE ${MUSTER_NETTLE_INCLUDE})
-target_link_libraries(muster_nettle INTERFACE ${MUSTER_NETTLE_LIBRARY})
-
-# HTTP: evhttp without libevent's locking, OpenSSL and DNS. C libraries, shared.
-find_library(MUSTER_EVENT_CORE_LIBRARY event_core REQUIRED)
-find_library(MUSTER_EVENT_EXTRA_LIBRARY event_extra REQUIRED)
-find_path(MUSTER_EVENT_INCLUDE event2/http.h REQUIRED)
-add_library(muster_libevent INTERFACE)
-target_include_directories(muster_libevent SYSTEM INTERFACE ${MUSTER_EVENT_INCLUDE})
-target_link_libraries(muster_libevent INTERFACE ${MUSTER_EVENT_EXTRA_LIBRARY} ${MUSTER_EVENT_CORE_LIBRARY})
+muster_c_library(muster_nettle nettle/gcm.h nettle)
+muster_c_library(muster_sqlite sqlite3.h sqlite3)
+# evhttp, without libevent's locking, OpenSSL and DNS.
+muster_c_library(muster_libevent event2/http.h event_extra event_core)
 
 find_package(CLI11 CONFIG REQUIRED)
 add_library(muster_cli11 INTERFACE)
@@ -201,16 +216,14 @@ else()
     target_link_libraries(muster_re2 INTERFACE PkgConfig::re2)
 endif()
 
-find_package(SQLite3 REQUIRED)
-add_library(muster_sqlite INTERFACE)
-target_link_libraries(muster_sqlite INTERFACE SQLite::SQLite3)
-
 set(CMAKE_UNITY_BUILD ${MUSTER_UNITY})
 add_subdirectory(swim)
 add_subdirectory(agent)
 add_subdirectory(daemon)
 add_subdirectory(cli)
 set(CMAKE_UNITY_BUILD OFF)
+muster_static_program(musterd)
+muster_static_program(muster)
 # The release preset compiles each library as one unit, so that its templates are optimised once. The
 # CLI is the largest and the last to start, and would leave the other cores idle.
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
