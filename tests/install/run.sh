@@ -85,7 +85,7 @@ expect "muster.sh is read by sh" sh -c ". '$root/share/muster/muster.sh' && type
 
 # The package has the same files, except that it compresses the man pages and adds two documents.
 expect "exactly the expected files are installed" diff \
-    <(bash tests/install/files.sh | awk '!/\/(changelog.gz|copyright)$/ { sub(/\.gz$/, ""); print $3 }' | sort) \
+    <(bash tests/install/files.sh | awk '!/\/(changelog.gz|copyright|THIRD-PARTY)$/ { sub(/\.gz$/, ""); print $3 }' | sort) \
     <(cd "$target/root" && find . ! -type d | sort)
 if command -v systemd-analyze >/dev/null; then
     # Match only errors that begin with a file name and line number. systemd-analyze also reports that the

@@ -102,6 +102,12 @@ STEPS = (
          packages=("build", "git", "pip"), counts_cases=True,
          paths=("agent/client/*", "CMakeLists.txt", "tests/install/python.sh")),
 
+    Step("dist", "build the release files", bash("systemd/release/build.sh"), Load.BATCH, 45, needs=("release",),
+         packages=("build", "deb", "pip", "image"), is_setup=True, online=True, builds_release=True),
+    agents("portable", "the static programs, also for arm64, and the container image", "tests/portable/run.sh", 10,
+           needs=("dist",), packages=("faults", "image", "portable"),
+           paths=("systemd/release/*", "agent/os/static_nss.cpp", "tests/portable/*")),
+
     # Unit tests and the simulator.
     catch2("unit", "unit tests, simulator scenarios and the fuzz corpus", "release -LE lint", "release-tests"),
     Step("unprivileged", "the unit suite as the user nobody", bash("tests/support/unprivileged.sh"), Load.BUSY, 30,
@@ -165,6 +171,6 @@ LINTERS = ("format", "python", "javascript", "tidy")
 # `asan`, `e2e` and `interop` include all cases of `unit`, `e2e-main` and `interop-main`.
 FULL = ("compat", "e2e", "interop", "systemd", "package", "upgrade", "page", "monitoring", "services", "docs",
         "install", "pip", "lint", "storms", "asan", "tsan", "determinism", "gate", "format", "python", "javascript",
-        "bench")
+        "portable", "bench")
 DEEP = (*FULL, "unprivileged", "e2e-long", "interop-long", "e2e-asan", "soak", "storms-deep", "tsan-all", "mutants",
         "fuzz", "tidy-all")

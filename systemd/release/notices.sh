@@ -1,0 +1,44 @@
+#!/bin/bash
+# notices.sh dynamic|static [FOLDER...]: prints the licence notices of the libraries that are compiled
+# into the dynamic or the static programs, from their Debian packages. Each FOLDER is the documentation
+# folder of a further package.
+set -euo pipefail
+# shellcheck source=tests/support/packages.sh
+source "$(dirname "$0")/../../tests/support/packages.sh"
+
+compiled_in() {
+    packages_in build | grep -e '-dev$'
+    printf '%s\n' libc6-dev libfmt-dev "libstdc++-$(g++ -dumpversion)-dev"
+    [ "$(debian_version)" != 13 ] || echo libabsl-dev
+}
+
+section() {
+    printf '\n======== %s ========\n\n' "$1"
+    cat "$2"
+}
+
+cat <<'END'
+muster includes the following software from Debian, unmodified. Its source code is available with
+`apt-get source PACKAGE` and from https://snapshot.debian.org/. To link muster with another version
+of a library, build it from its source code as docs/guides/install.md describes.
+END
+files=()
+for package in $(compiled_in | sort); do
+    case "$1 $package" in
+        "dynamic libc6-dev" | "dynamic libevent-dev" | "dynamic libsqlite3-dev" | "dynamic nettle-dev") continue ;;
+    esac
+    files+=("/usr/share/doc/$package/copyright")
+    section "$package $(dpkg-query -W -f '${Version}\n' "$package" | sort -u)" "${files[-1]}"
+done
+for folder in "${@:2}"; do
+    files+=("$folder/copyright")
+    section "${folder##*/}" "${files[-1]}"
+done
+
+# Only Debian hosts have the texts that these notices refer to.
+[ "$1" = static ] || exit 0
+for text in /usr/share/common-licenses/*; do
+    if grep -qF "$text" "${files[@]}"; then
+        section "$text" "$text"
+    fi
+done
