@@ -4,6 +4,7 @@ add_library(muster_services STATIC
     catalog.cpp
     check.cpp
     damper.cpp
+    description.cpp
     foreign_name.cpp
     http_check.cpp
     instance.cpp

@@ -44,13 +44,6 @@ const char* reason_name(Health health) {
     return "";
 }
 
-bool has_tags(const cluster::Tags& tags, const cluster::Tags& required) {
-    return std::all_of(required.begin(), required.end(), [&tags](const auto& wanted) {
-        const auto found = tags.find(wanted.first);
-        return found == tags.end() ? wanted.second.empty() : found->second == wanted.second;
-    });
-}
-
 Instance instance_of(const Host& host, bool drained, const ServiceTag& tag) {
     return {.name = tag.name,
             .member = Bytes(host.name),

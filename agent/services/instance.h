@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "agent/cluster/membership/status.h"
-#include "agent/cluster/tags/service_tag.h"
+#include "agent/services/description.h"
 
 namespace muster::services {
 
@@ -29,9 +29,6 @@ struct Host {
     bool suspect = false;
     bool held_out = false;
 };
-
-// Returns true if `tags` have all the `required` values. A missing tag counts as empty.
-bool has_tags(const cluster::Tags& tags, const cluster::Tags& required);
 
 struct Instance {
     InstanceName name;

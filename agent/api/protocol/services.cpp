@@ -1,5 +1,9 @@
 #include "agent/api/protocol/services.h"
 
+#include <algorithm>
+#include <set>
+#include <utility>
+
 namespace muster::api {
 
 namespace {
@@ -11,11 +15,33 @@ Result<void> check_instance_name(const Bytes& name, const Bytes& id) {
     return cluster::validate_service_name(id, "instance ID");
 }
 
-Result<void> check_tag_filter(const format::TextMap& tags) {
-    if (tags.size() <= max_tag_filters)
-        return {};
-    return Error{"field Tags: at most " + std::to_string(max_tag_filters) +
-                 " tags are allowed, got " + std::to_string(tags.size())};
+template <class Request>
+Result<void> check_filter_sizes(const Request& request) {
+    const std::pair<const char*, std::size_t> sizes[] = {
+        {"Tags", request.tags.size()},
+        {"InstanceTags", request.instance_tags.size()},
+        {"Meta", request.meta.size()}};
+    for (const auto& [field, size] : sizes) {
+        if (size > max_tag_filters) {
+            return Error{std::string("field ") + field + ": at most " +
+                         std::to_string(max_tag_filters) + " tags are allowed, got " +
+                         std::to_string(size)};
+        }
+    }
+    return {};
+}
+
+bool matches_description(const InstanceInfo& instance, const std::vector<Bytes>& instance_tags,
+                         const format::TextMap& meta) {
+    return services::has_instance_tags(instance.instance_tags, instance_tags) &&
+           services::has_tags(instance.meta, meta);
+}
+
+bool matches_without_description(const InstanceInfo& instance, const ServicesRequest& request) {
+    return (request.name.empty() || instance.service == request.name) &&
+           (instance.healthy || !request.healthy) &&
+           (instance.tags ? services::has_tags(*instance.tags, request.tags)
+                          : services::has_tags({}, request.tags));
 }
 
 Result<void> check_port_or_weight(std::uint64_t port, std::uint64_t weight) {
@@ -48,6 +74,14 @@ InstanceInfo InstanceInfo::of(const services::Instance& instance) {
             .suspect = instance.suspect};
 }
 
+void InstanceInfo::set_description(services::Description description) {
+    instance_tags = std::move(description.tags);
+    meta = std::move(description.meta);
+    registered_name = std::move(description.name);
+    registered_id = std::move(description.id);
+    host = std::move(description.host);
+}
+
 Endpoint InstanceInfo::endpoint() const {
     const Endpoint address = cluster::parse_service_address(addr).value_or(Endpoint());
     return address.with_port(static_cast<std::uint16_t>(port));
@@ -56,7 +90,44 @@ Endpoint InstanceInfo::endpoint() const {
 Result<void> ServicesRequest::validate() const {
     if (auto result = name.empty() ? Result<void>() : check_instance_name(name, {}); !result)
         return result;
-    return check_tag_filter(tags);
+    return check_filter_sizes(*this);
+}
+
+Result<ServicesReply> select_instances(const ServicesReply& all, const ServicesRequest& request) {
+    ServicesReply reply{.index = all.index, .loading = all.loading};
+    std::set<Bytes> incomplete(all.incomplete.begin(), all.incomplete.end());
+    bool has_healthy = false;
+    for (const InstanceInfo& each : all.instances) {
+        if (!matches_without_description(each, request))
+            continue;
+        if (each.undescribed && request.needs_descriptions()) {
+            if (each.reason != services::reason_name(services::Health::Failed))
+                incomplete.insert(each.member);
+        } else if (matches_description(each, request.instance_tags, request.meta)) {
+            reply.instances.push_back(each);
+            has_healthy = has_healthy || each.healthy;
+        }
+    }
+    const bool must_wait = request.needs_descriptions() || (!request.name.empty() && !has_healthy);
+    if (all.loading && must_wait && !incomplete.empty())
+        return still_loading_error(*incomplete.begin());
+    reply.incomplete.assign(incomplete.begin(), incomplete.end());
+    return reply;
+}
+
+Error still_loading_error(BytesView member) {
+    return {"not ready yet: this agent is still fetching the instances of member \"" +
+                format::printable(member) + "\"",
+            ErrorCode::NotJoined};
+}
+
+Result<void> check_filters_applied(const std::vector<InstanceInfo>& instances,
+                                   const std::vector<Bytes>& instance_tags,
+                                   const format::TextMap& meta) {
+    for (const InstanceInfo& each : instances)
+        if (!matches_description(each, instance_tags, meta))
+            return Error{"the agent is too old to select by instance tags or meta: upgrade it"};
+    return {};
 }
 
 Result<void> PickRequest::validate() const {
@@ -70,7 +141,7 @@ Result<void> PickRequest::validate() const {
         return Error{"field N: at most " + std::to_string(max_picks) +
                      " instances can be requested, got " + std::to_string(count)};
     }
-    return check_tag_filter(tags);
+    return check_filter_sizes(*this);
 }
 
 Result<void> ServiceAttachRequest::validate() const {

@@ -44,6 +44,14 @@ struct InstanceInfo {
     // The member's tags, without those of its services. The reply to `pick` has none.
     std::optional<format::TextMap> tags = {};
     std::optional<CheckInfo> check = {};  // only in the Local form
+    // The fields of services::Description.
+    std::vector<Bytes> instance_tags = {};
+    format::TextMap meta = {};
+    Bytes registered_name = {};
+    Bytes registered_id = {};
+    Bytes host = {};
+    bool extra = false;        // it has no `svc.*` tag, so rings and picks by key ignore it
+    bool undescribed = false;  // its description has not arrived, so those fields are empty
 
     Fields fields() {
         return {{"Service", "service", service},
@@ -56,13 +64,21 @@ struct InstanceInfo {
                 {"Reason", "reason", reason, Field::JsonNullIfEmpty},
                 {"Suspect", "suspect", suspect},
                 {"Tags", "tags", tags, Field::OmitIfEmpty},
-                {"Check", "check", check, Field::OmitIfEmpty}};
+                {"Check", "check", check, Field::OmitIfEmpty},
+                {"InstanceTags", "instance_tags", instance_tags, Field::OmitIfEmpty},
+                {"Meta", "meta", meta, Field::OmitIfEmpty},
+                {"RegisteredName", registered_name, Field::OmitIfEmpty},
+                {"RegisteredID", registered_id, Field::OmitIfEmpty},
+                {"Host", host, Field::OmitIfEmpty},
+                {"Extra", "extra", extra, Field::OmitIfEmpty},
+                {"Undescribed", "undescribed", undescribed, Field::OmitIfEmpty}};
     }
     // Checks the names, the address and the numbers. In a decoded reply they are therefore safe to
-    // write into a configuration file. The member's name and its tags are not.
+    // write into a configuration file. The member's name, its tags and the description are not.
     Result<void> validate() const;
     // Returns the record of an instance, without `tags` and `check`.
     static InstanceInfo of(const services::Instance& instance);
+    void set_description(services::Description description);
     // REQUIRES: validate() returns no error.
     Endpoint endpoint() const;
 };
@@ -74,19 +90,49 @@ struct ServicesRequest {
     bool healthy = false;       // only healthy instances
     format::TextMap tags = {};  // exact values of the member's tags; a missing tag counts as empty
     bool local = false;         // only the instances that this agent checks, with their checks
+    std::vector<Bytes> instance_tags = {};  // the instance must have all of these
+    format::TextMap meta = {};  // exact values of the instance's meta, compared like `tags`
+    bool described = false;     // omits undescribed instances, as the last two filters do
 
     Fields fields() {
-        return {{"Name", name}, {"Healthy", healthy}, {"Tags", tags}, {"Local", local}};
+        return {{"Name", name},
+                {"Healthy", healthy},
+                {"Tags", tags},
+                {"Local", local},
+                {"InstanceTags", instance_tags, Field::OmitIfEmpty},
+                {"Meta", meta, Field::OmitIfEmpty},
+                {"Described", described, Field::OmitIfEmpty}};
     }
+    bool needs_descriptions() const { return described || !instance_tags.empty() || !meta.empty(); }
     Result<void> validate() const;
 };
 
 struct ServicesReply {
     std::uint64_t index = 0;
     std::vector<InstanceInfo> instances = {};  // sorted by service, member and ID
+    // The live members, sorted, whose instances may be absent because their data has not arrived.
+    std::vector<Bytes> incomplete = {};
+    bool loading = false;  // the agent has just started, and still expects some member's data
 
-    Fields fields() { return {{"Index", "index", index}, {"Instances", "instances", instances}}; }
+    Fields fields() {
+        return {{"Index", "index", index},
+                {"Instances", "instances", instances},
+                {"Incomplete", "incomplete", incomplete, Field::OmitIfEmpty},
+                {"Loading", loading, Field::OmitIfEmpty}};
+    }
 };
+
+// Returns the reply to `request`, given an unfiltered one. While that is `loading`, an incomplete
+// reply is an ErrorCode::NotJoined if it needs descriptions, or if it is for one service and has no
+// healthy instance.
+Result<ServicesReply> select_instances(const ServicesReply& all, const ServicesRequest& request);
+// Returns the error for a request that must wait for the data of `member`.
+Error still_loading_error(BytesView member);
+// Returns an error if an instance does not match the filters. Clients must call this, because older
+// agents ignore them.
+Result<void> check_filters_applied(const std::vector<InstanceInfo>& instances,
+                                   const std::vector<Bytes>& instance_tags,
+                                   const format::TextMap& meta);
 
 inline constexpr std::uint64_t max_picks = 65535;
 
@@ -96,22 +142,33 @@ struct PickRequest {
     Bytes by = {};                  // round-robin, random or nearest; empty selects round-robin
     std::optional<Bytes> key = {};  // picks by rendezvous hashing; excludes `by`
     std::uint64_t count = 0;        // at most this many distinct instances; 0 selects 1
-    format::TextMap tags = {};      // as in ServicesRequest
+    format::TextMap tags = {};      // this and the next two are as in ServicesRequest
+    std::vector<Bytes> instance_tags = {};
+    format::TextMap meta = {};
 
     Fields fields() {
         return {{"Name", name},
                 {"By", by, Field::OmitIfEmpty},
                 {"Key", key, Field::OmitIfEmpty},
                 {"N", count, Field::OmitIfEmpty},
-                {"Tags", tags, Field::OmitIfEmpty}};
+                {"Tags", tags, Field::OmitIfEmpty},
+                {"InstanceTags", instance_tags, Field::OmitIfEmpty},
+                {"Meta", meta, Field::OmitIfEmpty}};
     }
     Result<void> validate() const;
 };
 
 struct PickReply {
     std::vector<InstanceInfo> instances = {};  // the best first; never empty on success
+    std::uint64_t ignored_extras =
+        0;                    // healthy extra instances that a pick by key did not consider
+    bool incomplete = false;  // there may be other candidates; see ServicesReply
 
-    Fields fields() { return {{"Instances", "instances", instances}}; }
+    Fields fields() {
+        return {{"Instances", "instances", instances},
+                {"IgnoredExtras", "ignored_extras", ignored_extras, Field::OmitIfEmpty},
+                {"Incomplete", "incomplete", incomplete, Field::OmitIfEmpty}};
+    }
 };
 
 // Keeps an instance up until this connection closes. A declared instance must have the check
