@@ -13,6 +13,7 @@ void Effects::clear() {
     key_requests.clear();
     key_reports.clear();
     ring_changes.clear();
+    data_changes.clear();
     election_write.reset();
     leadership.clear();
     leader_replies.clear();

@@ -12,6 +12,7 @@
 #include "agent/cluster/membership/events.h"
 #include "agent/cluster/membership/status.h"
 #include "agent/cluster/messaging.h"
+#include "agent/data/document.h"
 #include "agent/election/event.h"
 #include "agent/election/request.h"
 #include "agent/locks/request.h"
@@ -31,6 +32,7 @@ struct [[nodiscard]] Effects {
     std::vector<cluster::KeyRequest> key_requests;    // then call Node::respond_to_key_query()
     std::vector<cluster::KeyReport> key_reports;      // outcomes of Node::keys()
     std::vector<ring::Change> ring_changes;           // changes that the rings have applied
+    std::vector<data::Change> data_changes;           // at most one for each member
     // Write this to the election's file, then call Node::stored() or Node::store_failed(). At most
     // one write is outstanding.
     std::optional<election::Write> election_write;

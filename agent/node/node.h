@@ -27,6 +27,8 @@
 #include "agent/cluster/messaging.h"
 #include "agent/cluster/tags/service_tag.h"
 #include "agent/cluster/tags/tags.h"
+#include "agent/data/document.h"
+#include "agent/data/values.h"
 #include "agent/election/leader_status.h"
 #include "agent/election/request.h"
 #include "agent/election/setup.h"
@@ -65,6 +67,7 @@ struct NodeConfig {
     std::uint64_t seed = 1;  // for the node's RNG
     // The instances in the first alive message. They must fit together with `tags`.
     std::vector<cluster::ServiceTag> services = {};
+    data::Config data = {};
 };
 
 // A member as this node reports it. The views point into the node and are valid until its next
@@ -83,6 +86,8 @@ struct MemberView {
     // this time unless it has further problems. The value is `never` while it is suspected.
     std::optional<TimePoint> held_until = {};
     std::optional<cluster::HoldReason> hold_reason = {};  // set together with `held_until`
+    // The document that the member announces, or null. It stays while the member is listed.
+    const data::Document* data = nullptr;
 };
 
 // Makes a member leave on all agents. With `prune`, they also forget it.
@@ -194,6 +199,19 @@ public:
     Effects drain(TimePoint now, RequestId request, std::optional<TimePoint> until);
     // Announces a new address for this node, with a higher incarnation.
     Effects set_advertise(TimePoint now, const Endpoint& advertise);
+
+    // ---- member data ----
+
+    // Returns the section to store so that this node's values become `values`. It equals
+    // local_data() if they are unchanged. Returns an error if the document would be too large or
+    // could not be announced. Deleting keys always succeeds.
+    Result<Bytes> prepare_data(const data::Values& values) const;
+    // Publishes a result of prepare_data() once it is stored. It is announced within a second.
+    Effects set_data(TimePoint now, Bytes section);
+    // Returns the section of the last set_data(), even if it has not been announced yet.
+    BytesView local_data() const;
+    // Iterates over all documents.
+    data::Status data_status() const;
 
     // ---- leadership ----
 

@@ -12,6 +12,6 @@ add_library(muster_services STATIC
     picker.cpp
     saved_state.cpp
     spec.cpp)
-target_link_libraries(muster_services PUBLIC muster_cluster muster_ring)
+target_link_libraries(muster_services PUBLIC muster_cluster muster_data muster_ring)
 
 add_subdirectory(runner)
