@@ -32,6 +32,7 @@ add_library(muster_cli STATIC
     commands/services/output_file.cpp
     commands/services/output_watch.cpp
     commands/services/proxy_config.cpp
+    commands/services/service.cpp
     commands/services/service_run.cpp
     commands/services/service_watch.cpp
     commands/services/services.cpp

@@ -14,6 +14,7 @@
 #include "cli/commands/render/render.h"
 #include "cli/commands/ring.h"
 #include "cli/commands/run.h"
+#include "cli/commands/services/service.h"
 #include "cli/commands/services/services.h"
 #include "cli/commands/status.h"
 #include "cli/commands/top/top.h"
@@ -29,8 +30,8 @@ CommandTable all_commands() {
          {add_member_commands, add_wait_command, add_messaging_commands, add_watch_command,
           add_ring_commands, add_leader_commands, add_run_command, add_hook_commands,
           add_status_commands, add_history_commands, add_top_command, add_trace_commands,
-          add_key_commands, add_service_commands, add_render_command, add_lock_commands,
-          add_revoke_command, add_job_commands}) {
+          add_key_commands, add_service_commands, add_local_service_commands, add_render_command,
+          add_lock_commands, add_revoke_command, add_job_commands}) {
         add(table);
     }
     return table;

@@ -3,6 +3,7 @@ add_library(muster_api_protocol STATIC
     protocol/command.cpp
     protocol/history.cpp
     protocol/history_range.cpp
+    protocol/local_services.cpp
     protocol/locks.cpp
     protocol/member_filter.cpp
     protocol/member_record.cpp
@@ -40,6 +41,7 @@ add_library(muster_api STATIC
     handlers/hooks.cpp
     handlers/key_text.cpp
     handlers/leader.cpp
+    handlers/local_services.cpp
     handlers/locks.cpp
     handlers/member_list_cache.cpp
     handlers/member_search.cpp

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "agent/api/protocol/leader.h"
+#include "agent/api/protocol/local_services.h"
 #include "agent/api/protocol/locks.h"
 #include "agent/api/protocol/services.h"
 #include "agent/client/session.h"

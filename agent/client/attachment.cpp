@@ -4,6 +4,7 @@
 #include <thread>
 #include <utility>
 
+#include "agent/api/protocol/local_services.h"
 #include "agent/api/protocol/services.h"
 #include "agent/client/session.h"
 #include "agent/os/signals.h"

@@ -7,6 +7,7 @@
 #include <optional>
 #include <vector>
 
+#include "agent/api/protocol/local_services.h"
 #include "agent/api/protocol/services.h"
 
 namespace muster::api {

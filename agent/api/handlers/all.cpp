@@ -20,6 +20,7 @@ Application make_application(Backend& backend) {
     add_ring_handlers(router, backend, queries);
     add_leader_handlers(router, backend);
     add_lock_handlers(router, backend);
+    add_local_service_handlers(router, backend);
     add_history_handlers(router, backend);
     add_watch_handler(router, backend);
     add_hook_handlers(router, backend);

@@ -18,6 +18,7 @@ void add_messaging_handlers(Router& router, Backend& backend);
 void add_ring_handlers(Router& router, Backend& backend, BroadcastQueries& queries);
 void add_leader_handlers(Router& router, Backend& backend);
 void add_lock_handlers(Router& router, Backend& backend);
+void add_local_service_handlers(Router& router, Backend& backend);
 void add_history_handlers(Router& router, Backend& backend);
 void add_watch_handler(Router& router, Backend& backend);
 void add_hook_handlers(Router& router, Backend& backend);

@@ -1,5 +1,7 @@
 #include "agent/api/protocol/services.h"
 
+#include "agent/api/protocol/local_services.h"
+
 #include <algorithm>
 #include <set>
 #include <utility>
@@ -7,13 +9,6 @@
 namespace muster::api {
 
 namespace {
-
-// Checks the name and the optional ID of an instance.
-Result<void> check_instance_name(const Bytes& name, const Bytes& id) {
-    if (auto result = cluster::validate_service_name(name); !result || id.empty())
-        return result;
-    return cluster::validate_service_name(id, "instance ID");
-}
 
 template <class Request>
 Result<void> check_filter_sizes(const Request& request) {
@@ -42,14 +37,6 @@ bool matches_without_description(const InstanceInfo& instance, const ServicesReq
            (instance.healthy || !request.healthy) &&
            (instance.tags ? services::has_tags(*instance.tags, request.tags)
                           : services::has_tags({}, request.tags));
-}
-
-Result<void> check_port_or_weight(std::uint64_t port, std::uint64_t weight) {
-    if (port > 65535)
-        return Error{"field Port: expected 1 to 65535, got " + std::to_string(port)};
-    if (weight > cluster::max_service_weight)
-        return Error{"field Weight: expected 0 to 100, got " + std::to_string(weight)};
-    return {};
 }
 
 }  // namespace
@@ -142,24 +129,6 @@ Result<void> PickRequest::validate() const {
                      " instances can be requested, got " + std::to_string(count)};
     }
     return check_filter_sizes(*this);
-}
-
-Result<void> ServiceAttachRequest::validate() const {
-    if (auto result = check_instance_name(name, id); !result)
-        return result;
-    return check_port_or_weight(port, weight.value_or(1));
-}
-
-Result<void> ServiceReportRequest::validate() const {
-    if (auto result = check_instance_name(name, id); !result)
-        return result;
-    if (!up)
-        return Error{"field Up is missing (true or false)"};
-    if (note.size() > max_note_size) {
-        return Error{"field Note: at most " + std::to_string(max_note_size) +
-                     " bytes are allowed, got " + std::to_string(note.size())};
-    }
-    return {};
 }
 
 }  // namespace muster::api

@@ -1,35 +1,17 @@
-// Commands that list services, pick instances, and report the health of this host's instances
-// (docs/services.md).
+// Commands that list services and pick instances (docs/services.md).
 //
 // To wait for a change, send `services` with the header's MinIndex set to the last reply's Index
 // plus one, as for `members`. The index is the view's, so the instances may be unchanged.
 //
 // Until the agent has joined, `services` and `pick` fail with ErrorCode::NotJoined. The Local form
-// of `services`, `service-attach` and `service-report` work from the start.
+// of `services` works from the start.
 #pragma once
 
+#include "agent/api/protocol/check_info.h"
 #include "agent/api/protocol/command.h"
 #include "agent/services/instance.h"
 
 namespace muster::api {
-
-// The health check of one of this agent's instances.
-struct CheckInfo {
-    Bytes kind = {};                              // tcp, http, command, ttl, attached or none
-    bool declared = true;                         // false if `service-attach` created the instance
-    bool passing = false;                         // the check's state, after `rise` and `fall`
-    std::optional<std::int64_t> checked_ns = {};  // the time of the last result, if any
-    Bytes output = {};                            // of the last result; at most max_note_size bytes
-    // Set while the check passes but the instance is still announced as down, because it flapped.
-    std::optional<Duration> up_in = {};
-
-    Fields fields() {
-        return {
-            {"Kind", "kind", kind},          {"Declared", "declared", declared},
-            {"Passing", "passing", passing}, {"Checked", "checked", checked_ns, Field::Timestamp},
-            {"Output", "output", output},    {"UpIn", "up_in_ms", up_in, Field::WholeMillis}};
-    }
-};
 
 struct InstanceInfo {
     Bytes service = {};
@@ -171,46 +153,9 @@ struct PickReply {
     }
 };
 
-// Keeps an instance up until this connection closes. A declared instance must have the check
-// `attached`, and `port` and `weight` must then be absent or as declared. Otherwise `port` is
-// required and creates an instance that vanishes with the connection. Fails with
-// ErrorCode::AlreadyAttached while another connection is attached to the instance.
-struct ServiceAttachRequest {
-    Bytes name = {};
-    Bytes id = {};
-    std::uint64_t port = 0;
-    std::optional<std::uint64_t> weight = {};  // 1 if absent
-
-    Fields fields() {
-        return {{"Name", name},
-                {"ID", id},
-                {"Port", port, Field::OmitIfEmpty},
-                {"Weight", weight, Field::OmitIfEmpty}};
-    }
-    Result<void> validate() const;
-};
-
-inline constexpr std::size_t max_note_size = 1024;
-
-// Reports a result for a declared instance with the check `ttl`.
-struct ServiceReportRequest {
-    Bytes name = {};
-    Bytes id = {};
-    std::optional<bool> up = {};  // required
-    Bytes note = {};              // becomes the check's output
-
-    Fields fields() { return {{"Name", name}, {"ID", id}, {"Up", up}, {"Note", note}}; }
-    Result<void> validate() const;
-};
-
 namespace commands {
 inline constexpr Command<ServicesRequest, ServicesReply> services{"services", Read, WaitsForIndex};
 inline constexpr Command<PickRequest, PickReply> pick{"pick", Read, WaitsForIndex};
-// These need the right to make changes, or the instance's declared `user`. The handler checks that.
-inline constexpr Command<ServiceAttachRequest, NoBody> service_attach{"service-attach", Read};
-inline constexpr Command<ServiceReportRequest, NoBody> service_report{"service-report", Read};
-// Ends this connection's attachments as a planned stop, which does not count towards damping.
-inline constexpr Command<NoBody, NoBody> service_detach{"service-detach", Read};
 }  // namespace commands
 
 }  // namespace muster::api

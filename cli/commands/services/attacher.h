@@ -6,6 +6,7 @@
 #pragma once
 
 #include "agent/api/client/reconnecting_client.h"
+#include "agent/api/protocol/local_services.h"
 #include "agent/api/protocol/services.h"
 #include "cli/commands/services/errors.h"
 

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "agent/api/protocol/local_services.h"
 #include "agent/api/protocol/services.h"
 #include "cli/commands/wrapper.h"
 #include "cli/context.h"

@@ -6,7 +6,6 @@
 #include "agent/format/duration.h"
 #include "cli/commands/services/errors.h"
 #include "cli/commands/services/proxy_config.h"
-#include "cli/commands/services/service_run.h"
 #include "cli/commands/services/service_watch.h"
 #include "cli/table.h"
 
@@ -28,21 +27,6 @@ void declare_member_tags(FlagSet& flags, format::TextMap& tags) {
                        ? ""
                        : "at most " + std::to_string(api::max_tag_filters) + " tags are allowed";
         });
-}
-
-// Declares the argument NAME[.ID], which sets the request's name and ID.
-template <class Request>
-void declare_instance(FlagSet& flags, Request& request) {
-    flags.argument("NAME[.ID]", request.name, "the service, and the ID of one of several instances")
-        .required()
-        .assign = [&request](const std::string& text) -> std::string {
-        const Result<cluster::InstanceName> name = cluster::InstanceName::parse(text);
-        if (!name)
-            return name.error().text;
-        request.name = name->service;
-        request.id = name->id;
-        return {};
-    };
 }
 
 std::string instance_status(const api::InstanceInfo& instance) {
@@ -173,63 +157,6 @@ struct PickInstance final : Command {
     }
 };
 
-struct RunService final : Command {
-    api::ServiceAttachRequest request;
-    // A proxy's reload may have to wait a second for the previous one.
-    Duration linger = std::chrono::seconds(2);
-    process::ChildPolicy children;
-    std::vector<std::string> command;
-
-    void declare(FlagSet& flags) override {
-        declare_instance(flags, request);
-        flags.option("--port", "PORT", request.port, "the port, if the instance is not declared")
-            .range(1, 65535);
-        flags
-            .option("--weight", "N", request.weight,
-                    "the weight, if the instance is not declared (default: 1)")
-            .range(0, cluster::max_service_weight);
-        flags
-            .option("--linger", "DURATION", linger,
-                    "time from detaching to passing a termination signal on (default: 2s)")
-            .not_empty();
-        declare_child_flags(flags, children);
-        flags.argument("CMD", command, "the command and its arguments").required();
-    }
-    std::string validate(bool /*json*/) override {
-        if (linger <= std::chrono::hours(1))
-            return {};
-        return "--linger: must be at most 1h, got " + format::duration_to_string(linger);
-    }
-    ExitStatus run(const Context& context) override {
-        return run_service(context, request, command, linger, children);
-    }
-};
-
-struct ReportService final : Command {
-    api::ServiceReportRequest request;
-
-    explicit ReportService(bool up) { request.up = up; }
-
-    void declare(FlagSet& flags) override {
-        declare_instance(flags, request);
-        flags.option("--note", "NOTE", request.note, "shown by `muster services --local`")
-            .check([](const std::string& text) {
-                return text.size() <= api::max_note_size
-                           ? ""
-                           : "at most " + std::to_string(api::max_note_size) +
-                                 " bytes are allowed, got " + std::to_string(text.size());
-            });
-    }
-    ExitStatus run(const Context& context) override {
-        if (const auto reply = context.request(commands::service_report, request); !reply)
-            return context.fail(service_error_text(reply.error()));
-        if (!context.json())
-            return ExitStatus::Done;
-        return context.print(api::json_object(
-            [&](format::Encoder& json) { api::json_field(json, "passing", request.up); }));
-    }
-};
-
 }  // namespace
 
 void add_service_commands(CommandTable& table) {
@@ -255,37 +182,6 @@ void add_service_commands(CommandTable& table) {
          "pick web\npick cache --key user:42 -n 2\npick db --by nearest",
          "Prints ADDRESS:PORT. Exits with code 4 if no instance is healthy. The JSON has "
          "the `instances` of `muster services`."});
-    table.add_group({"service", topic, "Offer an instance on this host, or report its health",
-                     "service run web --port 8080 -- /usr/local/bin/web\nservice pass worker"});
-    table.add<RunService>(
-        {"service run", topic, "Offer an instance while a command runs",
-         "service run web --port 8080 -- /usr/local/bin/web\n"
-         "service run web.b --linger 5s -- /usr/local/bin/web",
-         "Runs the command, and announces the instance once its port accepts connections. "
-         "The instance goes down as soon as the command exits. The command keeps running "
-         "while the agent is down.\n\n"
-         "On SIGTERM, SIGINT or SIGQUIT, the instance goes down first and the command gets"
-         " the signal after --linger, when other hosts have stopped using it. A second "
-         "signal ends the wait.\n\n"
-         "Exits with the command's exit code (126 or 127 if it cannot be started, 128+N "
-         "after signal N).\n\n"
-         "--linger is at most 1h. SIGHUP, SIGUSR1 and SIGUSR2 are passed on at once. "
-         "Signals go to the main process. Processes that outlast --wait-children, or a "
-         "killed muster, get SIGTERM, and SIGKILL 10s later.\n\n"
-         "An undeclared instance needs --port, may have a --weight from 0 to 100, and is "
-         "listed only while it is attached. If the options contradict a declaration, "
-         "muster exits with code 1 without starting the command. If the agent is down or "
-         "refuses the instance, muster prints the reason and retries. It looks for a "
-         "restarted agent every 50ms."});
-    table.add<ReportService, true>(
-        {"service pass", topic, "Report that an instance works", "service pass worker",
-         R"(The instance must be declared with check = "ttl". It goes down unless the next )"
-         "report arrives within its ttl.\n\n"
-         R"(JSON: {"passing":true})"});
-    table.add<ReportService, false>({"service fail", topic, "Report that an instance has failed",
-                                     "service fail worker --note overloaded",
-                                     "The instance must be declared with check = \"ttl\".\n\n"
-                                     R"(JSON: {"passing":false})"});
 }
 
 }  // namespace muster::cli

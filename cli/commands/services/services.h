@@ -1,4 +1,4 @@
-// `muster services`, `muster pick` and `muster service`.
+// `muster services` and `muster pick`.
 #pragma once
 
 #include "cli/command.h"
