@@ -25,6 +25,7 @@ add_subdirectory(http)
 # The agent: runs the node (runtime/) and serves the API from it (controllers/).
 add_library(muster_agent STATIC
     agent.cpp
+    http_frontend.cpp
     controllers/config_reloader.cpp
     controllers/history_controller.cpp
     controllers/leader_controller.cpp

@@ -1,11 +1,6 @@
 #include "agent/agent.h"
 
-#include <sys/socket.h>
-
 #include <algorithm>
-#include <array>
-#include <filesystem>
-#include <span>
 #include <utility>
 
 #include "agent/api/handlers/all.h"
@@ -20,8 +15,8 @@
 #include "agent/controllers/ring_controller.h"
 #include "agent/controllers/service_controller.h"
 #include "agent/controllers/status_controller.h"
+#include "agent/http_frontend.h"
 #include "agent/node/election_driver.h"
-#include "agent/os/descriptor_limit.h"
 #include "agent/os/random.h"
 #include "agent/runtime/discovery.h"
 #include "agent/runtime/event_loop.h"
@@ -39,7 +34,6 @@
 #include "agent/runtime/service_monitor.h"
 #include "agent/runtime/shutdown.h"
 #include "agent/services/announcer.h"
-#include "swim/base/errno_text.h"
 
 namespace muster {
 
@@ -47,23 +41,6 @@ namespace {
 
 // A member that was known before a restart and has not returned within this time counts as gone.
 constexpr Duration settling_time = std::chrono::seconds(10);
-// Descriptors that HTTP clients may not use: they are for gossip, API clients, files and hooks.
-constexpr std::size_t reserved_descriptors = 768;
-constexpr std::size_t min_http_clients = 16;
-
-// Raises the descriptor limit for `requested` HTTP clients. Returns how many of them fit.
-std::size_t reserve_http_clients(std::size_t requested, Log& log) {
-    const std::size_t limit =
-        os::raise_descriptor_limit(requested + reserved_descriptors + api::Limits().waiters);
-    if (limit >= requested + reserved_descriptors)
-        return requested;
-    const std::size_t clients =
-        std::max(limit - std::min(limit, reserved_descriptors), min_http_clients);
-    log.warn("HTTP is limited to " + std::to_string(clients) +
-             " concurrent clients because the file descriptor limit is " + std::to_string(limit) +
-             " (raise LimitNOFILE or ulimit -n)");
-    return clients;
-}
 
 }  // namespace
 
@@ -85,8 +62,6 @@ struct Agent::Impl {
     Result<void> create_node();
     Result<void> start_api();
     Result<void> start_hooks();
-    Result<void> start_http();
-    http::Config http_settings();
     void log_startup();
 
     void on_timer();
@@ -158,7 +133,7 @@ struct Agent::Impl {
                          reloader, status,    bus,   instances, lock_relay};
 
     std::optional<api::Server> server;
-    http::Server http;
+    HttpFrontend http{config, loop, log, notices};
 };
 
 Agent::Impl::Impl(AgentConfig agent_config, Log& agent_log)
@@ -204,7 +179,7 @@ Result<void> Agent::Impl::start() {
         return result;
     if (auto result = start_hooks(); !result)
         return result;
-    if (auto result = start_http(); !result)
+    if (auto result = http.start(*server); !result)
         return result;
     log_startup();
 
@@ -291,54 +266,6 @@ Result<void> Agent::Impl::start_hooks() {
         shutdown.maybe_exit(loop.now());
     });
     return {};
-}
-
-// HTTP and DNS share a thread. It is a read-only client of the local API, connected through socket
-// pairs.
-Result<void> Agent::Impl::start_http() {
-    if (!config.http && !config.dns.enabled())
-        return {};
-    http::Server::Descriptors descriptors{};
-    descriptors.fill(-1);
-    for (int& descriptor : std::span(descriptors).first(config.http ? descriptors.size() : 1)) {
-        std::array<int, 2> ends{};
-        if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) != 0)
-            return Error{"cannot serve HTTP or DNS: " + errno_text(errno)};
-        api::Access access;
-        access.denial = "HTTP access is read-only";
-        server->adopt(ends[0], access);
-        descriptor = ends[1];
-    }
-    config.dns.seed = os::random_number();
-    if (auto result =
-            http.start(config.http ? http_settings() : http::Config{}, descriptors, config.dns);
-        !result) {
-        return result;
-    }
-    if (config.http) {
-        log.info("serving HTTP at http://" + http.bound().to_string() + "/");
-        if (!http.bound().is_loopback()) {
-            log.warn("HTTP is open to other hosts without authentication: anyone who can reach " +
-                     http.bound().to_string() + " can read members, tags and history");
-        }
-    }
-    if (config.dns.enabled())
-        log.info("serving DNS for " + config.dns.domain + " at " + http.dns_bound().to_string());
-    return {};
-}
-
-http::Config Agent::Impl::http_settings() {
-    http::Config settings = *config.http;
-    settings.max_connections = reserve_http_clients(settings.max_connections, log);
-    settings.warn = [this](const std::string& text) {
-        loop.post([this, text] { notices.write({Notice::Level::Warning, text}); });
-    };
-    if (std::error_code ignored;
-        !settings.files.empty() && !std::filesystem::is_directory(settings.files, ignored)) {
-        log.warn("the web page is disabled: " + settings.files +
-                 " is not a directory (see http_files)");
-    }
-    return settings;
 }
 
 void Agent::Impl::log_startup() {

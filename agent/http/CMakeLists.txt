@@ -9,6 +9,10 @@ add_library(muster_http_responses STATIC
 target_link_libraries(muster_http_responses PUBLIC muster_api_protocol muster_dns muster_hooks)
 
 add_library(muster_http STATIC
+    exchange.cpp
+    libevent.cpp
+    listener.cpp
+    read_handler.cpp
     request.cpp
     server.cpp
     routes.cpp

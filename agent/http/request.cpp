@@ -60,25 +60,9 @@ private:
     std::shared_ptr<const std::string> body_;
 };
 
+// Returns null where evhttp's own phrase is current.
 const char* reason_phrase(int status) {
-    switch (status) {
-        case 200:
-            return "OK";
-        case 400:
-            return "Bad Request";
-        case 403:
-            return "Forbidden";
-        case 404:
-            return "Not Found";
-        case 405:
-            return "Method Not Allowed";
-        case 413:
-            return "Content Too Large";
-        case 503:
-            return "Service Unavailable";
-        default:
-            return "Error";
-    }
+    return status == content_too_large ? "Content Too Large" : nullptr;
 }
 
 std::string percent_decode(std::string_view text, bool plus_is_space) {
@@ -115,14 +99,40 @@ Result<Target> read_target(evhttp_request* request) {
         if (pair.empty())
             continue;
         const std::size_t equals = pair.find('=');
-        const std::string name = percent_decode(pair.substr(0, equals), /*plus_is_space=*/false);
-        if (equals == std::string_view::npos)
-            return Error{"parameter '" + name + "' has no value (add =VALUE)"};
-        std::string value = percent_decode(pair.substr(equals + 1), /*plus_is_space=*/true);
-        if (!target.parameters.emplace(name, std::move(value)).second)
-            return Error{"parameter '" + name + "' is given more than once"};
+        Target::Parameter& parameter = target.parameters.emplace_back();
+        parameter.name = percent_decode(pair.substr(0, equals), /*plus_is_space=*/false);
+        if (equals != std::string_view::npos)
+            parameter.value = percent_decode(pair.substr(equals + 1), /*plus_is_space=*/true);
     }
     return target;
+}
+
+Result<QueryParams> Target::unique_parameters() const {
+    QueryParams unique;
+    for (const auto& [name, value] : parameters) {
+        if (!value)
+            return Error{"parameter '" + name + "' has no value (add =VALUE)"};
+        if (!unique.emplace(name, *value).second)
+            return Error{"parameter '" + name + "' is given more than once"};
+    }
+    return unique;
+}
+
+std::string_view method_of(evhttp_request* request) {
+    switch (evhttp_request_get_command(request)) {
+        case EVHTTP_REQ_GET:
+            return "GET";
+        case EVHTTP_REQ_HEAD:
+            return "HEAD";
+        case EVHTTP_REQ_POST:
+            return "POST";
+        case EVHTTP_REQ_PUT:
+            return "PUT";
+        case EVHTTP_REQ_DELETE:
+            return "DELETE";
+        default:
+            return {};
+    }
 }
 
 std::string_view header(evhttp_request* request, const char* name) {
@@ -145,6 +155,8 @@ void send(evhttp_request* request, const Response& response) {
                                             "retry later or request less data"));
     }
     set_headers(request, response.content_type);
+    for (const auto& [name, value] : response.headers)
+        evhttp_add_header(evhttp_request_get_output_headers(request), name, value.c_str());
     const std::unique_ptr<evbuffer, void (*)(evbuffer*)> body(evbuffer_new(), &evbuffer_free);
     // The buffer references the body instead of copying it, and releases it once it is sent.
     auto pending = std::make_unique<PendingBody>(response.body);
@@ -155,11 +167,6 @@ void send(evhttp_request* request, const Response& response) {
         (void)pending.release();
     }
     send(request, response.status, body.get());
-}
-
-void refuse_method(evhttp_request* request, const char* allowed, std::string_view error) {
-    evhttp_add_header(evhttp_request_get_output_headers(request), "Allow", allowed);
-    send(request, error_response(method_not_allowed, error));
 }
 
 // Omits the body for a HEAD request, which evhttp does not do itself.

@@ -11,4 +11,10 @@ Response error_response(int status, std::string_view error) {
         status);
 }
 
+Response wrong_method(const char* allowed, std::string_view error) {
+    Response response = error_response(method_not_allowed, error);
+    response.headers.emplace_back("Allow", allowed);
+    return response;
+}
+
 }  // namespace muster::http

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 namespace muster::http {
 
@@ -16,6 +17,8 @@ inline constexpr int bad_request = 400;
 inline constexpr int forbidden = 403;
 inline constexpr int not_found = 404;
 inline constexpr int method_not_allowed = 405;
+inline constexpr int conflict = 409;
+inline constexpr int content_too_large = 413;
 inline constexpr int unavailable = 503;
 
 struct Response {
@@ -23,6 +26,8 @@ struct Response {
     std::string_view content_type = "application/json";
     // Shared, because many clients may be sent the same bytes. Never null.
     std::shared_ptr<const std::string> body = std::make_shared<const std::string>();
+    // Besides Content-Type and those that every response has. The names must be literals.
+    std::vector<std::pair<const char*, std::string>> headers = {};
 };
 
 inline constexpr std::string_view plain_text = "text/plain; charset=utf-8";
@@ -35,5 +40,7 @@ inline Response make_response(std::string body, int status = 200,
 // Returns a response with the body {"error":"..."}. The text should say what failed and how to fix
 // it.
 Response error_response(int status, std::string_view error);
+// Returns status 405 with the methods `allowed` in the Allow header.
+Response wrong_method(const char* allowed, std::string_view error);
 
 }  // namespace muster::http

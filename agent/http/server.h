@@ -1,6 +1,6 @@
 // Server is the agent's read-only HTTP server. It serves metrics, health checks, the view and the
-// history as JSON, a stream of changes, and the web page. Its thread also runs the DNS responder,
-// with or without HTTP.
+// history as JSON, a stream of changes, and the web page. Its thread also runs the DNS responder
+// and further listeners (see site.h), with or without its own address.
 //
 // It runs on its own thread and reaches the agent through read-only connections to the local API.
 // The cost of each client and the rate of requests to the agent are bounded, so clients cannot
@@ -32,12 +32,17 @@ struct Config {
     std::function<void(const std::string& text)> warn = {};
 };
 
+struct Site;
+
 class Server {
 public:
     Server();
     ~Server();
     Server(const Server&) = delete;
     Server& operator=(const Server&) = delete;
+
+    // REQUIRES: start() has not been called.
+    void add(Site site);
 
     // Connections to the local API. The server closes them, even if start() fails. Without HTTP
     // only the first is used, and the others may be -1.
@@ -54,6 +59,7 @@ public:
 private:
     struct Impl;
     std::shared_ptr<Impl> impl_;  // shared with the HTTP thread
+    std::vector<Site> sites_;     // until start()
     Endpoint bound_;
     Endpoint dns_bound_;
 };

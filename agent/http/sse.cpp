@@ -61,37 +61,29 @@ struct SseStreams::Stream : std::enable_shared_from_this<Stream> {
 SseStreams::~SseStreams() {
     for (const auto& stream : streams_) {
         stream->owner = nullptr;
-        if (evhttp_request* const request = std::exchange(stream->request, nullptr)) {
-            if (evhttp_connection* const connection = evhttp_request_get_connection(request))
-                evhttp_connection_set_closecb(connection, nullptr, nullptr);
+        if (evhttp_request* const request = std::exchange(stream->request, nullptr))
             evhttp_send_reply_end(request);
-        }
     }
 }
 
-void SseStreams::add(evhttp_request* request, WatchQuery query) {
+void SseStreams::add(Exchange& exchange, WatchQuery query) {
     const auto stream = std::make_shared<Stream>();
-    stream->request = request;
     stream->event_set = std::move(query.event_set);
     stream->journal = std::move(query.journal);
     stream->next = query.from ? std::max<std::uint64_t>(1, *query.from) : routes_.next_change();
     stream->from_oldest = query.from == 0;
     stream->owner = this;
     streams_.insert(stream);
-    set_headers(request, "text/event-stream");
-    evhttp_connection_set_closecb(
-        evhttp_request_get_connection(request),
-        [](evhttp_connection*, void* arg) {
-            const auto self = static_cast<Stream*>(arg)->shared_from_this();
-            // If evhttp has detached the request from its connection, it must be ended here.
-            // Otherwise evhttp frees it with the connection.
-            evhttp_request* const detached = std::exchange(self->request, nullptr);
-            if (detached != nullptr && evhttp_request_get_connection(detached) == nullptr)
-                evhttp_send_reply_end(detached);
-            if (self->owner != nullptr)
-                self->owner->streams_.erase(self);
-        },
-        stream.get());
+    stream->request = exchange.release([stream] {
+        // If evhttp has detached the request from its connection, it must be ended here. Otherwise
+        // evhttp frees it with the connection.
+        evhttp_request* const detached = std::exchange(stream->request, nullptr);
+        if (detached != nullptr && evhttp_request_get_connection(detached) == nullptr)
+            evhttp_send_reply_end(detached);
+        if (stream->owner != nullptr)
+            stream->owner->streams_.erase(stream);
+    });
+    set_headers(stream->request, "text/event-stream");
     routes_.set_watch_needed(true);
     advance(stream);
 }

@@ -15,10 +15,9 @@
 #include <set>
 #include <string>
 
+#include "agent/http/exchange.h"
 #include "agent/http/query_params.h"
 #include "agent/http/routes.h"
-
-struct evhttp_request;
 
 namespace muster::http {
 
@@ -31,7 +30,7 @@ public:
     SseStreams& operator=(const SseStreams&) = delete;
 
     // Takes ownership of the request and starts its stream.
-    void add(evhttp_request* request, WatchQuery query);
+    void add(Exchange& exchange, WatchQuery query);
     // Sends new changes to all streams. Call when the change buffer has been updated.
     void on_changes();
     // Retries failed journal reads, and sends a keep-alive comment to idle streams. Stops the

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <asio/io_context.hpp>
 #include <asio/ip/tcp.hpp>
 #include <asio/local/stream_protocol.hpp>
@@ -18,6 +19,7 @@
 #include "agent/api/server/socket_connection.h"
 #include "agent/os/clock.h"
 #include "agent/os/socket.h"
+#include "swim/base/errno_text.h"
 
 namespace muster::api {
 
@@ -140,6 +142,14 @@ void Server::stop() {
 void Server::adopt(int descriptor, Access access) {
     impl_->begin(UnixProtocol::socket(impl_->loop, UnixProtocol(), descriptor), std::move(access),
                  SocketConnection::Client::InProcess);
+}
+
+Result<os::Descriptor> Server::connect(Access access) {
+    std::array<int, 2> ends{};
+    if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) != 0)
+        return Error{"cannot open an internal API connection: " + errno_text(errno)};
+    adopt(ends[0], std::move(access));
+    return os::Descriptor(ends[1]);
 }
 
 ServerStats Server::stats() const {

@@ -12,6 +12,7 @@
 
 #include "agent/api/server/access.h"
 #include "agent/api/server/config.h"
+#include "agent/os/descriptor.h"
 #include "swim/base/result.h"
 
 namespace asio {
@@ -38,6 +39,8 @@ public:
     // Serves a client within this process, over a connected stream socket. Takes ownership of
     // `descriptor`. REQUIRES: start() has succeeded.
     void adopt(int descriptor, Access access);
+    // Returns the client's non-blocking end of a new connection that is served as by adopt().
+    Result<os::Descriptor> connect(Access access);
 
     ServerStats stats() const;
     // Returns the TCP address, with the real port if 0 was configured. It is unspecified if TCP is

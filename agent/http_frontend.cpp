@@ -1,0 +1,102 @@
+#include "agent/http_frontend.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <span>
+#include <utility>
+
+#include "agent/http/site.h"
+#include "agent/os/descriptor_limit.h"
+#include "agent/os/random.h"
+
+namespace muster {
+
+namespace {
+
+// Descriptors that HTTP clients may not use: they are for gossip, API clients, files and hooks.
+constexpr std::size_t reserved_descriptors = 768;
+constexpr std::size_t min_http_clients = 16;
+
+api::Access read_only_access() {
+    return {.denial = "HTTP access is read-only"};
+}
+
+}  // namespace
+
+Result<void> HttpFrontend::start(api::Server& api_server) {
+    const bool has_reads = config_.http.has_value();
+    const http::Config http_config = settings();
+
+    if (!has_reads && !has_sites_ && !config_.dns.enabled())
+        return {};
+    http::Server::Descriptors descriptors{};
+    descriptors.fill(-1);
+    for (int& descriptor : std::span(descriptors).first(has_reads ? descriptors.size() : 1)) {
+        Result<os::Descriptor> connection = api_server.connect(read_only_access());
+        if (!connection)
+            return connection.error();
+        descriptor = connection->release();
+    }
+    dns::Config dns_config = config_.dns;
+    dns_config.seed = os::random_number();
+    if (auto result = server_.start(http_config, descriptors, dns_config); !result)
+        return result;
+    log_addresses();
+    return {};
+}
+
+void HttpFrontend::stop() {
+    server_.stop();
+}
+
+std::size_t HttpFrontend::reserve_clients(std::size_t requested) {
+    const std::size_t taken = reserved_descriptors + reserved_clients_;
+    const std::size_t limit = os::raise_descriptor_limit(requested + taken + api::Limits().waiters);
+    const std::size_t clients =
+        std::min(requested, std::max(limit - std::min(limit, taken), min_http_clients));
+    if (clients < requested) {
+        log_.warn("HTTP is limited to " + std::to_string(clients) +
+                  " concurrent clients because the file descriptor limit is " +
+                  std::to_string(limit) + " (raise LimitNOFILE or ulimit -n)");
+    }
+    reserved_clients_ += clients;
+    return clients;
+}
+
+void HttpFrontend::add(http::Site site) {
+    site.options.max_connections = reserve_clients(site.options.max_connections);
+    server_.add(std::move(site));
+    has_sites_ = true;
+}
+
+http::Config HttpFrontend::settings() {
+    http::Config result = config_.http.value_or(http::Config{});
+    if (config_.http)
+        result.max_connections = reserve_clients(result.max_connections);
+    result.warn = [this](const std::string& text) {
+        loop_.post([this, text] { notices_.write({Notice::Level::Warning, text}); });
+    };
+    if (std::error_code ignored;
+        !result.files.empty() && !std::filesystem::is_directory(result.files, ignored)) {
+        log_.warn("the web page is disabled: " + result.files +
+                  " is not a directory (see http_files)");
+    }
+    return result;
+}
+
+void HttpFrontend::log_addresses() {
+    if (config_.http) {
+        const std::string address = server_.bound().to_string();
+        log_.info("serving HTTP at http://" + address + "/");
+        if (!server_.bound().is_loopback()) {
+            log_.warn("HTTP is open to other hosts without authentication: anyone who can reach " +
+                      address + " can read members, tags and history");
+        }
+    }
+    if (config_.dns.enabled()) {
+        log_.info("serving DNS for " + config_.dns.domain + " at " +
+                  server_.dns_bound().to_string());
+    }
+}
+
+}  // namespace muster

@@ -1,0 +1,43 @@
+// HttpFrontend opens the configured HTTP and DNS listeners, which share a thread. That thread is a
+// client of the local API, connected through socket pairs.
+//
+// Thread safety: call all methods on the event loop's thread.
+#pragma once
+
+#include <cstddef>
+
+#include "agent/agent.h"
+#include "agent/api/server/server.h"
+#include "agent/http/server.h"
+#include "agent/runtime/event_loop.h"
+#include "agent/runtime/notice_log.h"
+
+namespace muster {
+
+class HttpFrontend {
+public:
+    // REQUIRES: the arguments outlive this object.
+    HttpFrontend(const AgentConfig& config, EventLoop& loop, Log& log, NoticeLog& notices)
+        : config_(config), loop_(loop), log_(log), notices_(notices) {}
+
+    // Does nothing if no listener is configured. REQUIRES: `api_server` outlives this object.
+    Result<void> start(api::Server& api_server);
+    void stop();
+
+private:
+    // Raises the descriptor limit for a listener's clients. Returns how many of them fit.
+    std::size_t reserve_clients(std::size_t requested);
+    void add(http::Site site);
+    http::Config settings();
+    void log_addresses();
+
+    const AgentConfig& config_;
+    EventLoop& loop_;
+    Log& log_;
+    NoticeLog& notices_;
+    std::size_t reserved_clients_ = 0;
+    bool has_sites_ = false;
+    http::Server server_;
+};
+
+}  // namespace muster
