@@ -91,6 +91,8 @@ public:
     void send(const Endpoint& to, BytesView payload, Output& out) {
         sender_.send_user(to, payload, out);
     }
+    // Returns an id for a stream that the layer above opens and handles by itself.
+    StreamId next_stream() { return sequences_.next_stream(); }
     // Sets the offset such that Unix time = our clock + wall_offset. The probe schedule needs it.
     void set_wall(TimePoint now, Duration wall_offset);
     void set_user_population(std::size_t n) { sender_.set_user_population(n); }

@@ -128,6 +128,7 @@ public:
     // Returns the names of the members that changed since the last call. This includes members that
     // were evicted from the reconnect list.
     std::vector<Bytes> take_touched();
+    void raise_index() { members_.raise_index(); }
     const FlapDamper& flap_damper() const { return hold_outs_.damper(); }
     // Returns the hold that the other members have placed on this agent, if any.
     const std::optional<OwnHold>& own_hold() const { return hold_outs_.own_hold(); }

@@ -1,6 +1,7 @@
 # One cluster member: SWIM, the cluster layer, the election and the rings. Pure.
 add_library(muster_node STATIC
     churn_counters.cpp
+    data_driver.cpp
     deferred_events.cpp
     drain_timer.cpp
     effects.cpp

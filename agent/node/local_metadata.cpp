@@ -17,22 +17,28 @@ cluster::Tags without_keys(cluster::Tags tags, const cluster::Tags& removed) {
 }  // namespace
 
 LocalMetadata::LocalMetadata(const cluster::Tags& configured, services::Announcer announcer,
-                             const Snapshot& snapshot, Bytes longest_muster_tag,
-                             Duration broadcast_timeout, swim::Swim& swim,
+                             data::Publisher publisher, const Snapshot& snapshot,
+                             Bytes longest_muster_tag, Duration broadcast_timeout, swim::Swim& swim,
                              SnapshotTracker& snapshot_tracker)
     : swim_(swim),
       snapshot_tracker_(snapshot_tracker),
       longest_muster_tag_(std::move(longest_muster_tag)),
       broadcast_timeout_(broadcast_timeout),
       announcer_(std::move(announcer)),
+      publisher_(std::move(publisher)),
       configured_tags_(configured),
       tags_(
           tags_at_start(configured, snapshot.live_tags, longest_muster_tag_, announcer_.wanted())),
       drain_(snapshot.drained_until) {}
 
-Bytes LocalMetadata::start(TimePoint now, Bytes muster_tag) {
+Bytes LocalMetadata::start(TimePoint now, Bytes name, Bytes muster_tag, Effects& effects) {
+    name_ = std::move(name);
     drain_.tick(now);
     muster_tag_ = std::move(muster_tag);
+    if (const std::string problem = data_problem(); !problem.empty()) {
+        effects.notices.push_back(
+            {Notice::Level::Warning, "member data is not published: " + problem});
+    }
     return encode();
 }
 
@@ -51,7 +57,48 @@ Result<void> LocalMetadata::validate(const cluster::Tags& tags,
                                      const std::vector<cluster::ServiceTag>& instances) const {
     if (tags.find(cluster::muster_tag_name) != tags.end())
         return Error{"the tag 'muster' is reserved for musterd: use a different name"};
-    return services::check_room(tags, instances, longest_muster_tag_);
+    if (auto room = services::check_room(tags, instances, longest_muster_tag_); !room)
+        return room;
+    if (publisher_.values_size() == 0 || !check_data_tag(tags_, announcer_.wanted()))
+        return {};
+    return check_data_tag(tags, instances);
+}
+
+// Returns an error if the tag of a document could not be announced with these tags and instances.
+Result<void> LocalMetadata::check_data_tag(
+    cluster::Tags tags, const std::vector<cluster::ServiceTag>& instances) const {
+    if (!tags.emplace(data::tag_name, Bytes(data::tag_base_size, '0')).second) {
+        return Error{
+            "member data needs the tag 'muster.data', so it cannot also be set by hand: use a "
+            "different name for your tag"};
+    }
+    if (auto room = services::check_room(tags, instances, longest_muster_tag_); !room) {
+        return Error{"there is no room for the tag 'muster.data', which announces member data. " +
+                     room.error().text};
+    }
+    return {};
+}
+
+Result<Bytes> LocalMetadata::prepare_data(const data::Values& values) const {
+    Bytes section = publisher_.prepare(values);
+    if (publisher_.only_deletes(values))
+        return section;
+    if (auto size = data::check_size(section.size() + publisher_.services_size()); !size)
+        return size.error();
+    if (auto room = check_data_tag(tags_, announcer_.wanted()); !room)
+        return room.error();
+    return section;
+}
+
+std::string LocalMetadata::data_problem() const {
+    if (!publisher_.tag())
+        return {};
+    const Result<void> room = check_data_tag(tags_, announcer_.wanted());
+    return room ? std::string() : room.error().text;
+}
+
+TimePoint LocalMetadata::values_deadline() const {
+    return std::max(publisher_.next_deadline(), quiet_period_.end());
 }
 
 cluster::Tags LocalMetadata::tags_after_configuring(
@@ -68,8 +115,10 @@ void LocalMetadata::set_tags(TimePoint now, RequestId request, const cluster::Ta
     announce(now, request, effects);
 }
 
-bool LocalMetadata::announce_services(TimePoint now, Effects& effects) {
-    if (now < announcer_.next_deadline(quiet_period_.end()))
+bool LocalMetadata::announce_due(TimePoint now, Effects& effects) {
+    if (now >= values_deadline())
+        publisher_.announce_values(now);
+    else if (now < announcer_.next_deadline(quiet_period_.end()))
         return false;
     announcer_.announce(now);
     announce(now, std::nullopt, effects);
@@ -126,7 +175,7 @@ void LocalMetadata::expire_updates(TimePoint now, Effects& effects) {
 TimePoint LocalMetadata::next_deadline() const {
     TimePoint next =
         std::min(drain_.next_deadline(), muster_tag_deferred_ ? quiet_period_.end() : never);
-    next = std::min(next, announcer_.next_deadline(quiet_period_.end()));
+    next = std::min({next, announcer_.next_deadline(quiet_period_.end()), values_deadline()});
     for (const PendingUpdate& update : updates_)
         next = std::min(next, update.deadline);
     return next;
@@ -137,9 +186,20 @@ TimePoint LocalMetadata::next_deadline() const {
 Bytes LocalMetadata::encode() const {
     cluster::Tags all = tags_;
     all.merge(announcer_.tags());
-    Result<Bytes> meta = cluster::encode_local_meta(all, muster_tag_, drain_.active());
-    if (!meta && all.size() == tags_.size() + 1)
-        meta = cluster::encode_local_meta(tags_, muster_tag_, drain_.active());
+    const bool has_only_counter =
+        all.size() == tags_.size() + 1 && !tags_.contains(cluster::service_counter_tag_name);
+    const std::optional<data::Tag> document = publisher_.tag();
+    if (document && data_problem().empty())
+        all.emplace(data::tag_name, data::encode_tag(name_, *document));
+    const auto attempt = [&] {
+        return cluster::encode_local_meta(all, muster_tag_, drain_.active());
+    };
+    Result<Bytes> meta = attempt();
+    if (!meta) {
+        // The document may need the room of an instance whose removal is not announced yet.
+        all.erase(Bytes(has_only_counter ? cluster::service_counter_tag_name : data::tag_name));
+        meta = attempt();
+    }
     MUSTER_ASSERT(meta.has_value());
     return *std::move(meta);
 }

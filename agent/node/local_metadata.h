@@ -1,6 +1,6 @@
 // LocalMetadata owns the metadata that this node gossips about itself: its tags, the tags of its
-// services, the reserved muster tag and the drain flag inside that tag. It broadcasts each change
-// and completes the request that caused it. Pure.
+// services and its document, the reserved muster tag and the drain flag inside that tag. It
+// broadcasts each change and completes the request that caused it. Pure.
 #pragma once
 
 #include <cstdint>
@@ -10,6 +10,7 @@
 
 #include "agent/cluster/tags/muster_tag.h"
 #include "agent/cluster/tags/tags.h"
+#include "agent/data/publisher.h"
 #include "agent/node/drain_timer.h"
 #include "agent/node/effects.h"
 #include "agent/node/join_quiet_period.h"
@@ -27,15 +28,16 @@ public:
     // tags always leave room for `longest_muster_tag` and for the services. A request completes
     // when its broadcast has been sent, or after `broadcast_timeout`.
     LocalMetadata(const cluster::Tags& configured, services::Announcer announcer,
-                  const Snapshot& snapshot, Bytes longest_muster_tag, Duration broadcast_timeout,
-                  swim::Swim& swim, SnapshotTracker& snapshot_tracker);
+                  data::Publisher publisher, const Snapshot& snapshot, Bytes longest_muster_tag,
+                  Duration broadcast_timeout, swim::Swim& swim, SnapshotTracker& snapshot_tracker);
 
     // Returns the encoded metadata for the node's first alive message. Broadcasts nothing.
-    Bytes start(TimePoint now, Bytes muster_tag);
+    Bytes start(TimePoint now, Bytes name, Bytes muster_tag, Effects& effects);
     // Logs a warning if the live tags in `snapshot` were dropped because they did not fit.
     void warn_of_dropped_tags(const Snapshot& snapshot, Effects& effects) const;
 
-    // Returns an error if `tags` leave no room for `instances`, or contain a reserved tag.
+    // Returns an error if `tags` leave no room for `instances`, contain a reserved tag, or would
+    // displace the tag of a published document.
     Result<void> validate(const cluster::Tags& tags,
                           const std::vector<cluster::ServiceTag>& instances) const;
     // Replaces the tags. REQUIRES: validate() returns no error.
@@ -50,9 +52,16 @@ public:
     void set_services(std::vector<cluster::ServiceTag> instances) {
         announcer_.set(std::move(instances));
     }
-    // Broadcasts the changes of the instances if they are due, and returns true if so.
-    bool announce_services(TimePoint now, Effects& effects);
+    // Broadcasts the changes of the instances and values that are due, and returns true if so.
+    bool announce_due(TimePoint now, Effects& effects);
     const services::Announcer& announcer() const { return announcer_; }
+    // See Node::prepare_data().
+    Result<Bytes> prepare_data(const data::Values& values) const;
+    // Replaces the user's values. Broadcasts nothing.
+    void set_data(Bytes section) { publisher_.set_values(std::move(section)); }
+    // Returns why this node's document is not announced, or an empty string.
+    std::string data_problem() const;
+    const data::Publisher& publisher() const { return publisher_; }
     // Replaces the value of the muster tag. Returns true if it changed. During the quiet period
     // after a join it changes nothing, and the caller must call it again at next_deadline().
     bool set_muster_tag(TimePoint now, Bytes muster_tag, Effects& effects);
@@ -92,6 +101,9 @@ private:
     // Keeps these tickets apart from the others (see leave_ticket in node.cpp).
     static constexpr std::uint64_t ticket_base = std::uint64_t{1} << 61U;
 
+    Result<void> check_data_tag(cluster::Tags tags,
+                                const std::vector<cluster::ServiceTag>& instances) const;
+    TimePoint values_deadline() const;
     Bytes encode() const;
     void announce(TimePoint now, std::optional<RequestId> request, Effects& effects);
 
@@ -100,6 +112,8 @@ private:
     const Bytes longest_muster_tag_;
     const Duration broadcast_timeout_;
     services::Announcer announcer_;
+    data::Publisher publisher_;
+    Bytes name_;
     cluster::Tags configured_tags_;
     cluster::Tags tags_;
     Bytes muster_tag_{cluster::plain_muster_tag};  // without the drain flag

@@ -8,6 +8,7 @@
 #include "agent/cluster/coordinates/coordinates.h"
 #include "agent/election/messages.h"
 #include "agent/node/churn_counters.h"
+#include "agent/node/data_driver.h"
 #include "agent/node/deferred_events.h"
 #include "agent/node/election_driver.h"
 #include "agent/node/internal_responder.h"
@@ -31,8 +32,9 @@ namespace {
 constexpr std::uint64_t leave_ticket = std::uint64_t{1} << 62U;
 // Gives InternalResponder an RNG of its own, so that its delays do not affect any other draw.
 constexpr std::uint64_t responder_salt = 0x72696E67;
-// Does the same for LockDriver.
+// Does the same for LockDriver and DataDriver.
 constexpr std::uint64_t lock_salt = 0x6C6F636B;
+constexpr std::uint64_t data_salt = 0x64617461;
 
 swim::Config make_swim_config(const NodeConfig& config) {
     swim::Config result = config.swim;
@@ -66,7 +68,8 @@ void move_append(std::vector<T>& from, std::vector<T>& to) {
 }
 
 MemberView make_member_view(const Bytes& name, const cluster::Member& member,
-                            const cluster::FlapDamper& damper, BytesView self) {
+                            const cluster::FlapDamper& damper, const DataDriver& documents,
+                            BytesView self) {
     MemberView view{name,
                     member.endpoint,
                     member.meta,
@@ -76,6 +79,7 @@ MemberView make_member_view(const Bytes& name, const cluster::Member& member,
                     member.incarnation,
                     member.since,
                     name == self};
+    view.data = documents.find(name);
     if (member.held) {
         view.suspect = false;
         view.since = member.reported_since;
@@ -108,6 +112,7 @@ struct Node::Impl final : swim::Delegate {
     Effects run(TimePoint now, const Step& step);
     Result<Effects> finish_request(TimePoint now, const Result<void>& result);
     void run_to_quiescence(TimePoint now, Effects& effects);
+    void fail_stream(TimePoint now, swim::StreamId id, const std::string& error, Effects& effects);
 
     void drain_swim_output(TimePoint now, Effects& effects);
     void deliver_wire_events(TimePoint now, swim::Output& wire);
@@ -143,6 +148,9 @@ struct Node::Impl final : swim::Delegate {
                            config.seed ^ lock_salt};
     SnapshotTracker snapshot_tracker;
     LocalMetadata metadata;
+    DataDriver documents{
+        config.swim.name, config.data.max_cluster_size,   metadata.publisher(), swim,
+        cluster,          Random(config.seed ^ data_salt)};
     JoinCoordinator joins;
     MissingMembers missing{swim, cluster, config.swim.interval()};
     RingUpdater rings;
@@ -177,7 +185,8 @@ Node::Impl::Impl(NodeConfig initial)
       metadata(config.tags,
                services::Announcer(config.services, static_cast<std::uint8_t>(config.seed),
                                    config.snapshot.service_counter),
-               config.snapshot, ElectionDriver::longest_muster_tag(config.election),
+               data::Publisher(std::exchange(config.data.saved, {})), config.snapshot,
+               ElectionDriver::longest_muster_tag(config.election),
                config.cluster.broadcast_timeout, swim, snapshot_tracker),
       joins(config.has_seeds, swim, cluster, snapshot_tracker),
       rings(cluster.members()),
@@ -217,8 +226,8 @@ void Node::Impl::run_to_quiescence(TimePoint now, Effects& effects) {
             !cluster_out.broadcasts.empty() || cluster_out.attempt || cluster_out.leave_wire;
         drain_cluster_output(now, effects);
         const bool tag_changed = metadata.set_muster_tag(now, election.muster_tag(), effects);
-        const bool services_changed = metadata.announce_services(now, effects);
-        again = feeds_swim || tag_changed || services_changed || election.has_announcement();
+        const bool announced = metadata.announce_due(now, effects);
+        again = feeds_swim || tag_changed || announced || election.has_announcement();
     }
     lock_driver.poll(now, effects);
     if (!effects.wire.opens.empty())
@@ -232,8 +241,10 @@ void Node::Impl::run_to_quiescence(TimePoint now, Effects& effects) {
         else
             snapshot_tracker.mark_member_dirty(name);
         rings.update_member(now, name, name == config.swim.name && cluster.own_hold());
+        documents.update_member(now, name);
         failure_peak.reset();
     }
+    documents.poll(now, effects);
     rings.tick(now, joins.first_join_done(), joins.has_join_targets(), effects.ring_changes);
     last_input = now;
     swim.set_user_population(cluster.members().table().size());
@@ -245,6 +256,12 @@ void Node::Impl::run_to_quiescence(TimePoint now, Effects& effects) {
         snapshot_tracker.can_wait(counters) && effects.done.empty() &&
         std::none_of(effects.user_events.begin(), effects.user_events.end(),
                      [](const cluster::IncomingEvent& event) { return event.coalesce; });
+}
+
+void Node::Impl::fail_stream(TimePoint now, swim::StreamId id, const std::string& error,
+                             Effects& effects) {
+    if (!documents.stream_failed(now, id, error))
+        swim.stream_failed(now, id, error, effects.wire);
 }
 
 // A member from the snapshot is only presumed to have failed.
@@ -487,6 +504,8 @@ void Node::Impl::restore_snapshot(TimePoint now, Effects& effects) {
         cluster.restore(now, snapshot.clocks, snapshot.events, snapshot.delivered_events,
                         restored.members,
                         /*reconnect=*/true);
+        for (const cluster::SavedMember& member : restored.members)
+            documents.update_member(now, member.name);
         joins.rejoin(now, restored.members, !snapshot.members.empty(), random, effects.wire);
     } else {
         cluster.restore(now, snapshot.clocks, snapshot.events, snapshot.delivered_events, {},
@@ -557,13 +576,13 @@ void Node::count_rejected(swim::RejectReason reason) {
 Effects Node::receive_stream(TimePoint now, swim::StreamId id, const Endpoint& from,
                              const swim::StreamMessage& message) {
     return impl_->run(now, [&](Effects& effects) {
-        impl_->swim.receive_stream(now, id, from, message, effects.wire);
+        if (!impl_->documents.receive_stream(now, id, message, effects))
+            impl_->swim.receive_stream(now, id, from, message, effects.wire);
     });
 }
 
 Effects Node::stream_failed(TimePoint now, swim::StreamId id, const std::string& error) {
-    return impl_->run(
-        now, [&](Effects& effects) { impl_->swim.stream_failed(now, id, error, effects.wire); });
+    return impl_->run(now, [&](Effects& effects) { impl_->fail_stream(now, id, error, effects); });
 }
 
 Effects Node::stream_rejected(TimePoint now, swim::StreamId id, const swim::StreamError& error) {
@@ -572,7 +591,7 @@ Effects Node::stream_rejected(TimePoint now, swim::StreamId id, const swim::Stre
             impl_->swim.stream_rejected(id, error, effects.wire);
         } else {
             impl_->swim.count_rejected(error.reason);
-            impl_->swim.stream_failed(now, id, "invalid response: " + error.detail, effects.wire);
+            impl_->fail_stream(now, id, "invalid response: " + error.detail, effects);
         }
     });
 }
@@ -581,7 +600,8 @@ Effects Node::stream_rejected(TimePoint now, swim::StreamId id, const swim::Stre
 
 Effects Node::start(TimePoint now) {
     return impl_->run(now, [&](Effects& effects) {
-        const Bytes meta = impl_->metadata.start(now, impl_->election.muster_tag());
+        const Bytes meta = impl_->metadata.start(now, impl_->config.swim.name,
+                                                 impl_->election.muster_tag(), effects);
         impl_->swim.start(now, meta, effects.wire);
         impl_->joins.start(now);
         impl_->restore_snapshot(now, effects);
@@ -620,7 +640,7 @@ TimePoint Node::next_deadline() const {
                   impl_->responder.next_deadline(), impl_->metadata.next_deadline(),
                   impl_->rings.next_deadline(), impl_->election.next_deadline(),
                   impl_->deferred_events.next_deadline(), impl_->lock_driver.next_deadline()});
-    next = std::min(next, impl_->joins.next_deadline());
+    next = std::min({next, impl_->joins.next_deadline(), impl_->documents.next_deadline()});
     if (impl_->leave_request)
         next = std::min(next, impl_->election.leave_deadline());
     return next;
@@ -779,6 +799,28 @@ Effects Node::set_advertise(TimePoint now, const Endpoint& advertise) {
     });
 }
 
+// ---- member data ----
+
+Result<Bytes> Node::prepare_data(const data::Values& values) const {
+    return impl_->metadata.prepare_data(values);
+}
+
+Effects Node::set_data(TimePoint now, Bytes section) {
+    return impl_->run(now, [&](Effects&) { impl_->metadata.set_data(std::move(section)); });
+}
+
+BytesView Node::local_data() const {
+    return impl_->metadata.publisher().stored();
+}
+
+data::Status Node::data_status() const {
+    const data::Publisher& publisher = impl_->metadata.publisher();
+    data::Status status = impl_->documents.status(impl_->last_input);
+    status.blocked = impl_->metadata.data_problem();
+    status.local_size = publisher.values_size() + publisher.services_size();
+    return status;
+}
+
 // ---- leadership ----
 
 Effects Node::leader_request(TimePoint now, RequestId request, const election::Request& action) {
@@ -837,8 +879,8 @@ std::size_t Node::member_count() const {
 
 void Node::members(std::vector<MemberView>& out) const {
     for (const auto& [name, member] : impl_->cluster.members().table()) {
-        out.push_back(
-            make_member_view(name, member, impl_->cluster.flap_damper(), impl_->config.swim.name));
+        out.push_back(make_member_view(name, member, impl_->cluster.flap_damper(), impl_->documents,
+                                       impl_->config.swim.name));
     }
 }
 
@@ -848,7 +890,7 @@ std::optional<MemberView> Node::member(BytesView name) const {
     if (found == table.end())
         return std::nullopt;
     return make_member_view(found->first, found->second, impl_->cluster.flap_damper(),
-                            impl_->config.swim.name);
+                            impl_->documents, impl_->config.swim.name);
 }
 
 std::optional<Endpoint> Node::only_member_at(const Endpoint& host) const {
@@ -960,6 +1002,7 @@ unsigned Node::health() const {
 
 void Node::check() const {
     impl_->swim.check();
+    impl_->documents.check();
     impl_->cluster.members().check();
     impl_->cluster.flap_damper().check();
     impl_->rings.check(impl_->last_input);

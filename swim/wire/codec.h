@@ -29,8 +29,7 @@ void encode(const RemoteError& error, Bytes& out);
 // and the user state.
 void encode_push_pull_header(bool join, std::size_t nodes, std::size_t user_state_size, Bytes& out);
 void encode(const NodeState& node, Bytes& out);  // REQUIRES: node.state >= 0
-// Appends a user message in its stream form: a header followed by the payload. The agent never
-// sends one. Tests use it to act as a peer.
+// Appends a user message in its stream form: a header followed by the payload.
 void encode_stream_user(BytesView payload, Bytes& out);
 
 // Appends the start of a compression wrapper: the type byte, the Algo field and the head of the Buf

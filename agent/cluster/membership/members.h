@@ -138,6 +138,8 @@ public:
     // Adds `name` to the result of take_touched(). The member need not be in the table.
     void touch(BytesView name) { touched_.emplace_back(name); }
     std::uint64_t index() const { return index_; }
+    // Call when something that is reported with the members has changed, such as a document.
+    void raise_index() { ++index_; }
     // Asserts the invariants. Walks the whole table, so use it only in tests.
     void check() const;
 
