@@ -50,6 +50,7 @@ struct AgentConfig {
     api::ServerConfig api;
     history::Retention retention;
     std::optional<http::Config> http;  // nullopt: HTTP is not served
+    std::string http_socket;           // the path; empty: commands are not served over HTTP
     dns::Config dns;
     std::string data_dir;  // must exist; empty: no state is stored
     std::string version;

@@ -101,6 +101,11 @@ void Server::Impl::open_reads() {
 
 Result<void> Server::Impl::open_site(Site site) {
     SiteContext context{.base = base.get(), .clock = clock, .clients = {}, .reads = reads.get()};
+    context.post = [this](std::function<void()> task) {
+        const std::lock_guard lock(mutex);
+        if (config.post)
+            config.post(std::move(task));
+    };
     for (os::Descriptor& each : site.connections) {
         site_clients.push_back(std::make_unique<ApiClient>(base.get(), clock, each.release()));
         context.clients.push_back(site_clients.back().get());
@@ -130,6 +135,9 @@ void Server::Impl::run() {
     sigaddset(&pipe, SIGPIPE);
     pthread_sigmask(SIG_BLOCK, &pipe, nullptr);
     event_base_dispatch(base.get());
+    // Pass on the agent's last replies, such as that to `leave`: one iteration reads, one writes.
+    for (int i = 0; i < 2; ++i)
+        event_base_loop(base.get(), EVLOOP_ONCE | EVLOOP_NONBLOCK);
     site_handlers.clear();
     reads.reset();
     listeners.clear();
@@ -196,6 +204,7 @@ void Server::stop() {
     std::unique_lock lock(impl_->mutex);
     impl_->exited.wait_for(lock, thread_exit_timeout, [this] { return impl_->has_exited; });
     impl_->config.warn = nullptr;  // the logger may be destroyed after this
+    impl_->config.post = nullptr;
     lock.unlock();
     impl_.reset();
 }

@@ -30,6 +30,8 @@ struct Config {
     std::size_t max_connections = 2000;
     // Logs a warning, which may repeat. Called on the HTTP thread, never after stop() returns.
     std::function<void(const std::string& text)> warn = {};
+    // Runs a task on the agent's thread. It is called under the same conditions as `warn`.
+    std::function<void(std::function<void()> task)> post = {};
 };
 
 struct Site;

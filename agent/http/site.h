@@ -18,6 +18,8 @@ struct SiteContext {
     os::Clock& clock;
     std::vector<ApiClient*> clients;  // in the order of Site::connections
     Handler* reads;                   // serves the read-only routes; null if they are off
+    // Runs a task on the agent's thread, or discards it if the agent is stopping.
+    std::function<void(std::function<void()> task)> post = {};
 };
 
 struct Site {

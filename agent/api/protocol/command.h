@@ -31,6 +31,7 @@ struct CommandInfo {
         WaitsForIndex = 1U << 2U,  // honours the header's MinIndex
         ExtendedReply = 1U << 3U,  // the reply has no body for Serf's clients
         BeforeAuth = 1U << 4U,     // allowed before the client has authenticated
+        PerConnection = 1U << 5U,  // streams, or depends on its connection; HTTP refuses it
     };
 
     std::string_view name;

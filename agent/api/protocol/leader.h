@@ -211,8 +211,9 @@ template <class Request>
 using ElectionCommand = Command<Request, ElectionReply>;
 
 inline constexpr Command<NoBody, LeaderReply> leader{"leader", Read};
-inline constexpr ElectionCommand<HoldRequest> leader_hold{"leader-hold", Write};
-inline constexpr ElectionCommand<ReleaseRequest> leader_release{"leader-release", Write};
+inline constexpr ElectionCommand<HoldRequest> leader_hold{"leader-hold", Write, PerConnection};
+inline constexpr ElectionCommand<ReleaseRequest> leader_release{"leader-release", Write,
+                                                                PerConnection};
 inline constexpr ElectionCommand<ResignRequest> leader_resign{"leader-resign", Write};
 inline constexpr ElectionCommand<TransferRequest> leader_transfer{"leader-transfer", Write};
 inline constexpr ElectionCommand<CheckTokenRequest> leader_check_token{"leader-check-token", Read};

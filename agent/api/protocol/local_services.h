@@ -65,11 +65,12 @@ struct ServiceDrainRequest {
 
 namespace commands {
 // These need the right to make changes, or the instance's declared `user`. The handler checks that.
-inline constexpr Command<ServiceAttachRequest, NoBody> service_attach{"service-attach", Read};
+inline constexpr Command<ServiceAttachRequest, NoBody> service_attach{"service-attach", Read,
+                                                                      PerConnection};
 inline constexpr Command<ServiceReportRequest, NoBody> service_report{"service-report", Read};
 inline constexpr Command<ServiceDrainRequest, NoBody> service_drain{"service-drain", Read};
 // Ends this connection's attachments as a planned stop, which does not count towards damping.
-inline constexpr Command<NoBody, NoBody> service_detach{"service-detach", Read};
+inline constexpr Command<NoBody, NoBody> service_detach{"service-detach", Read, PerConnection};
 }  // namespace commands
 
 }  // namespace muster::api

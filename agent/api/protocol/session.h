@@ -52,11 +52,12 @@ struct StopRequest {
 };
 
 namespace commands {
-inline constexpr Command<HandshakeRequest, NoBody> handshake{"handshake", Read, Serf | BeforeAuth};
-inline constexpr Command<AuthRequest, NoBody> auth{"auth", Read, Serf | BeforeAuth};
-inline constexpr Command<StreamRequest, NoBody> stream{"stream", Read, Serf};
-inline constexpr Command<MonitorRequest, NoBody> monitor{"monitor", Read, Serf};
-inline constexpr Command<StopRequest, NoBody> stop{"stop", Read, Serf};
+inline constexpr Command<HandshakeRequest, NoBody> handshake{"handshake", Read,
+                                                             Serf | BeforeAuth | PerConnection};
+inline constexpr Command<AuthRequest, NoBody> auth{"auth", Read, Serf | BeforeAuth | PerConnection};
+inline constexpr Command<StreamRequest, NoBody> stream{"stream", Read, Serf | PerConnection};
+inline constexpr Command<MonitorRequest, NoBody> monitor{"monitor", Read, Serf | PerConnection};
+inline constexpr Command<StopRequest, NoBody> stop{"stop", Read, Serf | PerConnection};
 }  // namespace commands
 
 }  // namespace muster::api

@@ -62,7 +62,7 @@ struct WatchRecord {
 };
 
 namespace commands {
-inline constexpr Command<WatchRequest, WatchReply> watch{"watch", Read};
+inline constexpr Command<WatchRequest, WatchReply> watch{"watch", Read, PerConnection};
 }  // namespace commands
 
 }  // namespace muster::api

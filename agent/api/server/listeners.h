@@ -22,17 +22,21 @@ struct UnixListener {
 };
 
 // Listens on `path`. Replaces the socket file of a daemon that has exited, but fails if a daemon
-// still accepts connections there. The file has `mode` before any client can connect.
-Result<UnixListener> listen_unix(const std::string& path, unsigned mode);
+// still accepts connections there. The file has `mode` before any client can connect. An error
+// refers the operator to `option`.
+Result<UnixListener> listen_unix(const std::string& path, unsigned mode, const std::string& option);
 void remove_socket_file(const std::string& path, const UnixListener& listener);
 
 // Returns the descriptor of a listening TCP socket. Rejects an address other than loopback unless
 // clients must authenticate.
 Result<int> listen_tcp(const Endpoint& endpoint, bool clients_authenticate);
 
-// Returns the uid of the process that connected, or nullopt if the kernel does not report it.
-std::optional<uid_t> peer_uid(int descriptor);
-// Returns the primary and supplementary groups that the process had when it connected.
-std::vector<gid_t> peer_groups(int descriptor);
+// The credentials that a process had when it connected to a Unix socket.
+struct Peer {
+    uid_t uid;
+    std::vector<gid_t> groups;  // primary and supplementary
+};
+// Returns nullopt if the kernel does not report them.
+std::optional<Peer> peer_of(int descriptor);
 
 }  // namespace muster::api

@@ -10,21 +10,11 @@
 #include <utility>
 #include <vector>
 
+#include "agent/api/protocol/command_spec.h"
 #include "agent/api/server/call.h"
 #include "agent/events/subscriber.h"
 
 namespace muster::api {
-
-inline std::vector<std::string_view> rpc_keys_of(const Fields& fields) {
-    std::vector<std::string_view> keys(fields.size());
-    std::transform(fields.begin(), fields.end(), keys.begin(), std::mem_fn(&Field::rpc_key));
-    return keys;
-}
-
-template <class Request>
-std::vector<std::string_view> rpc_keys() {
-    return rpc_keys_of(const_fields(Request{}));
-}
 
 struct Route {
     const CommandInfo* command = nullptr;
@@ -32,7 +22,7 @@ struct Route {
     std::function<Result<void>(const Value& body, const UntypedCall& call)> handle = {};
     // Encodes the body of a failed call. Serf's clients read a body after an error, too.
     std::function<std::string(format::Encoding encoding)> error_body = {};
-    std::vector<std::string_view> (*request_keys)() = nullptr;
+    CommandSpec spec = {};
     // The request takes effect in order when it is handled, and only its reply may wait.
     bool acts_at_once = false;
 };
@@ -53,7 +43,7 @@ public:
             return {};
         };
         return routes_.emplace_back(
-            Route{&command, handle, error_body_of(NoBody{}), rpc_keys<Request>});
+            Route{&command, handle, error_body_of(NoBody{}), command_spec(command)});
     }
 
     // Makes an object that lives as long as the router, for state that all connections share.
@@ -70,6 +60,8 @@ public:
         const auto found = std::find_if(routes_.begin(), routes_.end(), is_named);
         return found != routes_.end() ? &*found : nullptr;
     }
+
+    const std::vector<Route>& routes() const { return routes_; }
 
     // Returns a Route::error_body that encodes `reply`.
     template <class Reply>

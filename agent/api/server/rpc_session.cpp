@@ -36,9 +36,10 @@ private:
 void log_unknown_field(const Value::Map& request, const Route& route, const ServerConfig& config) {
     constexpr std::string_view suffix = "Base64";
     constexpr std::size_t max_quoted = 64;
-    static const std::vector<std::string_view> header_keys = rpc_keys<RequestHeader>();
-    std::vector<std::string_view> known = route.request_keys();
-    known.insert(known.end(), header_keys.begin(), header_keys.end());
+    std::vector<std::string_view> known;
+    for (const FieldType& type : {route.spec.request(), type_of<RequestHeader>()})
+        for (const FieldType::Member& member : type.members())
+            known.push_back(member.key);
     const auto unknown =
         std::find_if(request.begin(), request.end(), [&](const Value::Field& field) {
             std::string_view key = field.key;
@@ -134,6 +135,11 @@ struct RpcSession::Commands {
         call.reply();
     }
 };
+
+const Router& RpcSession::own_commands() {
+    static const Commands own;
+    return own.router;
+}
 
 bool RpcSession::wants_input() const {
     const bool can_work = !is_busy() && !sink_->congested();
@@ -294,7 +300,6 @@ void RpcSession::take_object(BytesView object) {
 
 // In JSON, the record that has the header is also the body.
 void RpcSession::take_header(Result<RequestHeader> header, Value record) {
-    static const Commands own;
     const bool json = encoding_ == format::Encoding::Json;
     if (!header && !json)
         return reject_input("undecodable", header.error().text);
@@ -306,7 +311,7 @@ void RpcSession::take_header(Result<RequestHeader> header, Value record) {
     header_ = *std::move(header);
     route_ = context_.application.router.find(header_.command);
     if (route_ == nullptr)
-        route_ = own.router.find(header_.command);
+        route_ = own_commands().find(header_.command);
     if (!json && !shook_hands_ && header_.command != commands::handshake.name) {
         reject("handshake-required", errors::handshake_required);
         return end();

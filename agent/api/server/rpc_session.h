@@ -35,6 +35,9 @@ public:
     RpcSession(ServerContext context, ReplySink& sink, Access access)
         : context_(context), sink_(&sink), access_(std::move(access)) {}
 
+    // Returns the commands that a session answers itself, such as `handshake`.
+    static const Router& own_commands();
+
     void receive(BytesView bytes);
     // The client has closed its sending side. This also ends a last line of JSON.
     void input_ended();

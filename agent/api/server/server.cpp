@@ -31,10 +31,10 @@ using Tcp = asio::ip::tcp;
 // How long to stop accepting after an error, such as running out of descriptors.
 constexpr auto accept_pause = std::chrono::milliseconds(100);
 
-bool is_lock_user(const ServerConfig& config, uid_t peer, int descriptor) {
-    if (std::count(config.lock_users.begin(), config.lock_users.end(), peer) > 0)
+bool is_lock_user(const ServerConfig& config, const Peer& peer) {
+    if (std::count(config.lock_users.begin(), config.lock_users.end(), peer.uid) > 0)
         return true;
-    const std::vector<gid_t> groups = peer_groups(descriptor);
+    const std::vector<gid_t>& groups = peer.groups;
     return std::find_first_of(groups.begin(), groups.end(), config.lock_groups.begin(),
                               config.lock_groups.end()) != groups.end();
 }
@@ -50,7 +50,8 @@ struct Server::Impl final : ConnectionOwner, events::Subscriber {
     template <class Acceptor>
     void accept(Acceptor& acceptor, asio::steady_timer& pause);
     void pause_accepting(asio::steady_timer& pause, std::function<void()> then) const;
-    void begin(SocketConnection::Socket socket, bool is_local);
+    // `peer` is null for a TCP client.
+    void admit(SocketConnection::Socket socket, const Peer* peer);
     void begin(SocketConnection::Socket socket, Access access, SocketConnection::Client client);
     void log(const Notice& notice) const;
     std::size_t count_waiters() const;
@@ -99,7 +100,7 @@ Server::~Server() {
 Result<void> Server::start() {
     Impl& impl = *impl_;
     if (!impl.config.path.empty()) {
-        Result<UnixListener> listener = listen_unix(impl.config.path, impl.config.mode);
+        Result<UnixListener> listener = listen_unix(impl.config.path, impl.config.mode, "--api");
         if (!listener)
             return listener.error();
         impl.unix_listener = *listener;
@@ -152,6 +153,31 @@ Result<os::Descriptor> Server::connect(Access access) {
     return os::Descriptor(ends[1]);
 }
 
+void Server::admit(os::Descriptor socket, const Peer& peer) {
+    UnixProtocol::socket client(impl_->loop);
+    asio::error_code error;
+    client.assign(UnixProtocol(), socket.get(), error);
+    if (error)
+        return;
+    socket.release();
+    impl_->admit(std::move(client), &peer);
+}
+
+void Server::flush() {
+    for (const auto& connection : impl_->connections)
+        connection->write_now();
+}
+
+std::vector<CommandSpec> Server::command_specs() const {
+    std::vector<CommandSpec> specs;
+    for (const Router* router :
+         {&std::as_const(impl_->application.router), &RpcSession::own_commands()}) {
+        for (const Route& route : router->routes())
+            specs.push_back(route.spec);
+    }
+    return specs;
+}
+
 ServerStats Server::stats() const {
     ServerStats stats = impl_->stats;
     stats.waiters = impl_->count_waiters();
@@ -181,8 +207,10 @@ void Server::Impl::accept(Acceptor& acceptor, asio::steady_timer& pause) {
                 asio::error_code ignored;
                 socket.set_option(Tcp::no_delay(true), ignored);
                 socket.set_option(Tcp::socket::keep_alive(true), ignored);
+                admit(std::move(socket), nullptr);
+            } else if (const std::optional<Peer> peer = peer_of(socket.native_handle())) {
+                admit(std::move(socket), &*peer);
             }
-            begin(std::move(socket), is_local);
         }
         accept(acceptor, pause);
     });
@@ -196,10 +224,9 @@ void Server::Impl::pause_accepting(asio::steady_timer& pause, std::function<void
     });
 }
 
-void Server::Impl::begin(SocketConnection::Socket socket, bool is_local) {
+void Server::Impl::admit(SocketConnection::Socket socket, const Peer* peer) {
     ++stats.accepted;
-    const std::optional<uid_t> peer = is_local ? peer_uid(socket.native_handle()) : std::nullopt;
-    const std::size_t kept = peer == uid_t{0} ? 0 : config.limits.kept_for_root;
+    const std::size_t kept = peer != nullptr && peer->uid == 0 ? 0 : config.limits.kept_for_root;
     const std::size_t open = connections.size() - count_waiters();
     if (open + kept >= config.limits.connections) {
         ++stats.refused["too-many-connections"];
@@ -207,11 +234,9 @@ void Server::Impl::begin(SocketConnection::Socket socket, bool is_local) {
                                                 " clients are connected, which is the limit"});
     }
     Access access;
-    if (is_local) {
-        if (!peer)
-            return;
-        access = unix_access(*peer, ::geteuid(), config.writers);
-        access.may_lock = !access.may_change && is_lock_user(config, *peer, socket.native_handle());
+    if (peer != nullptr) {
+        access = unix_access(peer->uid, ::geteuid(), config.writers);
+        access.may_lock = !access.may_change && is_lock_user(config, *peer);
     } else {
         access.may_change = true;
         access.needs_auth = !config.auth_key.empty();

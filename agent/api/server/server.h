@@ -22,6 +22,8 @@ class io_context;
 namespace muster::api {
 
 struct Application;
+struct CommandSpec;
+struct Peer;
 
 class Server {
 public:
@@ -41,7 +43,14 @@ public:
     void adopt(int descriptor, Access access);
     // Returns the client's non-blocking end of a new connection that is served as by adopt().
     Result<os::Descriptor> connect(Access access);
+    // Serves a connected socket as if `peer` had connected to the Unix socket, with the same
+    // permissions and limits.
+    void admit(os::Descriptor socket, const Peer& peer);
+    // Writes the queued replies as far as that is possible without waiting. Call it only just
+    // before stop().
+    void flush();
 
+    std::vector<CommandSpec> command_specs() const;
     ServerStats stats() const;
     // Returns the TCP address, with the real port if 0 was configured. It is unspecified if TCP is
     // off.

@@ -48,6 +48,8 @@ public:
     void start();
     // Closes at once, after one more attempt to write the queue. Does not notify the owner.
     void close();
+    // Writes queued output without waiting. REQUIRES: close() follows in this loop iteration.
+    void write_now() { write_slice(); }
     // Like close(), but passes `reason` to the owner.
     void end(const char* reason);
     RpcSession& session() { return *session_; }

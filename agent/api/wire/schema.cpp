@@ -30,6 +30,14 @@ void read_fields(RecordReader& reader, const Fields& fields) {
             field.read(reader, field);
 }
 
+std::vector<FieldType::Member> rpc_members(const Fields& fields) {
+    std::vector<FieldType::Member> members;
+    for (const Field& field : fields)
+        if (!field.rpc_key.empty())
+            members.push_back({field.rpc_key, field.options, field.type});
+    return members;
+}
+
 void write_fields(const FieldWriter& writer, Fields fields, bool is_body) {
     std::erase_if(fields, [&](const Field& field) { return is_left_out(writer, field); });
     if (!writer.json) {

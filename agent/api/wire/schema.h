@@ -26,6 +26,7 @@
 #include <type_traits>
 #include <vector>
 
+#include "agent/api/wire/field_type.h"
 #include "agent/api/wire/record_reader.h"
 #include "agent/format/encoder.h"
 
@@ -65,6 +66,7 @@ struct Field {
     void (*read)(RecordReader& reader, const Field& field);
     void (*write)(const FieldWriter& writer, const void* value);
     bool (*is_empty)(const void* value);
+    FieldType::Getter type;
 };
 
 using Fields = std::vector<Field>;
@@ -167,6 +169,31 @@ bool is_empty_value(const T& value) {
         return false;
 }
 
+std::vector<FieldType::Member> rpc_members(const Fields& fields);
+
+template <class T>
+FieldType type_of() {
+    using Kind = FieldType::Kind;
+    if constexpr (std::same_as<T, Bytes>)
+        return {Kind::Text};
+    else if constexpr (std::same_as<T, bool>)
+        return {Kind::Boolean};
+    else if constexpr (std::is_integral_v<T>)
+        return {std::is_signed_v<T> ? Kind::Signed : Kind::Unsigned};
+    else if constexpr (std::same_as<T, double>)
+        return {Kind::Number};
+    else if constexpr (std::same_as<T, Duration>)
+        return {Kind::Nanoseconds};
+    else if constexpr (requires { typename T::mapped_type; })
+        return {Kind::Map, type_of<typename T::mapped_type>};
+    else if constexpr (requires { typename T::value_type; })
+        return {Optional<T> ? Kind::Nullable : Kind::List, type_of<typename T::value_type>};
+    else if constexpr (requires(T record, RecordReader reader) { record.read(reader); })
+        return {Kind::Opaque};
+    else
+        return {Kind::Record, nullptr, [] { return rpc_members(const_fields(T{})); }};
+}
+
 template <class T>
 Field::Field(std::string_view rpc, std::string_view json, T& member, unsigned flags)
     : rpc_key(rpc),
@@ -179,7 +206,8 @@ Field::Field(std::string_view rpc, std::string_view json, T& member, unsigned fl
       write([](const FieldWriter& writer, const void* source) {
           write_value(writer, *static_cast<const T*>(source));
       }),
-      is_empty([](const void* source) { return is_empty_value(*static_cast<const T*>(source)); }) {}
+      is_empty([](const void* source) { return is_empty_value(*static_cast<const T*>(source)); }),
+      type(type_of<T>) {}
 
 // Decodes a request or a reply. An error starts with `name` and names the field.
 template <class T>
