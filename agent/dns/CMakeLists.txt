@@ -1,6 +1,7 @@
 # DNS for services (docs/dns.md) and mDNS. The first library is pure, and the second serves DNS.
 add_library(muster_dns STATIC
     config.cpp
+    lookup.cpp
     mdns.cpp
     mdns_search.cpp
     message.cpp

@@ -12,7 +12,7 @@
 namespace muster::dns {
 
 inline constexpr std::uint16_t default_port = 8600;
-// Leaves room for the longest name in the zone within the 253 characters that DNS allows.
+// Leaves room for a service's longest plain name within the 253 characters that DNS allows.
 inline constexpr std::size_t max_domain_size = 200;
 inline constexpr Duration max_ttl = std::chrono::hours(1);
 

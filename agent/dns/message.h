@@ -99,7 +99,7 @@ struct Response {
 };
 
 // Builds the response to a query. It repeats the question, and has an OPT record if the query has
-// one. All records have the same TTL.
+// one.
 class ResponseBuilder {
 public:
     enum class Section : std::uint8_t { Answer, Authority, Additional };
@@ -107,6 +107,8 @@ public:
     // REQUIRES: `query` outlives the builder, and 512 <= max_size <= 65535.
     ResponseBuilder(const Query& query, std::size_t max_size, std::uint16_t ttl = 0);
 
+    // Applies to the records that are added from now on.
+    void set_ttl(std::uint16_t ttl) { ttl_ = ttl; }
     // Appends a record and returns the offset of its data. Returns nullopt if it does not fit,
     // which truncates the response unless the record is an additional one. `owner` is a name in
     // wire form. REQUIRES: sections are filled in order.

@@ -3,8 +3,10 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
+
+#include "agent/dns/lookup.h"
+#include "agent/services/instance.h"
 
 namespace muster::dns {
 
@@ -15,6 +17,9 @@ using Labels = std::vector<BytesView>;
 
 // A compression pointer to the question's name, which follows the header.
 constexpr BytesView question_name = "\xC0\x0C";
+// HAProxy divides SRV weights by this and rounds up. Other clients use only their ratios.
+constexpr std::size_t srv_weight_scale = 256;
+static_assert(cluster::max_service_weight * srv_weight_scale <= UINT16_MAX);
 
 std::size_t max_response_size(const Query& query, Transport transport) {
     constexpr std::size_t plain_udp_size = 512;
@@ -36,53 +41,27 @@ std::optional<Labels> labels_below(BytesView name, BytesView domain) {
     return name == domain ? std::optional(std::move(labels)) : std::nullopt;
 }
 
-// Parses an address of 8 or 32 hex digits.
-std::optional<Endpoint> parse_address_label(BytesView label) {
-    if (label.size() % 2 != 0)
-        return std::nullopt;
-    Bytes ip;
-    for (; !label.empty(); label.remove_prefix(2)) {
-        std::uint8_t byte = 0;
-        if (std::from_chars(label.data(), label.data() + 2, byte, 16).ptr != label.data() + 2)
-            return std::nullopt;
-        ip.push_back(static_cast<char>(byte));
-    }
-    return Endpoint::from_bytes(ip, 0);
-}
-
 Type address_type(const Endpoint& address) {
     return address.ip().size() == 4 ? Type::A : Type::Aaaa;
 }
 
-// What a name in the domain stands for. A name that is only the parent of others exists too,
-// because NXDOMAIN would tell resolvers that nothing exists below it (RFC 8020).
-struct Lookup {
-    bool exists = false;
-    const Zone::Service* service = nullptr;
-    std::optional<Endpoint> address = {};
-};
-
-Lookup look_up(Labels labels, const Zone& zone) {
-    const auto take = [&labels](BytesView last) {
-        const bool matches = !labels.empty() && labels.back() == last;
-        if (matches)
-            labels.pop_back();
-        return matches;
-    };
-    Lookup found;
-    if (take("addr")) {
-        if (labels.size() == 1)
-            found.address = parse_address_label(labels.front());
-    } else if (take("service")) {
-        const BytesView prefix = take("_tcp") ? "_" : "";
-        if (labels.size() == 1 && labels.front().starts_with(prefix))
-            found.service = zone.find(labels.front().substr(prefix.size()));
+// Returns the address of one target of this type, chosen by weight, or none if there is no such
+// target.
+std::vector<Endpoint> choose_address(const std::vector<Zone::Target>& targets, Type type,
+                                     Random& random) {
+    std::vector<Endpoint> chosen;
+    std::uint64_t total = 0;
+    for (const Zone::Target& target : targets) {
+        if (address_type(target.endpoint) != type)
+            continue;
+        total += target.weight;
+        if (random.below(total) < target.weight)
+            chosen = {target.endpoint};
     }
-    found.exists = labels.empty() || found.service != nullptr || found.address;
-    return found;
+    return chosen;
 }
 
-// Only the minimum of 0 matters: it stops resolvers from caching negative answers (RFC 2308).
+// The TTL and the minimum of 0 stop resolvers from caching negative answers (RFC 2308).
 void add_soa(Section section, BytesView domain, ResponseBuilder& out) {
     Bytes data(domain);
     data.append("\x0Ahostmaster").append(domain);
@@ -91,22 +70,25 @@ void add_soa(Section section, BytesView domain, ResponseBuilder& out) {
         append_uint16(data, value >> 16U);
         append_uint16(data, value);
     }
+    out.set_ttl(0);
     out.add(section, domain, Type::Soa, data);
 }
 
 }  // namespace
 
-Responder::Responder(const std::string& domain, std::uint64_t seed)
-    : domain_(lower_case(encode_name(domain))),
-      addr_domain_(lower_case(encode_name("addr." + domain))),
-      random_(seed) {}
+Responder::Responder(const Config& config)
+    : config_(config),
+      domain_(lower_case(encode_name(config.domain))),
+      addr_domain_(lower_case(encode_name("addr." + config.domain))),
+      random_(config.seed) {}
 
 std::optional<Response> Responder::respond(BytesView message, Transport transport,
                                            const Zone* zone) {
     const std::optional<Query> query = parse_query(message);
     if (!query)
         return std::nullopt;
-    ResponseBuilder out(*query, max_response_size(*query, transport));
+    ResponseBuilder out(*query, max_response_size(*query, transport),
+                        static_cast<std::uint16_t>(config_.ttl / std::chrono::seconds(1)));
     if (query->error != Rcode::NoError)
         return out.finish(query->error);
     return out.finish(answer(*query->question, zone, out));
@@ -114,7 +96,7 @@ std::optional<Response> Responder::respond(BytesView message, Transport transpor
 
 Rcode Responder::answer(const Question& question, const Zone* zone, ResponseBuilder& out) {
     const Bytes name = lower_case(question.name);
-    std::optional<Labels> labels = labels_below(name, domain_);
+    const std::optional<Labels> labels = labels_below(name, domain_);
     const bool is_internet =
         question.record_class == Class::Internet || question.record_class == Class::Any;
     if (!labels || !is_internet || question.type == Type::Axfr || question.type == Type::Ixfr)
@@ -125,28 +107,37 @@ Rcode Responder::answer(const Question& question, const Zone* zone, ResponseBuil
     const auto asks_for = [&](Type type) {
         return question.type == type || question.type == Type::Any;
     };
-    const Lookup found = look_up(*std::move(labels), *zone);
-    if (found.service != nullptr && add_service(*found.service, question.type, out))
+    const Lookup found = look_up(*labels, config_.datacenter, *zone);
+    if (found.records != nullptr && add_records(*found.records, question.type, out))
         return Rcode::NoError;
     if (found.address && asks_for(address_type(*found.address))) {
         out.add(Section::Answer, question_name, address_type(*found.address), found.address->ip());
         return Rcode::NoError;
     }
+    // If the name has records of another type, SERVFAIL would fail lookups of both A and AAAA.
+    if (found.is_loading && (found.records == nullptr || found.records->targets.empty()))
+        return Rcode::ServFail;
     const bool is_soa_query = name == domain_ && asks_for(Type::Soa);
     add_soa(is_soa_query ? Section::Answer : Section::Authority,
             *pointer_to(header_size + name.size() - domain_.size()), out);
     return found.exists ? Rcode::NoError : Rcode::NxDomain;
 }
 
-bool Responder::add_service(const Zone::Service& service, Type type, ResponseBuilder& out) {
+bool Responder::add_records(const Zone::Records& records, Type type, ResponseBuilder& out) {
+    const bool has_targets = !records.targets.empty();
     // One set of records is enough for ANY (RFC 8482 section 4.1).
-    if (type == Type::Srv || type == Type::Any) {
-        add_srv_records(service.targets, out);
-        return !service.targets.empty();
+    if (has_targets && (type == Type::Srv || type == Type::Any)) {
+        add_srv_records(records.targets, out);
+        return true;
     }
+    if (type == Type::Any)
+        type = records.ipv4.empty() ? Type::Aaaa : Type::A;
     if (type != Type::A && type != Type::Aaaa)
         return false;
-    std::vector<Endpoint> addresses = type == Type::A ? service.ipv4 : service.ipv6;
+    const std::vector<Endpoint>& all = type == Type::A ? records.ipv4 : records.ipv6;
+    std::vector<Endpoint> addresses = config_.single_address && has_targets
+                                          ? choose_address(records.targets, type, random_)
+                                          : all;
     random_.shuffle(addresses);
     for (const Endpoint& address : addresses)
         if (!out.add(Section::Answer, question_name, type, address.ip()))
@@ -164,7 +155,7 @@ void Responder::add_srv_records(std::vector<Zone::Target> targets, ResponseBuild
     for (const Zone::Target& target : targets) {
         data.clear();
         append_uint16(data, priority);
-        append_uint16(data, target.weight);
+        append_uint16(data, target.weight * srv_weight_scale);
         append_uint16(data, target.endpoint.port());
         append_target_name(data, target.endpoint);  // RFC 2782 forbids compressing it
         const auto offset = out.add(Section::Answer, question_name, Type::Srv, data);

@@ -1,11 +1,11 @@
-// Responder answers DNS queries for the names of services (docs/dns.md). It is authoritative for
+// Responder answers DNS queries for services and members (docs/dns.md). It is authoritative for
 // one domain and never forwards a query. Pure.
 #pragma once
 
 #include <cstdint>
 #include <optional>
-#include <string>
 
+#include "agent/dns/config.h"
 #include "agent/dns/message.h"
 #include "agent/dns/zone.h"
 #include "swim/base/random.h"
@@ -20,8 +20,7 @@ inline constexpr std::size_t max_query_size = 4096;
 
 class Responder {
 public:
-    // `seed` determines the order of answers. REQUIRES: parse_domain() accepts `domain`.
-    Responder(const std::string& domain, std::uint64_t seed);
+    explicit Responder(const Config& config);
 
     // Returns the response to `message`, which may be any bytes, or nullopt if it must get none.
     // `zone` is null if the services are not known, and names in the domain then get SERVFAIL.
@@ -29,11 +28,12 @@ public:
 
 private:
     Rcode answer(const Question& question, const Zone* zone, ResponseBuilder& out);
-    // Returns false if the service has no records of this type.
-    bool add_service(const Zone::Service& service, Type type, ResponseBuilder& out);
+    // Returns false if there are no records of this type.
+    bool add_records(const Zone::Records& records, Type type, ResponseBuilder& out);
     void add_srv_records(std::vector<Zone::Target> targets, ResponseBuilder& out);
     void append_target_name(Bytes& out, const Endpoint& address) const;
 
+    Config config_;
     Bytes domain_;       // in wire form and lower case
     Bytes addr_domain_;  // addr.DOMAIN, in the same form
     Random random_;

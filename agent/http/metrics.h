@@ -12,7 +12,7 @@
 #include "agent/api/protocol/leader.h"
 #include "agent/api/protocol/status.h"
 #include "agent/dns/counters.h"
-#include "agent/http/services.h"
+#include "agent/http/service_counter.h"
 
 namespace muster::http {
 

@@ -478,8 +478,10 @@ void Routes::add_service_metrics(const std::shared_ptr<MetricsInput>& input, con
         done(make_response(metrics(*input), 200, "text/plain; version=0.0.4; charset=utf-8"));
     };
     const auto on_all = [=, this](const Result<Cache::Shared>& all) {
-        if (all)
-            input->services = count_instances((*all)->as<api::ServicesReply>());
+        if (all) {
+            input->services =
+                service_counter_.count(clock_.now(), (*all)->as<api::ServicesReply>());
+        }
         cache(connections_.current, commands::services, {.local = true})
             .get(clock_.now(), on_local);
     };

@@ -156,6 +156,7 @@ private:
     std::map<std::string_view, Handler> handlers_;  // by path
     // By command name and encoded request.
     std::map<std::string_view, std::map<std::string, Cache>> caches_;
+    ServiceCounter service_counter_;
     std::list<LongPoll> long_polls_;
     bool polling_ = false;  // a long poll request to the agent is in flight
     TimePoint next_poll_at_{};

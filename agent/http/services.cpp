@@ -82,26 +82,4 @@ std::string target_groups(const api::ServicesReply& reply) {
     return text += '\n';
 }
 
-ServiceCounts count_instances(const api::ServicesReply& reply) {
-    ServiceCounts counts;
-    for (const api::InstanceInfo& instance : reply.instances) {
-        InstanceCount& count = counts[instance.service];
-        ++(instance.healthy ? count.healthy : count.unhealthy);
-    }
-    return counts;
-}
-
-dns::Zone make_zone(const api::ServicesReply& reply) {
-    std::vector<dns::Zone::Instance> instances;
-    instances.reserve(reply.instances.size());
-    for (const api::InstanceInfo& instance : reply.instances) {
-        instances.push_back({.service = instance.service,
-                             .endpoint = instance.endpoint(),
-                             .weight = static_cast<std::uint16_t>(instance.weight),
-                             .healthy = instance.healthy,
-                             .suspect = instance.suspect});
-    }
-    return dns::Zone(instances);
-}
-
 }  // namespace muster::http

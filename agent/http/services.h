@@ -1,11 +1,9 @@
 // Derives the responses about services from the agent's list of all instances. Performs no I/O.
 #pragma once
 
-#include <map>
 #include <string>
 
 #include "agent/api/protocol/services.h"
-#include "agent/dns/zone.h"
 #include "agent/http/query_params.h"
 
 namespace muster::http {
@@ -15,14 +13,5 @@ api::ServicesReply filter_services(const api::ServicesReply& all, const Services
 
 // Returns the JSON of Prometheus's HTTP service discovery, with one target group per instance.
 std::string target_groups(const api::ServicesReply& reply);
-
-struct InstanceCount {
-    std::size_t healthy = 0;
-    std::size_t unhealthy = 0;
-};
-using ServiceCounts = std::map<Bytes, InstanceCount>;  // by service
-ServiceCounts count_instances(const api::ServicesReply& reply);
-
-dns::Zone make_zone(const api::ServicesReply& reply);
 
 }  // namespace muster::http

@@ -138,7 +138,7 @@ groups:
           severity: critical
         annotations:
           summary: "Service {{ $labels.service }} of {{ $labels.job }} has no healthy instance"
-          description: "The service has instances, but no agent sees a healthy one."
+          description: "No agent sees a healthy instance of a service that was listed in the last 24 hours."
           action: "`muster services NAME` gives each instance's reason. On its host, `muster services --local` shows the check's output."
 
       - alert: MusterLockLost

@@ -12,16 +12,20 @@ using namespace muster::dns;
 namespace {
 
 Zone make_zone() {
+    const std::vector<Bytes> tags{"primary", "v1.2"};
     std::vector<Zone::Instance> instances{
         {"db", *Endpoint::parse("fd00::1", 5432)},
         {.service = "down", .endpoint = *Endpoint::parse("10.0.1.1", 80), .healthy = false}};
     for (int i = 0; i < 40; ++i)
         instances.push_back({"web", *Endpoint::parse("10.0.0." + std::to_string(i), 80)});
-    return Zone(instances);
+    instances.front().tags = tags;
+    instances.back().awaits_tags = true;
+    const Zone::Member members[] = {{"n1.example", *Endpoint::parse("10.0.2.1", 7946)}};
+    return Zone(instances, members);
 }
 
 void check(BytesView query, Transport transport, std::size_t max_size, const Zone* zone) {
-    Responder responder("muster.internal", 1);
+    Responder responder({.single_address = transport == Transport::Tcp && query.size() % 2 == 0});
     const std::optional<Response> response = responder.respond(query, transport, zone);
     const bool is_query = query.size() >= header_size && octet(query[2]) < 0x80;
     MUSTER_ASSERT(response.has_value() == is_query);

@@ -67,7 +67,7 @@ def dig_finds_the_healthy_instances_without_http(run):
     target = f"{socket.inet_aton(provider.ip).hex()}.addr.muster.internal."
     for transport in ("+notcp", "+tcp"):
         check_equal(answers(agent, transport, "_web._tcp.service.muster.internal", "SRV"),
-                    [f"1 1 9090 fd{'0' * 29}5.addr.muster.internal.", f"1 3 8080 {target}"], f"SRV with {transport}")
+                    [f"1 256 9090 fd{'0' * 29}5.addr.muster.internal.", f"1 768 8080 {target}"], f"SRV with {transport}")
     check_equal(answers(agent, target, "A"), [provider.ip], "the target's address")
     check_equal([status(agent, "db.service.muster.internal"), status(agent, "example.org"),
                  status(agent, "+opcode=update", WEB), status(agent, "+edns=1", "+noednsneg", WEB)],

@@ -34,9 +34,7 @@ Result<Sockets> open_sockets(const Endpoint& address) {
 }  // namespace
 
 Server::Server(const Config& config, ZoneSource zone_source)
-    : address_(config.listen),
-      zone_source_(std::move(zone_source)),
-      responder_(config.domain, config.seed) {}
+    : address_(config.listen), zone_source_(std::move(zone_source)), responder_(config) {}
 
 Result<void> Server::start(event_base* base) {
     Result<Sockets> sockets = open_sockets(address_);

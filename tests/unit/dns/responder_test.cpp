@@ -29,7 +29,7 @@ struct ResponderFixture {
         }
     }
     ParsedResponse send(const Bytes& query, Transport transport = Transport::Udp) {
-        const Zone zone(instances);
+        const Zone zone(instances, members, awaits_instances);
         const std::optional<Response> response =
             responder.respond(query, transport, joined ? &zone : nullptr);
         REQUIRE(response);
@@ -41,9 +41,27 @@ struct ResponderFixture {
         return *parsed;
     }
     ParsedResponse ask(const std::string& name, Type type) { return send(make_query(name, type)); }
+    // Returns the last word of each answer, sorted, or else the response code.
+    std::string resolve(const std::string& prefix, Type type = Type::A) {
+        const ParsedResponse response = ask(prefix + ".muster.internal", type);
+        if (response.rcode != ns_r_noerror) {
+            return std::map<int, std::string>{{ns_r_nxdomain, "NXDOMAIN"},
+                                              {ns_r_servfail, "SERVFAIL"}}
+                .at(response.rcode);
+        }
+        std::multiset<std::string> words;
+        for (const std::string& answer : response.answers)
+            words.insert(answer.substr(answer.rfind(' ') + 1));
+        std::string text;
+        for (const std::string& word : words)
+            text.append(text.empty() ? "" : " ").append(word);
+        return text;
+    }
 
-    Responder responder{"muster.internal", 1};
+    Responder responder{dns::Config{.seed = 1}};
     std::vector<Zone::Instance> instances;
+    std::vector<Zone::Member> members;
+    bool awaits_instances = false;
     bool joined = true;
     std::size_t size = 0;  // of the last response
 };
@@ -74,9 +92,9 @@ TEST_CASE_METHOD(ResponderFixture, "Responder: SRV has ports, weights and resolv
     const std::string v4 = "0a0000ab.addr.muster.internal";
     const std::string v6 = "fd000000000000000000000000000003.addr.muster.internal";
     const ParsedResponse response = ask(name, GENERATE(Type::Srv, Type::Any));
-    CHECK_THAT(response.answers,
-               UnorderedEquals(Records{name + " 0 SRV 1 5 80 " + v4, name + " 0 SRV 1 1 81 " + v4,
-                                       name + " 0 SRV 1 1 82 " + v6}));
+    CHECK_THAT(response.answers, UnorderedEquals(Records{name + " 0 SRV 1 1280 80 " + v4,
+                                                         name + " 0 SRV 1 256 81 " + v4,
+                                                         name + " 0 SRV 1 256 82 " + v6}));
     CHECK(response.additional == Records{v4 + " 0 A 10.0.0.171", v6 + " 0 AAAA fd00::3"});
     CHECK(ask(v4, Type::A).answers == Records{response.additional[0]});
     CHECK(ask(v6, Type::Aaaa).answers == Records{response.additional[1]});
@@ -260,8 +278,110 @@ TEST_CASE_METHOD(ResponderFixture, "Responder: the longest domain has room for e
     const std::string label = std::string(49, 'a') + ".";
     const std::string domain = label + label + label + std::string(50, 'a');
     const std::string service(32, 's');
-    responder = Responder(domain, 1);
+    responder = Responder({.domain = domain});
     instances = {{service, at("fd00::1")}};
     const Bytes query = make_query("_" + service + "._tcp.service." + domain, Type::Srv);
     CHECK(send(query, Transport::Tcp).additional.size() == 1);
+}
+
+TEST_CASE_METHOD(ResponderFixture, "Responder: a tag selects instances in both forms of the name") {
+    const std::vector<Bytes> first{"Primary", "primary", "v1.2", "tcp", "a=b"};
+    const std::vector<Bytes> second{"v1.2"};
+    const std::vector<Bytes> third{"v1.2", "spare"};
+    add_instances(3);
+    instances[0].tags = first;
+    instances[1].tags = second;
+    instances[2].tags = third;
+    instances[2].healthy = false;
+    instances.push_back({"db", at("10.0.0.9")});
+    CHECK(resolve("pRimary.web.service") == "10.1.0.0");
+    CHECK(resolve("_web._primary.service", Type::Srv) == "0a010000.addr.muster.internal");
+    CHECK(resolve("v1.2.web.service") == "10.1.0.0 10.1.0.1");
+    CHECK(resolve("tcp.web.service") == "10.1.0.0");
+    CHECK(resolve("_web._tcp.service") == "10.1.0.0 10.1.0.1");
+    for (const char* name : {"spare.web.service", "2.web.service", "_primary.service"})
+        CHECK(resolve(name).empty());
+    for (const char* name : {"primary.db.service", "1.2.web.service", "a=b.web.service",
+                             "_web._.service", "x._web._primary.service"}) {
+        CHECK(resolve(name) == "NXDOMAIN");
+    }
+}
+
+TEST_CASE_METHOD(ResponderFixture,
+                 "Responder: the only instance with a tag stays while it is suspected") {
+    const std::vector<Bytes> tags{"primary"};
+    add_instances(3);
+    instances[0].tags = tags;
+    instances[0].suspect = true;
+    CHECK(resolve("primary.web.service") == "10.1.0.0");
+}
+
+TEST_CASE_METHOD(ResponderFixture, "Responder: a member's name may have dots and capitals") {
+    responder = Responder({.single_address = GENERATE(false, true)});
+    members = {{"Web-1.example.org", at("10.0.0.1").mapped()}, {"n2", at("fd00::2")}};
+    CHECK(resolve("web-1.example.org.node") == "10.0.0.1");
+    CHECK(resolve("n2.node", Type::Aaaa) == "fd00::2");
+    CHECK(resolve("n2.node", Type::Any) == "fd00::2");
+    CHECK(resolve("n2.node", Type::Srv).empty());
+    for (const char* name : {"n2.node", "example.org.node", "node"})
+        CHECK(resolve(name).empty());
+    for (const char* name : {"web-1.node", "2.node", "n2.service", "web-1\\.example.org.node"})
+        CHECK(resolve(name) == "NXDOMAIN");
+}
+
+TEST_CASE_METHOD(ResponderFixture,
+                 "Responder: the datacenter's label is optional and hides no name") {
+    const std::string name = GENERATE("web", "dc1", "node", "service", "addr", "tcp");
+    instances = {{name, at("10.0.0.1")}};
+    members = {{name, at("10.0.0.2")}};
+    CHECK(resolve(name + ".service") == "10.0.0.1");
+    CHECK(resolve(name + ".service.DC1") == "10.0.0.1");
+    CHECK(resolve("_" + name + "._tcp.service.dc1") == "10.0.0.1");
+    CHECK(resolve(name + ".node.dc1") == "10.0.0.2");
+    CHECK(resolve(name + ".service.dc2") == "NXDOMAIN");
+    CHECK(resolve("dc1").empty());
+}
+
+TEST_CASE_METHOD(ResponderFixture,
+                 "Responder: finds a service by the name that a Consul client gave it") {
+    instances = {{"node-exporter", at("10.0.0.1")}};
+    CHECK(resolve("node_exporter.service") == "10.0.0.1");
+    CHECK(resolve("_node_exporter._tcp.service") == "10.0.0.1");
+}
+
+TEST_CASE_METHOD(ResponderFixture,
+                 "Responder: a single address is chosen by its instances' weights") {
+    responder = Responder({.single_address = true});
+    instances = {{"web", at("10.0.0.1:80"), 4},
+                 {"web", at("10.0.0.1:81"), 5},
+                 {"web", at("10.0.0.2"), 1},
+                 {"web", at("fd00::3"), 100}};
+    std::map<std::string, int> counts;
+    for (int i = 0; i < 1000; ++i)
+        ++counts[resolve("web.service")];
+    CHECK(counts["10.0.0.1"] + counts["10.0.0.2"] == 1000);
+    CHECK(counts["10.0.0.2"] == Approx(100).margin(50));
+    CHECK(resolve("web.service", Type::Aaaa) == "fd00::3");
+    CHECK(ask(web, Type::Srv).answers.size() == 4);
+}
+
+TEST_CASE_METHOD(ResponderFixture, "Responder: the TTL applies only to positive answers") {
+    responder = Responder({.ttl = max_ttl});
+    add_instances(1);
+    CHECK(ask(web, Type::A).answers == Records{web + " 3600 A 10.1.0.0"});
+    CHECK(ask(web, Type::Aaaa).authority == soa);
+    CHECK(ask("x." + web, Type::A).authority == soa);
+}
+
+TEST_CASE_METHOD(ResponderFixture,
+                 "Responder: missing data fails only the names that may need it") {
+    add_instances(1);
+    instances[0].awaits_tags = true;
+    CHECK(resolve("primary.web.service") == "SERVFAIL");
+    CHECK(resolve("primary.db.service") == "NXDOMAIN");
+    awaits_instances = true;
+    CHECK(resolve("db.service") == "SERVFAIL");
+    CHECK(resolve("web.service") == "10.1.0.0");
+    CHECK(resolve("web.service", Type::Aaaa).empty());
+    CHECK(resolve("n1.node") == "NXDOMAIN");
 }

@@ -5,6 +5,7 @@ muster_test(http_tests
     query_params_test.cpp
     server_test.cpp
     routes_test.cpp
+    service_counter_test.cpp
     services_test.cpp
     sse_test.cpp
     LIBS muster_http muster_libevent Threads::Threads

@@ -77,7 +77,7 @@ TEST_CASE("metrics: services and DNS appear only where they are used") {
     MetricsInput input;
     CHECK_THAT(metrics(input), !Contains("muster_service_") && !Contains("muster_dns_"));
 
-    input.services = count_instances(three_instances());
+    input.services = ServiceCounter().count(TimePoint(), three_instances());
     input.local_instances = {instance_on("n1", "db", true)};
     input.local_instances[0].check = api::CheckInfo{.passing = true};
     input.dns_counters = dns::Counters{.responses = {{dns::Rcode::NxDomain, 3}}, .truncated = 2};
