@@ -514,6 +514,49 @@ def discovered(w):
         each.run("muster", "wait", "--members", "3", "--leader", "--timeout", "30s")
 
 
+def start_dns_agent(machine, name, address, domain):
+    """Starts an agent outside the cluster that resolves web.service.DOMAIN to `address`."""
+    machine.write(f"/root/{name}.toml", f'dns_domain = "{domain}"\n'
+                  f'[[provide]]\nname = "web"\nport = 80\naddress = "{address}"\ncheck = "none"\n')
+    machine.run("systemd-run", f"--unit={name}", "--service-type=notify", "musterd", f"--config=/root/{name}.toml",
+                "--ephemeral", f"--api=/run/{name}.sock", f"--bind={address}:17946", f"--dns-addr={address}",
+                f"--http-addr={address}:17374")
+
+
+@case("the systemd-resolved recipe sends only muster's domain to the agent, also after restarts")
+def resolved(w):
+    host = w.m1
+    start_dns_agent(host, "dns-agent", "127.0.0.1", "muster.internal")
+    start_dns_agent(w.m3, "dns-site", w.m3.address, "site.test")     # stands for the site's resolver
+    recipe = re.search(r"### systemd-resolved.*?```ini\n(.*?)```", (REPOSITORY / "docs/dns.md").read_text(), re.S)[1]
+    host.write("/etc/systemd/system/muster-dns.service", recipe)
+    host.write("/etc/systemd/resolved.conf.d/site.conf", f"[Resolve]\nDNS={w.m3.address}:8600\nFallbackDNS=\n")
+    host.run("ln", "-sf", "/run/systemd/resolve/stub-resolv.conf", "/etc/resolv.conf")
+    host.run("systemctl", "unmask", "systemd-resolved")
+    host.run("systemctl", "start", "systemd-resolved")
+
+    def resolves(domain, address):
+        return host.run("getent", "ahostsv4", f"web.service.{domain}", check=False).startswith(f"{address} ")
+
+    for step in ("systemctl enable --now muster-dns", "systemctl restart systemd-resolved", "systemctl restart muster-dns",
+                 "systemctl stop systemd-resolved && systemctl start systemd-resolved"):
+        host.run("sh", "-c", step)
+        wait_until(f"the service resolves after `{step}`", lambda: resolves("muster.internal", "127.0.0.1"))
+        check(resolves("site.test", w.m3.address), f"another domain does not resolve after `{step}`")
+    metrics = host.run("bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/17374; "
+                       r"printf 'GET /metrics HTTP/1.0\r\nHost: localhost\r\n\r\n' >&3; cat <&3")
+    same(re.findall(r'rcode="REFUSED"} (\d+)', metrics), ["0"], "the agent's queries for other domains")
+
+    host.run("systemctl", "stop", "dns-agent")
+    check(resolves("site.test", w.m3.address), "another domain does not resolve while the agent is down")
+    check(not resolves("muster.internal", "127.0.0.1"), "the service resolves while the agent is down")
+    start_dns_agent(host, "dns-agent", "127.0.0.1", "muster.internal")
+    wait_until("the service resolves after the agent's restart", lambda: resolves("muster.internal", "127.0.0.1"))
+    host.run("systemctl", "stop", "dns-agent", "muster-dns", "systemd-resolved")
+    w.m3.run("systemctl", "stop", "dns-site")
+    check("muster-dns" not in host.run("ip", "link"), "the link outlives its unit")
+
+
 @case("a removal leaves the cluster, and a purge takes the state with it")
 def purged(w):
     w.m2.run("dpkg", "-r", "muster")
