@@ -21,11 +21,19 @@ public:
     // Waits up to `max_wait` for the view to change, and returns the current list in any case.
     Result<api::ServicesReply> next(Clock::duration max_wait) {
         Result<api::ServicesReply> reply = read(max_wait);
+        if (reply) {
+            if (auto result = api::check_filters_applied(reply->instances, request_.instance_tags,
+                                                         request_.meta);
+                !result) {
+                reply = result.error();
+            }
+        }
         if (!reply) {
             reset(reply.error());
             return reply;
         }
-        next_index_ = reply->index + 1;
+        // Loading can end by a timeout, which does not change the view.
+        next_index_ = reply->loading && !reply->incomplete.empty() ? 0 : reply->index + 1;
         const bool has_healthy = std::any_of(reply->instances.begin(), reply->instances.end(),
                                              [](const auto& each) { return each.healthy; });
         if (has_healthy != std::exchange(had_healthy_, has_healthy))

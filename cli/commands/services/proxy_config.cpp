@@ -33,15 +33,19 @@ ServerWeights server_weights(std::span<const api::InstanceInfo> instances) {
 
 }  // namespace
 
-std::string nginx_upstream(std::string_view service, std::span<const api::InstanceInfo> instances) {
-    std::string text = "upstream " + std::string(service) + " {\n";
+std::string nginx_servers(std::span<const api::InstanceInfo> instances) {
+    std::string text;
     for (const auto& [endpoint, weight] : server_weights(instances)) {
         text += "    server " + endpoint.to_string();
         text += weight == 0 ? " down;\n" : " weight=" + std::to_string(weight) + ";\n";
     }
     if (instances.empty())
         text += "    server 127.0.0.1:1 down;  # placeholder: the service has no instances\n";
-    return text + "}\n";
+    return text;
+}
+
+std::string nginx_upstream(std::string_view service, std::span<const api::InstanceInfo> instances) {
+    return "upstream " + std::string(service) + " {\n" + nginx_servers(instances) + "}\n";
 }
 
 std::string haproxy_backend(std::string_view service,

@@ -22,8 +22,10 @@ namespace muster::cli {
 // REQUIRES: `service` is a valid service name, and each instance passes its validate().
 std::string nginx_upstream(std::string_view service, std::span<const api::InstanceInfo> instances);
 std::string haproxy_backend(std::string_view service, std::span<const api::InstanceInfo> instances);
+// Returns only the `server` lines, for an `include` inside the user's own `upstream` block.
+std::string nginx_servers(std::span<const api::InstanceInfo> instances);
 
-// Returns the enabled servers, as "ADDRESS:PORT", in the output of either function.
+// Returns the enabled servers, as "ADDRESS:PORT", in the output of these functions.
 std::set<std::string> enabled_servers(std::istream& config);
 
 }  // namespace muster::cli

@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "agent/api/client/reconnecting_client.h"
+#include "cli/commands/services/errors.h"
+#include "cli/commands/services/incomplete.h"
 #include "cli/commands/services/proxy_config.h"
 
 namespace muster::cli {
@@ -12,8 +14,9 @@ namespace {
 
 class ServiceWatch {
 public:
-    // REQUIRES: `options` outlives the watch.
-    explicit ServiceWatch(const ServiceWatchOptions& options) : options_(options) {}
+    // REQUIRES: `context` and `options` outlive the watch.
+    ServiceWatch(const Context& context, const ServiceWatchOptions& options)
+        : options_(options), incomplete_log_(context) {}
 
     Result<WatchedOutput> next(InstanceFeed& feed, Clock::duration max_wait) {
         const Result<api::ServicesReply> reply = next_list(feed, max_wait);
@@ -21,9 +24,14 @@ public:
             return reply.error();
         if (has_changed(*reply))
             content_ = options_.render(*reply);
-        return WatchedOutput{content_,
-                             feed.is_trusted() ? "" : "the agent lists a healthy instance",
-                             guard_.kept_members() > 0};
+        if (reply->incomplete.empty())
+            incomplete_log_.succeeded("the list is complete");
+        else if (!reply->loading)
+            incomplete_log_.failed(incomplete_warning(*reply));
+        const char* keep_until = feed.is_trusted() ? "" : "the agent lists a healthy instance";
+        if (is_too_incomplete_to_write(*reply))
+            keep_until = "the agent has fetched the missing instances";
+        return WatchedOutput{content_, keep_until, guard_.kept_members() > 0};
     }
 
 private:
@@ -32,6 +40,7 @@ private:
     bool has_changed(api::ServicesReply reply);
 
     const ServiceWatchOptions& options_;
+    RetryLog incomplete_log_;
     IsolationGuard guard_;
     std::optional<std::string> last_list_;  // see has_changed()
     std::string content_;
@@ -78,7 +87,7 @@ ExitStatus watch_services(const Context& context, const ServiceWatchOptions& opt
     api::ServicesRequest request = options.request;
     // IsolationGuard needs the unhealthy instances too.
     request.healthy = request.healthy && !options.is_for_proxy;
-    ServiceWatch watch(options);
+    ServiceWatch watch(context, options);
     return watch_output(context, options.output, request,
                         std::bind_front(&ServiceWatch::next, &watch));
 }

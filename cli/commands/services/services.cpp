@@ -1,10 +1,14 @@
 #include "cli/commands/services/services.h"
 
+#include <unistd.h>
+
+#include <algorithm>
 #include <chrono>
 
 #include "agent/api/protocol/services.h"
 #include "agent/format/duration.h"
 #include "cli/commands/services/errors.h"
+#include "cli/commands/services/incomplete.h"
 #include "cli/commands/services/proxy_config.h"
 #include "cli/commands/services/service_watch.h"
 #include "cli/table.h"
@@ -18,21 +22,75 @@ std::string check_service_name(const std::string& text) {
     return valid ? "" : valid.error().text;
 }
 
-void declare_member_tags(FlagSet& flags, format::TextMap& tags) {
-    flags
-        .option("--tag", "KEY=VALUE", tags,
-                "only instances on members with exactly this tag value; repeatable")
-        .check([&tags](const std::string& /*text*/) {
-            return tags.size() < api::max_tag_filters
-                       ? ""
-                       : "at most " + std::to_string(api::max_tag_filters) + " tags are allowed";
-        });
+template <class Filter>
+void declare_filter(FlagSet& flags, std::string_view name, std::string_view placeholder,
+                    Filter& filter, std::string_view help) {
+    flags.option(name, placeholder, filter, help).check([&filter](const std::string& /*text*/) {
+        return filter.size() < api::max_tag_filters
+                   ? ""
+                   : "at most " + std::to_string(api::max_tag_filters) + " values are allowed";
+    });
+}
+
+template <class Request>
+void declare_instance_filters(FlagSet& flags, Request& request) {
+    declare_filter(flags, "--tag", "KEY=VALUE", request.tags,
+                   "only instances on members with exactly this tag value; repeatable");
+    declare_filter(flags, "--instance-tag", "TAG", request.instance_tags,
+                   "only instances that have this tag of their own; repeatable");
+    declare_filter(flags, "--meta", "KEY=VALUE", request.meta,
+                   "only instances with exactly this meta value; repeatable");
+}
+
+// Sends the request, and fails if an older agent has ignored a filter.
+template <class Request, class Reply>
+Result<Reply> request_instances(const Context& context, const api::Command<Request, Reply>& command,
+                                const Request& request) {
+    Result<Reply> reply = context.request(command, request);
+    if (!reply)
+        return reply;
+    if (auto result =
+            api::check_filters_applied(reply->instances, request.instance_tags, request.meta);
+        !result) {
+        return result.error();
+    }
+    return reply;
+}
+
+// Joins the items that fit in a table's cell, and counts the others.
+std::string short_list_cell(const std::vector<std::string>& items) {
+    constexpr std::size_t max_cell_size = 48;
+    std::string text;
+    std::size_t omitted = 0;
+    for (const std::string& item : items)
+        if (text.size() + item.size() < max_cell_size)
+            text.append(text.empty() ? "" : ",").append(item);
+        else
+            ++omitted;
+    if (omitted > 0)
+        text += (text.empty() ? "(+" : " (+") + std::to_string(omitted) + ")";
+    return text.empty() ? "-" : text;
+}
+
+Row description_cells(const api::InstanceInfo& instance) {
+    if (instance.undescribed)
+        return {"?", "?"};
+    std::vector<std::string> tags(instance.instance_tags.size());
+    std::transform(instance.instance_tags.begin(), instance.instance_tags.end(), tags.begin(),
+                   tag_value_text);
+    std::vector<std::string> meta;
+    meta.reserve(instance.meta.size());
+    for (const auto& [key, value] : instance.meta)
+        meta.push_back(tag_value_text(key) + "=" + tag_value_text(value));
+    return {short_list_cell(tags), short_list_cell(meta)};
 }
 
 std::string instance_status(const api::InstanceInfo& instance) {
     std::string text = instance.healthy ? "healthy" : format::printable(instance.reason);
     if (instance.healthy && instance.suspect)
         text += " (suspect)";
+    if (instance.extra)
+        text += " (extra)";
     if (instance.check && instance.check->up_in) {
         const auto wait = std::chrono::ceil<std::chrono::seconds>(*instance.check->up_in);
         text += " (up in " + format::duration_to_string(wait) + ")";
@@ -42,12 +100,20 @@ std::string instance_status(const api::InstanceInfo& instance) {
 
 std::string instances_text(const api::ServicesReply& reply, bool local) {
     std::vector<Row> rows{{"SERVICE", "MEMBER", "ADDRESS", "WEIGHT", "STATUS"}};
+    const bool has_descriptions =
+        std::any_of(reply.instances.begin(), reply.instances.end(), [](const auto& each) {
+            return each.undescribed || !each.instance_tags.empty() || !each.meta.empty();
+        });
+    if (has_descriptions)
+        rows.front().insert(rows.front().end(), {"INSTANCE-TAGS", "META"});
     if (local)
         rows.front().insert(rows.front().end(), {"CHECK", "OUTPUT"});
     for (const api::InstanceInfo& instance : reply.instances) {
         rows.push_back({cluster::InstanceName{instance.service, instance.id}.to_string(),
                         format::printable(instance.member), instance.endpoint().to_string(),
                         std::to_string(instance.weight), instance_status(instance)});
+        const Row cells = has_descriptions ? description_cells(instance) : Row();
+        rows.back().insert(rows.back().end(), cells.begin(), cells.end());
         if (!instance.check)
             continue;
         rows.back().push_back(format::printable(instance.check->kind));
@@ -67,20 +133,20 @@ struct ListServices final : Command {
         flags.argument("NAME", request.name, "the service (default: all)")
             .check(check_service_name);
         flags.toggle("--healthy", request.healthy, "only healthy instances");
-        declare_member_tags(flags, request.tags);
+        declare_instance_filters(flags, request);
         flags
             .toggle("--local", request.local,
                     "only this agent's instances, with the last output of their checks")
             .excludes("--watch")
             .excludes("--write");
         flags
-            .option("--format", "text|json|nginx|haproxy", output_format,
+            .option("--format", "text|json|nginx|nginx-servers|haproxy", output_format,
                     "output format (default: text); the proxy formats need NAME")
-            .one_of({"text", "json", "nginx", "haproxy"});
+            .one_of({"text", "json", "nginx", "nginx-servers", "haproxy"});
         output.declare(flags);
     }
 
-    bool is_for_proxy() const { return output_format == "nginx" || output_format == "haproxy"; }
+    bool is_for_proxy() const { return output_format != "text" && output_format != "json"; }
 
     std::string validate(bool json) override {
         if (output_format.empty())
@@ -102,19 +168,26 @@ struct ListServices final : Command {
             const auto render_list = [&](const auto& reply) { return render(reply) + end; };
             return watch_services(context, {request, render_list, output, is_for_proxy()});
         }
-        const Result<api::ServicesReply> reply = context.request(commands::services, request);
+        const Result<api::ServicesReply> reply =
+            request_instances(context, commands::services, request);
         if (!reply)
             return context.fail(service_error_text(reply.error()));
         if (reply->instances.empty() && (request.name == "list" || request.name == "ls")) {
             context.warn("found no service named '" + request.name +
                          "'; use 'muster services' to list all");
         }
+        if (!reply->incomplete.empty())
+            context.warn(incomplete_warning(*reply));
+        if (is_too_incomplete_to_write(*reply) && ::access(output.file.c_str(), F_OK) == 0)
+            return context.fail(output.file + " is unchanged: try again later, or use --watch");
         return output.emit(context, render(*reply));
     }
 
     std::string render(const api::ServicesReply& reply) const {
         if (output_format == "nginx")
             return nginx_upstream(request.name, reply.instances);
+        if (output_format == "nginx-servers")
+            return nginx_servers(reply.instances);
         if (output_format == "haproxy")
             return haproxy_backend(request.name, reply.instances);
         return output_format == "json" ? api::to_json(reply) : instances_text(reply, request.local);
@@ -136,17 +209,31 @@ struct PickInstance final : Command {
             .excludes("--by");
         flags.option("-n", "N", request.count, "print up to N different instances (default: 1)")
             .range(1, api::max_picks);
-        declare_member_tags(flags, request.tags);
+        declare_instance_filters(flags, request);
     }
 
     ExitStatus run(const Context& context) override {
-        const Result<api::PickReply> reply = context.request(commands::pick, request);
-        if (reply)
+        const Result<api::PickReply> reply = request_instances(context, commands::pick, request);
+        if (reply) {
+            warn_of_omissions(context, *reply);
             return context.show(reply, to_text);
+        }
         context.warn(service_error_text(reply.error()));
         if (reply.error().code != ErrorCode::NoInstance)
             return ExitStatus::Error;
         return context.print(context.json() ? api::to_json(api::PickReply{}) : "", ExitStatus::No);
+    }
+
+    static void warn_of_omissions(const Context& context, const api::PickReply& reply) {
+        if (reply.ignored_extras > 0) {
+            context.warn("warning: --key ignores extra instances, of which this service has " +
+                         std::to_string(reply.ignored_extras));
+        }
+        if (reply.incomplete) {
+            context.warn(
+                "warning: there may be other instances, because the agent lacks some member's data "
+                "(see `muster doctor`)");
+        }
     }
 
     static std::string to_text(const api::PickReply& reply) {
@@ -167,7 +254,11 @@ void add_service_commands(CommandTable& table) {
          "services web --healthy --format json\n"
          "services web --format nginx --write web.conf --watch -- nginx -s reload",
          "The nginx and haproxy formats print an upstream block or a backend section in "
-         "which unhealthy instances are disabled.\n\n"
+         "which unhealthy instances are disabled. nginx-servers prints only the server lines.\n\n"
+         "The table shows (+N) for instance tags and meta that do not fit, and ? until they have "
+         "arrived. "
+         "JSON has all `instance_tags` and `meta`, and `incomplete` names the members whose "
+         "instances may be missing.\n\n"
          "With --watch, the command waits for an agent that is down or has not joined, and"
          " FILE stays as it is meanwhile. The proxy formats also keep their servers while "
          "the agent is cut off from all other members. CMD runs at most once a second, and"
@@ -179,9 +270,10 @@ void add_service_commands(CommandTable& table) {
          R"("suspect":false, "tags": {"zone":"a"}, ...}]})"});
     table.add<PickInstance>(
         {"pick", topic, "Print the address of a healthy instance",
-         "pick web\npick cache --key user:42 -n 2\npick db --by nearest",
+         "pick web\npick cache --key user:42 -n 2\npick db --instance-tag replica --by nearest",
          "Prints ADDRESS:PORT. Exits with code 4 if no instance is healthy. The JSON has "
-         "the `instances` of `muster services`."});
+         "the `instances` of `muster services`. --key ignores extra instances, and counts them in "
+         "a warning and in `ignored_extras`."});
 }
 
 }  // namespace muster::cli

@@ -37,6 +37,9 @@ TEST_CASE("services: lists and filters instances, and escapes member names") {
     CHECK_THAT(muster_at(agent, {"services", "--healthy"}).output, !Contains("db"));
     CHECK(muster_at(agent, {"services", "web", "--tag", "zone=a", "--format", "nginx"}).output ==
           "upstream web {\n    server 10.0.0.3:80 weight=2;\n}\n");
+    CHECK(muster_at(agent, {"services", "db", "--format", "nginx-servers"}).output ==
+          "    server [fd00::4]:5432 down;\n");
+    CHECK(muster_at(agent, {"services", "--format", "nginx-servers"}).status == ExitStatus::Usage);
     const std::string json = muster_at(agent, {"services", "db", "--format", "json"}).output;
     CHECK_THAT(json, Contains(R"("healthy":false,"reason":"down")"));
     CHECK(muster_at(agent, {"--format", "json", "services", "db"}).output == json);
