@@ -1,11 +1,27 @@
 #include "agent/sim/convergence.h"
 
 #include "agent/cluster/tags/muster_tag.h"
+#include "agent/data/tag.h"
 #include "agent/services/announcer.h"
 
 namespace muster::sim {
 
 namespace {
+
+// Compares a copy of a document with the owner's.
+std::string document_error(const data::Document* copy, const Node& owner) {
+    const std::optional<MemberView> own = owner.member(owner.name());
+    const data::Document* original = own ? own->data : nullptr;
+    if (copy == nullptr || original == nullptr)
+        return copy == original ? "" : "with a document that only one of them knows";
+    const auto matches = [](const data::Section& a, const data::Section& b) {
+        return a.state == data::State::Dropped || (!a.is_awaited() && a.bytes() == b.bytes());
+    };
+    const bool is_current = matches(copy->services, original->services) &&
+                            matches(copy->values, original->values) &&
+                            copy->health == original->health;
+    return is_current ? "" : "with an outdated document";
+}
 
 // Describes what is wrong with the observer's view of `subject`. Empty if the view is correct.
 std::string view_error(const Host& observer, const Host& subject) {
@@ -31,6 +47,8 @@ std::string view_error(const Host& observer, const Host& subject) {
     if (!cluster::has_muster_tag(tags) || cluster::is_drained(tags) != subject.node->draining())
         return "with a mark that it does not have";
     tags.erase(Bytes(cluster::muster_tag_name));
+    if (view->data != nullptr)
+        tags.erase(Bytes(data::tag_name));
     cluster::Tags expected = subject.node->tags();
     expected.merge(subject.node->announcer().tags());
     // The counter is left out when it does not fit, and the incarnations already match.
@@ -38,7 +56,7 @@ std::string view_error(const Host& observer, const Host& subject) {
     expected.erase(Bytes(cluster::service_counter_tag_name));
     if (tags != expected)
         return "with tags that it does not have";
-    return {};
+    return document_error(view->data, *subject.node);
 }
 
 }  // namespace

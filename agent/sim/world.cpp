@@ -615,6 +615,16 @@ void World::drain(HostId host, std::optional<Duration> time) {
     submit(host, time ? "is drained" : "is drained no longer", &Node::drain, until);
 }
 
+Result<void> World::set_data(HostId host, const data::Values& values) {
+    const Result<Bytes> section = node(host).prepare_data(values);
+    if (!section)
+        return section.error();
+    transcript_.line(now_, host, "writes data");
+    config(host).data.saved = *section;
+    input(at(host), [&](Node& node, TimePoint now) { return node.set_data(now, *section); });
+    return {};
+}
+
 std::optional<RequestId> World::user_event(HostId host, BytesView name, BytesView payload,
                                            bool coalesce) {
     return submit(host, "sends an event", &Node::user_event, name, payload, coalesce);

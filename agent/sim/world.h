@@ -101,6 +101,8 @@ public:
     // Drains the node for `time`. Duration::max() drains it indefinitely, and nullopt ends the
     // drain.
     void drain(HostId host, std::optional<Duration> time);
+    // Stores the values in config(), for later processes, and then publishes them.
+    Result<void> set_data(HostId host, const data::Values& values);
     // These three return nullopt if the node rejects the request. Results are passed to the watch()
     // callbacks and recorded in the Host.
     std::optional<RequestId> user_event(HostId host, BytesView name, BytesView payload,
