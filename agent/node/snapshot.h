@@ -44,6 +44,8 @@ struct Snapshot {
     std::vector<cluster::IncomingEvent> delivered_events;
     std::optional<cluster::Coordinate> coordinate;
     cluster::Tags live_tags;
+    // Opaque records of the node's owner. In a delta, nullopt keeps the stored ones.
+    std::optional<std::vector<Bytes>> registrations = {};
     std::optional<TimePoint> drained_until;            // nullopt if not drained; may be `never`
     std::vector<cluster::SavedMember> members;         // excluding this node
     std::optional<std::uint8_t> service_counter = {};  // see services::Announcer::counter()

@@ -8,6 +8,7 @@ add_library(muster_store STATIC
     loss_log.cpp
     majority_rows.cpp
     marker.cpp
+    registration_rows.cpp
     service_rows.cpp
     snapshotter.cpp
     sqlite.cpp

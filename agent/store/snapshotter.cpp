@@ -81,6 +81,12 @@ void Snapshotter::expedite(TimePoint now) {
         mark_dirty(now);
 }
 
+void Snapshotter::set_registrations(TimePoint now, std::vector<Bytes> registrations) {
+    registrations_ = std::move(registrations);
+    registrations_changed_ = true;
+    mark_dirty(now);
+}
+
 void Snapshotter::when_stored(TimePoint now, std::function<void(const Result<void>&)> callback) {
     if (!store_)
         return callback({});
@@ -121,6 +127,8 @@ void Snapshotter::write(TimePoint now, Node& node) {
     next_callbacks_.clear();
     SnapshotDelta delta = node.take_snapshot(now, full);
     complete_(delta.state);
+    if (std::exchange(registrations_changed_, false) || full)
+        delta.state.registrations = registrations_;
     delta.wall_offset = offset;
     cluster::LamportTime& event_clock = delta.state.clocks.event;
     if (const auto journaled = cluster::before(earliest_unwritten_()); journaled < event_clock) {
@@ -159,6 +167,7 @@ void Snapshotter::finish(Node& node) {
         return;
     // Let the current write finish, then write everything that has changed since.
     store_->flush(snapshot_flush_timeout);
+    registrations_changed_ = true;  // that write may have failed
     write(clock_.now(), node);
     // The event loop has stopped running posted completions, so check the result here.
     if (!store_->flush(snapshot_flush_timeout)) {

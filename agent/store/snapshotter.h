@@ -59,6 +59,8 @@ public:
     void defer(TimePoint now);
     // Like mark_dirty(), but the write is not throttled unless writes are failing.
     void expedite(TimePoint now);
+    // Schedules a write of Snapshot::registrations. They may be large, so other writes omit them.
+    void set_registrations(TimePoint now, std::vector<Bytes> registrations);
     TimePoint next_deadline() const { return std::min(throttle_.due(), write_deadline_); }
     // Starts a write if one is due, and detects a stalled write.
     void tick(TimePoint now, Node& node);
@@ -100,6 +102,8 @@ private:
     std::uint64_t writes_ = 0;
     std::uint64_t failures_ = 0;
     std::string last_error_;
+    std::optional<std::vector<Bytes>> registrations_;
+    bool registrations_changed_ = false;
     using Callbacks = std::vector<std::function<void(const Result<void>&)>>;
     Callbacks next_callbacks_;     // wait for the next write
     Callbacks current_callbacks_;  // wait for the write in progress

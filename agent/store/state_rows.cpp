@@ -7,6 +7,7 @@
 #include "agent/cluster/membership/status.h"
 #include "agent/store/event_rows.h"
 #include "agent/store/majority_rows.h"
+#include "agent/store/registration_rows.h"
 #include "agent/store/service_rows.h"
 
 namespace muster::store {
@@ -211,8 +212,9 @@ std::optional<DbFault> migrate(Database& db, int version) {
 
 std::optional<DbFault> read_snapshot(Database& db, std::int64_t wall_offset, Snapshot& snapshot) {
     if (read_self(db, wall_offset, snapshot) && read_live_tags(db, snapshot) &&
-        read_members(db, wall_offset, snapshot) && read_seen_events(db, snapshot) &&
-        read_services(db, snapshot) && read_majority(db, wall_offset, snapshot)) {
+        read_registrations(db, snapshot) && read_members(db, wall_offset, snapshot) &&
+        read_seen_events(db, snapshot) && read_services(db, snapshot) &&
+        read_majority(db, wall_offset, snapshot)) {
         return std::nullopt;
     }
     return db.fault();
@@ -221,8 +223,9 @@ std::optional<DbFault> read_snapshot(Database& db, std::int64_t wall_offset, Sna
 std::optional<DbFault> write_delta(Database& db, const SnapshotDelta& delta) {
     Transaction transaction(db);
     if (transaction && write_self(db, delta) && write_live_tags(db, delta.state.live_tags) &&
-        write_members(db, delta) && write_seen_events(db, delta.state) &&
-        write_services(db, delta.state) && write_majority(db, delta) && transaction.commit()) {
+        write_registrations(db, delta.state) && write_members(db, delta) &&
+        write_seen_events(db, delta.state) && write_services(db, delta.state) &&
+        write_majority(db, delta) && transaction.commit()) {
         return std::nullopt;
     }
     return db.fault();

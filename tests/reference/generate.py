@@ -85,7 +85,8 @@ def option_regions(option_tables: str) -> dict[str, list[str]]:
 def api_regions() -> dict[str, list[str]]:
     headers = "".join(path.read_text() for path in ROOT.glob("agent/api/protocol/*.h"))
     lines = []
-    for permission, label in (("Read", "all"), ("TakeLocks", "change, or a lock user"), ("Write", "change")):
+    for permission, label in (("Read", "all"), ("TakeLocks", "change, or a lock user"),
+                              ("(?:Write|Register)", "change")):
         names = sorted(re.findall(rf'\w+\{{\s*"([a-z-]+)",\s+{permission}\b', headers))
         lines += textwrap.wrap(f"- *{label}*: " + ", ".join(f"`{name}`" for name in names), 120,
                                subsequent_indent="  ", break_on_hyphens=False)

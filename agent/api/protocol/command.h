@@ -19,9 +19,9 @@ struct NoBody {
     static Fields fields() { return {}; }
 };
 
-// TakeLocks covers leases and claims of jobs. Write includes it, and covers everything else that
-// acts on the cluster or reveals its keys.
-enum class Permission : std::uint8_t { Read, TakeLocks, Write };
+// TakeLocks covers leases and claims of jobs, and Register covers registered instances. Write
+// includes both, and covers everything else that acts on the cluster or reveals its keys.
+enum class Permission : std::uint8_t { Read, TakeLocks, Register, Write };
 
 // What is known about a command regardless of its types.
 struct CommandInfo {

@@ -336,7 +336,8 @@ void RpcSession::take_request(const Value& body) {
         return reject("authentication-required", errors::auth_required);
     const bool is_lock = command.permission == Permission::TakeLocks;
     if (command.permission != Permission::Read && !access_.may_change &&
-        !(is_lock && access_.may_lock)) {
+        !(is_lock && access_.may_lock) &&
+        !(command.permission == Permission::Register && access_.may_register)) {
         count("permission");
         const char* hint =
             is_lock ? "; to let other users take locks, set lock_users or lock_groups" : "";
