@@ -27,6 +27,7 @@ add_library(muster_agent STATIC
     agent.cpp
     http_frontend.cpp
     controllers/config_reloader.cpp
+    controllers/data_controller.cpp
     controllers/history_controller.cpp
     controllers/leader_controller.cpp
     controllers/lock_controller.cpp
@@ -39,6 +40,7 @@ add_library(muster_agent STATIC
     controllers/stats.cpp
     controllers/status_controller.cpp
     runtime/address_watch.cpp
+    runtime/data_writer.cpp
     runtime/discovery.cpp
     runtime/event_loop.cpp
     runtime/event_recorder.cpp

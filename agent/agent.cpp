@@ -6,6 +6,7 @@
 #include "agent/api/handlers/all.h"
 #include "agent/api/server/server.h"
 #include "agent/controllers/config_reloader.h"
+#include "agent/controllers/data_controller.h"
 #include "agent/controllers/history_controller.h"
 #include "agent/controllers/hook_controller.h"
 #include "agent/controllers/leader_controller.h"
@@ -92,11 +93,13 @@ struct Agent::Impl {
     hooks::Dispatcher dispatcher{loop.clock(), journal, hook_dependencies(), os::random_number()};
     LossReporter losses{loop.clock(), log, journal, dispatcher};
     EventRecorder recorder{driver, log, notices, journal, bus};
+    DataWriter data_writer{loop, driver};
     HealthMonitor health{loop, driver, recorder, log, journal, transport};
     ServiceMonitor checks{loop, driver, snapshotter, notices.writer(), os::random_number()};
     Shutdown shutdown{loop, driver, dispatcher, log, config.node.cluster, [this] { stop(0); }};
 
     MemberController members{loop, driver, discovery, shutdown, snapshotter, barrier};
+    DataController member_data{loop, driver, data_writer};
     MessagingController messaging{loop, driver, keyring, barrier, config.event_limits};
     RingController rings{loop, driver, snapshotter, bus, log};
     LeaderController leader{loop, driver, log, notices};
@@ -128,9 +131,10 @@ struct Agent::Impl {
                              config.api,
                              instances,
                              lock_relay,
+                             member_data,
                              reloader}};
-    api::Backend backend{members,  messaging, rings, leader,    history,   hooks,
-                         reloader, status,    bus,   instances, lock_relay};
+    api::Backend backend{members,  messaging, rings, leader,    history,    hooks,
+                         reloader, status,    bus,   instances, lock_relay, member_data};
 
     std::optional<api::Server> server;
     HttpFrontend http{config, loop, log, notices};
@@ -230,6 +234,8 @@ Result<void> Agent::Impl::create_node() {
     node.snapshot = *std::move(snapshot);
     node.snapshot.delivered_events = journal.recent_user_events();
     node.saves_snapshots = !config.data_dir.empty();
+    node.data.saved = data_writer.open(snapshotter.directory());
+    losses.report(data_writer.loss());
     if (auto result = leader.open(snapshotter.directory(), node); !result)
         return result;
     losses.report(leader.lost_state());
@@ -309,6 +315,8 @@ void Agent::Impl::tick() {
     snapshotter.tick(now, driver.node_for_snapshot());
     health.tick(now);
     heap.tick(now);
+    data_writer.tick(now);
+    member_data.tick(now);
     lock_relay.tick(now);
     journal.tick(now);
     dispatcher.tick(now);
@@ -323,7 +331,8 @@ TimePoint Agent::Impl::next_deadline() const {
                      discovery.next_deadline(), shutdown.next_deadline(), heap.next_deadline(),
                      snapshotter.next_deadline(), journal.next_deadline(),
                      dispatcher.next_deadline(), checks.next_deadline(), lock_relay.next_deadline(),
-                     barrier.next_deadline()});
+                     barrier.next_deadline(), data_writer.next_deadline(),
+                     member_data.next_deadline()});
 }
 
 // ---- Effects ----

@@ -2,6 +2,7 @@
 add_library(muster_cli STATIC
     cli.cpp
     command_line.cpp
+    commands/data.cpp
     commands/history.cpp
     commands/hooks.cpp
     commands/keys/fingerprint.cpp

@@ -6,13 +6,16 @@
 
 #include "agent/cluster/tags/muster_tag.h"
 #include "agent/cluster/tags/service_tag.h"
+#include "agent/data/tag.h"
 #include "agent/format/escape.h"
 #include "cli/table.h"
 
 namespace muster::cli {
 
 // Returns KEY=VALUE for each tag, except for those whose values only agents can interpret.
-inline std::vector<std::string> user_tag_texts(const cluster::Tags& tags) {
+inline std::vector<std::string> user_tag_texts(BytesView member, cluster::Tags tags) {
+    if (data::find_tag(member, tags))
+        tags.erase(Bytes(data::tag_name));
     std::vector<std::string> texts;
     for (const auto& [key, value] : tags)
         if (key != cluster::muster_tag_name && key != cluster::service_counter_tag_name)

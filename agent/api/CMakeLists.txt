@@ -37,6 +37,7 @@ add_library(muster_api STATIC
     handlers/all.cpp
     handlers/broadcast_query.cpp
     handlers/catalog_cache.cpp
+    handlers/data.cpp
     handlers/history.cpp
     handlers/hooks.cpp
     handlers/key_text.cpp

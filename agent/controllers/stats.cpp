@@ -257,6 +257,8 @@ api::Stats describe(const StatsSource& source) {
         stats["services"] = source.services;
     if (!source.locks.empty())
         stats["locks"] = source.locks;
+    if (!source.member_data.empty())
+        stats["data"] = source.member_data;
     stats["packets"] = packets(node, source.udp, source.receive_queue);
     stats["streams"] = streams(source.streams);
     stats["api"] = api_section(source);

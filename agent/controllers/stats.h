@@ -53,10 +53,11 @@ struct StatsSource {
     cluster::Tags tags;
     unsigned cpus = 1;
     bool encrypted = false;
-    std::uint64_t view_fingerprint = 0;     // Node::view_fingerprint()
-    const ring::Rings* rings = nullptr;     // null until the rings exist
-    api::Stats::mapped_type services = {};  // omitted if empty
-    api::Stats::mapped_type locks = {};     // omitted if empty
+    std::uint64_t view_fingerprint = 0;        // Node::view_fingerprint()
+    const ring::Rings* rings = nullptr;        // null until the rings exist
+    api::Stats::mapped_type services = {};     // omitted if empty
+    api::Stats::mapped_type locks = {};        // omitted if empty
+    api::Stats::mapped_type member_data = {};  // omitted if empty
 };
 
 api::Stats describe(const StatsSource& source);

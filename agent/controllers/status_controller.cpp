@@ -192,7 +192,8 @@ api::Stats StatusController::stats() const {
                                 .view_fingerprint = node.view_fingerprint(),
                                 .rings = &node.rings(),
                                 .services = agent_.instances.stats(),
-                                .locks = agent_.locks.stats()});
+                                .locks = agent_.locks.stats(),
+                                .member_data = agent_.member_data.stats()});
 }
 
 void StatusController::replay_log(events::Subscriber& subscriber) const {
@@ -287,6 +288,7 @@ std::vector<api::Finding> StatusController::findings() const {
     add_election_facts(facts);
     facts.instances = agent_.instances.local_instances();
     facts.locks = agent_.locks.facts();
+    facts.member_data = agent_.member_data.facts();
     if (agent_.driver.node().has_joined())
         facts.rings = ring_facts(agent_.driver.node());
     facts.hook_specs = agent_.hooks.specs();

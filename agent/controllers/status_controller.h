@@ -10,6 +10,7 @@
 #include "agent/api/server/server.h"
 #include "agent/controllers/agent_status.h"
 #include "agent/controllers/config_reloader.h"
+#include "agent/controllers/data_controller.h"
 #include "agent/controllers/leader_controller.h"
 #include "agent/controllers/lock_controller.h"
 #include "agent/controllers/service_controller.h"
@@ -46,6 +47,7 @@ public:
         const api::ServerConfig& api_config;
         const ServiceController& instances;
         const LockController& locks;
+        const DataController& member_data;
         const ConfigReloader& reloader;
     };
 

@@ -1,5 +1,6 @@
 # The rules of `muster doctor`, and the counters that they read. Pure.
 add_library(muster_diagnostics STATIC
+    data_findings.cpp
     decrypt_failures.cpp
     doctor.cpp
     health_window.cpp

@@ -447,6 +447,11 @@ void check_locks(const Facts& facts, Report& out) {
         out.add(std::move(finding));
 }
 
+void check_member_data(const Facts& facts, Report& out) {
+    for (api::Finding& finding : data_findings(facts.member_data))
+        out.add(std::move(finding));
+}
+
 void check_name_conflicts(const Facts& facts, Report& out) {
     for (const Facts::Conflict& conflict : facts.conflicts) {
         out.add({conflict.own ? "another host uses this agent's name, " + conflict.name
@@ -665,6 +670,7 @@ Report apply_rules(const Facts& facts) {
                             check_data_loss,
                             check_disk,
                             check_reload,
+                            check_member_data,
                             check_services,
                             check_rings,
                             check_hook_conditions,

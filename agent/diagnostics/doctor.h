@@ -12,6 +12,7 @@
 
 #include "agent/api/protocol/services.h"
 #include "agent/api/protocol/status.h"
+#include "agent/diagnostics/data_findings.h"
 #include "agent/diagnostics/decrypt_failures.h"
 #include "agent/diagnostics/health_window.h"
 #include "agent/diagnostics/lock_findings.h"
@@ -136,6 +137,7 @@ struct Facts {
     std::vector<hooks::Spec> hook_specs;       // in the same order
     std::vector<api::InstanceInfo> instances;  // this agent's, with their checks
     LockFacts locks;
+    DataFacts member_data;
 };
 
 // Applies all rules. Findings that can explain other findings come first.

@@ -60,7 +60,8 @@ std::string reason(const Cause& cause, BytesView self) {
 }
 
 std::string update_phrase(const MemberEvent& event) {
-    const std::string tags = history::describe_metadata_change(event.tags_before, event.tags);
+    const std::string tags =
+        history::describe_metadata_change(event.tags_before, event.tags, event.name);
     return tags.empty() ? "was updated (address " + event.endpoint.to_string() + ")" : tags;
 }
 

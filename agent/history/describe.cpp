@@ -6,6 +6,7 @@
 
 #include "agent/cluster/tags/muster_tag.h"
 #include "agent/cluster/tags/service_tag.h"
+#include "agent/data/tag.h"
 #include "agent/election/gossip_hints.h"
 #include "agent/history/lock_event.h"
 
@@ -99,22 +100,35 @@ Phrases user_tag_phrases(const format::TextMap& before, const format::TextMap& a
     return phrases;
 }
 
+// Removes the data tag, unless it is a user's. Returns the hash of the member's values.
+data::Hash take_values_hash(BytesView member, format::TextMap& tags) {
+    const std::optional<data::Tag> tag = data::find_tag(member, tags);
+    if (!tag)
+        return 0;
+    tags.erase(Bytes(data::tag_name));
+    return tag->values;
+}
+
 }  // namespace
 
-std::string describe_tag_change(const format::TextMap& before, const format::TextMap& after) {
+std::string describe_tag_change(format::TextMap before, format::TextMap after, BytesView member) {
+    if (before == after)
+        return {};
     Phrases phrases = muster_tag_phrases(before, after);
+    if (take_values_hash(member, before) != take_values_hash(member, after))
+        phrases.emplace_back("changed its data");
     if (const Phrases tags = user_tag_phrases(before, after); !tags.empty())
         phrases.push_back("changed tags: " + join_phrases(tags, ", "));
-    if (phrases.empty() && before != after)  // only the counter of announcements differs
+    if (phrases.empty())  // only the internal tags of services differ
         return "announced its services";
     return join_phrases(phrases, "; ");
 }
 
-std::string describe_metadata_change(BytesView before, BytesView after) {
+std::string describe_metadata_change(BytesView before, BytesView after, BytesView member) {
     const auto decode = [](BytesView meta) {
         return meta.empty() ? cluster::Tags() : cluster::decode_tags(meta);
     };
-    return describe_tag_change(decode(before), decode(after));
+    return describe_tag_change(decode(before), decode(after), member);
 }
 
 std::string describe_ring_change(const ChangeRecord& change) {

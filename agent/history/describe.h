@@ -16,9 +16,11 @@ namespace muster::history {
 // `muster` tag is never shown. Returns an empty string if `before` equals `after`.
 //
 // "Voter" means that the member runs with --voter. The tag does not show whether it has a vote.
-std::string describe_tag_change(const format::TextMap& before, const format::TextMap& after);
+// The member's name is needed to recognise its data tag.
+std::string describe_tag_change(format::TextMap before, format::TextMap after,
+                                BytesView member = {});
 // The same for encoded tags. Empty metadata counts as no tags.
-std::string describe_metadata_change(BytesView before, BytesView after);
+std::string describe_metadata_change(BytesView before, BytesView after, BytesView member = {});
 
 // Returns a line such as "ring default: web-5 removed; web-6, web-7 added". If the change names no
 // members, as in journals of older versions, returns "ring default changed".

@@ -260,7 +260,9 @@ private:
 
     static std::string describe_update(const Change& change) {
         const std::string tags =
-            change.tags_before ? describe_metadata_change(*change.tags_before, change.tags) : "";
+            change.tags_before
+                ? describe_metadata_change(*change.tags_before, change.tags, change.subject)
+                : "";
         return tags.empty() ? "it was updated (address " + change.endpoint.plain().to_string() + ")"
                             : "it " + tags;
     }

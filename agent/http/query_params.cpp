@@ -142,6 +142,16 @@ Result<MembersQuery> parse_members_query(const QueryParams& parameters, std::int
     return query;
 }
 
+Result<DataQuery> parse_data_query(const QueryParams& parameters) {
+    return parse_params<DataQuery>({param("from", &DataQuery::from),
+                                    param("index", &DataQuery::after_index),
+                                    param("key", &DataQuery::key),
+                                    param("member", &DataQuery::member),
+                                    param("prefix", &DataQuery::prefix),
+                                    {"wait", set_wait<DataQuery>}},
+                                   parameters, /*now_ns=*/0);
+}
+
 Result<HistoryQuery> parse_history_query(const QueryParams& parameters, std::int64_t now_ns) {
     const Params<HistoryQuery> params{
         param<HistoryQuery, std::uint64_t>("from", &HistoryQuery::from),

@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "agent/api/protocol/data.h"
 #include "agent/api/protocol/history.h"
 #include "agent/api/protocol/members.h"
 #include "agent/api/protocol/time_spec.h"
@@ -103,6 +104,19 @@ struct MembersQuery {
 };
 inline constexpr Duration max_long_poll_wait = std::chrono::minutes(5);
 
+struct DataQuery {
+    std::optional<std::uint64_t> after_index;  // as in MembersQuery
+    Duration wait = std::chrono::seconds(30);
+    Bytes member;
+    Bytes key;
+    Bytes prefix;
+    Bytes from;
+
+    api::DataRequest request() const {
+        return {.member = member, .key = key, .prefix = prefix, .from = from};
+    }
+};
+
 struct HistoryQuery : api::HistoryRequest {
     std::optional<std::int64_t> until_ns;
 };
@@ -125,6 +139,7 @@ struct WatchQuery {
 };
 
 Result<MembersQuery> parse_members_query(const QueryParams& parameters, std::int64_t now_ns);
+Result<DataQuery> parse_data_query(const QueryParams& parameters);
 Result<HistoryQuery> parse_history_query(const QueryParams& parameters, std::int64_t now_ns);
 Result<ServicesQuery> parse_services_query(const QueryParams& parameters);
 // Parses the parameters of Prometheus service discovery, which cannot wait.

@@ -102,6 +102,7 @@ void Routes::add_routes() {
         {"/v1/trace", current(commands::traces)},
         {"/v1/explain",
          past(commands::explain, {param("member", &ExplainRequest::member, /*required=*/true)})},
+        {"/v1/data", std::bind_front(&Routes::serve_data, this)},
         {"/v1/history", std::bind_front(&Routes::serve_history, this)},
         {"/v1/ring",
          custom<RingRequest>({{"at", set_at<RingRequest>}, param("ring", &RingRequest::ring)},
@@ -283,6 +284,24 @@ void Routes::serve_discovery(const QueryParams& parameters, const Done& done) {
     });
 }
 
+// ---- member data ----
+
+void Routes::serve_data(const QueryParams& parameters, const Done& done) {
+    const Result<DataQuery> parsed = parse_data_query(parameters);
+    if (!parsed)
+        return done(error_response(bad_request, parsed.error().text));
+    const auto respond = [this, query = *parsed, done](const Result<Cache::Shared>& cached) {
+        if (!cached)
+            return done(failure_response(commands::data, cached.error()));
+        if (query.after_index != (*cached)->as<api::DataReply>().index)
+            return done((*cached)->response<api::DataReply>());
+        add_long_poll(*query.after_index, query.wait, [this, query, done] {
+            serve_cached(connections_.rings, commands::data, query.request(), done);
+        });
+    };
+    cache(connections_.rings, commands::data, parsed->request()).get(clock_.now(), respond);
+}
+
 // ---- long polls ----
 
 // Calls `respond` once the view's index exceeds `index`, or after `wait`.
@@ -312,6 +331,8 @@ void Routes::poll_view() {
 void Routes::on_view(api::MembersReply members) {
     seen_index_ = std::max(seen_index_, members.index.value_or(0));
     const auto all = std::make_shared<const CachedReply>(CachedReply{std::move(members)});
+    for (auto& [request, cached] : caches_[commands::data.name])
+        cached.expire();
     cache(connections_.current, commands::members).put(clock_.now(), all);
     cache(connections_.current, commands::services).expire();
 }

@@ -38,7 +38,7 @@ public:
         ApiClient& current;    // current state; the agent replies at once
         ApiClient& past;       // history queries, which wait for the disk
         ApiClient& long_poll;  // waits for the view to change
-        ApiClient& rings;      // rings, which may have to be built first
+        ApiClient& rings;      // rings, which may have to be built first, and member data
         ApiClient& broadcast;  // queries to other agents, which may not reply
         ApiClient& changes;    // the watch; starting it waits for the disk
         ApiClient& locks;      // the list of locks, which comes from the leader
@@ -127,6 +127,7 @@ private:
     void with_current(const api::Command<Request, Reply>& command, const Done& done, Use use);
 
     void serve_members(const QueryParams& parameters, const Done& done);
+    void serve_data(const QueryParams& parameters, const Done& done);
     void serve_history(const QueryParams& parameters, const Done& done);
     void serve_services(const QueryParams& parameters, const Done& done);
     void serve_discovery(const QueryParams& parameters, const Done& done);

@@ -1,6 +1,7 @@
 # state.db, election.state and the keyring file.
 add_library(muster_store STATIC
     data_dir.cpp
+    data_file.cpp
     election_file.cpp
     election_store.cpp
     event_rows.cpp

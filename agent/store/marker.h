@@ -14,6 +14,8 @@ namespace muster::store {
 inline constexpr char encrypted_marker[] = "/encrypted";
 // election.state has been written.
 inline constexpr char voter_marker[] = "/voter";
+// member-data has been written.
+inline constexpr char data_marker[] = "/published";
 
 // Returns false only if `path` is known not to exist.
 bool may_exist(const std::string& path);

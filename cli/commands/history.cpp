@@ -57,7 +57,9 @@ std::string cause_phrase(const ChangeRecord& change) {
 std::string member_phrase(const ChangeRecord& change) {
     const Bytes& event = change.event;
     const std::string tags =
-        change.tags_before ? history::describe_tag_change(*change.tags_before, change.tags) : "";
+        change.tags_before
+            ? history::describe_tag_change(*change.tags_before, change.tags, change.subject)
+            : "";
     const std::string previous = " (previous status: " + change.from + ")";
     std::string text = change.subject + " ";
     if (event == "member-join")

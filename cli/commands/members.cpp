@@ -18,9 +18,9 @@ namespace {
 
 using format::printable;
 
-std::string user_tag_list(const format::TextMap& tags) {
+std::string user_tag_list(const format::TextMap& tags, BytesView member = {}) {
     std::string text;
-    for (const std::string& tag : user_tag_texts(tags))
+    for (const std::string& tag : user_tag_texts(member, tags))
         text += (text.empty() ? "" : ",") + tag;
     return text;
 }
@@ -40,7 +40,7 @@ Row member_list_row(const api::MemberInfo& member, bool detailed) {
                       std::to_string(member.versions.delegate_max) + ")");
     }
     // An empty last cell would leave white space at the end of the line.
-    if (std::string tags = user_tag_list(member.tags); !tags.empty())
+    if (std::string tags = user_tag_list(member.tags, member.name); !tags.empty())
         row.push_back(std::move(tags));
     return row;
 }

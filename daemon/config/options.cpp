@@ -298,6 +298,8 @@ auto& field_in(S& s, T Owner::* member) {
         return s.agent.api.*member;
     else if constexpr (std::is_same_v<Owner, history::Retention>)
         return s.agent.retention.*member;
+    else if constexpr (std::is_same_v<Owner, data::Config>)
+        return s.agent.node.data.*member;
     else if constexpr (std::is_same_v<Owner, TokenBucket::Limits>)
         return s.agent.event_limits.*member;
     else if constexpr (std::is_same_v<Owner, http::Config>)
@@ -967,6 +969,10 @@ std::vector<Option> all_options() {
          "Limit on the member list, including failed and left members."},
         {"cluster", "max_remembered", number_field<&ClusterConfig::max_remembered>(0, 1048576),
          "Limit on failed members to reconnect to."},
+        {"cluster", "max_data_size",
+         size_field<&data::Config::max_cluster_size>(std::uint64_t{1} << 20U, 1073741824),
+         "Limit in bytes on this agent's copies of member data. Beyond it, keys are dropped before "
+         "descriptions of instances."},
         {"cluster", "max_intents_size",
          size_field<&ClusterConfig::max_intents_size>(1024, 1073741824),
          "Limit on buffered intents, in bytes."},

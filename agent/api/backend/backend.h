@@ -8,6 +8,7 @@
 #pragma once
 
 #include "agent/api/backend/config.h"
+#include "agent/api/backend/data.h"
 #include "agent/api/backend/history.h"
 #include "agent/api/backend/hooks.h"
 #include "agent/api/backend/leader.h"
@@ -33,6 +34,7 @@ struct Backend {
     events::EventSource& events;
     ServiceBackend& services;
     LockBackend& locks;
+    DataBackend& member_data;
 };
 
 }  // namespace muster::api

@@ -21,6 +21,20 @@ paths:
       responses:
         "200": {description: Members, content: {application/json: {schema: {$ref: "#/components/schemas/Members"}}}}
         default: {$ref: "#/components/responses/Refused"}
+  /v1/data:
+    get:
+      summary: List the members' keys and values, or wait for a change
+      description: Returns 503 until the agent has joined. A page has about 1 MiB.
+      parameters:
+        - {name: index, in: query, description: "Wait until the view's index exceeds this value", schema: {type: integer, minimum: 0}}
+        - {name: wait, in: query, description: "Timeout for `index` (default 30s, maximum 5m)", schema: {type: string}}
+        - {name: member, in: query, description: "Only this member", schema: {type: string}}
+        - {name: key, in: query, description: "Only this key", schema: {type: string}}
+        - {name: prefix, in: query, description: "Only keys that start with this text", schema: {type: string}}
+        - {name: from, in: query, description: "The previous page's `next`", schema: {type: string}}
+      responses:
+        "200": {description: Member data, content: {application/json: {schema: {$ref: "#/components/schemas/Data"}}}}
+        default: {$ref: "#/components/responses/Refused"}
   /v1/services:
     get:
       summary: List the instances of services, or wait for a change
@@ -218,6 +232,28 @@ components:
         locks: {type: array, items: {$ref: "#/components/schemas/Lock"}, description: "Sorted by name"}
         reason: {type: string, description: "Why the cluster cannot have locks, and what to do"}
         code: {type: string, enum: [no-voters, locks-unsupported], description: "Present together with `reason`"}
+      additionalProperties: false
+    Data:
+      type: object
+      required: [index, members, next]
+      properties:
+        index: {type: integer}
+        next: {type: string, nullable: true, description: "Null on the last page"}
+        next_base64: {type: string}
+        members:
+          type: array
+          description: Those that have a selected key or are stale, sorted by name
+          items:
+            type: object
+            required: [member, status, stale, data]
+            properties:
+              member: {type: string}
+              member_base64: {type: string}
+              status: {type: string}
+              stale: {type: boolean, description: "The member's latest data has not arrived"}
+              data: {type: object, additionalProperties: {type: string}}
+              data_base64: {type: object, additionalProperties: {type: string}, description: "The pairs that are not UTF-8, with key and value in base64"}
+            additionalProperties: false
       additionalProperties: false
     Jobs:
       type: object

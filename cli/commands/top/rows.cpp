@@ -85,7 +85,7 @@ int severity_rank(BytesView status) {
 }
 
 std::vector<std::string> tag_texts(const api::MemberInfo& member) {
-    return user_tag_texts(member.tags);
+    return user_tag_texts(member.name, member.tags);
 }
 
 std::vector<MemberRow> member_rows(const Model& model, const UiState& ui, std::int64_t now_ns) {

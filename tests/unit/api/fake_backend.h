@@ -13,6 +13,7 @@
 #include "agent/api/backend/backend.h"
 #include "agent/ring/ring.h"
 #include "agent/ring/rings.h"
+#include "tests/unit/api/fake_data.h"
 #include "tests/unit/api/fake_hooks.h"
 #include "tests/unit/api/fake_locks.h"
 #include "tests/unit/api/fake_services.h"
@@ -85,10 +86,11 @@ public:
     FakeHooks fake_hooks;
     FakeServices fake_services;
     FakeLocks fake_locks;
+    FakeData fake_data;
 
     // The interfaces passed to the server.
-    Backend interfaces{*this,      *this, *this, *this,         *this,     fake_hooks,
-                       fake_hooks, *this, *this, fake_services, fake_locks};
+    Backend interfaces{*this,      *this, *this, *this,         *this,      fake_hooks,
+                       fake_hooks, *this, *this, fake_services, fake_locks, fake_data};
 
     // ---- inspected by the test ----
 

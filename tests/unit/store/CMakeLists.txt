@@ -1,5 +1,6 @@
 muster_test(store_tests
     data_dir_test.cpp
+    data_file_test.cpp
     data_loss_test.cpp
     election_file_test.cpp
     keyring_file_test.cpp

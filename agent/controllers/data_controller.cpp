@@ -1,0 +1,142 @@
+#include "agent/controllers/data_controller.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "agent/ring/rings.h"
+
+namespace muster {
+
+namespace {
+
+// Further reads return at once, and are marked as stale.
+constexpr std::size_t max_data_waits = 256;
+// What a key adds to a page besides its bytes. Many small keys take longer than one large value.
+constexpr std::size_t data_key_cost = 64;
+
+bool lacks_latest(data::State state) {
+    return state != data::State::None && state != data::State::Current;
+}
+
+}  // namespace
+
+void DataController::write(Bytes key, std::optional<Bytes> value, WriteDone done) {
+    writer_.write(std::move(key), std::move(value),
+                  [done = std::move(done)](const Result<bool>& changed) {
+                      changed ? done(api::DataWriteReply{*changed}) : done(changed.error());
+                  });
+}
+
+void DataController::read(api::DataRequest request, ReadDone done) {
+    const Node& node = driver_.node();
+    if (request.local)
+        request.member = node.name();
+    if (request.member != node.name() && !node.has_joined()) {
+        return done(Error{
+            "not joined yet: this agent does not know other members' data (see `muster doctor`)",
+            ErrorCode::NotJoined});
+    }
+    if (!request.wait || waits_.size() >= max_data_waits || !awaits_data(request))
+        return done(page(request));
+    waits_.push_back({std::move(request), std::move(done), loop_.now() + api::max_data_wait});
+}
+
+std::vector<MemberView> DataController::selected_members(const api::DataRequest& request) const {
+    if (!request.member.empty()) {
+        const std::optional<MemberView> member = driver_.node().member(request.member);
+        return member ? std::vector{*member} : std::vector<MemberView>();
+    }
+    std::vector<MemberView> members = driver_.members();
+    std::erase_if(members, [&](const MemberView& each) {
+        return (each.data == nullptr && !each.self) || each.name < request.from;
+    });
+    return members;
+}
+
+bool DataController::awaits_data(const api::DataRequest& request) const {
+    const std::vector<MemberView> members = selected_members(request);
+    return std::any_of(members.begin(), members.end(), [](const MemberView& each) {
+        return each.status == cluster::Status::Alive && each.data != nullptr &&
+               each.data->values.is_awaited();
+    });
+}
+
+Result<api::DataReply> DataController::page(const api::DataRequest& request) const {
+    std::vector<MemberView> members = selected_members(request);
+    if (members.empty() && !request.member.empty()) {
+        return Error{"there is no member '" + format::printable(request.member) +
+                     "' (see `muster members`)"};
+    }
+    std::sort(members.begin(), members.end(),
+              [](const MemberView& a, const MemberView& b) { return a.name < b.name; });
+    api::DataReply reply{.index = driver_.node().index()};
+    std::size_t size = 0;
+    for (const MemberView& member : members) {
+        if (size >= api::data_page_size) {
+            reply.next = member.name;
+            break;
+        }
+        const data::Section copy = member.data != nullptr ? member.data->values : data::Section();
+        // A client reads its own writes before they are announced.
+        const BytesView section = member.self ? driver_.node().local_data() : copy.bytes();
+        Result<data::VersionedValues> decoded = data::decode_values(section);
+        api::MemberData entry{.member = Bytes(member.name),
+                              .status = to_string(member.status),
+                              .stale = !decoded || lacks_latest(copy.state),
+                              .data = decoded ? std::move(decoded->values) : data::Values()};
+        size += section.size() + data_key_cost * entry.data.size();
+        std::erase_if(entry.data, [&](const auto& pair) {
+            return !pair.first.starts_with(request.prefix) ||
+                   (!request.key.empty() && pair.first != request.key);
+        });
+        if (entry.stale || !entry.data.empty())
+            reply.members.push_back(std::move(entry));
+    }
+    return reply;
+}
+
+// Ends one wait per tick, so that many large replies cannot delay a probe.
+void DataController::tick(TimePoint now) {
+    if (!waits_.empty() && now < waits_.front().deadline &&
+        checked_index_ == driver_.node().index()) {
+        return;
+    }
+    const auto due = std::find_if(waits_.begin(), waits_.end(), [&](const Wait& wait) {
+        return now >= wait.deadline || !awaits_data(wait.request);
+    });
+    if (due == waits_.end()) {
+        checked_index_ = driver_.node().index();
+        return;
+    }
+    const Wait wait = std::move(*due);
+    waits_.erase(due);
+    wait.done(page(wait.request));
+}
+
+TimePoint DataController::next_deadline() const {
+    if (waits_.empty())
+        return never;
+    return checked_index_ == driver_.node().index() ? waits_.front().deadline : loop_.now();
+}
+
+api::Stats::mapped_type DataController::stats() const {
+    const data::Status status = driver_.node().data_status();
+    if (status.documents == 0 && status.local_size == 0 && status.fetches == 0)
+        return {};
+    return {{"documents", std::to_string(status.documents)},
+            {"local_bytes", std::to_string(status.local_size)},
+            {"cluster_bytes", std::to_string(status.cluster_size)},
+            {"max_cluster_bytes", std::to_string(status.max_cluster_size)},
+            {"stale", std::to_string(status.lagging.size())},
+            {"fetches", std::to_string(status.fetches)},
+            {"fetches_failed", std::to_string(status.fetches_failed)},
+            {"served", std::to_string(status.served)}};
+}
+
+diagnostics::DataFacts DataController::facts() const {
+    return {.status = driver_.node().data_status(),
+            .now = loop_.now(),
+            .store_error = writer_.last_error()};
+}
+
+}  // namespace muster

@@ -1,0 +1,103 @@
+#include "agent/runtime/data_writer.h"
+
+#include <utility>
+
+#include "agent/format/escape.h"
+
+namespace muster {
+
+namespace {
+
+constexpr char data_write_stalled[] = "a write to the data directory has stalled";
+
+Error data_unchanged_error(const std::string& cause) {
+    return {cause + "; nothing was changed"};
+}
+
+Result<void> validate_data_key(const Bytes& key) {
+    constexpr std::size_t limit = DataWriter::max_key_size;
+    if (key.size() > limit) {
+        return Error{"the key is " + format::pluralize(key.size() - limit, "byte", "bytes") +
+                     " over the limit of " + std::to_string(limit)};
+    }
+    if (key.empty() || format::printable(key) != key)
+        return Error{"a key must be printable UTF-8 text, got '" + format::printable(key) + "'"};
+    return {};
+}
+
+}  // namespace
+
+DataWriter::DataWriter(EventLoop& loop, NodeDriver& driver)
+    : loop_(loop),
+      driver_(driver),
+      file_(loop.poster(), [this](const Result<void>& result) { on_written(result); }) {}
+
+std::string DataWriter::last_error() const {
+    return is_stalled() ? data_write_stalled : file_.last_error();
+}
+
+void DataWriter::write(Bytes key, std::optional<Bytes> value, Done done) {
+    if (const Result<void> valid = validate_data_key(key); !valid)
+        return done(valid.error());
+    if (is_stalled())
+        return done(data_unchanged_error(data_write_stalled));
+    if (queue_.size() >= max_pending)
+        return done(data_unchanged_error("too many writes are waiting for the disk"));
+    queue_.push_back({std::move(key), std::move(value), std::move(done)});
+    start_next();
+}
+
+Result<Bytes> DataWriter::section_after(const Edit& edit) const {
+    Result<data::VersionedValues> current = data::decode_values(driver_.node().local_data());
+    if (!current)
+        return current.error();
+    data::Values& values = current->values;
+    if (!edit.value) {
+        values.erase(edit.key);
+    } else if (values.insert_or_assign(edit.key, *edit.value).second && values.size() > max_keys) {
+        return Error{"this member has reached the limit of " + std::to_string(max_keys) +
+                     " keys: delete one first"};
+    }
+    return driver_.node().prepare_data(values);
+}
+
+// A completion may call write(), so each one runs after its edit has left the queue.
+void DataWriter::start_next() {
+    while (!active_ && !queue_.empty()) {
+        const Edit edit = std::move(queue_.front());
+        queue_.pop_front();
+        const Result<Bytes> section = section_after(edit);
+        if (!section) {
+            edit.done(section.error());
+        } else if (*section == driver_.node().local_data() && file_.last_error().empty()) {
+            edit.done(false);  // after an error, the file may differ from the node's data
+        } else {
+            active_ = Active{*section, loop_.now() + timeout, edit.done};
+            file_.write(*section);
+        }
+    }
+}
+
+void DataWriter::on_written(const Result<void>& result) {
+    const bool has_changed = result && active_->section != driver_.node().local_data();
+    if (has_changed)
+        driver_.input(loop_.now(), &Node::set_data, active_->section);
+    if (const Done done = std::exchange(active_, std::nullopt)->done)
+        done(result ? Result<bool>(has_changed) : result.error());
+    start_next();
+}
+
+void DataWriter::tick(TimePoint now) {
+    if (now < next_deadline())
+        return;
+    const Done done = std::exchange(active_->done, nullptr);
+    done(Error{std::string(data_write_stalled) + "; the change may still take effect"});
+    for (const Edit& edit : std::exchange(queue_, {}))
+        edit.done(data_unchanged_error(data_write_stalled));
+}
+
+TimePoint DataWriter::next_deadline() const {
+    return active_ && active_->done ? active_->deadline : never;
+}
+
+}  // namespace muster
