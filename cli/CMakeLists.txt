@@ -21,6 +21,7 @@ add_library(muster_cli STATIC
     commands/locks/text.cpp
     commands/members.cpp
     commands/messaging.cpp
+    commands/render/published.cpp
     commands/render/render.cpp
     commands/render/render_guard.cpp
     commands/render/template.cpp

@@ -7,6 +7,7 @@
 
 #include "agent/api/protocol/leader.h"
 #include "cli/commands/members.h"
+#include "cli/commands/render/published.h"
 #include "cli/commands/render/render_guard.h"
 #include "cli/commands/services/errors.h"
 #include "cli/commands/services/output_watch.h"
@@ -34,6 +35,26 @@ RenderGuard::Change change_to_file(const std::string& path, const std::string& c
     if (content.size() < size)
         return RenderGuard::Change::Shrinks;
     return file_has_content(path, content) ? RenderGuard::Change::None : RenderGuard::Change::Other;
+}
+
+// The request also waits for the join and for changes, so every template needs one. A single name
+// keeps the reply small.
+api::ServicesRequest services_request_for(const TemplateUses& uses) {
+    if (uses.services.empty())
+        return {.name = "muster-render"};
+    return {.name = uses.services.size() == 1 ? *uses.services.begin() : "",
+            .described = uses.descriptions};
+}
+
+Result<api::DataReply> read_used_data(InstanceFeed& feed, const TemplateUses& uses, bool wait) {
+    if (uses.data.empty())
+        return api::DataReply();
+    Result<api::DataReply> reply = api::read_data_pages(
+        {.key = uses.data.size() == 1 ? *uses.data.begin() : "", .wait = wait},
+        [&](const api::DataRequest& page) { return feed.call(commands::data, page); });
+    if (!reply && reply.error().code == ErrorCode::UnknownCommand)
+        return Error{"the template uses member data, which needs a newer musterd"};
+    return reply;
 }
 
 class RenderTemplate final : public Command {
@@ -67,8 +88,7 @@ public:
         if (const Result<void> result = output_.check(); !result)
             return context.fail(result.error());
 
-        // This request only waits for the join and for changes, so it selects a single service.
-        const api::ServicesRequest request{.name = "muster-render"};
+        const api::ServicesRequest request = services_request_for(template_.uses());
         if (output_.watch) {
             return watch_output(context, output_, request,
                                 [&](InstanceFeed& feed, Clock::duration max_wait) {
@@ -90,18 +110,24 @@ private:
         TemplateUses uses = template_.uses();
         if (uses.leader)  // an election does not change the view's index
             max_wait = std::min<Clock::duration>(max_wait, std::chrono::seconds(1));
-        if (const auto changed = feed.next(max_wait); !changed)
-            return changed.error();
+        const Result<api::ServicesReply> instances = feed.next(max_wait);
+        const Result<api::DataReply> keys =
+            instances ? read_used_data(feed, uses, !output_.watch) : instances.error();
+        if (!keys)
+            return keys.error();
         // The leader is read first, so that the member list shows whether the agent was leaving.
-        const Result<api::LeaderReply> leader = uses.leader ? feed.leader() : api::LeaderReply{};
+        const Result<api::LeaderReply> leader =
+            uses.leader ? feed.call(commands::leader) : api::LeaderReply{};
         const Result<PeerContact> contact = leader ? feed.peer_contact() : leader.error();
         if (!contact)
             return contact.error();
         uses.leader = uses.leader && leader->mode != "off";
 
         const TimePoint now(Clock::now().time_since_epoch());
-        const Result<ClusterView> view =
-            make_cluster_view(guard_.apply(now, *contact), leader->leader, filter_);
+        const std::vector<api::MemberInfo> members = guard_.apply(now, *contact);
+        published_.update(contact->members, members,
+                          uses.services.empty() ? api::ServicesReply() : *instances, *keys);
+        const Result<ClusterView> view = view_of(members, leader->leader);
         const Escaping escaping = escape_ == "json" ? Escaping::Json : Escaping::Percent;
         const Result<std::string> text = view ? template_.render(*view, escaping) : view.error();
         if (!text)
@@ -111,6 +137,19 @@ private:
         return WatchedOutput{
             *text, guard_.wait_reason(now, *view, uses, change_to_file(output_.file, *text)),
             guard_.keeps_members()};
+    }
+
+    Result<ClusterView> view_of(const std::vector<api::MemberInfo>& members,
+                                const std::optional<Bytes>& leader) const {
+        Result<ClusterView> view = make_cluster_view(members, leader, filter_);
+        if (!view)
+            return view;
+        published_.add_to(*view, filter_, template_.uses().descriptions);
+        if (!output_.watch && !view->lacks_data_of.empty()) {
+            return Error{"the data of " + view->lacks_data_of +
+                         " has not arrived (see `muster doctor`, or select other members)"};
+        }
+        return view;
     }
 
     // These are not errors, because the tag or the service may appear later.
@@ -124,7 +163,17 @@ private:
             for (const cluster::ServiceTag& tag : cluster::service_tags(member.tags))
                 unknown.services.erase(tag.name.service);
         }
+        for (const api::InstanceInfo& instance : view.instances)
+            unknown.services.erase(instance.service);
+        for (const auto& [member, values] : view.data)
+            for (const auto& [key, value] : values)
+                unknown.data.erase(key);
         unknown.services.erase("");
+        unknown.data.erase("");
+        if (!view.lacks_instances_of.empty())
+            context.warn("warning: instances of " + view.lacks_instances_of + " may be missing");
+        for (const std::string& key : unknown.data)
+            context.warn("warning: no member has the key '" + key + "'");
         for (const std::string& tag : unknown.tags)
             context.warn("warning: no member has the tag '" + tag + "'");
         for (const std::string& service : unknown.services)
@@ -141,6 +190,7 @@ private:
     OutputOptions output_;
     Template template_;
     RenderGuard guard_;
+    Published published_;
     bool has_rendered_ = false;
 };
 
@@ -157,7 +207,8 @@ void add_render_command(CommandTable& table) {
          "A member has name, status, alive and drained. An instance has service, id, member, "
          "weight and healthy. Both have addr, host (addr, with brackets around IPv6), port, "
          "is_self, "
-         "is_leader, tags.KEY and the list tags, with key and value. Every entry of a list has "
+         "is_leader, tags.KEY and the list tags, with key and value. A member's data, and an "
+         "instance's meta and instance_tags, work like tags. Every entry of a list has "
          "first and last. Any other field is an error.\n\n"
          "Without --status, members includes those that have failed, but not those that have left. "
          "--name, --tag and --exclude-drained also select the instances.\n\n"

@@ -25,6 +25,14 @@ bool has_peer_with_status(const PeerContact& contact, BytesView status) {
     });
 }
 
+bool lacks_healthy_instance(const ClusterView& view, const TemplateUses& uses) {
+    return std::any_of(uses.services.begin(), uses.services.end(), [&](const std::string& service) {
+        return std::none_of(view.instances.begin(), view.instances.end(), [&](const auto& each) {
+            return each.healthy && (service.empty() || each.service == service);
+        });
+    });
+}
+
 }  // namespace
 
 std::vector<api::MemberInfo> RenderGuard::apply(TimePoint now, const PeerContact& contact) {
@@ -81,15 +89,18 @@ std::string RenderGuard::unsettled_reason(TimePoint now, const ClusterView& view
     // An agent without seeds counts as joined before any member has reached it.
     if (keeps_unseen_ || (!has_peer_ && change == Change::Shrinks))
         return "the agent reaches other members (to write it now, run once without --watch)";
-    if (now >= *connected_at_ + settle_time)
+    const bool lacks_service = lacks_healthy_instance(view, uses);
+    const bool is_settling = now < *connected_at_ + settle_time;
+    // One unreachable member must not freeze the file, unless the result would be empty.
+    const bool has_peer_data = view.data.size() > view.data.count(view.self.name);
+    if (!view.lacks_data_of.empty() && (is_settling || !has_peer_data))
+        return "the data of " + view.lacks_data_of + " has arrived";
+    if (!view.lacks_instances_of.empty() && (is_settling || lacks_service))
+        return "the instances of " + view.lacks_instances_of + " are known";
+    if (!is_settling)
         return {};
-    for (const std::string& service : uses.services) {
-        if (std::none_of(view.instances.begin(), view.instances.end(), [&](const auto& each) {
-                return each.healthy() && (service.empty() || each.name.service == service);
-            })) {
-            return "each of its services has a healthy instance, for at most 30s";
-        }
-    }
+    if (lacks_service)
+        return "each of its services has a healthy instance, for at most 30s";
     return uses.leader && !view.leader ? "a leader is known, for at most 30s" : "";
 }
 

@@ -158,10 +158,9 @@ private:
         return result;
     }
 
-    // Returns false if `name` selects a tag or a service that cannot exist.
+    // Returns false if `name` selects a key or a service that cannot exist.
     bool record_use(const std::string& name) {
         constexpr std::string_view service_prefix = "services.";
-        constexpr std::string_view tag_prefix = "tags.";
         uses_.leader = uses_.leader || name.starts_with("leader") || name.ends_with("is_leader");
         if (name == "services")
             uses_.services.emplace();
@@ -169,9 +168,17 @@ private:
             return cluster::is_service_name(
                 *uses_.services.insert(name.substr(service_prefix.size())).first);
         }
-        if (const std::size_t at = name.find(tag_prefix); at != std::string::npos)
-            return !uses_.tags.insert(name.substr(at + tag_prefix.size())).first->empty();
-        return true;
+        const std::size_t dot = name.find('.');
+        const std::string head = name.substr(0, dot);
+        const std::string key = dot == std::string::npos ? "" : name.substr(dot + 1);
+        if (head == "self" || head == "leader")
+            return record_use(key);
+        if (head == "tags" && !key.empty())
+            uses_.tags.insert(key);
+        if (head == "data")
+            uses_.data.insert(key);
+        uses_.descriptions = uses_.descriptions || head == "meta" || head == "instance_tags";
+        return head.empty() || dot == std::string::npos || !key.empty();
     }
 
     // Mustache removes a line that holds only a section tag or a comment. The library does so only

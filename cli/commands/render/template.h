@@ -19,6 +19,8 @@ struct TemplateUses {
     std::set<std::string> tags;
     std::set<std::string> services;  // an empty name stands for the list of all instances
     bool leader = false;
+    std::set<std::string> data = {};  // an empty key stands for the list of all keys
+    bool descriptions = false;
 };
 
 class Template {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "agent/cluster/tags/muster_tag.h"
+#include "agent/data/tag.h"
 #include "agent/format/escape.h"
 
 namespace muster::cli {
@@ -72,9 +73,9 @@ public:
         root["members"] = list_of(std::move(members));
 
         std::map<std::string, Items> lists{{"services", {}}};
-        for (const services::Instance& instance : view_.instances) {
+        for (const api::InstanceInfo& instance : view_.instances) {
             lists["services"].push_back(of_instance(instance));
-            lists["services." + instance.name.service].push_back(of_instance(instance));
+            lists["services." + instance.service].push_back(of_instance(instance));
         }
         for (auto& [name, items] : lists)
             root[name] = list_of(std::move(items));
@@ -99,26 +100,35 @@ private:
         return escaping_ == Escaping::Json ? json_escaped(text) : percent_escaped(text);
     }
 
+    // Adds the list `name`, and the fields that select its entries by key.
+    template <class Pairs>
+    void add_pairs(TemplateData& object, const std::string& name, const Pairs& pairs) const {
+        const std::string prefix = name + ".";
+        Items items;
+        for (const auto& [key, value] : pairs) {
+            object[prefix + key] = of_text(value);
+            items.emplace_back("key", of_text(key)).set("value", of_text(value));
+        }
+        object[name] = list_of(std::move(items));
+        object[prefix] = of_text("");
+    }
+
     // Returns the fields that members and instances have in common.
-    TemplateData of_host(BytesView name, const Endpoint& endpoint,
-                         const cluster::Tags& tags) const {
+    TemplateData of_host(BytesView name, const Endpoint& endpoint, cluster::Tags tags) const {
         TemplateData host;
         host["addr"] = endpoint.ip_text();
         host["host"] = endpoint.is_ipv4() ? endpoint.ip_text() : "[" + endpoint.ip_text() + "]";
         host["port"] = std::to_string(endpoint.port());
         host["is_self"] = name == view_.self.name;
         host["is_leader"] = view_.leader && name == view_.leader->name;
-        Items pairs;
-        for (const auto& [key, value] : tags) {
-            if (key == cluster::muster_tag_name || key == cluster::service_counter_tag_name ||
-                cluster::parse_service_tag(key, value)) {
-                continue;
-            }
-            host["tags." + key] = of_text(value);
-            pairs.emplace_back("key", of_text(key)).set("value", of_text(value));
-        }
-        host["tags"] = list_of(std::move(pairs));
-        host["tags."] = of_text("");
+        if (data::find_tag(name, tags))
+            tags.erase(Bytes(data::tag_name));
+        std::erase_if(tags, [](const auto& tag) {
+            return tag.first == cluster::muster_tag_name ||
+                   tag.first == cluster::service_counter_tag_name ||
+                   cluster::parse_service_tag(tag.first, tag.second);
+        });
+        add_pairs(host, "tags", tags);
         return host;
     }
 
@@ -128,16 +138,25 @@ private:
         data["status"] = of_text(member.status);
         data["alive"] = member.status == "alive";
         data["drained"] = cluster::is_drained(member.tags);
+        const auto values = view_.data.find(member.name);
+        add_pairs(data, "data", values != view_.data.end() ? values->second : format::TextMap());
         return data;
     }
 
-    TemplateData of_instance(const services::Instance& instance) const {
-        TemplateData data = of_host(instance.member, instance.endpoint, *instance.tags);
-        data["service"] = of_text(instance.name.service);
-        data["id"] = of_text(instance.name.id);
+    TemplateData of_instance(const api::InstanceInfo& instance) const {
+        TemplateData data =
+            of_host(instance.member, instance.endpoint(), instance.tags.value_or(cluster::Tags()));
+        data["service"] = of_text(instance.service);
+        data["id"] = of_text(instance.id);
         data["member"] = of_text(instance.member);
         data["weight"] = std::to_string(instance.weight);
-        data["healthy"] = instance.healthy();
+        data["healthy"] = instance.healthy;
+        std::vector<std::pair<Bytes, Bytes>> tags;
+        tags.reserve(instance.instance_tags.size());
+        for (const Bytes& tag : instance.instance_tags)
+            tags.emplace_back(tag, tag);
+        add_pairs(data, "instance_tags", tags);
+        add_pairs(data, "meta", instance.meta);
         return data;
     }
 
@@ -156,10 +175,13 @@ TemplateData template_schema() {
     // The empty tag key and service name produce the fields that stand for any key.
     api::MemberInfo member{.endpoint = *Endpoint::parse("127.0.0.1", 1)};
     member.tags.emplace("", "");
-    services::Instance instance;
-    instance.endpoint = member.endpoint;
-    instance.tags = std::make_shared<cluster::Tags>(member.tags);
-    const ClusterView view{member, member, {member}, {instance}};
+    const api::InstanceInfo instance{.addr = "127.0.0.1",
+                                     .port = 1,
+                                     .tags = member.tags,
+                                     .instance_tags = {""},
+                                     .meta = member.tags};
+    ClusterView view{member, member, {member}, {instance}};
+    view.data[member.name] = member.tags;
     return TemplateDataBuilder(view, Escaping::Percent, /*is_schema=*/true).build();
 }
 

@@ -1,7 +1,6 @@
 #include "cli/commands/render/view.h"
 
 #include <deque>
-#include <set>
 
 #include "agent/api/protocol/member_filter.h"
 #include "agent/cluster/tags/muster_tag.h"
@@ -47,7 +46,6 @@ Result<ClusterView> make_cluster_view(const std::vector<api::MemberInfo>& member
         return (by_host ? by_status : by_host).error();
 
     ClusterView view;
-    std::set<BytesView> hosts;
     for (const api::MemberInfo* member : api::by_name(members)) {
         if (member->self.value_or(false))
             view.self = *member;
@@ -57,7 +55,7 @@ Result<ClusterView> make_cluster_view(const std::vector<api::MemberInfo>& member
             (filter.exclude_drained && cluster::is_drained(member->tags))) {
             continue;
         }
-        hosts.insert(member->name);
+        view.hosts.insert(member->name);
         if (by_status->matches({}, member->status, {}) ||
             by_status->matches({}, member->shown_status(), {})) {
             view.members.push_back(*member);
@@ -65,8 +63,8 @@ Result<ClusterView> make_cluster_view(const std::vector<api::MemberInfo>& member
     }
     const services::Catalog catalog = catalog_of_members(members);
     for (const services::Instance& instance : catalog.all())
-        if (hosts.contains(instance.member) && (instance.healthy() || !filter.healthy))
-            view.instances.push_back(instance);
+        if (view.hosts.contains(instance.member) && (instance.healthy() || !filter.healthy))
+            view.instances.emplace_back(api::InstanceInfo::of(instance)).tags = *instance.tags;
     return view;
 }
 

@@ -1,19 +1,27 @@
 // ClusterView is the state of the cluster that one rendering of a template shows. Pure.
 #pragma once
 
+#include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "agent/api/protocol/members.h"
-#include "agent/services/instance.h"
+#include "agent/api/protocol/services.h"
 
 namespace muster::cli {
 
 struct ClusterView {
     api::MemberInfo self = {};
     std::optional<api::MemberInfo> leader = {};
-    std::vector<api::MemberInfo> members = {};       // sorted by name
-    std::vector<services::Instance> instances = {};  // sorted by service, member and ID
+    std::vector<api::MemberInfo> members = {};      // sorted by name
+    std::vector<api::InstanceInfo> instances = {};  // sorted by service, member and ID
+    std::set<Bytes> hosts = {};  // the members whose instances the filter selects
+    // Published::add_to() sets the remaining fields.
+    std::map<Bytes, format::TextMap> data = {};  // by member
+    // Each names a live member whose data has not reached the agent, or is empty.
+    Bytes lacks_data_of = {};
+    Bytes lacks_instances_of = {};
 };
 
 // Self and the leader are never filtered out.

@@ -67,8 +67,9 @@ public:
     }
 
     // REQUIRES: the last call of next() succeeded.
-    Result<api::LeaderReply> leader() {
-        Result<api::LeaderReply> reply = link_.connected()->call(commands::leader);
+    template <class Request, class Reply>
+    Result<Reply> call(const api::Command<Request, Reply>& command, const Request& request = {}) {
+        Result<Reply> reply = link_.connected()->call(command, request);
         if (!reply)
             reset(reply.error());
         return reply;

@@ -1,6 +1,7 @@
 // The pure parts of `muster render`.
 #include <catch2/catch.hpp>
 
+#include "cli/commands/render/published.h"
 #include "cli/commands/render/render_guard.h"
 
 namespace muster::cli::render_test {
@@ -147,7 +148,7 @@ TEST_CASE("RenderGuard: a failure counts only if a peer has responded since the 
     file.acks += has_contact ? 1U : 0U;
     CHECK(file.may_write());
     CHECK(file.view.members.size() == (has_contact ? 2U : 3U));
-    CHECK(file.view.instances.front().healthy() != has_contact);
+    CHECK(file.view.instances.front().healthy != has_contact);
 }
 
 TEST_CASE("RenderGuard: a watch that starts during an isolation waits for the peers") {
@@ -183,6 +184,55 @@ TEST_CASE("RenderGuard: after a restart, waits a limited time for services and t
     CHECK_FALSE(file.may_write());
     file.now += RenderGuard::settle_time;
     CHECK(file.may_write());
+}
+
+std::string rendered_with(const Published& published, const std::string& source) {
+    const Template compiled = *Template::compile(source);
+    ClusterView view = *make_cluster_view(three_members(), {}, {});
+    published.add_to(view, {}, compiled.uses().descriptions);
+    return *compiled.render(view, Escaping::Percent);
+}
+
+TEST_CASE("Published: keeps a member's keys while the agent lacks them, but not once deleted") {
+    const Members members = three_members();
+    const std::string source = "{{#members}}[{{data.tags.k}}]{{/members}}";
+    Published published;
+    published.update(members, members, {},
+                     {.members = {{.member = "b", .data = {{"tags.k", "x y"}}}}});
+    published.update(members, members, {}, {.members = {{.member = "b", .stale = true}}});
+    CHECK(rendered_with(published, source) == "[][x%20y][]");
+    published.update(members, members, {}, {});
+    CHECK(rendered_with(published, source) == "[][][]");
+}
+
+TEST_CASE("Published: adds descriptions and extra instances, and keeps them during an isolation") {
+    const Members members = three_members();
+    const api::InstanceInfo tagged{.service = "web", .member = "b", .instance_tags = {"blue"}};
+    const api::InstanceInfo extra{.service = "web",
+                                  .id = "x",
+                                  .member = "b",
+                                  .addr = "10.0.0.2",
+                                  .port = 90,
+                                  .meta = {{"v", "2"}},
+                                  .extra = true};
+    Published published;
+    published.update(members, members, {.instances = {tagged, extra}}, {});
+    published.update({members[0]}, members, {}, {});
+    CHECK(rendered_with(published, "{{#services}}{{port}} {{/services}}") == "80 90 81 ");
+    CHECK(rendered_with(published,
+                        "{{#services}}{{port}}:{{instance_tags.blue}}{{meta.v}} {{/services}}") ==
+          "80:blue 90:2 ");
+}
+
+TEST_CASE("RenderGuard: missing data holds a file beyond 30 s only if no peer's data is known") {
+    RenderGuard guard;
+    const TimePoint start{};
+    ClusterView view = *make_cluster_view(guard.apply(start, {three_members(), 1}), {}, {});
+    view.lacks_data_of = "b";
+    CHECK_FALSE(guard.wait_reason(start + 1h, view, {}, Change::Shrinks).empty());
+    view.data["c"] = {{"k", "v"}};
+    CHECK_FALSE(guard.wait_reason(start + 29s, view, {}, Change::Shrinks).empty());
+    CHECK(guard.wait_reason(start + 30s, view, {}, Change::Shrinks).empty());
 }
 
 }  // namespace muster::cli::render_test
