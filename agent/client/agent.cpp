@@ -1,6 +1,7 @@
 // Implements client::Agent. Each request is retried until it succeeds or the timeout expires.
 #include <utility>
 
+#include "agent/api/protocol/data.h"
 #include "agent/api/protocol/leader.h"
 #include "agent/api/protocol/local_services.h"
 #include "agent/api/protocol/locks.h"
@@ -35,6 +36,22 @@ std::vector<Instance> to_instances(const std::vector<api::InstanceInfo>& records
             instance.tags.insert(read.tags->begin(), read.tags->end());
     }
     return instances;
+}
+
+std::vector<DescribedInstance> to_described(const std::vector<api::InstanceInfo>& records,
+                                            const Description& filter) {
+    const Result<void> applied =
+        api::check_filters_applied(records, filter.tags, {filter.meta.begin(), filter.meta.end()});
+    if (!applied)
+        throw client::Error(applied.error().text);
+    std::vector<DescribedInstance> described;
+    described.reserve(records.size());
+    for (Instance& instance : to_instances(records)) {
+        const api::InstanceInfo& read = records[described.size()];
+        described.push_back(
+            {std::move(instance), {read.instance_tags, {read.meta.begin(), read.meta.end()}}});
+    }
+    return described;
 }
 
 }  // namespace
@@ -91,16 +108,33 @@ std::vector<Instance> Agent::services(const std::string& name) {
     return to_instances(parts_->call(api::commands::services, {.name = name}).instances);
 }
 
+std::vector<DescribedInstance> Agent::services_with(const std::string& name,
+                                                    const Description& filter) {
+    const api::ServicesRequest request{.name = name,
+                                       .instance_tags = filter.tags,
+                                       .meta = {filter.meta.begin(), filter.meta.end()},
+                                       .described = true};
+    return to_described(parts_->call(api::commands::services, request).instances, filter);
+}
+
 std::vector<Instance> Agent::pick(const std::string& name, const PickOptions& options) {
+    const std::vector<DescribedInstance> picked = pick_with(name, {}, options);
+    return {picked.begin(), picked.end()};
+}
+
+std::vector<DescribedInstance> Agent::pick_with(const std::string& name, const Description& filter,
+                                                const PickOptions& options) {
     const api::PickRequest request{.name = name,
                                    .by = options.by,
                                    .key = options.key,
                                    .count = options.count,
-                                   .tags = {options.tags.begin(), options.tags.end()}};
+                                   .tags = {options.tags.begin(), options.tags.end()},
+                                   .instance_tags = filter.tags,
+                                   .meta = {filter.meta.begin(), filter.meta.end()}};
     const Result<api::PickReply> reply =
         parts_->connection.call(api::commands::pick, request, deadline_in(parts_->timeout));
     if (reply)
-        return to_instances(reply->instances);
+        return to_described(reply->instances, filter);
     if (reply.error().code == ErrorCode::NoInstance)
         return {};
     throw request_error(api::commands::pick.name, reply.error());
@@ -112,6 +146,37 @@ void Agent::report(const std::string& instance, bool passing, const std::string&
         throw client::Error(name.error().text);
     parts_->call(api::commands::service_report,
                  {.name = name->service, .id = name->id, .up = passing, .note = note});
+}
+
+void Agent::set_data(const std::string& key, const std::string& value) {
+    parts_->call(api::commands::data_set, {key, value});
+}
+
+void Agent::delete_data(const std::string& key) {
+    parts_->call(api::commands::data_delete, {key});
+}
+
+std::optional<std::string> Agent::get_data(const std::string& key, const std::string& member) {
+    const api::DataReply reply = parts_->call(
+        api::commands::data, {.member = member, .local = member.empty(), .key = key, .wait = true});
+    for (const api::MemberData& copy : reply.members) {
+        if (copy.stale)
+            throw client::Error("the agent lacks the latest data of " + copy.member);
+        if (const auto found = copy.data.find(key); found != copy.data.end())
+            return found->second;
+    }
+    return std::nullopt;
+}
+
+std::vector<MemberData> Agent::list_data(const std::string& prefix) {
+    const api::DataReply reply = *api::read_data_pages(
+        {.prefix = prefix},
+        [this](const api::DataRequest& page) { return parts_->call(api::commands::data, page); });
+    std::vector<MemberData> all;
+    all.reserve(reply.members.size());
+    for (const api::MemberData& copy : reply.members)
+        all.push_back({copy.member, copy.status, copy.stale, {copy.data.begin(), copy.data.end()}});
+    return all;
 }
 
 std::vector<LockInfo> Agent::locks(const std::string& name) {

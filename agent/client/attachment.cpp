@@ -4,6 +4,7 @@
 #include <thread>
 #include <utility>
 
+#include "agent/api/protocol/data.h"
 #include "agent/api/protocol/local_services.h"
 #include "agent/api/protocol/services.h"
 #include "agent/client/session.h"
@@ -60,14 +61,29 @@ bool Attachment::Parts::attach_again() {
 }
 
 Attachment::Attachment(const std::string& instance, std::uint16_t port,
-                       std::optional<std::uint32_t> weight, const Options& options) {
+                       std::optional<std::uint32_t> weight, const Options& options)
+    : Attachment(instance, port, weight, options, {}) {}
+
+Attachment::Attachment(const std::string& instance, std::uint16_t port,
+                       std::optional<std::uint32_t> weight, const Options& options,
+                       const Description& description) {
     const auto name = services::InstanceName::parse(instance);
     if (!name)
         throw client::Error(name.error().text);
     parts_ = std::make_unique<Parts>(
-        api::ServiceAttachRequest{
-            .name = name->service, .id = name->id, .port = port, .weight = weight},
+        api::ServiceAttachRequest{.name = name->service,
+                                  .id = name->id,
+                                  .port = port,
+                                  .weight = weight,
+                                  .instance_tags = description.tags,
+                                  .meta = {description.meta.begin(), description.meta.end()}},
         options);
+    // An agent without member data would ignore the description.
+    if ((!description.tags.empty() || !description.meta.empty()) &&
+        !parts_->connection.call(api::commands::data, {.local = true},
+                                 deadline_in(options.patience))) {
+        throw client::Error("this musterd does not support instance tags or meta: upgrade it");
+    }
     const auto reply = parts_->connection.call(api::commands::service_attach, parts_->request,
                                                deadline_in(options.patience));
     if (!reply)

@@ -30,9 +30,11 @@ import threading
 import time
 import warnings
 import weakref
+from typing import Any, Dict, Iterable, List, Optional, Union
 
 __all__ = ["Error", "LiveRing", "Leadership", "Ring", "Watch", "lead", "leader", "members"]
 __all__ += ["Attachment", "pick", "report", "services"]
+__all__ += ["delete_data", "get_data", "list_data", "set_data"]
 __all__ += ["Lock", "lock", "locks", "RefusedError", "SocketPermissionError", "UnavailableError"]
 
 FIRST_PAUSE, LAST_PAUSE = 0.05, 2     # between two tries to connect
@@ -724,15 +726,35 @@ def _instance_fields(instance):
     return {"Name": name, "ID": identifier}
 
 
-def services(name="", healthy=False, tags=None, path=None, patience=10.0):
+def _description_fields(tags: Iterable[str], meta: Optional[Dict[str, str]]) -> Dict[str, Any]:
+    fields = {"InstanceTags": [tags] if isinstance(tags, str) else list(tags or ()), "Meta": meta}
+    return {key: value for key, value in fields.items() if value}
+
+
+def _find_instances(command: str, path: Optional[str], patience: float, tags: Iterable[str],
+                    meta: Optional[Dict[str, str]], **fields: Any) -> List[Dict[str, Any]]:
+    filters = _description_fields(tags, meta)
+    found = _service_request(command, path, patience, **fields, **filters)["Instances"]
+    instances = [{"InstanceTags": [], "Meta": {}, **each} for each in found]
+    for each in instances:      # an older agent ignores the filters
+        has_meta = all(each["Meta"].get(key, "") == value for key, value in (meta or {}).items())
+        if not has_meta or not set(filters.get("InstanceTags", ())) <= set(each["InstanceTags"]):
+            raise RefusedError("this musterd cannot filter by instance tags or meta: upgrade it")
+    return instances
+
+
+def services(name="", healthy=False, tags=None, path=None, patience=10.0, *,
+             instance_tags: Iterable[str] = (), meta: Optional[Dict[str, str]] = None):
     """Returns the instances of one service, or of all: Service, ID, Member, Addr, Port, Weight, Healthy, Reason, Tags, ...
 
     tags: only instances on members with exactly these tag values. Like pick(), it waits for an agent that has not joined yet.
+    instance_tags, meta: only instances that have all of these in their own InstanceTags and Meta.
     """
-    return _service_request("services", path, patience, Name=name, Healthy=healthy, Tags=tags or {})["Instances"]
+    return _find_instances("services", path, patience, instance_tags, meta, Name=name, Healthy=healthy, Tags=tags or {})
 
 
-def pick(name, by="", key=None, count=1, tags=None, path=None, patience=10.0):
+def pick(name, by="", key=None, count=1, tags=None, path=None, patience=10.0, *,
+         instance_tags: Iterable[str] = (), meta: Optional[Dict[str, str]] = None):
     """Returns up to `count` healthy instances, the best first. The list is empty if there is none.
 
     by: "round-robin" (the default), "random" or "nearest". key: a str or bytes for which all hosts pick the same instances.
@@ -741,7 +763,7 @@ def pick(name, by="", key=None, count=1, tags=None, path=None, patience=10.0):
     if key is not None:
         data = key.encode("utf-8", "surrogateescape") if isinstance(key, str) else key
         fields.update(Key=data.decode("utf-8", "replace"), KeyBase64=base64.b64encode(data).decode())
-    return _service_request("pick", path, patience, **fields)["Instances"]
+    return _find_instances("pick", path, patience, instance_tags, meta, **fields)
 
 
 def report(instance, passing, note="", path=None, patience=10.0):
@@ -771,9 +793,12 @@ class Attachment:
     again if the agent restarts. Needs the right to change things, or the instance's declared `user`.
     """
 
-    def __init__(self, instance, port=0, weight=None, path=None, patience=10.0):
+    def __init__(self, instance, port=0, weight=None, path=None, patience=10.0, *,
+                 tags: Iterable[str] = (), meta: Optional[Dict[str, str]] = None):
         """instance: NAME or NAME.ID. If it is declared with check = "attached", omit port and weight; otherwise port is required."""
-        fields = {**_instance_fields(instance), "Port": port, "Weight": weight}
+        fields = {**_instance_fields(instance), "Port": port, "Weight": weight, **_description_fields(tags, meta)}
+        if tags or meta:    # raises if the agent has no member data, and would ignore them
+            _service_request("data", path, patience, Local=True)
         self._line = _ServiceLine(path, patience)
         self._line.request("service-attach", _end(patience), **fields)
         weakref.finalize(self, self._line.stop).atexit = False
@@ -801,6 +826,56 @@ class Attachment:
         if isinstance(error, Exception):    # a failure, unlike SystemExit and KeyboardInterrupt
             self._line.stop()
         self.close()
+
+
+# ---- member data: docs/data.md ----
+
+
+def _binary_field(name: str, value: Union[str, bytes]) -> Dict[str, str]:
+    data = value.encode("utf-8", "surrogateescape") if isinstance(value, str) else value
+    return {name + "Base64": base64.b64encode(data).decode()}
+
+
+def _data_values(copy: Dict[str, Any]) -> Dict[str, bytes]:
+    values = {key: value.encode() for key, value in copy["Data"].items()}
+    for key, value in copy.get("DataBase64", {}).items():
+        values[_text(base64.b64decode(key))] = base64.b64decode(value)
+    return values
+
+
+def set_data(key: str, value: Union[str, bytes], path: Optional[str] = None, patience: float = 10.0) -> None:
+    """Sets one of this member's keys, and returns once it is stored. Needs write access."""
+    _service_request("data-set", path, patience, Key=key, **_binary_field("Value", value))
+
+
+def delete_data(key: str, path: Optional[str] = None, patience: float = 10.0) -> None:
+    """Deletes one of this member's keys, if it is set. Needs write access."""
+    _service_request("data-delete", path, patience, Key=key)
+
+
+def get_data(key: str, member: Optional[str] = None, path: Optional[str] = None,
+             patience: float = 10.0) -> Optional[bytes]:
+    """Returns the value of `member` (by default the local one), or None if the key is not set.
+
+    Waits up to 5 s for a live member's latest data, and raises UnavailableError if the copy is still stale.
+    """
+    owner = _binary_field("Member", member) if member else {"Local": True}
+    copies = _service_request("data", path, patience, Key=key, Wait=True, **owner)["Members"]
+    if copies and copies[0]["Stale"]:
+        raise UnavailableError(f"the agent lacks the latest data of {member}")
+    return _data_values(copies[0]).get(key) if copies else None
+
+
+def list_data(prefix: str = "", path: Optional[str] = None, patience: float = 10.0) -> List[Dict[str, Any]]:
+    """Returns the members that have a key with this prefix or are stale: Member, Status, Stale, Data (str to bytes)."""
+    copies, start = [], b""
+    while True:
+        page = _service_request("data", path, patience, Prefix=prefix, **_binary_field("From", start))
+        copies += [{"Member": _text(_bytes(each, "Member")), "Status": each["Status"], "Stale": each["Stale"],
+                    "Data": _data_values(each)} for each in page["Members"]]
+        start = _bytes(page, "Next")
+        if not start:
+            return copies
 
 
 # ---- locks: docs/internals/locks.md ----

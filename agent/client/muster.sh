@@ -60,7 +60,7 @@ muster_mine() {
 }
 
 # muster_services NAME [OPTION...]: prints ADDRESS:PORT for each healthy instance of a service, one per
-# line. Accepts --tag KEY=VALUE.
+# line. Accepts --tag KEY=VALUE, --instance-tag TAG and --meta KEY=VALUE.
 muster_services() {
     _muster_output=$(muster services --healthy --format json "$@") || return
     # A tag cannot imitate these fields, because its value is never a number.
@@ -84,6 +84,26 @@ muster_report() {
     else
         muster service fail "$_muster_name" --note "exit code $?" && return 4
     fi
+}
+
+# muster_data_set KEY VALUE: sets one of this member's keys. The value - reads standard input.
+muster_data_set() {
+    muster data set -- "$@"
+}
+
+# muster_data_get KEY [MEMBER]: prints the value of MEMBER, or of this member. Returns 4 if the key is not
+# set, and 3 if the copy is stale.
+muster_data_get() {
+    if [ $# -eq 2 ]; then
+        muster data get --member "$2" -- "$1"
+    else
+        muster data get -- "$@"
+    fi
+}
+
+# muster_data_delete KEY: deletes one of this member's keys.
+muster_data_delete() {
+    muster data delete -- "$@"
 }
 
 # muster_wait DURATION CONDITION...: waits up to DURATION for the conditions of `muster wait`.

@@ -99,6 +99,24 @@ struct PickOptions {
     std::map<std::string, std::string> tags = {};  // only members with exactly these tag values
 };
 
+// An instance's own tags and meta. As a filter, it selects the instances that have all of them.
+struct Description {
+    std::vector<std::string> tags = {};
+    std::map<std::string, std::string> meta = {};
+};
+
+struct DescribedInstance : Instance {
+    Description description;
+};
+
+// The local agent's copy of one member's keys and values (docs/data.md).
+struct MemberData {
+    std::string member;
+    std::string status;  // "alive", "leaving", "left", "failed"
+    bool stale = false;  // the latest version has not arrived, so `values` may be old or empty
+    std::map<std::string, std::string> values;
+};
+
 // A named lock as the leader lists it (docs/locks.md).
 struct LockInfo {
     struct Holder {
@@ -132,8 +150,22 @@ public:
     std::vector<Instance> services(const std::string& name = {});
     // Returns healthy instances, the best first. The result is empty if there is none.
     std::vector<Instance> pick(const std::string& name, const PickOptions& options = {});
+    // Like services() and pick(), but these filter by and return each instance's description.
+    std::vector<DescribedInstance> services_with(const std::string& name,
+                                                 const Description& filter = {});
+    std::vector<DescribedInstance> pick_with(const std::string& name, const Description& filter,
+                                             const PickOptions& options = {});
     // Reports the health of an instance (NAME or NAME.ID) that is declared with check = "ttl".
     void report(const std::string& instance, bool passing, const std::string& note = {});
+
+    // These change this member's data, and return once it is stored. They require write access.
+    void set_data(const std::string& key, const std::string& value);
+    void delete_data(const std::string& key);
+    // Returns the value of `member` (by default the local one), or nullopt if the key is not set.
+    // Waits up to 5 s for a live member's latest data, and throws if the copy is still stale.
+    std::optional<std::string> get_data(const std::string& key, const std::string& member = {});
+    // Returns the members that have a key with this prefix or are stale, sorted by name.
+    std::vector<MemberData> list_data(const std::string& prefix = {});
 
     // Returns the locks that have a holder or a waiter, or only the lock `name`. The agent asks the
     // leader, so this call treats a cluster without a leader like an agent that is down.
@@ -154,6 +186,9 @@ public:
     // agent refuses the instance, or if it stays attached to another process for Options::patience.
     explicit Attachment(const std::string& instance, std::uint16_t port = 0,
                         std::optional<std::uint32_t> weight = {}, const Options& options = {});
+    // Also gives the instance tags and meta.
+    Attachment(const std::string& instance, std::uint16_t port, std::optional<std::uint32_t> weight,
+               const Options& options, const Description& description);
     Attachment(Attachment&&) noexcept;
     Attachment& operator=(Attachment&&) noexcept;
     ~Attachment();  // may block for Options::patience if the agent hangs

@@ -42,6 +42,9 @@ TEST_CASE("client::Agent: lists and picks instances, and throws if a request is 
     CHECK(local.pick("web", {.key = "k", .count = 5}).size() == 2);
     CHECK(local.pick("web", {.tags = {{"zone", "a"}}}).at(0).endpoint() == "10.0.0.3:80");
     CHECK(local.pick("db").empty());
+    CHECK(local.services_with("web").size() == 2);
+    CHECK(local.services_with("web", {.tags = {"blue"}}).empty());
+    CHECK(local.pick_with("web", {.meta = {{"v", "2"}}}).empty());
     CHECK_THROWS_AS(local.pick("web", {.by = "chance"}), client::Error);
     CHECK_THROWS_AS(local.report("job.", true), client::Error);
     local.report("job", false);
@@ -67,4 +70,22 @@ TEST_CASE("client::Attachment: attaches again after a restart, and detaches when
         CHECK(service_calls_become(agent, {"attach web", "detach web", "attach web"}));
     }
     CHECK(service_calls_become(agent, {"attach web", "detach web", "attach web", "stop web"}));
+}
+
+TEST_CASE("client::Agent: data keeps its bytes, spans pages, and is never silently stale") {
+    cli::Agent agent;
+    agent.backend.fake_data.members.push_back({.member = "b", .stale = true, .data = {{"k", "1"}}});
+    agent.start();
+    client::Agent local({.socket = agent.config.path, .patience = client::forever});
+    for (const std::string& value : {std::string("\0\xff\n", 3), std::string()}) {
+        local.set_data("k", value);
+        CHECK(local.get_data("k") == value);
+    }
+    local.delete_data("k");
+    CHECK_FALSE(local.get_data("k"));
+    CHECK_THROWS_AS(local.get_data("k", "b"), client::Error);
+    const std::vector<client::MemberData> all = local.list_data();
+    REQUIRE(all.size() == 2);
+    CHECK(all[1].stale);
+    CHECK(all[1].values.at("k") == "1");
 }
