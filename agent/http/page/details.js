@@ -2,6 +2,7 @@
 import {ask, escaped, now} from "./agent.js";
 import {by_id, el} from "./dom.js";
 import {locks_of} from "./locks.js";
+import {data_section} from "./member-data.js";
 import {address, role_finder, round_trip} from "./member-list.js";
 import {focus_on} from "./member-table.js";
 import {health_of, instances_on} from "./services.js";
@@ -57,7 +58,7 @@ export function draw() {
             : state.known ? "This member is not in the member list." : "Waiting for the agent.";
         return render(by_id("details-body"), [el("p", {}, reason)]);
     }
-    render(by_id("details-body"), [facts(member), ...reasons(member), buttons(member)]);
+    render(by_id("details-body"), [facts(member), ...data_section(member, draw), ...reasons(member), buttons(member)]);
     explain(member);
 }
 

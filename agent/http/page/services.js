@@ -14,6 +14,7 @@ const poll_interval_ms = 1000;
 const initial_services = 8;
 const initial_instances = 4;
 const page_size = 50;
+const max_labels = 6;
 
 /** @type {?{index: number, instances: Instance[]}} */
 let catalog = null;
@@ -90,6 +91,20 @@ function mood_of({healthy, suspect, reason}) {
 const moods = {bad: {rank: 0, sign: "✕"}, doubt: {rank: 1, sign: "!"}, good: {rank: 2, sign: "●"}};
 
 /**
+ * Returns the instance's own tags and meta, or null if it has none. The tooltip lists them all.
+ * @param {Instance} instance
+ * @returns {?HTMLElement}
+ */
+function description_of({instance_tags, meta}) {
+    const texts = [...instance_tags ?? [], ...Object.entries(meta ?? {}).map(([key, value]) => `${key}=${value}`)].map(shown);
+    if (texts.length === 0)
+        return null;
+    return el("span", {class: "description", title: texts.join("\n")},
+              texts.slice(0, max_labels).map((text) => el("bdi", {class: "badge"}, text)),
+              texts.length > max_labels ? el("span", {class: "hint"}, `and ${texts.length - max_labels} more`) : null);
+}
+
+/**
  * @param {Instance} instance
  * @returns {HTMLElement}
  */
@@ -100,7 +115,8 @@ function instance_item(instance) {
               el("span", {class: "who"}, member_link(id_of(instance, "member"), instance.member, `${instance.service}.${instance.id}`),
                  instance.id ? el("bdi", {class: "hint"}, ` ${shown(instance.id)}`) : null),
               el("span", {class: "addr"}, address(instance)),
-              el("span", {class: "health"}, health_of(instance)));
+              el("span", {class: "health"}, health_of(instance)),
+              description_of(instance));
 }
 
 /**

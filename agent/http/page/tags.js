@@ -9,9 +9,19 @@ const reserved = "muster";
 // Counts a member's service announcements (see agent/cluster/tags/service_tag.h).
 const service_counter = "muster.svc";
 
+// Announces a member's data (see agent/data/tag.h). A user's own tag of this name has another form.
+const data_tag = "muster.data";
+export const has_data_tag = (/** @type {?Object<string, string>} */ tags) =>
+    Boolean(tags?.[reserved]) && /^1[A-Za-z0-9+/]{28}/.test(tags?.[data_tag] ?? "");
+
+// Returns the hash of the member's keys and values, which is all zeros if it has none.
+const values_hash = (/** @type {Object<string, string>} */ tags) =>
+    (has_data_tag(tags) ? atob(tags[data_tag].slice(1, 29)).slice(8, 16) : "\0".repeat(8));
+
 // Returns the [key, value] pairs that the operator has set, and those that announce services.
 export function user_tags(tags) {
-    return Object.entries(tags ?? {}).filter(([key]) => key !== reserved && key !== service_counter);
+    const internal = [reserved, service_counter, has_data_tag(tags) ? data_tag : null];
+    return Object.entries(tags ?? {}).filter(([key]) => !internal.includes(key));
 }
 
 // Returns true for a tag of the form svc.NAME[.ID]=PORT/STATE[/...], which announces an instance of a service.
@@ -81,6 +91,8 @@ export function tag_changes(change) {
         phrases.push(after.musterd ? "now runs musterd" : "no longer runs musterd");
     if (before.drained !== after.drained)
         phrases.push(after.drained ? "was drained" : "is no longer drained");
+    if (values_hash(change.tags_before) !== values_hash(change.tags))
+        phrases.push("changed its data");
     return [...phrases, ...voter_changes(before.voter, after.voter), ...user_tag_changes(change.tags_before, change.tags)];
 }
 

@@ -44,6 +44,8 @@
  * @property {boolean} healthy
  * @property {?string} reason
  * @property {boolean} suspect
+ * @property {?string[]} instance_tags
+ * @property {?Object<string, string>} meta
  */
 
 /**
