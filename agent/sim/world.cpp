@@ -77,7 +77,7 @@ void World::boot(HostId id) {
     host.sync(host.unsynced.size());
     host.needs_full_snapshot = false;
     NodeConfig config = host.config;
-    config.snapshot = host.snapshot;
+    config.snapshot = options_.disks ? host.snapshot : std::exchange(host.snapshot, {});
     config.snapshot.delivered_events = host.journaled_events;
     host.node.emplace(std::move(config));
     host.process = ProcessState::Running;
@@ -95,6 +95,13 @@ void World::restart(HostId id) {
     if (run_ids_[id] != 0)
         kill(id);
     boot(id);
+}
+
+void World::stop_for_restart(HostId id) {
+    Host& host = at(id);
+    member_request(id, ReleaseHold{name(id)});
+    host.unsynced.push_back(host.node->take_snapshot(local_time(id), /*full=*/true));
+    kill(id);
 }
 
 void World::end_process(Host& host, ProcessState state) {

@@ -49,6 +49,9 @@ public:
     // Kills the process, if any, and starts a new one. It restores the snapshot if Options::disks
     // is set.
     void restart(HostId id);
+    // Ends the process as SIGUSR1 does. Its final snapshot is kept for the next boot() even without
+    // Options::disks, so a large cluster needs no memory for the others. REQUIRES: it is running.
+    void stop_for_restart(HostId id);
     void pause(HostId id);
     void resume(HostId id);
     // Holds back the host's incoming and outgoing messages while its timers keep running. This is

@@ -17,6 +17,7 @@
 #include "tests/experiments/classic.h"
 #include "tests/experiments/lifeguard.h"
 #include "tests/experiments/lossy.h"
+#include "tests/experiments/outages.h"
 #include "tests/experiments/rapid.h"
 #include "tests/experiments/scale.h"
 #include "tests/experiments/stragglers.h"
@@ -134,6 +135,20 @@ const std::vector<Experiment>& all() {
           {"wrong", "wrong", Figure::Sum}},
          {},
          checks_runs},
+        {"outages",
+         "Members with services go through a rolling restart, a healed partition and the loss of a "
+         "third: seconds until all agree, false failures, and the peak KiB/s of any agent",
+         {{"restart", "restart", Figure::Median},
+          {"KiB/s", "restart peak", Figure::Max},
+          {"split", "split", Figure::Median},
+          {"KiB/s", "split peak", Figure::Max},
+          {"heal", "heal", Figure::Median},
+          {"KiB/s", "heal peak", Figure::Max},
+          {"loss", "loss", Figure::Median},
+          {"KiB/s", "loss peak", Figure::Max},
+          {"wrong", "wrong", Figure::Sum}},
+         {},
+         outage_runs},
     };
     return experiments;
 }

@@ -7,6 +7,7 @@
 #include <numeric>
 
 #include "tests/experiments/cluster.h"
+#include "tests/experiments/views.h"
 
 namespace muster::experiments {
 
@@ -21,40 +22,6 @@ constexpr Duration patience = 20min;  // a phase that takes longer has failed
 
 // A restarted member may still be reported as failed until its return has propagated.
 constexpr Duration recently = 1min;
-
-// Tracks which members each member reports as alive, and counts the pairs with a wrong view.
-// Suspicions do not count, because a lossy network always has some.
-class Views {
-public:
-    explicit Views(std::size_t members)
-        : runs_(members), lists_(members, std::vector<bool>(members)) {}
-
-    // Records that a process has started with an empty view, or has exited.
-    void set_runs(sim::HostId host, bool runs) {
-        for (sim::HostId other = 0; other < runs_.size(); ++other)
-            wrong_ -= is_wrong(host, other) + (other == host ? 0 : is_wrong(other, host));
-        runs_[host] = runs;
-        lists_[host].assign(runs_.size(), false);
-        for (sim::HostId other = 0; other < runs_.size(); ++other)
-            wrong_ += is_wrong(host, other) + (other == host ? 0 : is_wrong(other, host));
-    }
-    void hear(sim::HostId observer, sim::HostId subject, bool alive) {
-        wrong_ -= is_wrong(observer, subject);
-        lists_[observer][subject] = alive;
-        wrong_ += is_wrong(observer, subject);
-    }
-    bool runs(sim::HostId host) const { return runs_[host]; }
-    bool agree() const { return wrong_ == 0; }
-
-private:
-    unsigned is_wrong(sim::HostId observer, sim::HostId subject) const {
-        return runs_[observer] && lists_[observer][subject] != runs_[subject] ? 1 : 0;
-    }
-
-    std::vector<bool> runs_;
-    std::vector<std::vector<bool>> lists_;
-    std::size_t wrong_ = 0;
-};
 
 // One cluster and its measurements.
 class Course {
@@ -212,7 +179,7 @@ private:
         for (const MemberEvent& event : effects.events) {
             const sim::HostId subject = ids_.find(event.name)->second;
             updates_ += event.kind == MemberEvent::Kind::Update ? 1 : 0;
-            views_.hear(host, subject, event.to == cluster::Status::Alive);
+            views_.report(host, subject, event.to == cluster::Status::Alive);
             if (event.kind == MemberEvent::Kind::Failed && views_.runs(subject) &&
                 world_.now() - booted_[subject] > recently) {
                 ++wrong_;

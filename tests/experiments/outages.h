@@ -1,0 +1,11 @@
+// A large cluster with services goes through a rolling restart, a partition that heals, and the
+// loss of a third of its hosts.
+#pragma once
+
+#include "tests/experiments/experiment.h"
+
+namespace muster::experiments {
+
+std::vector<Run> outage_runs(const Extent& extent);
+
+}  // namespace muster::experiments
