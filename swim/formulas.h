@@ -35,6 +35,9 @@ Duration suspicion_lifetime(unsigned c, unsigned k, Duration min, Duration max);
 //     n <= 32: interval;   else (ceil(log2(n) - log2(32)) + 1) * interval
 Duration push_pull_scale(Duration interval, std::size_t n);
 
+// More updates than this take gossip several seconds, so push/pulls spread them faster.
+inline constexpr std::size_t flood_threshold = 150;
+
 // The direct notifications that a suspect should get (swim/suspect_notifier.h). At 30% packet loss,
 // one suspect in 15,000 misses that many packets.
 inline constexpr unsigned min_suspect_notifications = 9;

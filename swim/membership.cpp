@@ -203,6 +203,7 @@ bool Membership::may_move(const Member& member, TimePoint now) const {
 void Membership::apply_alive(TimePoint now, Member& member, const Alive& alive,
                              const Endpoint& endpoint, Cause cause, Output& out) {
     const State before = member.state;
+    const bool is_new = member.incarnation == 0;
     const bool changed = member.meta != alive.meta;
     if (!changed && before != State::Left && alive.incarnation > member.incarnation) {
         member.refutation_rate.note(now, config_.probe_interval,
@@ -214,7 +215,12 @@ void Membership::apply_alive(TimePoint now, Member& member, const Alive& alive,
     member.incarnation = alive.incarnation;
     if (before != State::Alive)
         table_.set_state(member, State::Alive, now);
-    broadcast_alive(member, 0, out);
+    if (is_new && is_bulk_merge_) {
+        encode_alive(member, message_);
+        sender_.recent().add_update(member.name, message_);
+    } else {
+        broadcast_alive(member, 0, out);
+    }
     const auto emit = [&](WireEvent::Kind kind, Cause event_cause) {
         out.events.push_back({kind,
                               member.name,
@@ -530,6 +536,12 @@ void Membership::merge(TimePoint now, std::span<const NodeState> nodes, BytesVie
         const Member* member = table_.find(name);
         return member != nullptr && member->state == State::Suspect;
     };
+    const auto is_unknown = [this](const NodeState& node) {
+        return table_.find(node.name) == nullptr;
+    };
+    is_bulk_merge_ =
+        config_.exchange_floods && nodes.size() > flood_threshold &&
+        std::cmp_greater(std::count_if(nodes.begin(), nodes.end(), is_unknown), flood_threshold);
     sender_.recent().set_merging(true);
     for (const NodeState& node : nodes) {
         switch (node.state) {
@@ -551,6 +563,7 @@ void Membership::merge(TimePoint now, std::span<const NodeState> nodes, BytesVie
         }
     }
     sender_.recent().set_merging(false);
+    is_bulk_merge_ = false;
 }
 
 // Address changes: sending the updates, and detecting peers that still use the old address.

@@ -166,6 +166,8 @@ private:
     std::optional<PeerReport> peer_report_;
     std::uint64_t refutations_ = 0;
     std::uint64_t rejected_ = 0;
+    // Set while merge() adds more members than gossip could pass on. They are not broadcast.
+    bool is_bulk_merge_ = false;
     TimePoint last_ack_{};
     Bytes message_;  // encoding buffer
 };

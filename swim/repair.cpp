@@ -7,7 +7,9 @@ namespace muster::swim {
 namespace {
 
 constexpr unsigned wants_before_fallback = 3;
-constexpr Duration::rep probes_between_fallbacks = 5;
+// A push/pull's size grows with the cluster, so the pause does too. That bounds the traffic.
+constexpr std::size_t min_probes_between_fallbacks = 5;
+constexpr std::size_t fallback_members_per_probe = 20;
 constexpr std::uint32_t gives_per_second = 8;
 // The compound header, and the Give itself without its IDs.
 constexpr std::size_t give_overhead = compound_header_size + compound_part_overhead + 4;
@@ -153,8 +155,10 @@ void Repair::handle_want(TimePoint now, const Want& want, Output& out) {
 // ---- falling back to push/pull ----
 
 bool Repair::start_fallback(TimePoint now, const Member& peer, const MessageIds& ids, Output& out) {
+    const auto probes = static_cast<Duration::rep>(
+        std::max(min_probes_between_fallbacks, table_.size() / fallback_members_per_probe));
     if (config_.push_pull_interval <= Duration::zero() ||
-        (fallback_ && now - fallback_->started < config_.interval() * probes_between_fallbacks)) {
+        (fallback_ && now - fallback_->started < config_.interval() * probes)) {
         return false;
     }
     const StreamId stream = push_pull_.open(now, peer.endpoint, /*join=*/false, out);

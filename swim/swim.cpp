@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "swim/base/assert.h"
+#include "swim/formulas.h"
 #include "swim/wire/codec.h"
 
 namespace muster::swim {
@@ -13,8 +14,6 @@ namespace {
 // The layer above numbers its tickets from 1. The top bit is reserved for this layer.
 constexpr std::uint64_t move_ticket = std::uint64_t{1} << 63U;
 constexpr Duration move_timeout = std::chrono::seconds(5);
-constexpr std::size_t flood_threshold =
-    150;  // queued updates; gossip needs 4 s to spread this many
 
 }  // namespace
 

@@ -68,6 +68,7 @@ bool Rejoin::on_push_pull_result(TimePoint now, const swim::PushPullResult& resu
     if (result.error.empty()) {
         has_succeeded_ = true;
         waiting_.clear();
+        waiting_.shrink_to_fit();
     }
     advance(now, max_concurrent_rejoins, wire);
     return true;

@@ -282,5 +282,20 @@ TEST_CASE("Repair: it gets past a small MTU, and reports it") {
     CHECK_FALSE(sim.node(3).stats().repair.large_packet_loss);
 }
 
+TEST_CASE("Repair: fallbacks are rarer in a large cluster") {
+    const auto seed = GENERATE(from_range(seeds(1)));
+    Sim sim{seed, with_rare_push_pulls()};
+    start_idle(sim, 160);
+    const HostId blocked = 1;
+    sim.filter([](const SentDatagram& sent) { return sent.from == blocked || sent.to == blocked; });
+    const std::uint64_t before = repair_counts(sim, blocked).fallbacks;
+    for (int i = 0; i < 12; ++i) {
+        REQUIRE(sim.user_event(0, "deploy", ""));
+        sim.run_for(2s);
+    }
+    CHECK(repair_counts(sim, blocked).fallbacks - before <= 3);  // one every 8 s
+    CHECK(deliveries(sim, blocked, "deploy") >= 8);
+}
+
 }  // namespace
 }  // namespace muster::sim

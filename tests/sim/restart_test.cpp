@@ -199,5 +199,20 @@ TEST_CASE("Address change: peers follow a running member to its new address") {
         repair));
 }
 
+TEST_CASE("Restart: a member of a large cluster does not gossip the list that it fetches") {
+    const auto seed = GENERATE(from_range(seeds(1)));
+    Sim sim{seed};
+    sim.start(160);
+    sim.run_for(20s);
+    const std::uint32_t before = sim.sees(0, 1).incarnation;
+    sim.stop_for_restart(1);
+    sim.boot(1);
+    sim.run_for(100ms);
+    CHECK(sim.node(1).stats().member_queue <= 1);
+    sim.settle(repair);
+    CHECK(sim.sees(0, 1).incarnation > before);
+    CHECK(sim.count(Status::Failed) == 0);
+}
+
 }  // namespace
 }  // namespace muster::sim

@@ -99,10 +99,17 @@ std::optional<ReconnectAttempt> ReconnectList::next(TimePoint now) {
         entry.tries += is_eager(entry) ? 0U : 1U;
         entry.jitter = draw_full_jitter(random_);
         schedule(*position);
+        last_attempt_ = now;
         not_before_ = now + reconnect_spacing;
         return ReconnectAttempt{position->first, entry.endpoint};
     }
     return std::nullopt;
+}
+
+void ReconnectList::note_ack() {
+    constexpr Duration pause_per_member = std::chrono::milliseconds(2);
+    const auto members = static_cast<Duration::rep>(alive_ + entries_.size());
+    not_before_ = std::max(not_before_, last_attempt_ + pause_per_member * members);
 }
 
 TimePoint ReconnectList::next_deadline() const {

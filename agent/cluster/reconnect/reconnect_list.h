@@ -8,8 +8,8 @@
 // names the member. The address may belong to another cluster by now, and only a node with that
 // name responds.
 //
-// Invariants: attempts are reconnect_spacing apart. Subject to that, each member is tried at least
-// every retry_max. Pure. Randomness is used only for jitter.
+// Invariants: attempts are at least reconnect_spacing apart. Subject to that, each member is tried
+// at least every retry_max. Pure. Randomness is used only for jitter.
 #pragma once
 
 #include <cstdint>
@@ -59,6 +59,9 @@ public:
     // Returns the attempt that is due, or nullopt if none is due. The member stays listed until
     // SWIM reports it alive.
     std::optional<ReconnectAttempt> next(TimePoint now);
+    // Reports that the last attempt got an ack. The push/pull that follows carries the whole
+    // cluster, so the next attempt waits longer in a large one.
+    void note_ack();
     // Returns when to call next().
     TimePoint next_deadline() const;
 
@@ -100,7 +103,8 @@ private:
     Random random_;
     Entries entries_;
     std::set<std::pair<TimePoint, BytesView>> queue_;  // by due time; views into the keys
-    TimePoint not_before_ = TimePoint::min();          // the earliest time of the next attempt
+    TimePoint last_attempt_ = TimePoint::min();
+    TimePoint not_before_ = TimePoint::min();  // the earliest time of the next attempt
     std::vector<Bytes> evicted_;
     std::size_t alive_ = 1;  // the live count used to compute the due times
 };

@@ -184,3 +184,15 @@ TEST_CASE("ReconnectList: max_failures_per_day counts only failures within one d
     fixture.list.forget("c0");
     CHECK(fixture.list.max_failures_per_day() == 8);
 }
+
+TEST_CASE("ReconnectList: an ack delays the next attempt only in a large cluster") {
+    const auto [alive, pause] = GENERATE(table<std::size_t, Duration>({{8, 100ms}, {998, 2s}}));
+    ReconnectList list(Config{}, Random(1));
+    list.set_alive_count(at(0s), alive);
+    list.add(at(0s), "a", endpoint(1));
+    list.add(at(0s), "b", endpoint(2));
+    list.expedite(at(0s));
+    REQUIRE(list.next(at(2s)));
+    list.note_ack();
+    CHECK(list.next_deadline() == at(2s) + pause);
+}
