@@ -30,7 +30,6 @@ add_library(muster_cli STATIC
     commands/ring.cpp
     commands/run.cpp
     commands/services/attacher.cpp
-    commands/services/isolation_guard.cpp
     commands/services/output_file.cpp
     commands/services/output_watch.cpp
     commands/services/proxy_config.cpp

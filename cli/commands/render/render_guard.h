@@ -5,10 +5,13 @@
 #include <string>
 #include <vector>
 
+#include "agent/api/protocol/isolation_guard.h"
 #include "cli/commands/render/template.h"
-#include "cli/commands/services/isolation_guard.h"
 
 namespace muster::cli {
+
+using api::IsolationGuard;
+using api::PeerContact;
 
 class RenderGuard {
 public:

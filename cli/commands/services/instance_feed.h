@@ -6,12 +6,15 @@
 #include <utility>
 
 #include "agent/api/client/reconnecting_client.h"
+#include "agent/api/protocol/isolation_guard.h"
 #include "agent/api/protocol/leader.h"
 #include "agent/api/protocol/status.h"
-#include "cli/commands/services/isolation_guard.h"
 #include "cli/commands/services/own_member.h"
 
 namespace muster::cli {
+
+using api::IsolationGuard;
+using api::PeerContact;
 
 class InstanceFeed {
 public:
@@ -55,15 +58,7 @@ public:
             reset(stats.error());
             return stats.error();
         }
-        const auto count = [&](const char* key) {
-            return api::stat_number(*stats, "probing", key).value_or(0);
-        };
-        PeerContact contact{.members = std::move(view->members)};
-        if (count("probes") > 0) {
-            contact.acked_probes =
-                count("probes_direct") + count("probes_relayed") + count("probes_tcp");
-        }
-        return contact;
+        return PeerContact{std::move(view->members), api::count_acked_probes(*stats)};
     }
 
     // REQUIRES: the last call of next() succeeded.

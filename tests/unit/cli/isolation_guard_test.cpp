@@ -1,4 +1,4 @@
-#include "cli/commands/services/isolation_guard.h"
+#include "agent/api/protocol/isolation_guard.h"
 
 #include <algorithm>
 #include <catch2/catch.hpp>
@@ -21,9 +21,9 @@ struct GuardedProxy {
     // Shows the guard one view, a second after the last. Returns the numbers of the enabled peers.
     // Each letter is a peer: alive, suspect, failed, held out, down, left or unknown.
     std::string see(std::string_view peers) {
-        PeerContact contact{.members = {{.name = "proxy", .status = "alive", .self = true}},
-                            .acked_probes = acks};
-        IsolationGuard::Instances listed;
+        api::PeerContact contact{.members = {{.name = "proxy", .status = "alive", .self = true}},
+                                 .acked_probes = acks};
+        api::IsolationGuard::Instances listed;
         for (std::size_t i = 0; i < peers.size(); ++i) {
             const char state = peers[i];
             api::InstanceInfo instance = instance_on(i + 1);
@@ -57,7 +57,7 @@ struct GuardedProxy {
         return see(peers);
     }
 
-    IsolationGuard guard;
+    api::IsolationGuard guard;
     TimePoint now{1h};
     std::optional<std::uint64_t> acks = 5;
 };
@@ -103,10 +103,10 @@ TEST_CASE_METHOD(GuardedProxy, "IsolationGuard: drops a crashed member and never
 TEST_CASE_METHOD(GuardedProxy,
                  "IsolationGuard: drops a member that does not return with the rest") {
     see("saa");
-    now += IsolationGuard::silence_time;
+    now += api::IsolationGuard::silence_time;
     CHECK(see(GENERATE("fff", "faa")) == "123");
     CHECK(see_after_ack("faa") == "123");
-    now += IsolationGuard::return_time;
+    now += api::IsolationGuard::return_time;
     CHECK(see_after_ack("faa") == "23");
 }
 

@@ -14,26 +14,30 @@
 
 #include "agent/api/protocol/members.h"
 #include "agent/api/protocol/services.h"
+#include "agent/api/protocol/status.h"
 #include "swim/base/time.h"
 
-namespace muster::cli {
+namespace muster::api {
 
 // What the agent knows about its peers.
 struct PeerContact {
-    std::vector<api::MemberInfo> members = {};
+    std::vector<MemberInfo> members = {};
     std::optional<std::uint64_t> acked_probes = {};  // nullopt if the agent has sent no probe
 };
 
+// Returns the value for PeerContact::acked_probes.
+std::optional<std::uint64_t> count_acked_probes(const StatsReply& stats);
+
 class IsolationGuard {
 public:
-    using Instances = std::vector<api::InstanceInfo>;
+    using Instances = std::vector<InstanceInfo>;
 
     // The agent also counts as isolated if it lists live peers but gets no ack for this long.
     static constexpr Duration silence_time = std::chrono::seconds(10);
     static constexpr Duration return_time = std::chrono::seconds(10);
 
     // Records that the proxy already uses `instance`. Call before the first apply().
-    void assume_healthy(api::InstanceInfo instance);
+    void assume_healthy(InstanceInfo instance);
     // Returns false if apply() does not read its `contact` for this list.
     bool needs_contact(const Instances& listed) const;
     // Returns `listed`, followed by the kept instances as they were when healthy. `listed` is the
@@ -61,4 +65,4 @@ private:
     std::optional<TimePoint> keep_until_;  // `never` during an isolation
 };
 
-}  // namespace muster::cli
+}  // namespace muster::api

@@ -1,21 +1,30 @@
-#include "cli/commands/services/isolation_guard.h"
+#include "agent/api/protocol/isolation_guard.h"
 
 #include <algorithm>
 #include <set>
 #include <utility>
 
-namespace muster::cli {
+namespace muster::api {
 
 namespace {
 
-bool is_on_failed_member(const api::InstanceInfo& instance) {
+bool is_on_failed_member(const InstanceInfo& instance) {
     return instance.reason == services::reason_name(services::Health::Failed) ||
            instance.reason == services::reason_name(services::Health::HeldOut);
 }
 
 }  // namespace
 
-void IsolationGuard::assume_healthy(api::InstanceInfo instance) {
+std::optional<std::uint64_t> count_acked_probes(const StatsReply& stats) {
+    const auto count = [&](const char* key) {
+        return stat_number(stats, "probing", key).value_or(0);
+    };
+    if (count("probes") == 0)
+        return std::nullopt;
+    return count("probes_direct") + count("probes_relayed") + count("probes_tcp");
+}
+
+void IsolationGuard::assume_healthy(InstanceInfo instance) {
     instance.healthy = true;
     instance.reason.clear();
     Backend& backend = backends_[instance.member];
@@ -24,7 +33,7 @@ void IsolationGuard::assume_healthy(api::InstanceInfo instance) {
 
 bool IsolationGuard::needs_contact(const Instances& listed) const {
     std::set<BytesView> present;
-    for (const api::InstanceInfo& instance : listed) {
+    for (const InstanceInfo& instance : listed) {
         if (instance.healthy && instance.suspect)
             return true;
         if (!is_on_failed_member(instance))
@@ -55,12 +64,12 @@ IsolationGuard::Backends IsolationGuard::lost_backends(const Instances& listed,
                                                        const PeerContact& contact) const {
     Backends lost = backends_;
     std::set<BytesView> failed;
-    for (const api::InstanceInfo& instance : listed)
+    for (const InstanceInfo& instance : listed)
         if (is_on_failed_member(instance))
             failed.insert(instance.member);
         else
             lost.erase(instance.member);
-    for (const api::MemberInfo& member : contact.members)
+    for (const MemberInfo& member : contact.members)
         if (!failed.contains(member.name))
             lost.erase(member.name);
     return lost;
@@ -68,7 +77,7 @@ IsolationGuard::Backends IsolationGuard::lost_backends(const Instances& listed,
 
 IsolationGuard::Backends IsolationGuard::healthy_backends(const Instances& listed) const {
     Backends healthy;
-    for (const api::InstanceInfo& instance : listed) {
+    for (const InstanceInfo& instance : listed) {
         if (!instance.healthy)
             continue;
         Backend& backend = healthy[instance.member];
@@ -101,4 +110,4 @@ IsolationGuard::Instances IsolationGuard::apply(TimePoint now, Instances listed,
     return listed;
 }
 
-}  // namespace muster::cli
+}  // namespace muster::api
