@@ -287,7 +287,8 @@ TEST_CASE("Repair: fallbacks are rarer in a large cluster") {
     Sim sim{seed, with_rare_push_pulls()};
     start_idle(sim, 160);
     const HostId blocked = 1;
-    sim.filter([](const SentDatagram& sent) { return sent.from == blocked || sent.to == blocked; });
+    sim.filter(
+        [&](const SentDatagram& sent) { return sent.from == blocked || sent.to == blocked; });
     const std::uint64_t before = repair_counts(sim, blocked).fallbacks;
     for (int i = 0; i < 12; ++i) {
         REQUIRE(sim.user_event(0, "deploy", ""));
