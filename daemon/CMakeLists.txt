@@ -1,6 +1,7 @@
 # Configuration, signals and systemd support.
 add_library(muster_daemon STATIC
     config/addresses.cpp
+    config/check_tables.cpp
     config/effective.cpp
     config/environment.cpp
     config/event_handler.cpp

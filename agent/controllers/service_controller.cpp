@@ -19,26 +19,44 @@ std::vector<api::InstanceInfo> ServiceController::local_instances() const {
     std::vector<api::InstanceInfo> all;
     for (const auto& [name, entry] : monitor_.instances().all()) {
         host.held_out = node.own_hold() && monitor_.is_offered_elsewhere(name.service);
-        const services::ServiceTag tag = entry.check.spec().tag(node.announcer().is_up(name));
-        api::InstanceInfo& info = all.emplace_back(
-            api::InstanceInfo::of(services::instance_of(host, node.draining(), tag)));
+        const services::ServiceTag tag = entry.spec.tag(node.announcer().is_up(name));
+        const bool is_drained = node.draining() || monitor_.instances().is_drained(name);
+        api::InstanceInfo& info =
+            all.emplace_back(api::InstanceInfo::of(services::instance_of(host, is_drained, tag)));
         info.tags = node.tags();
+        info.set_description(entry.spec.description);
         info.check = check_info(entry);
     }
     return all;
 }
 
-api::CheckInfo ServiceController::check_info(const services::LocalInstances::Entry& entry) const {
-    const services::Check& check = entry.check;
-    api::CheckInfo info{.kind = services::to_string(check.spec().check),
-                        .declared = entry.declared,
-                        .passing = check.passing(),
-                        .output = check.output()};
+api::CheckState ServiceController::check_state(const services::Check& check) const {
+    api::CheckState state{.id = check.spec().id,
+                          .name = check.spec().name,
+                          .notes = check.spec().notes,
+                          .kind = check.spec().kind_name(),
+                          .passing = check.passing(),
+                          .output = check.output()};
     if (check.checked_at())
-        info.checked_ns = loop_.clock().stable_wall(*check.checked_at());
+        state.checked_ns = loop_.clock().stable_wall(*check.checked_at());
+    return state;
+}
+
+api::CheckInfo ServiceController::check_info(const services::LocalInstances::Entry& entry) const {
+    api::CheckState deciding{.kind = services::to_string(services::CheckKind::None)};
+    if (const services::Check* const check = entry.deciding_check())
+        deciding = check_state(*check);
+    api::CheckInfo info{.kind = deciding.kind,
+                        .declared = entry.declared,
+                        .passing = entry.passing(),
+                        .checked_ns = deciding.checked_ns,
+                        .output = deciding.output,
+                        .drained = monitor_.instances().is_drained(entry.spec.name)};
+    for (const services::Check& check : entry.checks)
+        info.all.push_back(check_state(check));
     const TimePoint now = loop_.now();
-    const services::Damper::Series series = monitor_.instances().damper().series(check.spec().name);
-    if (check.passing() && series.damped && series.release_time() > now)
+    const services::Damper::Series series = monitor_.instances().damper().series(entry.spec.name);
+    if (entry.passing() && series.damped && series.release_time() > now)
         info.up_in = series.release_time() - now;
     return info;
 }
@@ -47,23 +65,29 @@ std::optional<std::uint32_t> ServiceController::instance_user(
     const services::InstanceName& name) const {
     const auto& all = monitor_.instances().all();
     const auto found = all.find(name);
-    return found != all.end() ? found->second.check.spec().uid : std::nullopt;
+    return found != all.end() ? found->second.spec.uid : std::nullopt;
 }
 
 Result<api::ServiceBackend::Detach> ServiceController::attach(
-    const api::ServiceAttachRequest& request, std::function<void()> on_revoked) {
-    std::optional<std::uint32_t> weight;
-    if (request.weight)
-        weight = static_cast<std::uint32_t>(*request.weight);
-    return monitor_.attach({request.name, request.id}, static_cast<std::uint16_t>(request.port),
-                           weight, std::move(on_revoked));
+    const api::ServiceAttachRequest& request, std::int32_t pid, std::function<void()> on_revoked) {
+    services::AttachTerms terms = request.terms();
+    terms.pid = pid;
+    return monitor_.attach({request.name, request.id}, terms, std::move(on_revoked));
+}
+
+void ServiceController::drain(const api::ServiceDrainRequest& request,
+                              std::function<void(const Result<void>&)> done) {
+    if (auto result = monitor_.drain({request.name, request.id}, !request.undo); !result)
+        return done(result);
+    barrier_.after_snapshot(
+        [this, stored = std::move(done)] { when_announced([stored] { stored({}); }); });
 }
 
 void ServiceController::report(const api::ServiceReportRequest& request,
                                std::function<void(const Result<void>&)> done) {
-    const std::vector<services::ServiceTag> before = monitor_.instances().tags();
-    if (auto result =
-            monitor_.report({request.name, request.id}, {request.up.value_or(false), request.note});
+    const std::uint64_t before = monitor_.instances().revision();
+    if (auto result = monitor_.report({request.name, request.id},
+                                      {request.up.value_or(false), request.note}, request.check);
         !result) {
         return done(result);
     }
@@ -71,7 +95,7 @@ void ServiceController::report(const api::ServiceReportRequest& request,
         when_announced([reported] { reported({}); });
     };
     // A mere renewal is not worth a sync.
-    if (monitor_.instances().tags() == before)
+    if (monitor_.instances().revision() == before)
         reply();
     else
         barrier_.after_snapshot(reply);

@@ -18,16 +18,19 @@ public:
     std::vector<api::InstanceInfo> local_instances() const override;
     std::optional<std::uint32_t> instance_user(const services::InstanceName& name) const override;
     std::uint64_t pick_seed() const override { return seed_; }
-    Result<Detach> attach(const api::ServiceAttachRequest& request,
+    Result<Detach> attach(const api::ServiceAttachRequest& request, std::int32_t pid,
                           std::function<void()> on_revoked) override;
     void report(const api::ServiceReportRequest& request,
                 std::function<void(const Result<void>&)> done) override;
+    void drain(const api::ServiceDrainRequest& request,
+               std::function<void(const Result<void>&)> done) override;
     void when_announced(std::function<void()> done) override;
 
     // Returns the stats section `services`. It is empty if this agent has never had an instance.
     api::Stats::mapped_type stats() const;
 
 private:
+    api::CheckState check_state(const services::Check& check) const;
     api::CheckInfo check_info(const services::LocalInstances::Entry& entry) const;
 
     const EventLoop& loop_;

@@ -4,6 +4,9 @@
 #include <unistd.h>
 
 #include <array>
+#include <cerrno>
+#include <csignal>
+#include <utility>
 
 #include "agent/os/descriptor.h"
 
@@ -30,6 +33,17 @@ cluster::Tags journaled_tags(BytesView name, const journal::Journal& journal, os
     return cluster::decode_tags(last->member.tags);
 }
 
+// A process that has exited cannot attach again, so its instance must not wait for it.
+void fail_dead_attachments(services::SavedState& saved) {
+    for (services::SavedInstance& each : saved.instances) {
+        if (each.check == services::CheckKind::Attached && each.tag.up && each.pid > 0 &&
+            ::kill(each.pid, 0) != 0 && errno == ESRCH) {
+            each.tag.up = false;
+            each.output = "the process exited while the agent was down";
+        }
+    }
+}
+
 }  // namespace
 
 void load_saved_checks(NodeConfig& node, const journal::Journal& journal, os::Clock& clock) {
@@ -37,7 +51,10 @@ void load_saved_checks(NodeConfig& node, const journal::Journal& journal, os::Cl
     const Bytes boot_id = read_boot_id();
     if (snapshot.name != node.swim.name || boot_id.empty() ||
         (snapshot.checks && snapshot.checks->boot_id != boot_id)) {
-        snapshot.checks = services::SavedState{.boot_id = boot_id};
+        services::SavedState fresh{.boot_id = boot_id};
+        if (snapshot.checks && snapshot.name == node.swim.name)
+            fresh.drained = snapshot.checks->drained;
+        snapshot.checks = std::move(fresh);
         snapshot.service_counter.reset();
     } else if (!snapshot.checks) {
         const cluster::Tags announced = journaled_tags(snapshot.name, journal, clock);
@@ -46,6 +63,7 @@ void load_saved_checks(NodeConfig& node, const journal::Journal& journal, os::Cl
             .boot_id = boot_id, .instances = services::instances_from_tags(announced, by_hand)};
         snapshot.service_counter = services::counter_from_tags(announced);
     }
+    fail_dead_attachments(*snapshot.checks);
 }
 
 }  // namespace muster

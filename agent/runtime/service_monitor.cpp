@@ -32,19 +32,43 @@ ServiceMonitor::ServiceMonitor(EventLoop& loop, NodeDriver& driver, store::Snaps
       log_(std::move(log)),
       instances_(seed) {}
 
+void ServiceMonitor::add_declared(TimePoint now, const std::vector<services::Spec>& specs) {
+    std::vector<services::Spec> configured;
+    std::vector<services::Spec> registered;
+    for (const services::Spec& spec : specs)
+        (spec.registered ? registered : configured).push_back(spec);
+    (void)instances_.set_registered(now, registered);  // no name is in use yet
+    instances_.configure(now, configured);
+    for (const services::Spec& spec : registered) {
+        if (!instances_.all().at(spec.name).spec.registered) {
+            const std::string name = spec.name.to_string();
+            log_(Notice::Level::Warning,
+                 "a [[provide]] table replaces the registered service " + name, name);
+        }
+    }
+}
+
 std::vector<services::ServiceTag> ServiceMonitor::start(const std::vector<services::Spec>& specs,
                                                         const NodeConfig& node) {
     MUSTER_ASSERT(node.snapshot.checks.has_value());
     const services::SavedState& saved = *node.snapshot.checks;
     const TimePoint now = loop_.now();
-    instances_.configure(now, specs);
+    add_declared(now, specs);
     instances_.restore(now, saved, node.snapshot.left);
     // A new configuration may have taken their room or their names.
-    if (!fit_at_start(instances_.tags(), node))
-        instances_.erase_undeclared();
+    while (!fit_at_start(instances_.tags(), node)) {
+        const std::optional<services::InstanceName> name = instances_.evict();
+        if (!name)
+            break;
+        log_(Notice::Level::Warning,
+             "service " + name->to_string() +
+                 " is not restored: the configuration leaves no room for it",
+             name->to_string());
+    }
     publish_at_ = now;
     snapshotter_.on_write([this, boot_id = saved.boot_id](Snapshot& snapshot) {
-        snapshot.checks = services::SavedState{boot_id, stopped_at_, instances_.save()};
+        snapshot.checks =
+            services::SavedState{boot_id, stopped_at_, instances_.save(), instances_.drained()};
     });
     return instances_.tags();
 }
@@ -69,18 +93,29 @@ Result<std::vector<std::string>> ServiceMonitor::configure(const std::vector<ser
     return changes;
 }
 
+Result<void> ServiceMonitor::set_registered(const std::vector<services::Spec>& specs) {
+    LocalInstances next = instances_;
+    if (auto result = next.set_registered(loop_.now(), specs); !result)
+        return result;
+    if (auto result = driver_.node().check_services(next.tags()); !result)
+        return result;
+    instances_ = std::move(next);
+    publish();
+    return {};
+}
+
 Result<std::function<void(bool)>> ServiceMonitor::attach(const services::InstanceName& name,
-                                                         std::uint16_t port,
-                                                         std::optional<std::uint32_t> weight,
+                                                         const services::AttachTerms& terms,
                                                          std::function<void()> on_revoked) {
     LocalInstances next = instances_;
-    const Result<LocalInstances::Ticket> ticket = next.attach(loop_.now(), name, port, weight);
+    const Result<LocalInstances::Ticket> ticket = next.attach(loop_.now(), name, terms);
     if (!ticket)
         return ticket.error();
     if (auto result = driver_.node().check_services(next.tags()); !result)
         return Error{"cannot add service \"" + name.to_string() + "\": " + result.error().text};
     instances_ = std::move(next);
     on_revoked_.emplace(*ticket, std::move(on_revoked));
+    snapshotter_.mark_dirty(loop_.now());  // the process may be new although the health is not
     publish();
     return std::function<void(bool)>(
         [weak = std::weak_ptr(self_), attachment = *ticket](bool planned) {
@@ -94,12 +129,28 @@ Result<std::function<void(bool)>> ServiceMonitor::attach(const services::Instanc
 }
 
 Result<void> ServiceMonitor::report(const services::InstanceName& name,
-                                    services::CheckResult result) {
-    if (auto outcome = instances_.report(loop_.now(), name, std::move(result)); !outcome)
+                                    services::CheckResult result, std::string_view check_id) {
+    if (auto outcome = instances_.report(loop_.now(), name, std::move(result), check_id); !outcome)
         return outcome;
     snapshotter_.mark_dirty(loop_.now());  // the TTL must survive a crash
     publish();
     return {};
+}
+
+Result<void> ServiceMonitor::drain(const services::InstanceName& name, bool is_on) {
+    const bool was_on = instances_.is_drained(name);
+    if (auto result = instances_.drain(name, is_on); !result || was_on == is_on)
+        return result;
+    log_(Notice::Level::Info,
+         "service " + name.to_string() + (is_on ? " is drained" : " is no longer drained"),
+         name.to_string());
+    snapshotter_.expedite(loop_.now());
+    publish();
+    return {};
+}
+
+TimePoint ServiceMonitor::processes_from() const {
+    return runner_ ? runner_->processes_from() : TimePoint::min();
 }
 
 // Starts at most one check, so that gossip gets an iteration of the loop between any two.
@@ -111,15 +162,18 @@ void ServiceMonitor::tick(TimePoint now) {
     instances_.expire(now);
     if (runner_)
         runner_->tick(now);
-    if (const std::optional<LocalInstances::Run> check = instances_.start_next(now))
+    if (const std::optional<LocalInstances::Run> check =
+            instances_.start_next(now, processes_from())) {
         run(now, *check);
+    }
     publish();
 }
 
 TimePoint ServiceMonitor::next_deadline() const {
     const bool needs_review = reviewed_index_ && *reviewed_index_ != driver_.node().index();
     return std::min({publish_at_, needs_review ? reviewed_at_ + services::announcement_gap : never,
-                     instances_.next_deadline(), runner_ ? runner_->next_deadline() : never});
+                     instances_.next_deadline(processes_from()),
+                     runner_ ? runner_->next_deadline() : never});
 }
 
 Result<void> ServiceMonitor::open_runner() {
@@ -143,8 +197,8 @@ void ServiceMonitor::run(TimePoint now, const LocalInstances::Run& check) {
     };
     if (auto outcome = runner_ ? Result<void>() : open_runner(); !outcome)
         return done(services::CheckResult{false, outcome.error().text});
-    const Endpoint target = check.spec.tag(/*up=*/false).endpoint(driver_.node().advertise());
-    runner_->start(now, check.spec, target, done);
+    const Endpoint target = check.instance.endpoint(driver_.node().advertise());
+    runner_->start(now, check.instance.name, target, check.spec, done);
 }
 
 bool ServiceMonitor::is_offered_elsewhere(BytesView service, const cluster::Tags& required) const {
@@ -188,8 +242,13 @@ void ServiceMonitor::review_damping() {
 
 void ServiceMonitor::publish() {
     publish_at_ = never;
-    log_changes();
     review_damping();
+    // Most results change nothing, and a host may have hundreds each second.
+    if (std::exchange(published_revision_, instances_.revision()) == instances_.revision())
+        return;
+    if (!instances_.all().empty())
+        snapshotter_.mark_dirty(loop_.now());  // a check may change without its instance
+    log_changes();
     std::vector<services::ServiceTag> tags = instances_.tags();
     if (tags == driver_.node().announcer().wanted())
         return;
@@ -210,9 +269,10 @@ void ServiceMonitor::log_changes() {
         return is_gone;
     });
     for (const auto& [name, entry] : instances_.all()) {
-        const services::Check& check = entry.check;
-        if (!check.checked_at())
+        const services::Check* const deciding = entry.deciding_check();
+        if (deciding == nullptr || !deciding->checked_at())
             continue;
+        const services::Check& check = *deciding;
         const auto [last, is_first] = logged_.emplace(name, check.passing());
         if (!is_first && std::exchange(last->second, check.passing()) == check.passing())
             continue;
@@ -220,8 +280,9 @@ void ServiceMonitor::log_changes() {
             log_(Notice::Level::Info, label(name) + " passes its check", name.to_string());
         } else {
             log_(Notice::Level::Warning,
-                 label(name) + " fails its check" + (check.output().empty() ? "" : ": ") +
-                     check.output(),
+                 label(name) + " fails its check" +
+                     (entry.checks.size() > 1 ? " " + check.spec().id : "") +
+                     (check.output().empty() ? "" : ": ") + check.output(),
                  name.to_string());
         }
     }

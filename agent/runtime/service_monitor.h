@@ -31,7 +31,8 @@ public:
                    std::uint64_t seed);
 
     // Creates the checks with their saved state, and returns the instances that the node must start
-    // with. REQUIRES: load_saved_checks() was called for `node`.
+    // with. A registered instance is left out if it has lost its name or its room.
+    // REQUIRES: load_saved_checks() was called for `node`.
     std::vector<services::ServiceTag> start(const std::vector<services::Spec>& specs,
                                             const NodeConfig& node);
     // Records the time of the agent's exit. Call it before the final snapshot.
@@ -40,15 +41,19 @@ public:
     // changed instance. They share the node's metadata, so either both are applied or neither.
     Result<std::vector<std::string>> configure(const std::vector<services::Spec>& specs,
                                                const cluster::Tags& tags);
+    // Replaces all registered instances, or changes nothing.
+    Result<void> set_registered(const std::vector<services::Spec>& specs);
 
     // See LocalInstances::attach(). Returns the function that detaches. That function gives the
     // node no input, so it may be called at any time, even after this object is destroyed.
     // `on_revoked` is posted to the loop if configure() ends the attachment.
     Result<std::function<void(bool planned)>> attach(const services::InstanceName& name,
-                                                     std::uint16_t port,
-                                                     std::optional<std::uint32_t> weight,
+                                                     const services::AttachTerms& terms,
                                                      std::function<void()> on_revoked);
-    Result<void> report(const services::InstanceName& name, services::CheckResult result);
+    Result<void> report(const services::InstanceName& name, services::CheckResult result,
+                        std::string_view check_id = {});
+    // See LocalInstances::drain(). The next snapshot stores it.
+    Result<void> drain(const services::InstanceName& name, bool is_on);
     // Gives the node the current instances without waiting for the next tick.
     void publish();
 
@@ -62,6 +67,8 @@ public:
     const Counters& counters() const { return counters_; }
 
 private:
+    void add_declared(TimePoint now, const std::vector<services::Spec>& specs);
+    TimePoint processes_from() const;
     Result<void> open_runner();
     void run(TimePoint now, const services::LocalInstances::Run& check);
     bool can_spare(BytesView service) const;
@@ -75,6 +82,7 @@ private:
     services::LocalInstances instances_;
     std::unique_ptr<services::CheckRunner> runner_;  // null until a check has to run
     TimePoint publish_at_ = never;                   // set after a detach
+    std::uint64_t published_revision_ = 0;
     std::map<services::InstanceName, bool> logged_;  // whether each check passed, as last logged
     std::map<services::LocalInstances::Ticket, std::function<void()>> on_revoked_;
     // The view in which a withheld instance was last found to be dispensable, if there is one.

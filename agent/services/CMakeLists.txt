@@ -8,10 +8,12 @@ add_library(muster_services STATIC
     foreign_name.cpp
     http_check.cpp
     instance.cpp
+    local_instance.cpp
     local_instances.cpp
     picker.cpp
     saved_state.cpp
-    spec.cpp)
+    spec.cpp
+    target_limit.cpp)
 target_link_libraries(muster_services PUBLIC muster_cluster muster_data muster_ring)
 
 add_subdirectory(runner)

@@ -11,6 +11,7 @@
 
 namespace muster::services {
 
+// An instance has one such record for each of its checks.
 struct SavedInstance {
     ServiceTag tag = {};                  // up if the check passed
     std::optional<CheckKind> check = {};  // nullopt if only the tag is known
@@ -19,14 +20,21 @@ struct SavedInstance {
     std::optional<TimePoint> checked_at = {};
     Bytes output = {};
     Damper::Series series = {};
+    std::string check_id = {};
+    std::int32_t pid = 0;          // of the attached process; 0 if unknown
+    Description description = {};  // only if the instance is not declared
 
     bool operator==(const SavedInstance&) const = default;
 };
+
+// Beyond this, the drains of undeclared instances that are gone are forgotten.
+inline constexpr std::size_t max_drains = 2 * max_instances;
 
 struct SavedState {
     Bytes boot_id = {};
     std::optional<TimePoint> stopped_at = {};  // nullopt if the agent crashed
     std::vector<SavedInstance> instances = {};
+    std::vector<InstanceName> drained = {};  // these also survive a reboot
 
     bool operator==(const SavedState&) const = default;
 };

@@ -30,15 +30,15 @@ public:
         }
     }
 
-    // Adds a [[ring]], [[hook]] or [[provide]] table as written, without its name. A hook's
-    // environment is hidden because it may contain secrets.
+    // Adds a [[ring]], [[hook]] or [[provide]] table as written, without its name. Environments
+    // and headers are hidden because they may contain secrets.
     void add(const std::string& kind, const std::string& name, const ConfigTable& table) {
         std::string text;
         for (const ConfigValue& setting : table.values) {
             if (setting.option->key == "name")
                 continue;
             text += (text.empty() ? "" : ", ") + std::string(setting.option->key) + " = ";
-            if (setting.option->key == "environment") {
+            if (setting.option->key == "environment" || setting.option->key == "headers") {
                 text += secret_text;
             } else if (setting.values.size() == 1 &&
                        setting.option->value.kind != ValueKind::List &&
@@ -50,6 +50,8 @@ public:
         }
         entries_.push_back({kind + "." + name, text, "file",
                             table.origin.file + ":" + std::to_string(table.origin.line)});
+        for (std::size_t i = 0; i < table.checks.size(); ++i)
+            add(kind, name + ".checks." + std::to_string(i + 1), table.checks[i]);
     }
 
     std::vector<api::ConfigEntry> take() { return std::move(entries_); }

@@ -34,12 +34,6 @@ bool is_valid_hook_name(std::string_view text) {
            });
 }
 
-bool is_valid_variable_name(std::string_view text) {
-    return !text.empty() && !is_digit(text.front()) &&
-           std::all_of(text.begin(), text.end(),
-                       [](char c) { return is_letter(c) || is_digit(c) || c == '_'; });
-}
-
 bool matches_any(const hooks::EventSet& on, bool (*predicate)(Kind)) {
     for (auto kind = static_cast<unsigned>(Kind::Start);
          kind <= static_cast<unsigned>(history::last_kind); ++kind) {
@@ -141,24 +135,6 @@ private:
             fail(key, "the command contains a NUL byte");
     }
 
-    // Splits each value of `key` at its first '='. Errors do not quote an environment entry,
-    // because it may be a secret.
-    std::map<std::string, std::string> pairs(std::string_view key, const char* example) {
-        std::map<std::string, std::string> out;
-        const Values* const values = find(key);
-        for (const std::string& pair : values != nullptr ? *values : Values()) {
-            const std::size_t equals = pair.find('=');
-            if (equals == std::string::npos || equals == 0) {
-                fail(key,
-                     std::string("must be a table such as ") + example +
-                         (key == "environment" ? "" : ", got '" + format::printable(pair) + "'"));
-            } else {
-                out[pair.substr(0, equals)] = pair.substr(equals + 1);
-            }
-        }
-        return out;
-    }
-
     void read_filters() {
         if (const Values* const member = find("member"))
             spec_.member = member->front();
@@ -193,20 +169,7 @@ private:
 
     void read_process_options() {
         read_choice("json", spec_.json, {{"stdin", Json::Stdin}, {"fd3", Json::Fd3}});
-        spec_.environment = pairs("environment", "{ NAME = \"VALUE\" }");
-        for (const auto& [name, value] : spec_.environment) {
-            const std::string prefix = "'" + format::printable(name) + "' ";
-            if (!is_valid_variable_name(name)) {
-                fail("environment", prefix +
-                                        "is not a valid variable name (use letters, digits and "
-                                        "'_', and do not start with a digit)");
-            } else if (hooks::is_reserved(name)) {
-                fail("environment",
-                     prefix + "is reserved: names must not start with SERF_ or MUSTER_");
-            } else if (has_nul(value)) {
-                fail("environment", prefix + "has a NUL byte in its value");
-            }
-        }
+        spec_.environment = read_environment();
         const Values* const directory = find("directory");
         if (directory == nullptr)
             return;

@@ -45,6 +45,7 @@ struct ConfigValue {
 struct ConfigTable {
     Origin origin;
     std::vector<ConfigValue> values;
+    std::vector<ConfigTable> checks = {};  // the [[provide.checks]] tables
 };
 
 // Maps the full_key() of each option that was set to its origin of highest precedence.

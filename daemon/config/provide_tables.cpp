@@ -5,14 +5,12 @@
 
 #include "agent/election/gossip_hints.h"
 #include "agent/services/announcer.h"
-#include "agent/services/http_check.h"
+#include "daemon/config/check_tables.h"
 #include "daemon/config/table_reader.h"
 
 namespace muster {
 
 namespace {
-
-using services::CheckKind;
 
 // Parses one [[provide]] table.
 class ProvideTableReader : public TableReader {
@@ -21,17 +19,14 @@ public:
         : TableReader(table, "provide"), environment_(environment) {}
 
     // Returns the instance, or nullopt if the table has errors. append_errors() returns them.
-    std::optional<services::Spec> read() {
+    std::optional<services::Spec> read(std::optional<std::vector<services::CheckSpec>> checks) {
         read_instance();
-        read_check();
-        if (!has_errors())
-            reject_unused_keys();
-        if (!has_errors()) {
-            read_path();
-            read_command();
-            read_user();
-        }
-        return has_errors() ? std::nullopt : std::optional(spec_);
+        read_description();
+        read_user();
+        if (has_errors() || !checks)
+            return std::nullopt;
+        spec_.checks = *std::move(checks);
+        return spec_;
     }
 
 private:
@@ -63,60 +58,15 @@ private:
         }
     }
 
-    void read_check() {
-        using enum CheckKind;
-        read_choice("check", spec_.check,
-                    {{"tcp", Tcp},
-                     {"http", Http},
-                     {"command", Command},
-                     {"ttl", Ttl},
-                     {"attached", Attached},
-                     {"none", None}});
-        read_duration("interval", spec_.interval, services::min_interval, services::max_interval);
-        read_duration("timeout", spec_.timeout, services::min_timeout, services::max_interval);
-        read_duration("ttl", spec_.ttl, services::min_interval, services::max_interval);
-        read_number("rise", spec_.rise, 1, services::max_streak);
-        read_number("fall", spec_.fall, 1, services::max_streak);
-        if (spec_.check == Ttl && find("ttl") == nullptr)
-            fail("ttl", R"(is required with check = "ttl" (for example, ttl = "30s"))");
-    }
-
-    void reject_unused_keys() {
-        const CheckKind kind = spec_.check;
-        const auto allow = [&](const char* key, bool is_used, const char* kinds) {
-            if (!is_used && find(key) != nullptr) {
-                fail(key, std::string("applies only to check = ") + kinds +
-                              ", but the check is \"" + to_string(kind) + "\"");
-            }
-        };
-        allow("path", kind == CheckKind::Http, R"("http")");
-        allow("run", kind == CheckKind::Command, R"("command")");
-        allow("ttl", kind == CheckKind::Ttl, R"("ttl")");
-        allow("user", kind == CheckKind::Ttl || kind == CheckKind::Attached,
-              R"("ttl" or "attached")");
-        for (const char* const key : {"interval", "timeout", "rise", "fall"})
-            allow(key, is_polled(kind), R"("tcp", "http" or "command")");
-    }
-
-    void read_path() {
-        if (const Values* const path = find("path"))
-            spec_.path = path->front();
-        if (!services::is_http_path(spec_.path)) {
-            fail("path", "must start with '/' and have at most " +
-                             std::to_string(services::max_path_size) +
-                             " printable ASCII characters without spaces (write a space as %20)");
-        }
-    }
-
-    void read_command() {
-        if (spec_.check != CheckKind::Command)
-            return;
-        if (const Values* const run = find("run"))
-            spec_.arguments = *run;
-        if (spec_.arguments.empty() || spec_.arguments.front().empty())
-            fail("run", R"(a command is required (run = ["PROGRAM", "ARGUMENT"]))");
-        if (std::any_of(spec_.arguments.begin(), spec_.arguments.end(), has_nul))
-            fail("run", "the command contains a NUL byte");
+    void read_description() {
+        if (const Values* const tags = find("tags"))
+            spec_.description.tags = *tags;
+        if (auto result = services::validate(spec_.description); !result)
+            return fail("tags", result.error().text);
+        for (const auto& [key, value] : pairs("meta", R"({ version = "2" })"))
+            spec_.description.meta.emplace(key, value);
+        if (auto result = services::validate(spec_.description); !result)
+            fail("meta", result.error().text);
     }
 
     void read_user() {
@@ -140,70 +90,40 @@ private:
 
 const std::vector<Option>& provide_options() {
     using enum ValueKind;
-    static const std::vector<Option> options{
-        {"provide",
-         "name",
-         {Text},
-         "Required. The service's name: 1 to 32 lower-case letters, digits or hyphens, with no "
-         "hyphen at either end."},
-        {"provide",
-         "id",
-         {Text},
-         "Distinguishes several instances of one service on this host. It has the same form as a "
-         "name."},
-        {"provide", "port", {Number}, "Required. From 1 to 65535."},
-        {"provide",
-         "address",
-         {Text},
-         "The instance's IP address. Defaults to the advertised address."},
-        {"provide",
-         "weight",
-         {Number},
-         "The instance's share of the traffic; 0 gets none. From 0 to 100. Default: `1`."},
-        {"provide",
-         "check",
-         {Text},
-         "`tcp` connects to the instance. `http` expects a 2xx status. `command` expects exit code "
-         "0. `ttl` expects regular calls of `muster service pass`. `attached` passes while `muster "
-         "service run` is attached. `none` always passes. Default: `tcp`."},
-        {"provide",
-         "path",
-         {Text},
-         "For `http`, the path to request: at most 1024 printable ASCII characters without spaces. "
-         "Default: `/`."},
-        {"provide",
-         "run",
-         {ValueKind::Command},
-         "Required for `command`: the program and its arguments, as a list. No shell is used."},
-        {"provide",
-         "interval",
-         {Time},
-         "For `tcp`, `http` and `command`, the time between checks, from 200ms to 24h. Default: "
-         "`2s`."},
-        {"provide",
-         "timeout",
-         {Time},
-         "For the same checks, the time after which a run fails, from 10ms to 24h. Default: `1s`."},
-        {"provide",
-         "rise",
-         {Number},
-         "For the same checks, the passes in a row that bring the instance up again. From 1 to "
-         "100. Default: `2`."},
-        {"provide",
-         "fall",
-         {Number},
-         "For the same checks, the failures in a row that take the instance down. From 1 to 100. "
-         "Default: `2`."},
-        {"provide",
-         "ttl",
-         {Time},
-         "Required for `ttl`: how long a pass is valid, from 200ms to 24h."},
-        {"provide",
-         "user",
-         {Text},
-         "For `ttl` and `attached`, a user who may report or attach for this instance, besides "
-         "root and the agent's user. It is a string with a name or a numeric ID."},
-    };
+    static const std::vector<Option> options = with_check_options(
+        "provide",
+        {
+            {"provide",
+             "name",
+             {Text},
+             "Required. The service's name: 1 to 32 lower-case letters, digits or hyphens, with no "
+             "hyphen at either end."},
+            {"provide",
+             "id",
+             {Text},
+             "Distinguishes several instances of one service on this host. It has the same form as "
+             "a "
+             "name."},
+            {"provide", "port", {Number}, "Required. From 1 to 65535."},
+            {"provide",
+             "address",
+             {Text},
+             "The instance's IP address. Defaults to the advertised address."},
+            {"provide",
+             "weight",
+             {Number},
+             "The instance's share of the traffic; 0 gets none. From 0 to 100. Default: `1`."},
+            {"provide",
+             "tags",
+             {.kind = List, .keeps_commas = true},
+             "The instance's own tags, as a list of strings."},
+            {"provide", "meta", {Pairs}, "A table of strings that describes the instance."},
+            {"provide",
+             "user",
+             {Text},
+             "A user who may report for, attach to or drain this instance, besides "
+             "root and the agent's user. It is a string with a name or a numeric ID."},
+        });
     return options;
 }
 
@@ -219,7 +139,7 @@ std::vector<services::Spec> parse_provide_tables(const std::vector<ConfigTable>&
     std::vector<const ConfigTable*> accepted;
     for (const ConfigTable& table : tables) {
         ProvideTableReader reader(table, environment);
-        if (const std::optional<services::Spec> spec = reader.read()) {
+        if (const std::optional<services::Spec> spec = reader.read(parse_checks(table, errors))) {
             const auto other = std::find_if(specs.begin(), specs.end(), [&](const auto& each) {
                 return each.name == spec->name;
             });

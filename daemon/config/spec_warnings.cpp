@@ -63,12 +63,17 @@ void warn_about_program(const hooks::Spec& spec, const Environment& environment,
 
 void warn_about_program(const services::Spec& spec, const Environment& environment,
                         std::vector<std::string>& warnings) {
-    if (spec.arguments.empty())
-        return;
-    const std::string problem =
-        program_problem(spec.arguments.front(), inherited_search_path(environment), environment);
-    if (!problem.empty())
-        warnings.push_back("health check of '" + spec.name.to_string() + "': " + problem);
+    for (const services::CheckSpec& check : spec.checks) {
+        if (!check.needs_process())
+            continue;
+        const auto own = check.environment.find("PATH");
+        const std::string problem = program_problem(
+            check.tls ? "curl" : check.arguments.front(),
+            own != check.environment.end() ? own->second : inherited_search_path(environment),
+            environment);
+        if (!problem.empty())
+            warnings.push_back("health check of '" + spec.name.to_string() + "': " + problem);
+    }
 }
 
 }  // namespace muster

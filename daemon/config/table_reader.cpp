@@ -6,13 +6,61 @@
 #include <charconv>
 
 #include "agent/format/duration.h"
+#include "agent/hooks/invocation.h"
 
 namespace muster {
 
-TableReader::TableReader(const ConfigTable& table, std::string_view kind) : table_(table) {
-    const Values* const name = find("name");
-    label_ =
-        std::string(kind) + " '" + (name != nullptr ? format::printable(name->front()) : "") + "'";
+namespace {
+
+bool is_valid_variable_name(std::string_view text) {
+    constexpr std::string_view allowed =
+        "0123456789_ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
+    return !text.empty() && text.front() > '9' &&
+           text.find_first_not_of(allowed) == std::string_view::npos;
+}
+
+}  // namespace
+
+TableReader::TableReader(const ConfigTable& table, std::string_view kind, const ConfigTable& parent)
+    : table_(table), label_(std::string(kind) + " '") {
+    for (const ConfigValue& setting : parent.values)
+        if (setting.option->key == "name")
+            label_ += format::printable(setting.values.front());
+    label_ += "'";
+}
+
+std::map<std::string, std::string> TableReader::pairs(std::string_view key, const char* example) {
+    std::map<std::string, std::string> out;
+    const Values* const values = find(key);
+    for (const std::string& pair : values != nullptr ? *values : Values()) {
+        const std::size_t equals = pair.find('=');
+        if (equals == std::string::npos || equals == 0) {
+            fail(key, std::string("must be a table such as ") + example +
+                          (key == "environment" || key == "headers"
+                               ? ""
+                               : ", got '" + format::printable(pair) + "'"));
+        } else {
+            out[pair.substr(0, equals)] = pair.substr(equals + 1);
+        }
+    }
+    return out;
+}
+
+std::map<std::string, std::string> TableReader::read_environment() {
+    std::map<std::string, std::string> variables = pairs("environment", "{ NAME = \"VALUE\" }");
+    for (const auto& [name, value] : variables) {
+        const std::string prefix = "'" + format::printable(name) + "' ";
+        if (!is_valid_variable_name(name)) {
+            fail("environment", prefix +
+                                    "is not a valid variable name (use letters, digits and "
+                                    "'_', and do not start with a digit)");
+        } else if (hooks::is_reserved(name)) {
+            fail("environment", prefix + "is reserved: names must not start with SERF_ or MUSTER_");
+        } else if (has_nul(value)) {
+            fail("environment", prefix + "has a NUL byte in its value");
+        }
+    }
+    return variables;
 }
 
 void TableReader::fail(std::string_view key, const std::string& text) {

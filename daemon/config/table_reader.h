@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <initializer_list>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -21,7 +22,10 @@ public:
     using Values = std::vector<std::string>;
 
     // Errors start with `kind` and the table's name, as in "hook 'page'".
-    TableReader(const ConfigTable& table, std::string_view kind);
+    TableReader(const ConfigTable& table, std::string_view kind)
+        : TableReader(table, kind, table) {}
+    // For a nested table, whose name is that of `parent`.
+    TableReader(const ConfigTable& table, std::string_view kind, const ConfigTable& parent);
 
     // Records an error at the line of `key`, or at that of the table if the key is not set.
     void fail(std::string_view key, const std::string& text);
@@ -34,6 +38,11 @@ protected:
     bool has_errors() const { return !errors_.empty(); }
     // Returns the values of `key`, or null if it is not set. A scalar has exactly one value.
     const Values* find(std::string_view key) const;
+    // Splits each value of `key` at its first '='. Errors do not quote an environment entry or a
+    // header, because it may be a secret.
+    std::map<std::string, std::string> pairs(std::string_view key, const char* example);
+    // Returns the variables of the key `environment`.
+    std::map<std::string, std::string> read_environment();
 
     // These leave `target` unchanged if the key is not set or its value is invalid.
 

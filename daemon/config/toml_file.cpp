@@ -18,6 +18,7 @@
 #include "agent/format/escape.h"
 #include "agent/format/input.h"
 #include "agent/format/suggest.h"
+#include "daemon/config/check_tables.h"
 #include "daemon/config/hook_tables.h"
 #include "daemon/config/normalize.h"
 #include "daemon/config/provide_tables.h"
@@ -187,6 +188,8 @@ public:
                 read_tables(node, line, "hook", hook_options(), hooks_);
             } else if (section.empty() && key.str() == "provide") {
                 read_tables(node, line, "provide", provide_options(), provides_);
+            } else if (section == "provide" && key.str() == "checks") {
+                read_tables(node, line, "provide.checks", nested_check_options(), checks_);
             } else if (section.empty() && is_section(key.str())) {
                 if (node.as_table() != nullptr) {
                     read(*node.as_table(), key.str());
@@ -221,6 +224,11 @@ private:
     }
 
     void take(const Option& option, const toml::node& node, unsigned line) {
+        if (option.full_key() == "provide.check" && (node.is_table() || node.is_array())) {
+            return fail(
+                line,
+                "provide.check must be a string (for several checks, write [[provide.checks]])");
+        }
         // Pairs are passed on as NAME=VALUE, so a name must not contain '='.
         if (option.value.kind == ValueKind::Pairs && node.as_table() != nullptr) {
             if (option.section.empty() && !node.as_table()->is_inline() &&
@@ -319,8 +327,11 @@ private:
             TomlReader table_reader(name_, options, source_);
             table_reader.read(*table.as_table(), section);
             const auto table_line = static_cast<unsigned>(table.source().begin.line);
-            if (table_reader.errors_.empty())
-                out.push_back({{Source::File, name_, table_line}, std::move(table_reader.values_)});
+            if (table_reader.errors_.empty()) {
+                out.push_back({{Source::File, name_, table_line},
+                               std::move(table_reader.values_),
+                               std::move(table_reader.checks_)});
+            }
             errors_.insert(errors_.end(), table_reader.errors_.begin(), table_reader.errors_.end());
         }
     }
@@ -337,6 +348,10 @@ private:
         if (section == "service" ? find_option(provide_options(), "provide", key) != nullptr
                                  : section.empty() && key == "services") {
             return text + provide_hint;
+        }
+        if (section == "provide.checks" &&
+            find_option(provide_options(), "provide", key) != nullptr) {
+            return text + " (it belongs in [[provide]], before the first [[provide.checks]])";
         }
         std::vector<std::string> candidates;
         for (const Option& option : options_) {
@@ -367,6 +382,7 @@ private:
     std::vector<ConfigTable> rings_;
     std::vector<ConfigTable> hooks_;
     std::vector<ConfigTable> provides_;
+    std::vector<ConfigTable> checks_;
     std::vector<std::pair<unsigned, std::string>> errors_;
 };
 

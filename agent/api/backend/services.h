@@ -31,12 +31,15 @@ public:
 
     // Returns the function that ends the attachment. It may be called at any time, even after the
     // backend is destroyed. If a reload ends the attachment, `on_revoked` is called in a later
-    // iteration of the event loop.
-    virtual Result<Detach> attach(const ServiceAttachRequest& request,
+    // iteration of the event loop. `pid` is the client's process, or 0 if it is unknown.
+    virtual Result<Detach> attach(const ServiceAttachRequest& request, std::int32_t pid,
                                   std::function<void()> on_revoked) = 0;
     // Calls `done` once a change of the instance's health is stored and announced.
     virtual void report(const ServiceReportRequest& request,
                         std::function<void(const Result<void>&)> done) = 0;
+    // Calls `done` once the drain, or its end, is stored and announced.
+    virtual void drain(const ServiceDrainRequest& request,
+                       std::function<void(const Result<void>&)> done) = 0;
     // Calls `done` once the member list has this agent's instances as they are now. It does not
     // wait for a join's quiet period.
     virtual void when_announced(std::function<void()> done) = 0;

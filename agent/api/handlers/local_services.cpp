@@ -40,7 +40,8 @@ public:
                 caller->end();
             }
         };
-        Result<ServiceBackend::Detach> detach = backend_.services.attach(request, disconnect);
+        Result<ServiceBackend::Detach> detach =
+            backend_.services.attach(request, call.caller().access().pid, disconnect);
         if (!detach)
             return call.fail(detach.error());
         call.caller().state<Attachments>()->add(*std::move(detach));
@@ -56,6 +57,13 @@ public:
         if (!authorize({request.name, request.id}, call))
             return;
         backend_.services.report(
+            request, call.then([call](const Result<void>& outcome) { call.reply({}, outcome); }));
+    }
+
+    void drain(const ServiceDrainRequest& request, const Call<NoBody>& call) {
+        if (!authorize({request.name, request.id}, call))
+            return;
+        backend_.services.drain(
             request, call.then([call](const Result<void>& outcome) { call.reply({}, outcome); }));
     }
 
@@ -85,6 +93,7 @@ void add_local_service_handlers(Router& router, Backend& backend) {
         true;
     router.add(commands::service_detach, &LocalServiceHandlers::detach, handlers).acts_at_once =
         true;
+    router.add(commands::service_drain, &LocalServiceHandlers::drain, handlers).acts_at_once = true;
     router.add(commands::service_report, &LocalServiceHandlers::report, handlers).acts_at_once =
         true;
 }

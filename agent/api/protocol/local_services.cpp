@@ -26,6 +26,14 @@ Result<void> ServiceAttachRequest::validate() const {
     return check_port_or_weight(port, weight.value_or(1));
 }
 
+services::AttachTerms ServiceAttachRequest::terms() const {
+    services::AttachTerms all{.port = static_cast<std::uint16_t>(port),
+                              .description = {instance_tags, meta}};
+    if (weight)
+        all.weight = static_cast<std::uint32_t>(*weight);
+    return all;
+}
+
 Result<void> ServiceReportRequest::validate() const {
     if (auto result = check_instance_name(name, id); !result)
         return result;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "agent/api/protocol/command.h"
+#include "agent/services/attach_terms.h"
 
 namespace muster::api {
 
@@ -31,6 +32,8 @@ struct ServiceAttachRequest {
                 {"Meta", meta, Field::OmitIfEmpty}};
     }
     Result<void> validate() const;
+    // REQUIRES: validate() returns no error.
+    services::AttachTerms terms() const;
 };
 
 inline constexpr std::size_t max_note_size = 1024;

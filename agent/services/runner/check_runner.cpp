@@ -3,61 +3,78 @@
 #include <algorithm>
 #include <utility>
 
-#include "agent/process/environment.h"
-#include "agent/services/http_check.h"
+#include "agent/net/host_port.h"
+#include "agent/net/interfaces.h"
+#include "agent/os/descriptor_limit.h"
 
 namespace muster::services {
-namespace {
 
-// Leaves room for the exit code in front of the command's output.
-constexpr std::size_t command_output_size = max_output_size - 32;
+CheckRunner::CheckRunner(asio::io_context& io, net::NameService names)
+    : sockets_(io), resolver_(io, {}, /*default_port=*/1, std::move(names)) {}
 
-CheckResult result_of(const process::ExitResult& end) {
-    Bytes output = end.output;
-    output.erase(output.find_last_not_of(" \t\r\n") + 1);
-    if (end.status == 0)
-        return {true, std::move(output)};
-    return {false, process::describe_failure(end) + (output.empty() ? "" : ": " + output)};
+Result<void> CheckRunner::open() {
+    // Checks that hang must not take the descriptors of gossip. A process needs two.
+    const std::size_t current = os::raise_descriptor_limit(0);
+    os::raise_descriptor_limit(current + 2 * max_instances * max_checks);
+    return processes_.open();
 }
 
-}  // namespace
+void CheckRunner::start(TimePoint now, const InstanceName& name, const Endpoint& instance,
+                        const CheckSpec& spec, const CheckDone& done) {
+    const std::uint16_t port = spec.port != 0 ? spec.port : instance.port();
+    if (const Result<Endpoint> ip = spec.host.empty() ? instance : Endpoint::parse(spec.host, 0))
+        return start_at(now, name, {ip->plain().with_port(port)}, spec, done);
+    if (!net::is_host_name(spec.host))
+        return done(CheckResult{false, "the check's address is not an IP address or a host name"});
+    resolver_.resolve({spec.host + ":" + std::to_string(port)},
+                      [this, now, name, spec, done](std::vector<net::Resolved> all) {
+                          net::Resolved& found = all.front();
+                          if (found.endpoints.empty())
+                              return done(CheckResult{false, spec.host + ": " + found.error});
+                          start_at(now, name, std::move(found.endpoints), spec, done);
+                      });
+}
 
-void CheckRunner::start(TimePoint now, const Spec& spec, const Endpoint& target,
-                        const CheckDone& done) {
-    if (spec.check != CheckKind::Command) {
-        std::string request = spec.check == CheckKind::Http ? http_request(target, spec.path) : "";
-        return sockets_.start(target, std::move(request), now + spec.timeout, done);
+void CheckRunner::start_at(TimePoint began, const InstanceName& name, std::vector<Endpoint> targets,
+                           const CheckSpec& spec, const CheckDone& done) {
+    const Endpoint first = targets.front();
+    std::erase_if(targets, [&](const Endpoint& each) {
+        return spec.limit && !permits(began, *spec.limit, each);
+    });
+    if (targets.empty()) {
+        return done(CheckResult{false, first.ip_text() +
+                                           " is neither on this host nor in a network that "
+                                           "registered checks may connect to"});
     }
-    if (const Result<void> result = start_command(now, spec, target, done); !result)
-        done(CheckResult{false, result.error().text});
+    if (spec.needs_process())
+        processes_.start(began, name, spec, targets, done);
+    else
+        sockets_.start(spec, std::move(targets), began + spec.timeout, done);
 }
 
-Result<void> CheckRunner::start_command(TimePoint now, const Spec& spec, const Endpoint& target,
-                                        const CheckDone& done) {
-    process::Command command;
-    command.arguments = spec.arguments;
-    command.environment = process::child_environment({"MUSTER_SERVICE=" + spec.name.service,
-                                                      "MUSTER_SERVICE_ID=" + spec.name.id,
-                                                      "MUSTER_ADDR=" + target.to_string()});
-    command.output_limit = command_output_size;
-    return pool_.start(command, now, spec.timeout,
-                       [done](const process::ProcessPool::Completion& run) {
-                           done(run.timed_out ? std::nullopt : std::optional(result_of(run.end)));
-                       });
+bool CheckRunner::permits(TimePoint now, const TargetLimit& limit, const Endpoint& target) {
+    if (limit.permits(target, {}))
+        return true;
+    // Listing the interfaces is slow on a host with many containers.
+    if (now >= own_addresses_expire_) {
+        own_addresses_ = net::own_addresses();
+        own_addresses_expire_ = now + std::chrono::seconds(2);
+    }
+    return limit.permits(target, own_addresses_);
 }
 
 void CheckRunner::poll(TimePoint now) {
-    sockets_.poll();
-    pool_.on_readable(now);
+    sockets_.poll(now);
+    processes_.poll(now);
 }
 
 void CheckRunner::tick(TimePoint now) {
     sockets_.tick(now);
-    pool_.tick(now);
+    processes_.tick(now);
 }
 
 TimePoint CheckRunner::next_deadline() const {
-    return std::min(sockets_.next_deadline(), pool_.next_deadline());
+    return std::min(sockets_.next_deadline(), processes_.next_deadline());
 }
 
 }  // namespace muster::services

@@ -12,6 +12,7 @@
 #include "agent/net/sockets.h"
 #include "agent/os/descriptor.h"
 #include "agent/services/http_check.h"
+#include "agent/services/runner/http_response.h"
 #include "swim/base/errno_text.h"
 
 namespace muster::services {
@@ -20,26 +21,32 @@ namespace muster::services {
 // take a result before the loop does.
 class SocketChecks::Run : public std::enable_shared_from_this<Run> {
 public:
-    Run(asio::io_context& io, const Endpoint& target, std::string request, CheckDone done)
+    Run(asio::io_context& io, const CheckSpec& spec, std::vector<Endpoint> targets, CheckDone done)
         : socket_(io),
-          target_(target),
-          remote_(net::to_socket(target, !target.is_ipv4()).address, target.port()),
-          request_(std::move(request)),
-          done_(std::move(done)) {}
+          untried_(std::move(targets)),
+          request_(spec.kind == CheckKind::Http ? http_request(spec, untried_.front()) : ""),
+          done_(std::move(done)),
+          response_(spec) {}
 
+    // Connects to the next target.
     void connect() {
+        target_ = untried_.front().plain();
+        untried_.erase(untried_.begin());
+        remote_ = {net::to_socket(target_, !target_.is_ipv4()).address, target_.port()};
         // Asio would open the socket without SOCK_CLOEXEC.
         os::Descriptor opened(::socket(remote_.protocol().family(), SOCK_STREAM | SOCK_CLOEXEC, 0));
         if (!opened)
-            return fail("connect to", errno);
+            return try_next(errno);
         std::error_code error;
         socket_.assign(remote_.protocol(), opened.get(), error);
         if (error)
-            return fail("connect to", error.value());
+            return try_next(error.value());
         (void)opened.release();
         socket_.non_blocking(true, error);
-        socket_.async_connect(remote_, [self = shared_from_this()](const std::error_code& result) {
-            self->on_connect(result.value());
+        socket_.async_connect(remote_, [self = shared_from_this(),
+                                        left = untried_.size()](const std::error_code& result) {
+            if (left == self->untried_.size())  // poll() may have moved on to the next target
+                self->on_connect(result.value());
         });
     }
 
@@ -69,9 +76,14 @@ public:
     }
 
 private:
-    // After the status line, this much of a response is read and discarded. Closing earlier would
-    // reset the connection, which many servers log as an error.
-    static constexpr std::size_t max_drained_bytes = 64 * 1024;
+    void try_next(int failure) {
+        if (untried_.empty())
+            return fail("connect to", failure);
+        std::error_code ignored;
+        socket_.close(ignored);
+        connected_ = false;
+        connect();
+    }
 
     void on_connect(int failure) {
         if (std::exchange(connected_, true) || !socket_.is_open())
@@ -83,7 +95,7 @@ private:
             failure = ECONNREFUSED;
         }
         if (failure != 0)
-            return fail("connect to", failure);
+            return try_next(failure);
         if (request_.empty())
             return finish({{true, "connected to " + target_.to_string()}});
         asio::async_write(
@@ -111,13 +123,10 @@ private:
             return;
         if (error && error != asio::error::eof)
             return fail("read from", error.value());
-        if (done_) {
-            received_.append(buffer.data(), size);
-            if (std::optional<CheckResult> result = http_result(received_, /*ended=*/size == 0))
-                std::exchange(done_, nullptr)(std::move(result));
-        }
-        total_received_ += size;
-        if (size == 0 || total_received_ >= max_drained_bytes)
+        response_.feed({buffer.data(), size});
+        if (done_ && response_.result())
+            std::exchange(done_, nullptr)(response_.result());
+        if (response_.is_complete())
             finish(std::nullopt);
     }
 
@@ -127,13 +136,13 @@ private:
     }
 
     asio::ip::tcp::socket socket_;
-    const Endpoint target_;
-    const asio::ip::tcp::endpoint remote_;
+    std::vector<Endpoint> untried_;
+    Endpoint target_;
+    asio::ip::tcp::endpoint remote_;
     const std::string request_;
     CheckDone done_;  // null once it has been called
     bool connected_ = false;
-    Bytes received_;
-    std::size_t total_received_ = 0;
+    HttpResponse response_;
 };
 
 SocketChecks::~SocketChecks() {
@@ -142,16 +151,16 @@ SocketChecks::~SocketChecks() {
             run->close();
 }
 
-void SocketChecks::start(const Endpoint& target, std::string request, TimePoint deadline,
+void SocketChecks::start(const CheckSpec& spec, std::vector<Endpoint> targets, TimePoint deadline,
                          CheckDone done) {
-    const auto run = std::make_shared<Run>(io_, target, std::move(request), std::move(done));
+    const auto run = std::make_shared<Run>(io_, spec, std::move(targets), std::move(done));
     runs_.emplace(deadline, run);
     run->connect();
 }
 
-void SocketChecks::poll() {
-    for (const auto& [deadline, weak] : runs_)
-        if (const auto run = weak.lock())
+void SocketChecks::poll(TimePoint now) {
+    for (auto each = runs_.begin(); each != runs_.end() && each->first <= now; ++each)
+        if (const auto run = each->second.lock())
             run->poll();
 }
 

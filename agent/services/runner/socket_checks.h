@@ -3,19 +3,14 @@
 // Thread safety: call all methods on the event loop's thread.
 #pragma once
 
-#include <functional>
 #include <map>
 #include <memory>
-#include <optional>
-#include <string>
+#include <vector>
 
 #include "agent/net/asio_fwd.h"
 #include "agent/services/check.h"
 
 namespace muster::services {
-
-// Receives the result of a check, or nullopt if it was stopped at its timeout.
-using CheckDone = std::function<void(std::optional<CheckResult>)>;
 
 class SocketChecks {
 public:
@@ -25,12 +20,13 @@ public:
     SocketChecks(const SocketChecks&) = delete;
     SocketChecks& operator=(const SocketChecks&) = delete;
 
-    // Connects to `target`. If `request` is not empty, sends it and judges the HTTP response.
-    // `done` is called once, possibly during this call, and may call only next_deadline().
-    // REQUIRES: `target` is in its shortest form.
-    void start(const Endpoint& target, std::string request, TimePoint deadline, CheckDone done);
-    // Delivers the results that have arrived but that the loop has not handled yet.
-    void poll();
+    // Checks the first of `targets` that accepts a connection. `done` is called once, possibly
+    // during this call, and may call only next_deadline(). REQUIRES: `targets` is not empty.
+    void start(const CheckSpec& spec, std::vector<Endpoint> targets, TimePoint deadline,
+               CheckDone done);
+    // Delivers the results that the loop has not handled yet, for the checks that tick() would
+    // stop.
+    void poll(TimePoint now);
     // Closes the connections that have timed out.
     void tick(TimePoint now);
     TimePoint next_deadline() const;

@@ -40,10 +40,16 @@ Result<std::optional<api::InstanceInfo>> find_declared(Client& client,
 Result<void> declaration_conflict(const api::ServiceAttachRequest& request,
                                   const std::optional<api::InstanceInfo>& declared) {
     std::optional<services::Declaration> terms;
-    if (declared)
-        terms = {declared->check->kind, declared->port, declared->weight};
-    return services::check_attachment({request.name, request.id}, terms, request.port,
-                                      request.weight);
+    if (declared) {
+        terms = {declared->check->kind,
+                 declared->port,
+                 declared->weight,
+                 {declared->instance_tags, declared->meta}};
+        for (const api::CheckState& check : declared->check->all)
+            if (check.kind == to_string(services::CheckKind::Attached))
+                terms->check = check.kind;
+    }
+    return services::check_attachment({request.name, request.id}, terms, request.terms());
 }
 
 // Returns the address and port at which other hosts will look for the instance.

@@ -28,7 +28,7 @@ public:
         return found != users.end() ? std::optional(found->second) : std::nullopt;
     }
     std::uint64_t pick_seed() const override { return 1; }
-    Result<Detach> attach(const ServiceAttachRequest& request,
+    Result<Detach> attach(const ServiceAttachRequest& request, std::int32_t /*pid*/,
                           std::function<void()> on_revoked) override {
         revoke = std::move(on_revoked);
         calls->push_back("attach " + request.name);
@@ -39,6 +39,11 @@ public:
     void report(const ServiceReportRequest& request,
                 std::function<void(const Result<void>&)> done) override {
         calls->push_back((request.up == true ? "pass " : "fail ") + request.name);
+        done({});
+    }
+    void drain(const ServiceDrainRequest& request,
+               std::function<void(const Result<void>&)> done) override {
+        calls->push_back((request.undo ? "undrain " : "drain ") + request.name);
         done({});
     }
     void when_announced(std::function<void()> done) override { done(); }

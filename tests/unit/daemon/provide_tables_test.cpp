@@ -34,23 +34,29 @@ provide = [
     REQUIRE(config.errors.empty());
     using enum services::CheckKind;
     const std::vector<services::Spec> expected{
-        {.name = {"web"}, .port = 80},
+        {.name = {"web"}, .port = 80, .checks = {{.id = "tcp"}}},
         {.name = {"web", "b"},
          .port = 81,
          .address = *Endpoint::parse("fd00::1", 0),
          .weight = 0,
-         .check = Http,
-         .path = "/up?a=b"},
+         .checks = {{.id = "http", .kind = Http, .path = "/up?a=b"}}},
         {.name = {"db"},
          .port = 82,
-         .check = Command,
-         .arguments = {"a", "b"},
-         .interval = 5s,
-         .timeout = 3s,
-         .rise = 3,
-         .fall = 1},
-        {.name = {"job"}, .port = 83, .check = Ttl, .ttl = 1min, .uid = 33},
-        {.name = {"app"}, .port = 84, .check = Attached, .uid = 1000}};
+         .checks = {{.id = "command",
+                     .kind = Command,
+                     .arguments = {"a", "b"},
+                     .interval = 5s,
+                     .timeout = 3s,
+                     .rise = 3,
+                     .fall = 1}}},
+        {.name = {"job"},
+         .port = 83,
+         .checks = {{.id = "ttl", .kind = Ttl, .ttl = 1min}},
+         .uid = 33},
+        {.name = {"app"},
+         .port = 84,
+         .checks = {{.id = "attached", .kind = Attached}},
+         .uid = 1000}};
     CHECK(config.settings.agent.services == expected);
     CHECK(config.entries.back().key == "provide.app");
 }

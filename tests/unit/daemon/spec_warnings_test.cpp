@@ -47,9 +47,9 @@ TEST_CASE("warn_about_program: checks a shell command only if it starts with a l
 TEST_CASE("warn_about_program: checks the program of a health check") {
     services::Spec spec{.name = {"db", "main"}};
     CHECK(program_warning(spec).empty());
-    spec.arguments = {"sh", "-c", "true"};
+    spec.checks = {{.kind = services::CheckKind::Command, .arguments = {"sh", "-c", "true"}}};
     CHECK(program_warning(spec).empty());
-    spec.arguments = {"/nonexistent/ready"};
+    spec.checks[0].arguments = {"/nonexistent/ready"};
     CHECK(program_warning(spec) ==
           "health check of 'db.main': the program '/nonexistent/ready' does not exist");
 }

@@ -3,8 +3,6 @@
 #include <catch2/catch.hpp>
 #include <set>
 
-#include "agent/services/http_check.h"
-
 using namespace muster;
 using namespace muster::services;
 using namespace std::chrono_literals;
@@ -12,7 +10,7 @@ using namespace std::chrono_literals;
 namespace {
 
 struct CheckFixture {
-    explicit CheckFixture(const Spec& spec = {}, std::uint64_t seed = 1)
+    explicit CheckFixture(const CheckSpec& spec = {}, std::uint64_t seed = 1)
         : random(seed), check(spec, now, random) {}
 
     void start() {
@@ -39,7 +37,7 @@ struct CheckFixture {
 
 TEST_CASE("Check: the first result counts at once, and later ones need rise or fall in a row") {
     CHECK_FALSE(CheckFixture().check.passing());
-    CHECK(CheckFixture({.check = CheckKind::None}).check.passing());
+    CHECK(CheckFixture({.starts_passing = true}).check.passing());
     CHECK(CheckFixture().feed("+-+--+-++") == "++++----+");
     CHECK(CheckFixture({.rise = 3, .fall = 1}).feed("-+++-") == "---+-");
 }
@@ -86,7 +84,7 @@ TEST_CASE("Check: a timeout across a stall is no result, but not twice in a row"
 }
 
 TEST_CASE("Check: a TTL check passes until it expires or is failed") {
-    CheckFixture f({.check = CheckKind::Ttl, .ttl = 10s});
+    CheckFixture f({.kind = CheckKind::Ttl, .ttl = 10s});
     CHECK(f.check.next_deadline() == never);
     f.check.report(f.now, {true});
     f.check.expire(f.now + 9s);
@@ -108,18 +106,16 @@ TEST_CASE("Check: a TTL check passes until it expires or is failed") {
     CHECK(f.check.next_deadline() == never);
 }
 
-TEST_CASE("HTTP check: only a complete 2xx status line passes") {
-    const auto verdict = [](BytesView received, bool ended = false) {
-        const std::optional<CheckResult> result = http_result(received, ended);
-        return std::string(!result ? "wait" : result->passed ? "pass" : "fail");
-    };
-    CHECK(verdict("HTTP/1.1 200 OK\r\n") == "pass");
-    CHECK(verdict("HTTP/1.0 204\n") == "pass");
-    CHECK(verdict("HTTP/1.1 200") == "wait");
-    CHECK(verdict("HTTP/1.1 200", /*ended=*/true) == "fail");
-    for (const char* line : {"HTTP/1.1 301 Moved\r\n", "HTTP/1.1 503 x\r\n", "HTTP/1.1 2000 OK\r\n",
-                             "HTTP/1.1 2xx\r\n", "SSH-2.0 200\r\n", "\r\n"}) {
-        CHECK(verdict(line) == "fail");
+TEST_CASE("Check: an initial pass lasts one TTL, and a restart does not repeat it") {
+    CheckFixture f({.kind = CheckKind::Ttl, .ttl = 10s, .starts_passing = true});
+    CHECK(f.check.passing());
+    SECTION("expiry") {
+        f.check.expire(f.now += 10s);
     }
-    CHECK(verdict("HTTP/1.1 200 " + Bytes(1024, 'x') + "\r\n") == "fail");
+    SECTION("restart") {
+        f.check.restore(f.now, {.checked_at = f.now - 1s}, /*is_restart=*/true);
+    }
+    CHECK_FALSE(f.check.passing());
+    f.check.report(f.now + 1s, {false});
+    CHECK(f.check.failing_since() == f.now);
 }

@@ -12,7 +12,7 @@ namespace {
 struct DampingFixture {
     void restart(bool planned = false) {
         instances.detach(now, ticket, planned);
-        ticket = *instances.attach(now, {"web"}, 80, {});
+        ticket = *instances.attach(now, {"web"}, {80});
     }
     // Restarts the process, and returns how long the instance stays down.
     Duration downtime(bool planned = false) {
@@ -34,7 +34,7 @@ struct DampingFixture {
 
     TimePoint now{100s};
     LocalInstances instances{1};
-    LocalInstances::Ticket ticket = *instances.attach(now, {"web"}, 80, {});
+    LocalInstances::Ticket ticket = *instances.attach(now, {"web"}, {80});
 };
 
 }  // namespace
@@ -68,7 +68,7 @@ TEST_CASE("Damping: a polled server that restarts every 42 s is not damped, unli
     const Duration period = GENERATE(42s, 12s);
     TimePoint now{100s};
     LocalInstances instances(1);
-    instances.configure(now, {{.name = {"web"}, .port = 80}});
+    instances.configure(now, {{.name = {"web"}, .port = 80, .checks = {CheckSpec()}}});
     bool was_withheld = false;
     for (; now < TimePoint(10min); now = instances.next_deadline()) {
         instances.expire(now);
@@ -82,7 +82,7 @@ TEST_CASE("Damping: a polled server that restarts every 42 s is not damped, unli
 TEST_CASE("Damping: a reload that replaces the instance ends its delay") {
     DampingFixture f;
     f.damp();
-    f.instances.configure(f.now, {{.name = {"web"}, .port = 81, .check = CheckKind::None}});
+    f.instances.configure(f.now, {{.name = {"web"}, .port = 81}});
     CHECK(f.is_up());
 }
 
@@ -91,8 +91,8 @@ TEST_CASE("Damping: the last instance of a service is released") {
     const std::uint32_t sibling_weight = GENERATE(0U, 1U);
     DampingFixture f;
     f.damp();
-    REQUIRE(f.instances.attach(f.now, {"web", "b"}, 81, sibling_weight));
-    REQUIRE(f.instances.attach(f.now, {"www"}, 82, {}));
+    REQUIRE(f.instances.attach(f.now, {"web", "b"}, {81, sibling_weight}));
+    REQUIRE(f.instances.attach(f.now, {"www"}, {82}));
     f.instances.release_last(f.now, [&](BytesView) { return elsewhere; });
     CHECK(f.is_up() == (!elsewhere && sibling_weight == 0));
     CHECK(f.instances.tags().back().up);

@@ -20,10 +20,10 @@ std::string summary_of(const LocalInstances& instances) {
 TEST_CASE("LocalInstances: an undeclared instance exists while it is attached") {
     const TimePoint now{1s};
     LocalInstances instances(1);
-    CHECK_FALSE(instances.attach(now, {"web"}, 0, {}));
-    const auto ticket = instances.attach(now, {"web"}, 80, 3);
+    CHECK_FALSE(instances.attach(now, {"web"}, {0}));
+    const auto ticket = instances.attach(now, {"web"}, {80, 3});
     REQUIRE(ticket);
-    CHECK(instances.attach(now, {"web"}, 80, 3).error().code == ErrorCode::AlreadyAttached);
+    CHECK(instances.attach(now, {"web"}, {80, 3}).error().code == ErrorCode::AlreadyAttached);
     CHECK(instances.configure(now, {}).empty());
     CHECK(summary_of(instances) == "web=80/up/3");
     instances.detach(now, *ticket);
@@ -33,17 +33,18 @@ TEST_CASE("LocalInstances: an undeclared instance exists while it is attached") 
 TEST_CASE("LocalInstances: attach and report must match the declaration") {
     const TimePoint now{1s};
     LocalInstances instances(1);
-    instances.configure(now, {{.name = {"app"}, .port = 1, .check = CheckKind::Attached},
-                              {.name = {"job"}, .port = 2, .check = CheckKind::Ttl, .ttl = 1s},
-                              {.name = {"web"}, .port = 3}});
-    CHECK_FALSE(instances.attach(now, {"web"}, 3, {}));
-    CHECK_FALSE(instances.attach(now, {"app"}, 9, {}));
-    CHECK_FALSE(instances.attach(now, {"app"}, 1, 9));
+    instances.configure(
+        now, {{.name = {"app"}, .port = 1, .checks = {{.kind = CheckKind::Attached}}},
+              {.name = {"job"}, .port = 2, .checks = {{.kind = CheckKind::Ttl, .ttl = 1s}}},
+              {.name = {"web"}, .port = 3, .checks = {CheckSpec()}}});
+    CHECK_FALSE(instances.attach(now, {"web"}, {3}));
+    CHECK_FALSE(instances.attach(now, {"app"}, {9}));
+    CHECK_FALSE(instances.attach(now, {"app"}, {1, 9}));
     for (const char* name : {"app", "web", "unknown"})
         CHECK_FALSE(instances.report(now, {name}, {true}));
     CHECK(summary_of(instances) == "app=1/down job=2/down web=3/down");
 
-    const auto ticket = instances.attach(now, {"app"}, 0, {});
+    const auto ticket = instances.attach(now, {"app"}, {0});
     CHECK(instances.report(now, {"job"}, {true}));
     CHECK(summary_of(instances) == "app=1/up job=2/up web=3/down");
     instances.detach(now, *ticket);
@@ -55,13 +56,13 @@ TEST_CASE("LocalInstances: a reload keeps the state unless the check has a new t
     using Phrases = std::vector<std::string>;
     const TimePoint now{1s};
     LocalInstances instances(1);
-    Spec web{.name = {"web"}, .port = 80};
+    Spec web{.name = {"web"}, .port = 80, .checks = {CheckSpec()}};
     CHECK(instances.configure(now, {web}) == Phrases{"service \"web\" added"});
     instances.finish(now, instances.start_next(now)->ticket, CheckResult{true});
     CHECK(instances.configure(now, {web}).empty());
 
     web.weight = 5;
-    web.interval = 1s;
+    web.checks[0].interval = 1s;
     CHECK(instances.configure(now, {web}) == Phrases{"service \"web\" changed"});
     CHECK(summary_of(instances) == "web=80/up/5");
 
@@ -78,10 +79,10 @@ TEST_CASE("LocalInstances: a reload keeps the state unless the check has a new t
 TEST_CASE("LocalInstances: a reload ends an attachment unless its target and user stay") {
     const TimePoint now{1s};
     LocalInstances instances(1);
-    Spec app{.name = {"app"}, .port = 1, .check = CheckKind::Attached};
+    Spec app{.name = {"app"}, .port = 1, .checks = {{.kind = CheckKind::Attached}}};
     app.uid = 33;
     instances.configure(now, {app});
-    const auto ticket = instances.attach(now, {"app"}, 0, {});
+    const auto ticket = instances.attach(now, {"app"}, {0});
     REQUIRE(ticket);
     app.weight = 2;
     instances.configure(now, {app});
@@ -101,7 +102,7 @@ TEST_CASE("LocalInstances: a reload ends an attachment unless its target and use
     CHECK_FALSE(instances.tags().front().up);
 
     // The end of the old connection does not affect the next attachment.
-    REQUIRE(instances.attach(now, {"app"}, 0, {}));
+    REQUIRE(instances.attach(now, {"app"}, {0}));
     instances.detach(now, *ticket);
     CHECK(instances.tags().front().up);
 }

@@ -11,14 +11,14 @@ namespace {
 // One declared instance, which passed its check just before the agent stopped.
 struct RestartFixture {
     explicit RestartFixture(CheckKind kind)
-        : spec{.name = {"web"}, .port = 80, .check = kind, .ttl = 10s} {
+        : spec{.name = {"web"}, .port = 80, .checks = {{.kind = kind, .ttl = 10s}}} {
         instances.configure(now, {spec});
         if (is_polled(kind))
             poll(true);
         else if (kind == CheckKind::Ttl)
             REQUIRE(instances.report(now, {"web"}, {true}));
         else
-            REQUIRE(instances.attach(now, {"web"}, 0, {}));
+            REQUIRE(instances.attach(now, {"web"}, {0}));
     }
     void poll(bool passes) {
         now = std::max(now, instances.next_deadline());
@@ -59,9 +59,9 @@ TEST_CASE("SavedState: every kind of check keeps its state while that is current
     SECTION("after a leave, only until the next result is due") {
         f.leaves = true;
         f.restart(1s);
-        CHECK(f.is_up() == (f.spec.check != Attached));
+        CHECK(f.is_up() == (f.spec.checks[0].kind != Attached));
         f.restart(2s);
-        CHECK(f.is_up() == (f.spec.check == Ttl));
+        CHECK(f.is_up() == (f.spec.checks[0].kind == Ttl));
     }
     SECTION("but not for another port") {
         f.spec.port = 81;
@@ -69,7 +69,7 @@ TEST_CASE("SavedState: every kind of check keeps its state while that is current
         CHECK_FALSE(f.is_up());
     }
     SECTION("but not for another kind of check") {
-        f.spec.check = f.spec.check == Tcp ? Http : Tcp;
+        f.spec.checks[0].kind = f.spec.checks[0].kind == Tcp ? Http : Tcp;
         f.restart(1s);
         CHECK_FALSE(f.is_up());
     }
@@ -103,14 +103,14 @@ TEST_CASE("SavedState: restarts do not extend a TTL") {
 
 TEST_CASE("SavedState: an attached instance stays up only if a process attaches in time") {
     RestartFixture f(CheckKind::Attached);
-    REQUIRE(f.instances.attach(f.now, {"web", "gone"}, 81, {}));
-    REQUIRE(f.instances.attach(f.now, {"web", "moved"}, 82, 5));
+    REQUIRE(f.instances.attach(f.now, {"web", "gone"}, {81}));
+    REQUIRE(f.instances.attach(f.now, {"web", "moved"}, {82, 5}));
     const std::vector<ServiceTag> before = f.instances.tags();
     f.restart(1s);
     f.instances.configure(f.now, {f.spec});
     CHECK(f.instances.tags() == before);
     CHECK(f.instances.next_deadline() == f.now + reattach_grace);
-    REQUIRE(f.instances.attach(f.now, {"web", "moved"}, 83, {}));
+    REQUIRE(f.instances.attach(f.now, {"web", "moved"}, {83}));
     f.instances.expire(f.now + reattach_grace);
     CHECK(f.instances.tags() ==
           std::vector<ServiceTag>{{{"web"}, 80, false}, {{"web", "moved"}, 83, true}});
@@ -134,8 +134,9 @@ TEST_CASE("SavedState: the tags of an older version restore its instances") {
     CHECK(instances_from_tags({{"svc.hand", "1/up"}}, {}).empty());
     const TimePoint now{100s};
     LocalInstances instances(1);
-    instances.configure(now, {{.name = {"job"}, .port = 2, .check = CheckKind::Ttl, .ttl = 1s},
-                              {.name = {"web"}, .port = 4}});
+    instances.configure(
+        now, {{.name = {"job"}, .port = 2, .checks = {{.kind = CheckKind::Ttl, .ttl = 1s}}},
+              {.name = {"web"}, .port = 4, .checks = {CheckSpec()}}});
     instances.restore(now, {.instances = instances_from_tags(tags, {{"svc.hand", "1/up"}})},
                       /*has_left=*/false);
     CHECK(instances.tags() ==

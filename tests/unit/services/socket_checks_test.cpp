@@ -10,20 +10,21 @@ namespace {
 
 // A loopback server and one check of it. The loop runs only when the test says so.
 struct CheckedServer {
-    void start(const std::string& request) {
-        checks->start(target, request, deadline, [this](const std::optional<CheckResult>& result) {
-            outcomes += !result ? "timed out" : result->passed ? "passed" : result->output;
-        });
+    void start(CheckKind kind) {
+        checks->start(
+            {.kind = kind}, {target}, deadline, [this](const std::optional<CheckResult>& result) {
+                outcomes += !result ? "timed out" : result->passed ? "passed" : result->output;
+            });
     }
     // Returns the server's end of the connection, once the request has arrived.
     asio::ip::tcp::socket accept_request() {
-        start("GET / HTTP/1.0\r\n\r\n");
+        start(CheckKind::Http);
         asio::ip::tcp::socket socket = listener.accept();
         REQUIRE(loop.run_until([&] { return socket.available() > 0; }));
         return socket;
     }
     std::string outcomes_at_deadline() {
-        checks->poll();
+        checks->poll(deadline);
         checks->tick(deadline);
         loop.poll();
         CHECK(checks->next_deadline() == never);
@@ -41,12 +42,12 @@ struct CheckedServer {
 TEST_CASE("SocketChecks: a result that the loop has not handled yet beats its timeout") {
     CheckedServer server;
     SECTION("connected") {
-        server.start("");
+        server.start(CheckKind::Tcp);
         CHECK(server.outcomes_at_deadline() == "passed");
     }
     SECTION("refused") {
         server.listener.close();
-        server.start("");
+        server.start(CheckKind::Tcp);
         CHECK_THAT(server.outcomes_at_deadline(), Catch::StartsWith("cannot connect"));
     }
     SECTION("HTTP response") {
@@ -64,7 +65,7 @@ TEST_CASE("SocketChecks: a silent server times out once") {
 
 TEST_CASE("SocketChecks: no result is reported after destruction") {
     CheckedServer server;
-    server.start("");
+    server.start(CheckKind::Tcp);
     server.checks.reset();
     server.loop.poll();
     CHECK(server.outcomes.empty());

@@ -1,0 +1,23 @@
+// Parses the health checks of a [[provide]] table (docs/services.md, "Checks").
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "agent/services/spec.h"
+#include "daemon/config/origin.h"
+
+namespace muster {
+
+// Returns `options` followed by the keys of a check in `section`, which must be a literal.
+std::vector<Option> with_check_options(const char* section, std::vector<Option> options);
+// Returns the keys of a [[provide.checks]] table.
+const std::vector<Option>& nested_check_options();
+
+// Returns the check in `provide` itself and those in its [[provide.checks]] tables. On failure,
+// appends to `errors` and returns nullopt.
+std::optional<std::vector<services::CheckSpec>> parse_checks(const ConfigTable& provide,
+                                                             std::vector<std::string>& errors);
+
+}  // namespace muster
