@@ -33,6 +33,7 @@ add_library(muster_cli STATIC
     commands/services/output_file.cpp
     commands/services/output_watch.cpp
     commands/services/proxy_config.cpp
+    commands/services/readiness.cpp
     commands/services/service.cpp
     commands/services/service_run.cpp
     commands/services/service_watch.cpp
@@ -64,7 +65,7 @@ add_library(muster_cli STATIC
 target_link_libraries(muster_cli
     PUBLIC muster_api_client
     PRIVATE muster_cli11 muster_os muster_history muster_hooks muster_lock_holder muster_nettle
-        muster_process muster_version)
+        muster_http_response muster_process muster_version)
 find_path(MUSTER_MUSTACHE_INCLUDE kainjow/mustache.hpp REQUIRED)
 target_include_directories(muster_cli SYSTEM PRIVATE ${MUSTER_MUSTACHE_INCLUDE})
 

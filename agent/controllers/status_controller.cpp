@@ -1,8 +1,10 @@
 #include "agent/controllers/status_controller.h"
 
 #include <sched.h>
+#include <sys/prctl.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 #include "agent/controllers/stats.h"
@@ -16,6 +18,12 @@
 namespace muster {
 
 namespace {
+
+// For a unit without root, nearly every sandboxing option implies NoNewPrivileges.
+bool is_under_systemd_sandbox() {
+    // NOLINTNEXTLINE(concurrency-mt-unsafe): the environment does not change while the agent runs
+    return std::getenv("INVOCATION_ID") != nullptr && ::prctl(PR_GET_NO_NEW_PRIVS, 0, 0, 0, 0) == 1;
+}
 
 unsigned usable_cpus() {
     cpu_set_t set;
@@ -287,6 +295,7 @@ std::vector<api::Finding> StatusController::findings() const {
     add_network_facts(facts);
     add_election_facts(facts);
     facts.instances = agent_.instances.local_instances();
+    facts.is_sandboxed = is_under_systemd_sandbox();
     facts.locks = agent_.locks.facts();
     facts.member_data = agent_.member_data.facts();
     if (agent_.driver.node().has_joined())

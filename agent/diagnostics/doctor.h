@@ -136,6 +136,7 @@ struct Facts {
     std::vector<hooks::HookStatus> hooks;
     std::vector<hooks::Spec> hook_specs;       // in the same order
     std::vector<api::InstanceInfo> instances;  // this agent's, with their checks
+    bool is_sandboxed = false;                 // systemd restricts the agent and its children
     LockFacts locks;
     DataFacts member_data;
 };

@@ -135,6 +135,9 @@ std::string curl_configuration(const CheckSpec& spec, const std::vector<Endpoint
     text += curl_targets(targets);
     text += curl_option("noproxy", "*");
     text += curl_option("output", "/dev/null");
+    // The agent enforces the timeout. This one applies if the agent has crashed.
+    const auto seconds = std::chrono::ceil<std::chrono::seconds>(spec.timeout).count();
+    text += curl_option("max-time", std::to_string(seconds + 2));
     text += curl_option("max-filesize", std::to_string(max_response_size));
     text += curl_option("write-out", std::string(curl_status_mark) + "%{http_code}");
     text += spec.method == "HEAD" ? "head\n" : curl_option("request", spec.method);

@@ -277,6 +277,8 @@ private:
     void add_services() {
         Settings& s = out_.settings;
         s.agent.services = parse_provide_tables(provide_tables_, s, environment_, out_.errors);
+        for (const services::Spec& spec : s.agent.services)
+            warn_about_address(spec, s.agent.bind, out_.warnings);
         // A running agent reports a missing program as the check's result.
         if (out_.action != LoadedConfig::Action::Validate)
             return;

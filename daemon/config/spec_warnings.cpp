@@ -76,4 +76,14 @@ void warn_about_program(const services::Spec& spec, const Environment& environme
     }
 }
 
+void warn_about_address(const services::Spec& spec, const Endpoint& bind,
+                        std::vector<std::string>& warnings) {
+    if (spec.address.is_loopback() && !bind.is_loopback()) {
+        warnings.push_back("provide '" + spec.name.to_string() + "': the address " +
+                           spec.address.ip_text() +
+                           " sends clients on other hosts to their own host (to run only the check "
+                           "on loopback, use check_address)");
+    }
+}
+
 }  // namespace muster

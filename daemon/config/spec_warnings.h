@@ -23,4 +23,8 @@ void warn_about_program(const hooks::Spec& spec, const Environment& environment,
 void warn_about_program(const services::Spec& spec, const Environment& environment,
                         std::vector<std::string>& warnings);
 
+// Warns if other hosts would be sent to a loopback address. `bind` is the agent's address.
+void warn_about_address(const services::Spec& spec, const Endpoint& bind,
+                        std::vector<std::string>& warnings);
+
 }  // namespace muster

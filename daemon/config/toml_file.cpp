@@ -349,6 +349,8 @@ private:
                                  : section.empty() && key == "services") {
             return text + provide_hint;
         }
+        if (section == "provide.checks" && (key == "port" || key == "address"))
+            return text + " (did you mean 'check_" + std::string(key) + "'?)";
         if (section == "provide.checks" &&
             find_option(provide_options(), "provide", key) != nullptr) {
             return text + " (it belongs in [[provide]], before the first [[provide.checks]])";

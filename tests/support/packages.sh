@@ -9,7 +9,7 @@
 
 declare -gA package_sets=(
     [build]="g++ cmake ninja-build
-             libasio-dev libmsgpack-cxx-dev libcli11-dev libspdlog-dev libtomlplusplus-dev nlohmann-json3-dev
+             libasio-dev libboost-dev libmsgpack-cxx-dev libcli11-dev libspdlog-dev libtomlplusplus-dev nlohmann-json3-dev
              libre2-dev libsqlite3-dev nettle-dev libxxhash-dev libtsl-hopscotch-map-dev libevent-dev
              libkainjow-mustache-dev"
     [runner]="python3"
@@ -25,7 +25,7 @@ declare -gA package_sets=(
     [python]="flake8 mypy"
     [harness]="procps util-linux"
     [faults]="iproute2 nftables"
-    [e2e]="tmux tzdata python3-jsonschema python3-yaml"
+    [e2e]="curl openssl tmux tzdata python3-jsonschema python3-yaml"
     [monitoring]="python3-yaml"
     [proxies]="libpcre2-8-0 libssl3 liblua5.3-0 libopentracing-c-wrapper0"
     [services]="bind9-dnsutils"
@@ -57,6 +57,7 @@ declare -gA debian_13_packages=(
 # How to recognise a package on another distribution. By default, it is a command of the same name.
 declare -gA package_probes=(
     [libasio-dev]="header asio.hpp"
+    [libboost-dev]="header boost/beast/http/basic_parser.hpp"
     [libmsgpack-cxx-dev]="header msgpack.hpp"
     [libcli11-dev]="header CLI/CLI.hpp"
     [libspdlog-dev]="header spdlog/spdlog.h"

@@ -115,7 +115,7 @@ std::optional<Peer> peer_of(int descriptor) {
     if (::getsockopt(descriptor, SOL_SOCKET, SO_PEERGROUPS, groups.data(), &size) != 0)
         groups.clear();
     groups.push_back(credentials.gid);
-    return Peer{credentials.uid, std::move(groups)};
+    return Peer{credentials.uid, std::move(groups), credentials.pid};
 }
 
 }  // namespace muster::api

@@ -35,6 +35,7 @@ Result<int> listen_tcp(const Endpoint& endpoint, bool clients_authenticate);
 struct Peer {
     uid_t uid;
     std::vector<gid_t> groups;  // primary and supplementary
+    pid_t pid = 0;              // 0 if it is outside this PID namespace
 };
 // Returns nullopt if the kernel does not report them.
 std::optional<Peer> peer_of(int descriptor);

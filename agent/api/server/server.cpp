@@ -237,6 +237,7 @@ void Server::Impl::admit(SocketConnection::Socket socket, const Peer* peer) {
     if (peer != nullptr) {
         access = unix_access(peer->uid, ::geteuid(), config.writers);
         access.may_lock = !access.may_change && is_lock_user(config, *peer);
+        access.pid = peer->pid;
     } else {
         access.may_change = true;
         access.needs_auth = !config.auth_key.empty();

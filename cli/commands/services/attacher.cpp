@@ -1,8 +1,10 @@
 #include "cli/commands/services/attacher.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
+#include "agent/format/escape.h"
 #include "agent/services/local_instances.h"
 #include "cli/commands/services/own_member.h"
 
@@ -15,6 +17,7 @@ constexpr Duration attach_interval = std::chrono::milliseconds(50);
 // The interval once the agent has refused the instance more than `quick_retries` times in a row.
 constexpr Duration refused_interval = std::chrono::seconds(1);
 constexpr std::uint64_t quick_retries = 10;
+constexpr auto readiness_pause = std::chrono::milliseconds(200);
 constexpr auto port_timeout = std::chrono::seconds(1);
 constexpr auto detach_timeout = std::chrono::milliseconds(250);
 // A port that is still closed after this long is reported.
@@ -69,10 +72,12 @@ Result<Endpoint> announced_endpoint(Client& client, const api::ServiceAttachRequ
 
 }  // namespace
 
-Attacher::Attacher(const Context& context, api::ServiceAttachRequest request, int cancel_fd)
+Attacher::Attacher(const Context& context, api::ServiceAttachRequest request, Readiness readiness,
+                   int cancel_fd)
     : cancel_fd_(cancel_fd),
       link_(context.target(), {}, cancel_fd),
       request_(std::move(request)),
+      readiness_(std::move(readiness)),
       log_(context) {}
 
 void Attacher::run_until_cancelled() {
@@ -97,7 +102,7 @@ void Attacher::run_until_cancelled() {
     }
 }
 
-// Succeeds if the instance is attached or its port is not open yet.
+// Succeeds if the instance is attached or is not ready yet.
 Result<void> Attacher::try_attach(Client& client, bool is_new) {
     if (is_new) {
         const Result<Endpoint> endpoint = announced_endpoint(client, request_);
@@ -113,11 +118,44 @@ Result<void> Attacher::try_attach(Client& client, bool is_new) {
         }
         return {};
     }
+    if (!is_ready())
+        return {};
     if (const auto reply = client.call(commands::service_attach, request_); !reply)
         return reply.error();
     attached_ = was_attached_ = true;
     log_.succeeded("attached " + label_of(request_));
+    if (const Result<void> result = check_description_applied(client); !result)
+        log_.failed(result.error().text);
     return {};
+}
+
+// An older agent ignores tags and meta. Serving without them is better than not serving.
+Result<void> Attacher::check_description_applied(Client& client) const {
+    if (request_.terms().description.empty())
+        return {};
+    const auto local = client.call(commands::services, {.name = request_.name, .local = true});
+    if (!local || local->instances.empty() ||
+        std::any_of(
+            local->instances.begin(), local->instances.end(),
+            [](const api::InstanceInfo& each) { return each.check && !each.check->all.empty(); })) {
+        return {};
+    }
+    return Error{"the agent is too old for --tag and --meta, so " + label_of(request_) +
+                 " has none until it is upgraded"};
+}
+
+bool Attacher::is_ready() {
+    const Result<void> result = check_readiness(readiness_, endpoint_, cancel_fd_);
+    if (result) {
+        readiness_ = {};  // a slow check must not delay attaching to a restarted agent
+        return true;
+    }
+    if (Clock::now() - started_ >= slow_start && !is_cancelled()) {
+        log_.failed(label_of(request_) +
+                    " is not ready: " + format::printable(result.error().text));
+    }
+    wait_for_input(cancel_fd_, Clock::now() + readiness_pause);
+    return false;
 }
 
 void Attacher::announce_stop() {

@@ -1,6 +1,6 @@
 // Attacher keeps an instance attached to the agent for `muster service run`. It attaches once the
-// instance's port accepts connections, and again whenever the agent restarts. Destroying it closes
-// the connection, which detaches the instance.
+// instance's port accepts connections and it is ready, and again whenever the agent restarts.
+// Destroying it closes the connection, which detaches the instance.
 //
 // Thread safety: use it from one thread. Every wait ends when `cancel_fd` becomes readable.
 #pragma once
@@ -9,13 +9,15 @@
 #include "agent/api/protocol/local_services.h"
 #include "agent/api/protocol/services.h"
 #include "cli/commands/services/errors.h"
+#include "cli/commands/services/readiness.h"
 
 namespace muster::cli {
 
 class Attacher {
 public:
     // REQUIRES: `context` outlives the attacher, and `cancel_fd` is valid.
-    Attacher(const Context& context, api::ServiceAttachRequest request, int cancel_fd);
+    Attacher(const Context& context, api::ServiceAttachRequest request, Readiness readiness,
+             int cancel_fd);
 
     // Attaches, and stays attached until `cancel_fd` is readable. Reports problems and retries.
     void run_until_cancelled();
@@ -26,12 +28,15 @@ public:
 
 private:
     Result<void> try_attach(Client& client, bool is_new);
+    bool is_ready();
+    Result<void> check_description_applied(Client& client) const;
     void disconnect();
     bool is_cancelled() const { return wait_for_input(cancel_fd_, Clock::now()); }
 
     const int cancel_fd_;
     api::ReconnectingClient link_;
     const api::ServiceAttachRequest request_;
+    Readiness readiness_;  // empty once it has passed
     RetryLog log_;
     const Clock::time_point started_ = Clock::now();
     Endpoint endpoint_;           // looked up once for each connection

@@ -3,6 +3,7 @@
 #include <chrono>
 
 #include "agent/format/duration.h"
+#include "agent/services/http_check.h"
 #include "cli/commands/services/errors.h"
 #include "cli/commands/services/service_run.h"
 
@@ -27,6 +28,7 @@ void declare_instance(FlagSet& flags, Request& request) {
 
 struct RunService final : Command {
     api::ServiceAttachRequest request;
+    Readiness readiness;
     // A proxy's reload may have to wait a second for the previous one.
     Duration linger = std::chrono::seconds(2);
     process::ChildPolicy children;
@@ -40,6 +42,21 @@ struct RunService final : Command {
             .option("--weight", "N", request.weight,
                     "the weight, if the instance is not declared (default: 1)")
             .range(0, cluster::max_service_weight);
+        flags.option("--tag", "TAG", request.instance_tags, "a tag of the instance; repeatable")
+            .not_empty();
+        flags.option("--meta", "KEY=VALUE", request.meta, "metadata of the instance; repeatable");
+        flags
+            .option("--ready-path", "PATH", readiness.path,
+                    "wait until an HTTP GET of this path returns a 2xx status")
+            .check([](const std::string& text) {
+                return services::is_http_path(text) ? ""
+                                                    : "must start with '/' and have at most 1024 "
+                                                      "printable ASCII characters without spaces";
+            });
+        flags
+            .option("--ready-command", "SCRIPT", readiness.command,
+                    "wait until this shell command succeeds")
+            .not_empty();
         flags
             .option("--linger", "DURATION", linger,
                     "time from detaching to passing a termination signal on (default: 2s)")
@@ -48,12 +65,14 @@ struct RunService final : Command {
         flags.argument("CMD", command, "the command and its arguments").required();
     }
     std::string validate(bool /*json*/) override {
+        if (const Result<void> result = request.validate(); !result)
+            return result.error().text;
         if (linger <= std::chrono::hours(1))
             return {};
         return "--linger: must be at most 1h, got " + format::duration_to_string(linger);
     }
     ExitStatus run(const Context& context) override {
-        return run_service(context, request, command, linger, children);
+        return run_service(context, request, readiness, command, linger, children);
     }
 };
 
@@ -64,6 +83,7 @@ struct ReportService final : Command {
 
     void declare(FlagSet& flags) override {
         declare_instance(flags, request);
+        flags.option("--check", "ID", request.check, "one of several TTL checks");
         flags.option("--note", "NOTE", request.note, "shown by `muster services --local`")
             .check([](const std::string& text) {
                 return text.size() <= api::max_note_size
@@ -82,6 +102,26 @@ struct ReportService final : Command {
     }
 };
 
+struct DrainService final : Command {
+    api::ServiceDrainRequest request;
+
+    explicit DrainService(bool undo) { request.undo = undo; }
+
+    void declare(FlagSet& flags) override { declare_instance(flags, request); }
+    ExitStatus run(const Context& context) override {
+        if (const auto reply = context.request(commands::service_drain, request); !reply) {
+            return context.fail(
+                reply.error().code == ErrorCode::UnknownCommand
+                    ? "the agent cannot drain one instance (it is Serf or an older musterd)"
+                    : reply.error().text);
+        }
+        if (!context.json())
+            return ExitStatus::Done;
+        return context.print(api::json_object(
+            [&](format::Encoder& json) { api::json_field(json, "drained", !request.undo); }));
+    }
+};
+
 }  // namespace
 
 void add_local_service_commands(CommandTable& table) {
@@ -95,6 +135,8 @@ void add_local_service_commands(CommandTable& table) {
          "Runs the command, and announces the instance once its port accepts connections. "
          "The instance goes down as soon as the command exits. The command keeps running "
          "while the agent is down.\n\n"
+         "The --ready options are tried every 250ms, for up to 10s each, until they have passed "
+         "once. SCRIPT gets the instance's address in MUSTER_ADDR.\n\n"
          "On SIGTERM, SIGINT or SIGQUIT, the instance goes down first and the command gets"
          " the signal after --linger, when other hosts have stopped using it. A second "
          "signal ends the wait.\n\n"
@@ -117,6 +159,13 @@ void add_local_service_commands(CommandTable& table) {
                                      "service fail worker --note overloaded",
                                      "The instance must be declared with check = \"ttl\".\n\n"
                                      R"(JSON: {"passing":false})"});
+    table.add<DrainService, false>({"service drain", topic, "Stop sending traffic to one instance",
+                                    "service drain web",
+                                    "The instance is announced as down until `muster service "
+                                    "undrain`, even if it, the agent or the host restarts.\n\n"
+                                    R"(JSON: {"drained":true})"});
+    table.add<DrainService, true>({"service undrain", topic, "End the drain of an instance",
+                                   "service undrain web", R"(JSON: {"drained":false})"});
 }
 
 }  // namespace muster::cli

@@ -21,7 +21,7 @@ public:
     // REQUIRES: `context` outlives the guard.
     explicit ServiceGuard(const Context& context) : context_(context) {}
 
-    Result<RunExit> run(const api::ServiceAttachRequest& request,
+    Result<RunExit> run(const api::ServiceAttachRequest& request, const Readiness& readiness,
                         const std::vector<std::string>& command, Duration linger,
                         const process::ChildPolicy& children);
 
@@ -45,6 +45,7 @@ private:
 };
 
 Result<RunExit> ServiceGuard::run(const api::ServiceAttachRequest& request,
+                                  const Readiness& readiness,
                                   const std::vector<std::string>& command, Duration linger,
                                   const process::ChildPolicy& children) {
     // Start before connecting. The supervisor is a fork, and would keep the connection open.
@@ -58,7 +59,7 @@ Result<RunExit> ServiceGuard::run(const api::ServiceAttachRequest& request,
     int stop_signal = 0;
     bool was_attached = false;
     {
-        Attacher attacher(context_, request, events_.get());
+        Attacher attacher(context_, request, readiness, events_.get());
         while (stop_signal == 0 && !has_exited()) {
             attacher.run_until_cancelled();
             stop_signal = take_stop_signal();
@@ -114,11 +115,12 @@ Result<RunExit> ServiceGuard::wait_for_exit() {
 }  // namespace
 
 ExitStatus run_service(const Context& context, const api::ServiceAttachRequest& request,
-                       const std::vector<std::string>& command, Duration linger,
-                       const process::ChildPolicy& children) {
+                       const Readiness& readiness, const std::vector<std::string>& command,
+                       Duration linger, const process::ChildPolicy& children) {
     if (auto result = check_attachable(context, request); !result)
         return context.fail(service_error_text(result.error()));
-    const Result<RunExit> result = ServiceGuard(context).run(request, command, linger, children);
+    const Result<RunExit> result =
+        ServiceGuard(context).run(request, readiness, command, linger, children);
     return report_exit(context, result);
 }
 

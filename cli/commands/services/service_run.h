@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "agent/api/protocol/local_services.h"
-#include "agent/api/protocol/services.h"
+#include "cli/commands/services/readiness.h"
 #include "cli/commands/wrapper.h"
 #include "cli/context.h"
 
@@ -14,7 +14,7 @@ namespace muster::cli {
 // Runs `command` under a supervisor (agent/process/supervisor.h) and returns its exit code. After a
 // termination signal, detaches the instance and waits for `linger` before it passes the signal on.
 ExitStatus run_service(const Context& context, const api::ServiceAttachRequest& request,
-                       const std::vector<std::string>& command, Duration linger,
-                       const process::ChildPolicy& children);
+                       const Readiness& readiness, const std::vector<std::string>& command,
+                       Duration linger, const process::ChildPolicy& children);
 
 }  // namespace muster::cli

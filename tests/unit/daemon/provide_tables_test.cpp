@@ -78,6 +78,19 @@ TEST_CASE("Provide tables: an error names the file, the line and the key") {
         {web + "check = 'command'", "m.toml:1: provide 'web': run: a command is required"},
         {web + "check = 'ttl'", "m.toml:1: provide 'web': ttl: is required"},
         {web + "check = 'attached'\nuser = 'x'", "m.toml:5: provide 'web': user: this host has no"},
+        {web + "check_address = 'a:80'", "m.toml:4: provide 'web': check_address: must be an IP"},
+        {web + "check = 'http'\nmethod = 'GET /'", "m.toml:5: provide 'web': method: must be"},
+        {web + "check = 'http'\nca_file = '/a'", "m.toml:5: provide 'web': ca_file: applies only"},
+        {web + "check = 'https'\nca_file = 'a'",
+         "m.toml:5: provide 'web': ca_file: must be an abs"},
+        {web + "meta = {a = '" + std::string(513, 'x') + "'}", "m.toml:4: provide 'web': meta: "},
+        {web + "[[provide.check]]", "m.toml:4: provide.check must be a string (for several"},
+        {web + "fall = 1\n[[provide.checks]]", "(move it into a [[provide.checks]] table)"},
+        {web + "[[provide.checks]]\nweight = 2", "(it belongs in [[provide]], before the first"},
+        {web + "[[provide.checks]]\nport = 2", "(did you mean 'check_port'?)"},
+        {web + "[[provide.checks]]\nrise = 0", "m.toml:5: provide 'web': rise: must be"},
+        {web + "checks = [{id = 'a'}, {id = 'a'}]", "id: another check of this instance has"},
+        {web + "checks = [{}, {}, {}, {}, {}, {}, {}, {}, {}]", "at most 8 checks"},
         {web + web, "m.toml:5: provide 'web': name: duplicate instance (first declared at line 1"},
         {web + "[tag]\n'svc.web' = '1'", "m.toml:2: provide 'web': name: the tag 'svc.web' cannot"},
         {web + "[tag]\na = '" + std::string(470, 'x') + "'",
@@ -86,4 +99,29 @@ TEST_CASE("Provide tables: an error names the file, the line and the key") {
     const LoadedConfig config = load_provides(file);
     REQUIRE(config.errors.size() == 1);
     CHECK_THAT(config.errors.front(), Contains(error));
+}
+
+TEST_CASE("Provide tables: tags, meta and several checks are read") {
+    const LoadedConfig config = load_provides(R"(
+[[provide]]
+name = "web"
+port = 80
+tags = ["b", "a=1,2"]
+meta = { version = 1.10 }
+check = "tcp"
+[[provide.checks]]
+check_address = "Admin.test"
+check_port = 81
+)");
+    REQUIRE(config.errors.empty());
+    const services::Spec& spec = config.settings.agent.services.at(0);
+    CHECK(spec.description == services::Description{{"b", "a=1,2"}, {{"version", "1.10"}}});
+    CHECK(spec.checks == std::vector<services::CheckSpec>{
+                             {.id = "tcp"}, {.id = "tcp-2", .host = "admin.test", .port = 81}});
+}
+
+TEST_CASE("Provide tables: a loopback address gets a warning unless the agent is on loopback") {
+    const std::string db = "[[provide]]\nname = 'db'\nport = 1\naddress = '::1'\n";
+    CHECK_THAT(load_provides(db).warnings.at(0), Contains("the address ::1 sends clients"));
+    CHECK(load_provides("bind = '127.0.0.1'\n" + db).warnings.empty());
 }

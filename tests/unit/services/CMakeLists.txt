@@ -8,4 +8,8 @@ muster_test(services_tests
     saved_state_test.cpp
     service_changes_test.cpp
     LIBS muster_history muster_services)
-muster_test(check_runner_tests socket_checks_test.cpp LIBS muster_asio muster_check_runner)
+muster_test(check_runner_tests
+    check_runner_test.cpp
+    http_check_test.cpp
+    socket_checks_test.cpp
+    LIBS muster_asio muster_check_runner)

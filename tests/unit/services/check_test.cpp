@@ -109,12 +109,11 @@ TEST_CASE("Check: a TTL check passes until it expires or is failed") {
 TEST_CASE("Check: an initial pass lasts one TTL, and a restart does not repeat it") {
     CheckFixture f({.kind = CheckKind::Ttl, .ttl = 10s, .starts_passing = true});
     CHECK(f.check.passing());
-    SECTION("expiry") {
-        f.check.expire(f.now += 10s);
-    }
-    SECTION("restart") {
+    const bool restarts = GENERATE(false, true);
+    if (restarts)
         f.check.restore(f.now, {.checked_at = f.now - 1s}, /*is_restart=*/true);
-    }
+    else
+        f.check.expire(f.now += 10s);
     CHECK_FALSE(f.check.passing());
     f.check.report(f.now + 1s, {false});
     CHECK(f.check.failing_since() == f.now);

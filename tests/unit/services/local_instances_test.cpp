@@ -106,3 +106,100 @@ TEST_CASE("LocalInstances: a reload ends an attachment unless its target and use
     instances.detach(now, *ticket);
     CHECK(instances.tags().front().up);
 }
+
+TEST_CASE("LocalInstances: all checks must pass, and each keeps its state by its ID") {
+    const TimePoint now{1s};
+    Spec job{.name = {"job"},
+             .port = 1,
+             .checks = {{.id = "a", .kind = CheckKind::Ttl, .ttl = 9s},
+                        {.id = "b", .kind = CheckKind::Ttl, .ttl = 9s}}};
+    LocalInstances instances(1);
+    instances.configure(now, {job});
+    CHECK_FALSE(instances.report(now, {"job"}, {true}));
+    CHECK_FALSE(instances.report(now, {"job"}, {true}, "c"));
+    REQUIRE(instances.report(now, {"job"}, {true}, "a"));
+    CHECK(summary_of(instances) == "job=1/down");
+
+    std::swap(job.checks[0], job.checks[1]);
+    LocalInstances restarted(2);
+    restarted.configure(now, {job});
+    restarted.restore(now, {.instances = instances.save()}, /*has_left=*/false);
+    instances.configure(now, {job});
+    for (LocalInstances* each : {&instances, &restarted}) {
+        REQUIRE(each->report(now, {"job"}, {true}, "b"));
+        CHECK(summary_of(*each) == "job=1/up");
+    }
+}
+
+TEST_CASE("LocalInstances: an added check takes an instance down only by failing") {
+    const TimePoint now{1s};
+    Spec web{.name = {"web"}, .port = 80, .checks = {CheckSpec()}};
+    LocalInstances instances(1);
+    instances.configure(now, {web});
+    instances.finish(now, instances.start_next(now)->ticket, CheckResult{true});
+    web.checks.push_back({.id = "http", .kind = CheckKind::Http});
+    instances.configure(now, {web});
+    CHECK(summary_of(instances) == "web=80/up");
+    instances.finish(now, instances.start_next(now)->ticket, CheckResult{false});
+    CHECK(summary_of(instances) == "web=80/down");
+}
+
+TEST_CASE("LocalInstances: a new process must pass the other checks itself") {
+    const TimePoint now{1s};
+    LocalInstances instances(1);
+    instances.configure(now, {{.name = {"web"},
+                               .port = 80,
+                               .checks = {{.id = "a", .kind = CheckKind::Attached}, {.id = "b"}}}});
+    for (int process = 0; process < 2; ++process) {
+        const auto ticket = instances.attach(now, {"web"}, {});
+        REQUIRE(summary_of(instances) == "web=80/down");
+        instances.finish(now, instances.start_next(now)->ticket, CheckResult{true});
+        CHECK(summary_of(instances) == "web=80/up");
+        instances.detach(now, *ticket, /*planned=*/true);
+    }
+}
+
+TEST_CASE("LocalInstances: registered and configured instances are replaced separately") {
+    const TimePoint now{1s};
+    LocalInstances instances(1);
+    REQUIRE(instances.set_registered(now, {{.name = {"api"}, .port = 1}}));
+    instances.configure(now, {{.name = {"web"}, .port = 2}});
+    CHECK_FALSE(instances.set_registered(now, {{.name = {"web"}, .port = 3}}));
+    CHECK(summary_of(instances) == "api=1/up web=2/up");
+    REQUIRE(instances.set_registered(now, {}));
+    CHECK(summary_of(instances) == "web=2/up");
+}
+
+TEST_CASE("LocalInstances: a drain outlasts a process, but not a declaration") {
+    const TimePoint now{1s};
+    const Spec db{.name = {"db"}, .port = 1};
+    LocalInstances instances(1);
+    CHECK_FALSE(instances.drain({"db"}, true));
+    instances.configure(now, {db});
+    auto ticket = instances.attach(now, {"web"}, {80});
+    REQUIRE(instances.drain({"db"}, true));
+    REQUIRE(instances.drain({"web"}, true));
+    for (int crash = 0; crash < 5; ++crash) {
+        instances.detach(now, *ticket);
+        ticket = instances.attach(now, {"web"}, {80});
+    }
+    instances.configure(now, {db});
+    CHECK(summary_of(instances) == "db=1/down web=80/down");
+    instances.configure(now, {});
+    instances.configure(now, {db});
+    REQUIRE(instances.drain({"web"}, false));
+    CHECK(summary_of(instances) == "db=1/up web=80/up");
+}
+
+TEST_CASE("LocalInstances: overdue checks take turns, and sockets do not wait for processes") {
+    const TimePoint now{1s};
+    const CheckSpec command{.kind = CheckKind::Command};
+    LocalInstances instances(1);
+    instances.configure(now, {{.name = {"a"}, .port = 1, .checks = {command}},
+                              {.name = {"b"}, .port = 2, .checks = {command}},
+                              {.name = {"c"}, .port = 3, .checks = {CheckSpec()}}});
+    CHECK(instances.start_next(now, now + 1ms)->instance.port == 3);
+    CHECK(instances.next_deadline(now + 1ms) == now + 1ms);
+    instances.finish(now, instances.start_next(now)->ticket, CheckResult{true});
+    CHECK(instances.start_next(now + 9s)->instance.port == 2);
+}

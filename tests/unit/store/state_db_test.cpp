@@ -88,17 +88,21 @@ TEST_CASE("StateDb: saved checks are read back unless they are invalid or outdat
     const TempDir directory;
     SnapshotDelta change = everything();
     change.state.service_counter = 255;
-    change.state.checks =
-        services::SavedState{"boot",
-                             TimePoint(9s),
-                             {{.tag = {{"web", "a"}, 80, true, 3},
-                               .check = services::CheckKind::Ttl,
-                               .uid = 0U,
-                               .declared = true,
-                               .checked_at = TimePoint(5s),
-                               .output = "\xff",
-                               .series = {3, TimePoint(2s), TimePoint(1s), true}},
-                              {.tag = {{"db"}, 1}, .check = services::CheckKind::Attached}}};
+    change.state.checks = services::SavedState{"boot",
+                                               TimePoint(9s),
+                                               {{.tag = {{"web", "a"}, 80, true, 3},
+                                                 .check = services::CheckKind::Ttl,
+                                                 .uid = 0U,
+                                                 .declared = true,
+                                                 .checked_at = TimePoint(5s),
+                                                 .output = "\xff",
+                                                 .series = {3, TimePoint(2s), TimePoint(1s), true}},
+                                                {.tag = {{"db"}, 1},
+                                                 .check = services::CheckKind::Attached,
+                                                 .check_id = "a",
+                                                 .pid = 7,
+                                                 .description = {{"z", "a"}, {{"k", ""}}}}},
+                                               {{"web", "a"}, {"gone"}}};
     save(*open(directory).db, change);
     save(*open(directory).db, change);
     CHECK(open(directory).snapshot.checks == change.state.checks);

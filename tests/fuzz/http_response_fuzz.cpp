@@ -1,0 +1,20 @@
+// Feeds the input to an HTTP check as its response. The first byte gives the size of the pieces.
+#include <cstddef>
+#include <cstdint>
+
+#include "agent/services/runner/http_response.h"
+#include "swim/base/assert.h"
+
+using namespace muster;
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
+    const BytesView input(reinterpret_cast<const char*>(bytes), size);
+    const std::size_t piece = size > 0 ? bytes[0] + 1U : 1;
+    services::HttpResponse response({});
+    for (std::size_t at = 1; at < size; at += piece)
+        response.feed(input.substr(at, piece));
+    response.feed({});
+    MUSTER_ASSERT(response.is_complete() && response.result().has_value());
+    MUSTER_ASSERT(!response.result()->passed || input.find(" 2") != BytesView::npos);
+    return 0;
+}
