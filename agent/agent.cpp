@@ -18,6 +18,7 @@
 #include "agent/controllers/status_controller.h"
 #include "agent/http_frontend.h"
 #include "agent/node/election_driver.h"
+#include "agent/node/start_roster.h"
 #include "agent/os/random.h"
 #include "agent/runtime/discovery.h"
 #include "agent/runtime/event_loop.h"
@@ -34,7 +35,6 @@
 #include "agent/runtime/saved_checks.h"
 #include "agent/runtime/service_monitor.h"
 #include "agent/runtime/shutdown.h"
-#include "agent/services/announcer.h"
 
 namespace muster {
 
@@ -243,7 +243,9 @@ Result<void> Agent::Impl::create_node() {
     node.services = checks.start(config.services, node);
     // The configuration was checked without the stored election state.
     const Bytes muster_tag = ElectionDriver::longest_muster_tag(node.election);
-    if (auto result = services::check_room(node.tags, node.services, muster_tag); !result) {
+    if (auto result = services::check_room(node.tags, roster_at_start(node, node.services).tagged(),
+                                           muster_tag);
+        !result) {
         return Error{result.error().text +
                      ": this host is still a voter, which reserves part of the tag space (see "
                      "`muster voters remove`)"};
@@ -347,6 +349,8 @@ void Agent::Impl::perform(Effects effects) {
         for (const MemberEvent& event : effects.events)
             recorder.record(event);
     }
+    for (const data::Change& change : effects.data_changes)
+        recorder.record(change);
     for (const NameConflict& conflict : effects.conflicts) {
         health.on_conflict(conflict);
         recorder.record(conflict);

@@ -41,6 +41,7 @@ add_library(muster_api STATIC
     handlers/data.cpp
     handlers/history.cpp
     handlers/hooks.cpp
+    handlers/instance_list.cpp
     handlers/key_text.cpp
     handlers/leader.cpp
     handlers/local_services.cpp

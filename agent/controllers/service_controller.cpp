@@ -25,6 +25,7 @@ std::vector<api::InstanceInfo> ServiceController::local_instances() const {
             all.emplace_back(api::InstanceInfo::of(services::instance_of(host, is_drained, tag)));
         info.tags = node.tags();
         info.set_description(entry.spec.description);
+        info.extra = node.announcer().wanted().is_extra(name);
         info.check = check_info(entry);
     }
     return all;

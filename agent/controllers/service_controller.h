@@ -15,6 +15,7 @@ public:
         : loop_(loop), driver_(driver), monitor_(monitor), barrier_(barrier), seed_(seed) {}
 
     bool has_joined() const override { return driver_.node().has_joined(); }
+    bool is_loading() const override { return driver_.node().is_loading_services(); }
     std::vector<api::InstanceInfo> local_instances() const override;
     std::optional<std::uint32_t> instance_user(const services::InstanceName& name) const override;
     std::uint64_t pick_seed() const override { return seed_; }

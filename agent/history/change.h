@@ -145,6 +145,9 @@ struct Change {
     std::uint64_t number = 0;
     std::uint64_t number_before = 0;
     Bytes payload;  // a user event's payload; for Start, the agent's version
+    // Input for the journal, which derives service events from it (service_changes.h). It holds the
+    // member's extra instances, or nullopt if they are unknown or unchanged.
+    std::optional<Bytes> extras = {};
 
     std::uint64_t term() const { return number; }                       // Category::Leader
     std::uint64_t ltime() const { return number; }                      // Kind::UserEvent

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "agent/services/instance.h"
+#include "agent/services/published.h"
 
 namespace muster::history {
 
@@ -10,18 +10,31 @@ namespace {
 
 using services::Instance;
 
-std::vector<Instance> instances_in(MemberState state, const Endpoint& endpoint, BytesView tags) {
+// `extras` is a health text, a space, and a section without descriptions.
+std::vector<services::ServiceTag> decode_extras(BytesView extras) {
+    const std::size_t space = extras.find(' ');
+    if (space == BytesView::npos)
+        return {};
+    const data::Document document{
+        .services = {data::State::Current, std::make_shared<const Bytes>(extras.substr(space + 1))},
+        .health = Bytes(extras.substr(0, space))};
+    return services::Published().updated(document).extras();
+}
+
+std::vector<Instance> instances_in(BytesView member, MemberState state, const Endpoint& endpoint,
+                                   BytesView tags, BytesView extras) {
     return services::instances_of(
-        {.name = {},
+        {.name = member,
          .endpoint = endpoint,
          .tags = tags,
-         .status = is_live(state) ? cluster::Status::Alive : cluster::Status::Failed});
+         .status = is_live(state) ? cluster::Status::Alive : cluster::Status::Failed},
+        decode_extras(extras));
 }
 
 const Instance* find_named(const std::vector<Instance>& all, const Instance& wanted) {
-    const auto found = std::find_if(all.begin(), all.end(),
-                                    [&](const Instance& each) { return each.name == wanted.name; });
-    return found != all.end() ? &*found : nullptr;
+    const auto found = std::partition_point(
+        all.begin(), all.end(), [&](const Instance& each) { return each.name < wanted.name; });
+    return found != all.end() && found->name == wanted.name ? &*found : nullptr;
 }
 
 bool is_healthy_in(const std::vector<Instance>& all, const Instance& wanted) {
@@ -46,19 +59,55 @@ Change service_change(Kind kind, const Change& source, const Instance& instance,
     change.kind = kind;
     change.subject = source.subject;
     change.endpoint = instance.endpoint;
+    // The tags of other instances would fill the journal when hundreds change together.
     change.tags = tags;
+    if (instance.extra) {
+        if (Result<Bytes> others = cluster::encode_tags(*instance.tags))
+            change.tags = *std::move(others);
+    }
     change.payload = instance.name.to_string();
     return change;
 }
 
 }  // namespace
 
-std::vector<Change> service_changes(const MemberEntry* before, const Change& change) {
-    const std::vector<Instance> current = instances_in(change.to, change.endpoint, change.tags);
+std::optional<Bytes> encode_extras(const services::Published* published) {
+    if (published == nullptr)
+        return Bytes();
+    if (!published->section.body())
+        return std::nullopt;
+    std::vector<services::SectionEntry> entries;
+    for (std::size_t i = 0; i < published->section.size(); ++i)
+        if (const services::SectionEntry entry = published->section.at(i); entry.slot)
+            entries.emplace_back(entry).description = {};
+    if (entries.empty())
+        return Bytes();
+    return services::encode_health({.up = published->up}) + ' ' +
+           services::encode_section(0, entries);
+}
+
+Change extras_update(Bytes member, Bytes extras) {
+    Change change;
+    change.kind = Kind::ServiceUp;
+    change.subject = std::move(member);
+    change.extras = std::move(extras);
+    return change;
+}
+
+bool is_extras_update(const Change& change) {
+    return change.extras && !is_member_event(change.kind);
+}
+
+std::vector<Change> service_changes(const MemberEntry* before, const Change& change,
+                                    BytesView extras_before) {
+    const std::vector<Instance> current =
+        instances_in(change.subject, change.to, change.endpoint, change.tags,
+                     change.extras ? BytesView(*change.extras) : extras_before);
     std::vector<Instance> previous;
     std::vector<Change> changes;
     if (before != nullptr) {
-        previous = instances_in(before->state, before->endpoint, before->tags);
+        previous = instances_in(change.subject, before->state, before->endpoint, before->tags,
+                                extras_before);
         for (const Instance& instance : previous) {
             if (!instance.healthy() || is_healthy_in(current, instance))
                 continue;

@@ -8,11 +8,21 @@
 
 #include "agent/history/change.h"
 #include "agent/history/member_snapshot.h"
+#include "agent/services/instance.h"
 
 namespace muster::history {
 
 // Returns a change for each instance that `change` makes unhealthy, and then for each that it makes
 // healthy. `before` is the member's previous entry, or null. REQUIRES: is_member_event(change.kind)
-std::vector<Change> service_changes(const MemberEntry* before, const Change& change);
+// `extras_before` is the member's last value of Change::extras.
+std::vector<Change> service_changes(const MemberEntry* before, const Change& change,
+                                    BytesView extras_before = {});
+
+// Returns the value of Change::extras. `published` is null for a member without a service section.
+std::optional<Bytes> encode_extras(const services::Published* published);
+// Returns an input for the journal that changes only a member's extra instances. The journal stores
+// the resulting events in its place.
+Change extras_update(Bytes member, Bytes extras);
+bool is_extras_update(const Change& change);
 
 }  // namespace muster::history

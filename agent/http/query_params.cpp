@@ -19,6 +19,8 @@ namespace {
 // In a list of known names, this matches every name that starts with "tag.".
 constexpr std::string_view any_tag = "tag.KEY";
 constexpr std::string_view tag_prefix = "tag.";
+constexpr std::string_view any_meta = "meta.KEY";
+constexpr std::string_view meta_prefix = "meta.";
 
 Result<void> set_members_at(const Argument& argument, MembersQuery& query) {
     return set_at(argument, query.at.emplace(api::MembersAtRequest{}));
@@ -43,6 +45,22 @@ Result<void> add_tag(const Argument& argument, Query& query) {
     if (argument.name == tag_prefix)
         return Error{"the tag's key is missing (write tag.KEY=VALUE)"};
     query.tags.emplace_back(argument.name.substr(tag_prefix.size()), argument.value);
+    return {};
+}
+
+template <class Query>
+Result<void> add_meta(const Argument& argument, Query& query) {
+    if (argument.name == meta_prefix)
+        return Error{"the key is missing (write meta.KEY=VALUE)"};
+    query.meta.emplace(argument.name.substr(meta_prefix.size()), argument.value);
+    return {};
+}
+
+template <class Query>
+Result<void> set_instance_tags(const Argument& argument, Query& query) {
+    query.instance_tags = format::split_list(argument.value);
+    if (query.instance_tags.empty())
+        return Error{"expected one or more tags, separated by commas"};
     return {};
 }
 
@@ -116,7 +134,9 @@ Result<void> parse_value(const Argument& argument, std::optional<bool>& value) {
 }
 
 Result<std::size_t> find_param(const std::string& name, const std::vector<std::string>& known) {
-    const std::string_view key = name.starts_with(tag_prefix) ? any_tag : name;
+    const std::string_view key = name.starts_with(tag_prefix)    ? any_tag
+                                 : name.starts_with(meta_prefix) ? any_meta
+                                                                 : name;
     if (const auto found = std::find(known.begin(), known.end(), key); found != known.end())
         return static_cast<std::size_t>(found - known.begin());
     std::string hint;
@@ -170,6 +190,8 @@ Result<HistoryQuery> parse_history_query(const QueryParams& parameters, std::int
 Result<ServicesQuery> parse_services_query(const QueryParams& parameters) {
     return parse_params<ServicesQuery>({param("healthy", &ServicesQuery::healthy),
                                         param("index", &ServicesQuery::after_index),
+                                        {"instance_tag", set_instance_tags<ServicesQuery>},
+                                        {any_meta, add_meta<ServicesQuery>},
                                         {"name", set_service},
                                         {any_tag, add_tag<ServicesQuery>},
                                         {"wait", set_wait<ServicesQuery>}},
@@ -177,8 +199,15 @@ Result<ServicesQuery> parse_services_query(const QueryParams& parameters) {
 }
 
 Result<ServicesQuery> parse_discovery_query(const QueryParams& parameters) {
-    return parse_params<ServicesQuery>(
-        {{"service", set_service}, {any_tag, add_tag<ServicesQuery>}}, parameters, /*now_ns=*/0);
+    Result<ServicesQuery> query =
+        parse_params<ServicesQuery>({{"instance_tag", set_instance_tags<ServicesQuery>},
+                                     {any_meta, add_meta<ServicesQuery>},
+                                     {"service", set_service},
+                                     {any_tag, add_tag<ServicesQuery>}},
+                                    parameters, /*now_ns=*/0);
+    if (query)
+        query->described = true;  // relabelling rules depend on the labels
+    return query;
 }
 
 Result<WatchQuery> parse_watch_query(const QueryParams& parameters,

@@ -128,8 +128,14 @@ struct ServicesQuery {
     Bytes name;
     std::optional<bool> healthy;
     std::vector<std::pair<Bytes, Bytes>> tags;
+    std::vector<Bytes> instance_tags;
+    format::TextMap meta;
+    bool described = false;  // see api::ServicesRequest
 
-    bool has_filters() const { return !name.empty() || healthy.has_value() || !tags.empty(); }
+    bool has_filters() const {
+        return !name.empty() || healthy.has_value() || !tags.empty() || !instance_tags.empty() ||
+               !meta.empty();
+    }
 };
 
 struct WatchQuery {

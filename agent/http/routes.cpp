@@ -253,9 +253,10 @@ void Routes::serve_members(const QueryParams& parameters, const Done& done) {
 // ---- services ----
 
 Response Routes::services_response(const CachedReply& all, const ServicesQuery& query) {
-    if (query.has_filters())
-        return make_response(to_json(filter_services(all.as<api::ServicesReply>(), query)));
-    return all.response<api::ServicesReply>();
+    if (!query.has_filters())
+        return all.response<api::ServicesReply>();
+    const Result<api::ServicesReply> reply = filter_services(all.as<api::ServicesReply>(), query);
+    return reply ? make_response(to_json(*reply)) : error_response(unavailable, reply.error().text);
 }
 
 void Routes::serve_services(const QueryParams& parameters, const Done& done) {
@@ -280,7 +281,10 @@ void Routes::serve_discovery(const QueryParams& parameters, const Done& done) {
     if (!parsed)
         return done(error_response(bad_request, parsed.error().text));
     with_current(commands::services, done, [query = *parsed, done](const CachedReply& all) {
-        done(make_response(target_groups(filter_services(all.as<api::ServicesReply>(), query))));
+        const Result<api::ServicesReply> reply =
+            filter_services(all.as<api::ServicesReply>(), query);
+        done(reply ? make_response(target_groups(*reply))
+                   : error_response(unavailable, reply.error().text));
     });
 }
 

@@ -27,35 +27,49 @@ std::string to_label_name(BytesView key) {
     return name;
 }
 
+void add_labels(const std::string& prefix, const format::TextMap& values, format::TextMap& labels) {
+    for (const auto& [key, value] : values) {
+        // If several keys map to one label, the one that needs no change wins.
+        const std::string name = to_label_name(key);
+        if (name == key || !labels.contains(prefix + name))
+            labels[prefix + name] = value;
+    }
+}
+
 // Returns the labels without their common prefix.
 format::TextMap target_labels(const api::InstanceInfo& instance) {
     format::TextMap labels{{"service", instance.service},
                            {"id", instance.id},
                            {"member", instance.member},
                            {"healthy", instance.healthy ? "true" : "false"}};
-    for (const auto& [key, value] : instance.tags.value_or(format::TextMap{})) {
-        // If several tags map to one label, the one whose key needs no change wins.
-        const std::string name = to_label_name(key);
-        if (name == key || !labels.contains("tag_" + name))
-            labels["tag_" + name] = value;
-    }
+    add_labels("tag_", instance.tags.value_or(format::TextMap{}), labels);
+    add_labels("meta_", instance.meta, labels);
+    // With a comma at both ends, the pattern `.*,TAG,.*` finds a tag in any position.
+    for (const Bytes& tag : instance.instance_tags)
+        labels.try_emplace("instance_tags", ",").first->second += tag + ",";
     return labels;
 }
 
 }  // namespace
 
-api::ServicesReply filter_services(const api::ServicesReply& all, const ServicesQuery& query) {
-    const auto matches = [&query](const api::InstanceInfo& instance) {
-        return (query.name.empty() || instance.service == query.name) &&
-               query.healthy.value_or(instance.healthy) == instance.healthy &&
-               std::all_of(query.tags.begin(), query.tags.end(), [&](const auto& tag) {
-                   return tag_value(instance, tag.first) == tag.second;
+Result<api::ServicesReply> filter_services(const api::ServicesReply& all,
+                                           const ServicesQuery& query) {
+    Result<api::ServicesReply> reply =
+        api::select_instances(all, {.name = query.name,
+                                    .tags = {query.tags.begin(), query.tags.end()},
+                                    .instance_tags = query.instance_tags,
+                                    .meta = query.meta,
+                                    .described = query.described});
+    if (!reply)
+        return reply;
+    // A query can also ask for unhealthy instances, and repeat a tag's key.
+    std::erase_if(reply->instances, [&query](const api::InstanceInfo& instance) {
+        return query.healthy.value_or(instance.healthy) != instance.healthy ||
+               std::any_of(query.tags.begin(), query.tags.end(), [&](const auto& tag) {
+                   return tag_value(instance, tag.first) != tag.second;
                });
-    };
-    api::ServicesReply filtered{.index = all.index};
-    std::copy_if(all.instances.begin(), all.instances.end(), std::back_inserter(filtered.instances),
-                 matches);
-    return filtered;
+    });
+    return reply;
 }
 
 std::string target_groups(const api::ServicesReply& reply) {

@@ -8,8 +8,9 @@
 
 namespace muster::http {
 
-// Returns the instances that match the query's filters.
-api::ServicesReply filter_services(const api::ServicesReply& all, const ServicesQuery& query);
+// Returns the instances that match the query's filters, or the error of api::select_instances().
+Result<api::ServicesReply> filter_services(const api::ServicesReply& all,
+                                           const ServicesQuery& query);
 
 // Returns the JSON of Prometheus's HTTP service discovery, with one target group per instance.
 std::string target_groups(const api::ServicesReply& reply);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "agent/history/service_changes.h"
 #include "agent/journal/journal_db.h"
 #include "agent/os/worker_thread.h"
 
@@ -139,6 +140,8 @@ void Journal::record(history::Change change) {
                  "(check for a slow or full disk)");
         }
         ++total_lost_;
+        if (change.extras)
+            lost_extras_[change.subject] = *std::move(change.extras);
         return;
     }
     const TimePoint now = clock_.now();
@@ -200,6 +203,9 @@ std::shared_ptr<Journal::Write> Journal::make_write(TimePoint now) {
         batch.full_view = Batch::FullView{get_members_(), Bytes(reconcile->cause), batch.wall_ns,
                                           batch.clock_ns, reconcile->notify_hooks};
     }
+    // These go into the next batch, when the journal knows the members again.
+    for (auto& [member, extras] : std::exchange(lost_extras_, {}))
+        record(history::extras_update(member, std::move(extras)));
     return write;
 }
 

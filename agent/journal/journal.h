@@ -217,6 +217,7 @@ private:
     Waiters next_waiters_;     // wait for the next batch
     Waiters current_waiters_;  // wait for the batch in write_
     std::vector<history::Change> pending_changes_;
+    std::map<Bytes, Bytes> lost_extras_;  // the latest Change::extras of dropped changes, by member
     std::function<bool(const history::Change&)> is_awaited_;
     TimePoint deferred_until_ = never;  // `never` unless all pending changes are deferred
     std::shared_ptr<Write> write_;      // in progress, or waiting for a retry

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "agent/history/service_changes.h"
+#include "agent/journal/extra_rows.h"
 
 namespace muster::journal {
 
@@ -101,7 +102,7 @@ public:
             if (change.fingerprint() == change.fingerprint_before())
                 return true;
         }
-        if (!history::is_member_event(change.kind))
+        if (!history::is_member_event(change.kind) && !history::is_extras_update(change))
             return insert(change) && deliveries_.add_for_matching(change);
         std::optional<MemberEntry> before;
         if (find_.bind(1, change.subject).step())
@@ -110,9 +111,11 @@ public:
             return false;
         find_.reset();
         const MemberEntry* const known = before ? &*before : nullptr;
+        if (history::is_extras_update(change))
+            return known == nullptr || update_extras(*known, std::move(change));
         const std::optional<MemberEntry> now = history::entry_after(known, change);
         if (!history::is_new(known, change))
-            return put(change.subject, *now);
+            return put(change.subject, *now) && (!change.extras || update_extras(*now, change));
         if (known == nullptr && !now)
             return true;
         history::fill_previous(known, change);
@@ -136,8 +139,23 @@ public:
     }
 
 private:
+    bool update_extras(const MemberEntry& member, Change change) {
+        change.kind = history::Kind::MemberUpdate;
+        change.to = member.state;
+        change.endpoint = member.endpoint;
+        change.tags = member.tags;
+        return add_service_changes(&member, change, /*notify_hooks=*/true);
+    }
+
     bool add_service_changes(const MemberEntry* before, const Change& change, bool notify_hooks) {
-        for (Change& derived : history::service_changes(before, change))
+        Bytes stored;
+        if (!extras_.read(change.subject, stored))
+            return false;
+        const Bytes next =
+            change.to == history::MemberState::None ? Bytes() : change.extras.value_or(stored);
+        if (next != stored && !extras_.write(change.subject, next))
+            return false;
+        for (Change& derived : history::service_changes(before, change, stored))
             if (!insert(derived) || (notify_hooks && !deliveries_.add_for_matching(derived)))
                 return false;
         return true;
@@ -201,6 +219,7 @@ private:
     Statement put_;
     Statement remove_;
     Statement insert_;
+    ExtraRows extras_{db_};
 };
 
 bool read_members(Database& db, MemberSnapshot& view) {

@@ -20,7 +20,9 @@ add_library(muster_node STATIC
     rejoin.cpp
     repaired_events.cpp
     ring_updater.cpp
+    service_directory.cpp
     snapshot.cpp
     snapshot_builder.cpp
-    snapshot_tracker.cpp)
+    snapshot_tracker.cpp
+    start_roster.cpp)
 target_link_libraries(muster_node PUBLIC muster_cluster muster_data muster_election muster_locks muster_ring muster_services muster_swim)

@@ -16,23 +16,27 @@ cluster::Tags without_keys(cluster::Tags tags, const cluster::Tags& removed) {
 
 }  // namespace
 
-LocalMetadata::LocalMetadata(const cluster::Tags& configured, services::Announcer announcer,
+LocalMetadata::LocalMetadata(const services::Room& configured, services::Announcer announcer,
                              data::Publisher publisher, const Snapshot& snapshot,
-                             Bytes longest_muster_tag, Duration broadcast_timeout, swim::Swim& swim,
+                             Duration broadcast_timeout, swim::Swim& swim,
                              SnapshotTracker& snapshot_tracker)
     : swim_(swim),
       snapshot_tracker_(snapshot_tracker),
-      longest_muster_tag_(std::move(longest_muster_tag)),
+      longest_muster_tag_(configured.muster_tag),
+      extra_instances_(configured.extra_instances),
       broadcast_timeout_(broadcast_timeout),
       announcer_(std::move(announcer)),
       publisher_(std::move(publisher)),
-      configured_tags_(configured),
-      tags_(
-          tags_at_start(configured, snapshot.live_tags, longest_muster_tag_, announcer_.wanted())),
+      configured_tags_(configured.tags),
+      tags_(tags_at_start(
+          configured.tags,
+          without_keys(snapshot.live_tags, services::reserved_names(announcer_.wanted().offers())),
+          longest_muster_tag_, announcer_.wanted().tagged())),
       drain_(snapshot.drained_until) {}
 
 Bytes LocalMetadata::start(TimePoint now, Bytes name, Bytes muster_tag, Effects& effects) {
     name_ = std::move(name);
+    announce_instances(now);
     drain_.tick(now);
     muster_tag_ = std::move(muster_tag);
     if (const std::string problem = data_problem(); !problem.empty()) {
@@ -45,7 +49,8 @@ Bytes LocalMetadata::start(TimePoint now, Bytes name, Bytes muster_tag, Effects&
 void LocalMetadata::warn_of_dropped_tags(const Snapshot& snapshot, Effects& effects) const {
     cluster::Tags all = configured_tags_;
     all.insert(snapshot.live_tags.begin(), snapshot.live_tags.end());
-    if (tags_.size() < without_keys(all, services::reserved_tags(announcer_.wanted())).size()) {
+    if (tags_.size() <
+        without_keys(all, services::reserved_names(announcer_.wanted().offers())).size()) {
         effects.notices.push_back(
             {Notice::Level::Warning,
              "tags set at runtime were dropped: together with the configured tags they exceed the "
@@ -54,25 +59,42 @@ void LocalMetadata::warn_of_dropped_tags(const Snapshot& snapshot, Effects& effe
 }
 
 Result<void> LocalMetadata::validate(const cluster::Tags& tags,
-                                     const std::vector<cluster::ServiceTag>& instances) const {
+                                     const std::vector<services::Offer>& instances) const {
     if (tags.find(cluster::muster_tag_name) != tags.end())
         return Error{"the tag 'muster' is reserved for musterd: use a different name"};
-    if (auto room = services::check_room(tags, instances, longest_muster_tag_); !room)
-        return room;
-    if (publisher_.values_size() == 0 || !check_data_tag(tags_, announcer_.wanted()))
+    const services::Roster& current = announcer_.wanted();
+    const services::Room room = room_with(tags);
+    const services::Roster next = current.with(instances, room);
+    if (auto result = next.check_tags(room); !result)
+        return result;
+    if (next.section().size() > current.section().size()) {
+        if (auto size = data::check_size(next.section().size() + publisher_.values_size()); !size)
+            return size;
+    }
+    const auto has_document = [this](const services::Roster& roster) {
+        return publisher_.values_size() > 0 || !roster.section().empty();
+    };
+    const bool adds_extra = std::any_of(instances.begin(), instances.end(), [&](const auto& each) {
+        return next.is_extra(each.tag.name) && !current.is_extra(each.tag.name);
+    });
+    // A document that is already unpublished must not block the instances with tags.
+    const bool is_unpublished = has_document(current) && !check_data_tag(tags_, current);
+    if (!has_document(next) || (is_unpublished && !adds_extra))
         return {};
-    return check_data_tag(tags, instances);
+    return check_data_tag(tags, next);
 }
 
 // Returns an error if the tag of a document could not be announced with these tags and instances.
-Result<void> LocalMetadata::check_data_tag(
-    cluster::Tags tags, const std::vector<cluster::ServiceTag>& instances) const {
+Result<void> LocalMetadata::check_data_tag(cluster::Tags tags,
+                                           const services::Roster& roster) const {
+    if (!roster.section().empty())
+        return roster.check_section(room_with(tags));
     if (!tags.emplace(data::tag_name, Bytes(data::tag_base_size, '0')).second) {
         return Error{
             "member data needs the tag 'muster.data', so it cannot also be set by hand: use a "
             "different name for your tag"};
     }
-    if (auto room = services::check_room(tags, instances, longest_muster_tag_); !room) {
+    if (auto room = services::check_room(tags, roster.tagged(), longest_muster_tag_); !room) {
         return Error{"there is no room for the tag 'muster.data', which announces member data. " +
                      room.error().text};
     }
@@ -83,7 +105,7 @@ Result<Bytes> LocalMetadata::prepare_data(const data::Values& values) const {
     Bytes section = publisher_.prepare(values);
     if (publisher_.only_deletes(values))
         return section;
-    if (auto size = data::check_size(section.size() + publisher_.services_size()); !size)
+    if (auto size = data::check_size(section.size() + announcer_.wanted().section().size()); !size)
         return size.error();
     if (auto room = check_data_tag(tags_, announcer_.wanted()); !room)
         return room.error();
@@ -102,17 +124,23 @@ TimePoint LocalMetadata::values_deadline() const {
 }
 
 cluster::Tags LocalMetadata::tags_after_configuring(
-    const cluster::Tags& configured, const std::vector<cluster::ServiceTag>& instances) const {
+    const cluster::Tags& configured, const std::vector<services::Offer>& instances) const {
     return without_keys(tags_after_reload(tags_, configured_tags_, configured),
-                        without_keys(services::reserved_tags(instances), configured));
+                        without_keys(services::reserved_names(instances), configured));
 }
 
 void LocalMetadata::set_tags(TimePoint now, RequestId request, const cluster::Tags& tags,
                              Effects& effects) {
     tags_ = tags;
     // The new tags may use the room of an instance whose removal has not been announced yet.
-    announcer_.announce(now);
+    announce_instances(now);
     announce(now, request, effects);
+}
+
+// One alive message carries both a new instance's tag and the hash of its description.
+void LocalMetadata::announce_instances(TimePoint now) {
+    announcer_.announce(now);
+    publisher_.announce_services(announcer_.announced().section(), announcer_.announced().health());
 }
 
 bool LocalMetadata::announce_due(TimePoint now, Effects& effects) {
@@ -120,7 +148,7 @@ bool LocalMetadata::announce_due(TimePoint now, Effects& effects) {
         publisher_.announce_values(now);
     else if (now < announcer_.next_deadline(quiet_period_.end()))
         return false;
-    announcer_.announce(now);
+    announce_instances(now);
     announce(now, std::nullopt, effects);
     return true;
 }

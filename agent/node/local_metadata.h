@@ -25,11 +25,11 @@ namespace muster {
 class LocalMetadata {
 public:
     // Starts with the configured tags and with the live tags and drain saved in `snapshot`. The
-    // tags always leave room for `longest_muster_tag` and for the services. A request completes
+    // tags always leave room for the longest muster tag and for the services. A request completes
     // when its broadcast has been sent, or after `broadcast_timeout`.
-    LocalMetadata(const cluster::Tags& configured, services::Announcer announcer,
-                  data::Publisher publisher, const Snapshot& snapshot, Bytes longest_muster_tag,
-                  Duration broadcast_timeout, swim::Swim& swim, SnapshotTracker& snapshot_tracker);
+    LocalMetadata(const services::Room& configured, services::Announcer announcer,
+                  data::Publisher publisher, const Snapshot& snapshot, Duration broadcast_timeout,
+                  swim::Swim& swim, SnapshotTracker& snapshot_tracker);
 
     // Returns the encoded metadata for the node's first alive message. Broadcasts nothing.
     Bytes start(TimePoint now, Bytes name, Bytes muster_tag, Effects& effects);
@@ -39,18 +39,18 @@ public:
     // Returns an error if `tags` leave no room for `instances`, contain a reserved tag, or would
     // displace the tag of a published document.
     Result<void> validate(const cluster::Tags& tags,
-                          const std::vector<cluster::ServiceTag>& instances) const;
+                          const std::vector<services::Offer>& instances) const;
     // Replaces the tags. REQUIRES: validate() returns no error.
     void set_tags(TimePoint now, RequestId request, const cluster::Tags& tags, Effects& effects);
     // Records the tags of a reloaded configuration. The current tags do not change.
     void set_configured_tags(const cluster::Tags& tags) { configured_tags_ = tags; }
     // Returns the tags after a reload. An instance replaces a live tag with the same name.
     cluster::Tags tags_after_configuring(const cluster::Tags& configured,
-                                         const std::vector<cluster::ServiceTag>& instances) const;
+                                         const std::vector<services::Offer>& instances) const;
     // Replaces the instances. Broadcasts nothing. REQUIRES: validate() returns no error for them
-    // with the current tags, or with those of a set_tags() that follows at once.
-    void set_services(std::vector<cluster::ServiceTag> instances) {
-        announcer_.set(std::move(instances));
+    // with `tags`, which are the current ones or those of a set_tags() that follows at once.
+    void set_services(const cluster::Tags& tags, std::vector<services::Offer> instances) {
+        announcer_.set(announcer_.wanted().with(std::move(instances), room_with(tags)));
     }
     // Broadcasts the changes of the instances and values that are due, and returns true if so.
     bool announce_due(TimePoint now, Effects& effects);
@@ -101,8 +101,11 @@ private:
     // Keeps these tickets apart from the others (see leave_ticket in node.cpp).
     static constexpr std::uint64_t ticket_base = std::uint64_t{1} << 61U;
 
-    Result<void> check_data_tag(cluster::Tags tags,
-                                const std::vector<cluster::ServiceTag>& instances) const;
+    services::Room room_with(const cluster::Tags& tags) const {
+        return {tags, longest_muster_tag_, extra_instances_};
+    }
+    Result<void> check_data_tag(cluster::Tags tags, const services::Roster& roster) const;
+    void announce_instances(TimePoint now);
     TimePoint values_deadline() const;
     Bytes encode() const;
     void announce(TimePoint now, std::optional<RequestId> request, Effects& effects);
@@ -110,6 +113,7 @@ private:
     swim::Swim& swim_;
     SnapshotTracker& snapshot_tracker_;
     const Bytes longest_muster_tag_;
+    const bool extra_instances_;
     const Duration broadcast_timeout_;
     services::Announcer announcer_;
     data::Publisher publisher_;

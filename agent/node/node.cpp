@@ -18,8 +18,10 @@
 #include "agent/node/missing_members.h"
 #include "agent/node/repaired_events.h"
 #include "agent/node/ring_updater.h"
+#include "agent/node/service_directory.h"
 #include "agent/node/snapshot_builder.h"
 #include "agent/node/snapshot_tracker.h"
+#include "agent/node/start_roster.h"
 #include "swim/base/assert.h"
 #include "swim/swim.h"
 
@@ -69,7 +71,7 @@ void move_append(std::vector<T>& from, std::vector<T>& to) {
 
 MemberView make_member_view(const Bytes& name, const cluster::Member& member,
                             const cluster::FlapDamper& damper, const DataDriver& documents,
-                            BytesView self) {
+                            const ServiceDirectory& directory, BytesView self) {
     MemberView view{name,
                     member.endpoint,
                     member.meta,
@@ -80,6 +82,7 @@ MemberView make_member_view(const Bytes& name, const cluster::Member& member,
                     member.since,
                     name == self};
     view.data = documents.find(name);
+    view.published = directory.find(name);
     if (member.held) {
         view.suspect = false;
         view.since = member.reported_since;
@@ -151,6 +154,7 @@ struct Node::Impl final : swim::Delegate {
     DataDriver documents{
         config.swim.name, config.data.max_cluster_size,   metadata.publisher(), swim,
         cluster,          Random(config.seed ^ data_salt)};
+    ServiceDirectory directory{documents, cluster};
     JoinCoordinator joins;
     MissingMembers missing{swim, cluster, config.swim.interval()};
     RingUpdater rings;
@@ -182,11 +186,12 @@ Node::Impl::Impl(NodeConfig initial)
       election(config.election, config.swim.name, swim, cluster,
                config.election ? random.split() : Random(config.seed)),
       snapshot_tracker(config.saves_snapshots),
-      metadata(config.tags,
-               services::Announcer(config.services, static_cast<std::uint8_t>(config.seed),
+      metadata({config.tags, ElectionDriver::longest_muster_tag(config.election),
+                config.extra_instances},
+               services::Announcer(roster_at_start(config, config.services),
+                                   static_cast<std::uint8_t>(config.seed),
                                    config.snapshot.service_counter),
                data::Publisher(std::exchange(config.data.saved, {})), config.snapshot,
-               ElectionDriver::longest_muster_tag(config.election),
                config.cluster.broadcast_timeout, swim, snapshot_tracker),
       joins(config.has_seeds, swim, cluster, snapshot_tracker),
       rings(cluster.members()),
@@ -245,6 +250,7 @@ void Node::Impl::run_to_quiescence(TimePoint now, Effects& effects) {
         failure_peak.reset();
     }
     documents.poll(now, effects);
+    directory.poll(now, joins.serves_view(), touched, effects);
     rings.tick(now, joins.first_join_done(), joins.has_join_targets(), effects.ring_changes);
     last_input = now;
     swim.set_user_population(cluster.members().table().size());
@@ -640,7 +646,8 @@ TimePoint Node::next_deadline() const {
                   impl_->responder.next_deadline(), impl_->metadata.next_deadline(),
                   impl_->rings.next_deadline(), impl_->election.next_deadline(),
                   impl_->deferred_events.next_deadline(), impl_->lock_driver.next_deadline()});
-    next = std::min({next, impl_->joins.next_deadline(), impl_->documents.next_deadline()});
+    next = std::min({next, impl_->joins.next_deadline(), impl_->documents.next_deadline(),
+                     impl_->directory.next_deadline()});
     if (impl_->leave_request)
         next = std::min(next, impl_->election.leave_deadline());
     return next;
@@ -711,37 +718,39 @@ Result<Effects> Node::member_request(TimePoint now, RequestId request,
 }
 
 Result<Effects> Node::set_tags(TimePoint now, RequestId request, const cluster::Tags& tags) {
-    if (auto result = impl_->metadata.validate(tags, announcer().wanted()); !result)
+    if (auto result = impl_->metadata.validate(tags, announcer().wanted().offers()); !result)
         return result.error();
     return impl_->run(
         now, [&](Effects& effects) { impl_->metadata.set_tags(now, request, tags, effects); });
 }
 
 Result<Effects> Node::configure_tags(TimePoint now, RequestId request, const cluster::Tags& tags,
-                                     std::optional<std::vector<cluster::ServiceTag>> instances) {
+                                     std::optional<std::vector<services::Offer>> instances) {
     LocalMetadata& metadata = impl_->metadata;
     if (!instances)
-        instances = metadata.announcer().wanted();
+        instances = metadata.announcer().wanted().offers();
     if (auto result = check_configuration(tags, *instances); !result)
         return result.error();
     const cluster::Tags next = metadata.tags_after_configuring(tags, *instances);
     metadata.set_configured_tags(tags);
-    metadata.set_services(*std::move(instances));
-    return set_tags(now, request, next);
+    metadata.set_services(next, *std::move(instances));
+    return impl_->run(now,
+                      [&](Effects& effects) { metadata.set_tags(now, request, next, effects); });
 }
 
 Result<void> Node::check_configuration(const cluster::Tags& tags,
-                                       const std::vector<cluster::ServiceTag>& instances) const {
+                                       const std::vector<services::Offer>& instances) const {
     const LocalMetadata& metadata = impl_->metadata;
     return metadata.validate(metadata.tags_after_configuring(tags, instances), instances);
 }
 
-Effects Node::set_services(TimePoint now, std::vector<cluster::ServiceTag> instances) {
+Effects Node::set_services(TimePoint now, std::vector<services::Offer> instances) {
     MUSTER_ASSERT(check_services(instances));
-    return impl_->run(now, [&](Effects&) { impl_->metadata.set_services(std::move(instances)); });
+    return impl_->run(
+        now, [&](Effects&) { impl_->metadata.set_services(tags(), std::move(instances)); });
 }
 
-Result<void> Node::check_services(const std::vector<cluster::ServiceTag>& instances) const {
+Result<void> Node::check_services(const std::vector<services::Offer>& instances) const {
     return impl_->metadata.validate(tags(), instances);
 }
 
@@ -880,7 +889,7 @@ std::size_t Node::member_count() const {
 void Node::members(std::vector<MemberView>& out) const {
     for (const auto& [name, member] : impl_->cluster.members().table()) {
         out.push_back(make_member_view(name, member, impl_->cluster.flap_damper(), impl_->documents,
-                                       impl_->config.swim.name));
+                                       impl_->directory, impl_->config.swim.name));
     }
 }
 
@@ -890,7 +899,7 @@ std::optional<MemberView> Node::member(BytesView name) const {
     if (found == table.end())
         return std::nullopt;
     return make_member_view(found->first, found->second, impl_->cluster.flap_damper(),
-                            impl_->documents, impl_->config.swim.name);
+                            impl_->documents, impl_->directory, impl_->config.swim.name);
 }
 
 std::optional<Endpoint> Node::only_member_at(const Endpoint& host) const {
@@ -915,6 +924,10 @@ const cluster::Tags& Node::tags() const {
 
 const services::Announcer& Node::announcer() const {
     return impl_->metadata.announcer();
+}
+
+bool Node::is_loading_services() const {
+    return impl_->directory.is_loading();
 }
 
 bool Node::has_joined() const {

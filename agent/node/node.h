@@ -66,7 +66,8 @@ struct NodeConfig {
     bool has_seeds = false;  // the owner has seeds to resolve for Effects::resolve_seeds
     std::uint64_t seed = 1;  // for the node's RNG
     // The instances in the first alive message. They must fit together with `tags`.
-    std::vector<cluster::ServiceTag> services = {};
+    std::vector<services::Offer> services = {};
+    bool extra_instances = false;  // see services::Room
     data::Config data = {};
 };
 
@@ -88,7 +89,14 @@ struct MemberView {
     std::optional<cluster::HoldReason> hold_reason = {};  // set together with `held_until`
     // The document that the member announces, or null. It stays while the member is listed.
     const data::Document* data = nullptr;
+    std::shared_ptr<const services::Published> published = {};  // null without a service section
 };
+
+inline services::Host host_of(const MemberView& view) {
+    return {view.name,     view.endpoint, view.tags,
+            view.status,   view.suspect,  view.held_until.has_value(),
+            view.published};
+}
 
 // Makes a member leave on all agents. With `prune`, they also forget it.
 struct ForceLeave {
@@ -159,16 +167,16 @@ public:
     // Like set_tags(), for a reloaded configuration. Applies only the tags that differ from the
     // previous configuration. If `instances` is set, it also replaces this node's instances.
     Result<Effects> configure_tags(TimePoint now, RequestId request, const cluster::Tags& tags,
-                                   std::optional<std::vector<cluster::ServiceTag>> instances = {});
+                                   std::optional<std::vector<services::Offer>> instances = {});
     // Returns the error that configure_tags() would return.
     Result<void> check_configuration(const cluster::Tags& tags,
-                                     const std::vector<cluster::ServiceTag>& instances) const;
+                                     const std::vector<services::Offer>& instances) const;
     // Replaces this node's service instances. They are announced as agent/services/announcer.h
     // decides, and never saved. REQUIRES: check_services() returns no error.
-    Effects set_services(TimePoint now, std::vector<cluster::ServiceTag> instances);
+    Effects set_services(TimePoint now, std::vector<services::Offer> instances);
     // Returns an error if the instances do not fit together with this node's tags. A change of
     // health or a removal always fits.
-    Result<void> check_services(const std::vector<cluster::ServiceTag>& instances) const;
+    Result<void> check_services(const std::vector<services::Offer>& instances) const;
     // Broadcasts a user event to all members, including this one. The request completes with the
     // event's Lamport time, at once unless the node is starting (see deferred_events.h). Returns an
     // error, and changes nothing, if the event is too large (with Serf's error text) or too many
@@ -252,6 +260,8 @@ public:
     // Returns this node's tags, without the muster tag and those of its services.
     const cluster::Tags& tags() const;
     const services::Announcer& announcer() const;
+    // Returns true during the first seconds after joining, while answers wait for service sections.
+    bool is_loading_services() const;
     // Returns false while this node waits for its cluster (see JoinCoordinator::serves_view()).
     bool has_joined() const;
     // Returns the rings that this node uses. REQUIRES: started.

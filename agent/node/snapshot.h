@@ -52,6 +52,7 @@ struct Snapshot {
     // The node's owner runs the checks, so it sets and reads this. It is nullopt if an older
     // version wrote the snapshot.
     std::optional<services::SavedState> checks = {};
+    Bytes roster = {};  // see services::Roster::save()
 
     bool empty() const { return name.empty(); }
 };

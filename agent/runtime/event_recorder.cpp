@@ -4,6 +4,7 @@
 
 #include "agent/events/log_lines.h"
 #include "agent/history/describe.h"
+#include "agent/history/service_changes.h"
 #include "agent/ring/rings.h"
 
 namespace muster {
@@ -51,8 +52,23 @@ void EventRecorder::record_start(const std::string& version) {
     append(std::move(change));
 }
 
+std::optional<Bytes> EventRecorder::extras_of(BytesView member) const {
+    const std::optional<MemberView> view = driver_.node().member(member);
+    return view ? history::encode_extras(view->published.get()) : std::nullopt;
+}
+
+// A change of the health bits alone comes with a member event.
+void EventRecorder::record(const data::Change& change) {
+    const std::optional<MemberView> view = driver_.node().member(change.member);
+    if (!view || view->data == nullptr || view->data->services.body == change.services_before.body)
+        return;
+    if (std::optional<Bytes> extras = extras_of(change.member))
+        append(history::extras_update(change.member, *std::move(extras)));
+}
+
 void EventRecorder::record(const MemberEvent& event) {
     history::Change change = history::change_of(event);
+    change.extras = extras_of(event.name);
     log_.write(event.kind == MemberEvent::Kind::Failed ? LogLevel::Warn : LogLevel::Info,
                events::describe(event, driver_.node().name()), events::log_fields_of(change));
     append(std::move(change));

@@ -25,6 +25,8 @@ public:
 
     void record_start(const std::string& version);
     void record(const MemberEvent& event);
+    // Records the service events of the member's extra instances.
+    void record(const data::Change& change);
     void record(const NameConflict& conflict);
     void record(const cluster::IncomingEvent& event);
     // Records a gap for user events that will never be delivered. Streams do not carry gaps.
@@ -41,6 +43,7 @@ public:
     bool record(TimePoint now, history::Kind kind, const locks::ClaimJob& claim);
 
 private:
+    std::optional<Bytes> extras_of(BytesView member) const;
     void append(history::Change change);
 
     const NodeDriver& driver_;

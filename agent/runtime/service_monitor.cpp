@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "agent/node/election_driver.h"
+#include "agent/node/start_roster.h"
 #include "agent/ring/rings.h"
 #include "agent/services/announcer.h"
 #include "swim/base/assert.h"
@@ -11,18 +11,6 @@
 namespace muster {
 
 using services::LocalInstances;
-
-namespace {
-
-// Returns true if `instances` displace none of the tags that the node would start with.
-bool fit_at_start(const std::vector<services::ServiceTag>& instances, const NodeConfig& node) {
-    const Bytes muster_tag = ElectionDriver::longest_muster_tag(node.election);
-    return services::check_room(tags_at_start(node.tags, node.snapshot.live_tags, muster_tag),
-                                instances, muster_tag)
-        .has_value();
-}
-
-}  // namespace
 
 ServiceMonitor::ServiceMonitor(EventLoop& loop, NodeDriver& driver, store::Snapshotter& snapshotter,
                                LogFn log, std::uint64_t seed)
@@ -48,15 +36,15 @@ void ServiceMonitor::add_declared(TimePoint now, const std::vector<services::Spe
     }
 }
 
-std::vector<services::ServiceTag> ServiceMonitor::start(const std::vector<services::Spec>& specs,
-                                                        const NodeConfig& node) {
+std::vector<services::Offer> ServiceMonitor::start(const std::vector<services::Spec>& specs,
+                                                   const NodeConfig& node) {
     MUSTER_ASSERT(node.snapshot.checks.has_value());
     const services::SavedState& saved = *node.snapshot.checks;
     const TimePoint now = loop_.now();
     add_declared(now, specs);
     instances_.restore(now, saved, node.snapshot.left);
     // A new configuration may have taken their room or their names.
-    while (!fit_at_start(instances_.tags(), node)) {
+    while (!check_offers_at_start(node, instances_.offers())) {
         const std::optional<services::InstanceName> name = instances_.evict();
         if (!name)
             break;
@@ -70,14 +58,14 @@ std::vector<services::ServiceTag> ServiceMonitor::start(const std::vector<servic
         snapshot.checks =
             services::SavedState{boot_id, stopped_at_, instances_.save(), instances_.drained()};
     });
-    return instances_.tags();
+    return instances_.offers();
 }
 
 Result<std::vector<std::string>> ServiceMonitor::configure(const std::vector<services::Spec>& specs,
                                                            const cluster::Tags& tags) {
     LocalInstances next = instances_;
     std::vector<std::string> changes = next.configure(loop_.now(), specs);
-    if (auto result = driver_.node().check_configuration(tags, next.tags()); !result)
+    if (auto result = driver_.node().check_configuration(tags, next.offers()); !result)
         return result.error();
     // Commit first. The node's effects can resume a client, whose next request may come here.
     instances_ = std::move(next);
@@ -89,7 +77,7 @@ Result<std::vector<std::string>> ServiceMonitor::configure(const std::vector<ser
     });
     publish_at_ = loop_.now();  // a damped instance may have become the last one
     driver_.submit([](const RequestDone& done) { MUSTER_ASSERT(done.error.empty()); },
-                   &Node::configure_tags, tags, instances_.tags());
+                   &Node::configure_tags, tags, instances_.offers());
     return changes;
 }
 
@@ -97,7 +85,7 @@ Result<void> ServiceMonitor::set_registered(const std::vector<services::Spec>& s
     LocalInstances next = instances_;
     if (auto result = next.set_registered(loop_.now(), specs); !result)
         return result;
-    if (auto result = driver_.node().check_services(next.tags()); !result)
+    if (auto result = driver_.node().check_services(next.offers()); !result)
         return result;
     instances_ = std::move(next);
     publish();
@@ -111,7 +99,7 @@ Result<std::function<void(bool)>> ServiceMonitor::attach(const services::Instanc
     const Result<LocalInstances::Ticket> ticket = next.attach(loop_.now(), name, terms);
     if (!ticket)
         return ticket.error();
-    if (auto result = driver_.node().check_services(next.tags()); !result)
+    if (auto result = driver_.node().check_services(next.offers()); !result)
         return Error{"cannot add service \"" + name.to_string() + "\": " + result.error().text};
     instances_ = std::move(next);
     on_revoked_.emplace(*ticket, std::move(on_revoked));
@@ -204,10 +192,16 @@ void ServiceMonitor::run(TimePoint now, const LocalInstances::Run& check) {
 bool ServiceMonitor::is_offered_elsewhere(BytesView service, const cluster::Tags& required) const {
     std::vector<MemberView> members;
     driver_.node().members(members);
+    // An extra instance cannot stand in for one with a tag, which rings and older agents need.
+    const std::vector<services::ServiceTag> tagged = driver_.node().announcer().wanted().tagged();
+    const bool has_tag = std::any_of(tagged.begin(), tagged.end(), [service](const auto& tag) {
+        return tag.name.service == service;
+    });
     return std::any_of(members.begin(), members.end(), [&](const MemberView& each) {
-        return !each.self && !each.suspect &&
-               services::serves({each.name, each.endpoint, each.tags, each.status}, service,
-                                required);
+        services::Host host = host_of(each);
+        if (has_tag)
+            host.published = nullptr;
+        return !each.self && !each.suspect && services::serves(host, service, required);
     });
 }
 
@@ -249,11 +243,11 @@ void ServiceMonitor::publish() {
     if (!instances_.all().empty())
         snapshotter_.mark_dirty(loop_.now());  // a check may change without its instance
     log_changes();
-    std::vector<services::ServiceTag> tags = instances_.tags();
-    if (tags == driver_.node().announcer().wanted())
+    std::vector<services::Offer> offers = instances_.offers();
+    if (offers == driver_.node().announcer().wanted().offers())
         return;
     snapshotter_.expedite(loop_.now());  // a crash must not bring back an instance that failed
-    driver_.input(loop_.now(), &Node::set_services, std::move(tags));
+    driver_.input(loop_.now(), &Node::set_services, std::move(offers));
 }
 
 void ServiceMonitor::log_changes() {

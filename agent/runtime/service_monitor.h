@@ -33,8 +33,8 @@ public:
     // Creates the checks with their saved state, and returns the instances that the node must start
     // with. A registered instance is left out if it has lost its name or its room.
     // REQUIRES: load_saved_checks() was called for `node`.
-    std::vector<services::ServiceTag> start(const std::vector<services::Spec>& specs,
-                                            const NodeConfig& node);
+    std::vector<services::Offer> start(const std::vector<services::Spec>& specs,
+                                       const NodeConfig& node);
     // Records the time of the agent's exit. Call it before the final snapshot.
     void stop() { stopped_at_ = loop_.now(); }
     // Applies the instances and the tags of a reloaded configuration, and returns a phrase for each

@@ -11,7 +11,10 @@ add_library(muster_services STATIC
     local_instance.cpp
     local_instances.cpp
     picker.cpp
+    published.cpp
+    roster.cpp
     saved_state.cpp
+    section.cpp
     spec.cpp
     target_limit.cpp)
 target_link_libraries(muster_services PUBLIC muster_cluster muster_data muster_ring)

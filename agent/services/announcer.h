@@ -1,4 +1,4 @@
-// Announcer decides when changes of this agent's instances are gossiped, and which tags carry them
+// Announcer decides when changes of this agent's instances are gossiped
 // (docs/services.md, "Announcements"). Pure.
 //
 // A change is announced at once, unless the last announcement was less than announcement_gap ago.
@@ -9,37 +9,30 @@
 #include <optional>
 #include <vector>
 
-#include "agent/services/instance.h"
+#include "agent/services/roster.h"
 #include "swim/base/time.h"
 
 namespace muster::services {
 
 inline constexpr Duration announcement_gap = std::chrono::milliseconds(100);
 
-// Returns the tags that `instances` need, in their longest form. While there is room for these, a
-// change of health always fits.
-cluster::Tags reserved_tags(const std::vector<ServiceTag>& instances);
-
-// Returns an error if `tags` have the name of a reserved tag, or leave no room for the reserved
-// tags and `muster_tag`.
-Result<void> check_room(const cluster::Tags& tags, const std::vector<ServiceTag>& instances,
-                        BytesView muster_tag);
-
 class Announcer {
 public:
     // `instances` are part of the node's first alive message. The counter continues from
     // `saved_counter`, so that a restart changes no tag, or else starts at `counter`.
-    Announcer(std::vector<ServiceTag> instances, std::uint8_t counter,
+    Announcer(Roster instances, std::uint8_t counter,
               std::optional<std::uint8_t> saved_counter = {});
 
-    // Sets what should be announced. The names must be distinct.
-    void set(std::vector<ServiceTag> instances);
-    const std::vector<ServiceTag>& wanted() const { return wanted_; }
+    // Sets what should be announced.
+    void set(Roster instances);
+    const Roster& wanted() const { return wanted_; }
+    const Roster& announced() const { return announced_; }
 
     // Returns when to call announce(), or `never`. Only the loss of an instance that is up may be
     // announced before `quiet_until`.
     TimePoint next_deadline(TimePoint quiet_until) const;
-    // Applies all changes. The caller then broadcasts tags().
+    // Applies all changes. The caller then broadcasts tags(), with the section and health of
+    // announced().
     void announce(TimePoint now);
 
     // Returns the tags of the last announcement. The counter stays after the last instance is gone.
@@ -53,8 +46,8 @@ public:
 private:
     void plan();
 
-    std::vector<ServiceTag> wanted_;     // sorted by name
-    std::vector<ServiceTag> announced_;  // sorted by name
+    Roster wanted_;
+    Roster announced_;
     std::uint8_t counter_;
     bool has_counter_;
     std::uint64_t announcements_ = 0;

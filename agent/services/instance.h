@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "agent/cluster/membership/status.h"
@@ -20,6 +21,8 @@ enum class Health : std::uint8_t { Healthy, HeldOut, Failed, Leaving, Drained, D
 // Returns "", "held-out", "failed", "leaving", "drained", "down" or "zero-weight".
 const char* reason_name(Health health);
 
+struct Published;
+
 // What the health of a member's instances depends on.
 struct Host {
     BytesView name;
@@ -28,7 +31,23 @@ struct Host {
     cluster::Status status = cluster::Status::Alive;  // as reported, so Failed while held out
     bool suspect = false;
     bool held_out = false;
+    std::shared_ptr<const Published> published = {};  // null if it has no service section
 };
+
+// Returns false if the member has left, or announces neither service tags nor a section.
+bool may_have_instances(const Host& host);
+// Returns false if no client could connect to this address.
+bool is_reachable(const Endpoint& address);
+// Returns the health that an instance would have on a live member.
+Health own_health(bool drained, bool up, std::uint32_t weight);
+Health health_on(const Host& host, Health own);
+
+struct SplitTags {
+    std::vector<ServiceTag> services;             // sorted by name
+    std::shared_ptr<const cluster::Tags> others;  // without the counter and the document's tag
+    bool drained = false;
+};
+SplitTags split_tags(const Host& host);
 
 struct Instance {
     InstanceName name;
@@ -39,7 +58,9 @@ struct Instance {
     bool suspect = false;  // its member is suspected, which does not make it unhealthy
     // The member's tags, without those of its services. Set by instances_of().
     std::shared_ptr<const cluster::Tags> tags = {};
-    bool is_reserve = false;  // it would be healthy if its member were not held out
+    bool extra = false;  // it has no `svc.*` tag
+    // Set by Catalog. It is nullopt if the description has not arrived.
+    std::optional<Description> description = Description();
 
     bool healthy() const { return health == Health::Healthy; }
     bool has_tags(const cluster::Tags& required) const {
@@ -51,6 +72,8 @@ struct Instance {
 Instance instance_of(const Host& host, bool drained, const ServiceTag& tag);
 // Returns the instances of one member, sorted by name. A member that has left has none.
 std::vector<Instance> instances_of(const Host& host);
+// The same, with `extras` in place of the extra instances of `host.published`.
+std::vector<Instance> instances_of(const Host& host, const std::vector<ServiceTag>& extras);
 // Returns true if the member has a healthy instance of `service`, and the `required` tags.
 bool serves(const Host& host, BytesView service, const cluster::Tags& required);
 

@@ -14,27 +14,43 @@ Picker::Picker(Bytes self, Distance distance, std::uint64_t seed)
     : self_(std::move(self)), distance_(std::move(distance)), random_(seed) {}
 
 void Picker::set_catalog(Catalog catalog) {
-    catalog_ = std::move(catalog);
-    std::erase_if(pools_, [this](const auto& each) { return catalog_.find(each.first).empty(); });
-    for (auto& [service, pool] : pools_)
+    catalog_ = std::make_shared<const Catalog>(std::move(catalog));
+    // Services come and go. Dropping the pool of one that still exists only resets its credits.
+    constexpr std::size_t max_pools = 4096;
+    if (pools_.size() > max_pools) {
+        std::erase_if(pools_, [this](const auto& each) {
+            return picks_ - each.second.last_pick >= max_pools / 2;
+        });
+    }
+    for (auto& [service, pool] : pools_) {
         pool.is_current = false;
+        pool.by_key.reset();
+    }
 }
 
-void Picker::rebuild(Pool& pool, BytesView service) const {
-    const auto by_name = [](const Candidate& a, const Candidate& b) { return a.name < b.name; };
+Bytes Picker::name_of(Catalog::Ref ref) const {
+    return (catalog_->member(ref) + "/").append(catalog_->id(ref));
+}
+
+void Picker::rebuild(Pool& pool, const std::vector<Catalog::Ref>& refs) const {
+    const auto by_hash = [](const Candidate& a, const Candidate& b) {
+        return a.tie_break > b.tie_break;
+    };
     const std::vector<Candidate> before = std::exchange(pool.candidates, {});
-    for (const Instance& instance : catalog_.find(service)) {
-        if (!instance.healthy())
+    pool.candidates.reserve(refs.size());
+    pool.extras = 0;
+    for (const Catalog::Ref ref : refs) {
+        if (!ref.healthy())
             continue;
-        const Bytes name = instance.member + "/" + instance.name.id;
-        pool.candidates.push_back({&instance, name, xxh3_64(self_ + '\0' + name)});
+        pool.candidates.push_back({ref, xxh3_64(self_ + '\0' + name_of(ref))});
+        pool.extras += ref.extra ? 1 : 0;
     }
-    std::sort(pool.candidates.begin(), pool.candidates.end(), by_name);
+    std::sort(pool.candidates.begin(), pool.candidates.end(), by_hash);
     std::vector<Candidate*> kept;
     std::int64_t sum = 0;
     for (Candidate& candidate : pool.candidates) {
-        const auto old = std::lower_bound(before.begin(), before.end(), candidate, by_name);
-        if (old != before.end() && old->name == candidate.name) {
+        const auto old = std::lower_bound(before.begin(), before.end(), candidate, by_hash);
+        if (old != before.end() && old->tie_break == candidate.tie_break) {
             candidate.credit = old->credit;
             sum += old->credit;
             kept.push_back(&candidate);
@@ -44,59 +60,86 @@ void Picker::rebuild(Pool& pool, BytesView service) const {
     // instances come and go, and a new one would be flooded or starved.
     for (Candidate* candidate : kept)
         candidate->credit -= sum / std::ssize(kept);
-    pool.members.reset();
     pool.is_current = true;
 }
 
-std::vector<const Instance*> Picker::pick(const Pick& request) {
-    auto found = pools_.find(request.service);
-    if (found == pools_.end()) {
-        if (catalog_.find(request.service).empty())
-            return {};
-        found = pools_.emplace(request.service, Pool()).first;
+// Returns null if no member offers the service.
+Picker::Pool* Picker::current_pool(BytesView service) {
+    const auto found = pools_.find(service);
+    if (found != pools_.end() && found->second.is_current)
+        return &found->second;
+    const std::vector<Catalog::Ref> refs = catalog_->refs(service);
+    if (refs.empty()) {
+        if (found != pools_.end())
+            pools_.erase(found);
+        return nullptr;
     }
-    Pool& pool = found->second;
-    if (!pool.is_current)
-        rebuild(pool, request.service);
-    if (request.strategy == Strategy::Key)
-        return pick_by_key(pool, request);
+    Pool& pool = pools_[Bytes(service)];
+    rebuild(pool, refs);
+    return &pool;
+}
 
-    std::vector<Candidate*> eligible;
+Picked Picker::pick(const Pick& request) {
+    Pool* const pool = current_pool(request.service);
+    if (pool == nullptr)
+        return {.is_offered = false};
+    pool->last_pick = ++picks_;
+    return request.strategy == Strategy::Key ? pick_by_key(*pool, request)
+                                             : pick_by_score(*pool, request);
+}
+
+bool Picker::admits(Catalog::Ref ref, const Filter& filter, Picked& picked) const {
+    const Catalog::Match match = catalog_->match(ref, filter);
+    if (match == Catalog::Match::Undescribed)
+        picked.undescribed = ref;
+    return match == Catalog::Match::Yes;
+}
+
+Picked Picker::pick_by_score(Pool& pool, const Pick& request) {
+    struct Scored {
+        Candidate* candidate = nullptr;
+        double score = 0;  // the highest wins
+    };
+    Picked picked;
+    std::vector<Scored> eligible;
     eligible.reserve(pool.candidates.size());
+    const bool admits_all = request.filter.empty();
     std::size_t suspects = 0;
     for (Candidate& candidate : pool.candidates) {
-        if (candidate.instance->has_tags(request.tags)) {
-            eligible.push_back(&candidate);
-            suspects += candidate.instance->suspect ? 1 : 0;
+        if (admits_all || admits(candidate.ref, request.filter, picked)) {
+            eligible.push_back({&candidate});
+            suspects += catalog_->is_suspect(candidate.ref) ? 1U : 0U;
         }
     }
-    if (suspects > 0 && skips_suspects(eligible.size(), suspects))
-        std::erase_if(eligible, [](const Candidate* each) { return each->instance->suspect; });
+    if (suspects > 0 && skips_suspects(eligible.size(), suspects)) {
+        std::erase_if(eligible, [this](const Scored& each) {
+            return catalog_->is_suspect(each.candidate->ref);
+        });
+    }
     if (eligible.empty())
-        return {};
+        return picked;
 
     std::int64_t total_weight = 0;
-    for (Candidate* candidate : eligible) {
-        candidate->score = score_of(*candidate, request.strategy);
-        total_weight += candidate->instance->weight;
+    for (Scored& each : eligible) {
+        each.score = score_of(*each.candidate, request.strategy);
+        total_weight += each.candidate->ref.weight;
     }
     const auto last =
         eligible.begin() + static_cast<std::ptrdiff_t>(std::min(request.count, eligible.size()));
-    std::partial_sort(
-        eligible.begin(), last, eligible.end(), [](const Candidate* a, const Candidate* b) {
-            return std::pair(a->score, a->tie_break) > std::pair(b->score, b->tie_break);
-        });
+    std::partial_sort(eligible.begin(), last, eligible.end(), [](const Scored& a, const Scored& b) {
+        return std::pair(a.score, a.candidate->tie_break) >
+               std::pair(b.score, b.candidate->tie_break);
+    });
     if (request.strategy == Strategy::RoundRobin)
-        eligible.front()->credit -= total_weight;
+        eligible.front().candidate->credit -= total_weight;
 
-    std::vector<const Instance*> picked;
     for (auto each = eligible.begin(); each != last; ++each)
-        picked.push_back((*each)->instance);
+        picked.instances.push_back(each->candidate->ref);
     return picked;
 }
 
 double Picker::score_of(Candidate& candidate, Strategy strategy) {
-    const Instance& instance = *candidate.instance;
+    const Catalog::Ref instance = candidate.ref;
     if (strategy == Strategy::RoundRobin) {
         candidate.credit += instance.weight;
         return static_cast<double>(candidate.credit);
@@ -107,31 +150,50 @@ double Picker::score_of(Candidate& candidate, Strategy strategy) {
         const double uniform = static_cast<double>((random_.next() >> 11U) + 1) * 0x1p-53;
         return std::log(uniform) / instance.weight;
     }
-    if (instance.member == self_)
+    if (catalog_->member(instance) == self_)
         return std::numeric_limits<double>::max();
-    const std::optional<Duration> round_trip = distance_(instance.member);
+    const std::optional<Duration> round_trip = distance_(catalog_->member(instance));
     return round_trip ? -static_cast<double>(round_trip->count())
                       : std::numeric_limits<double>::lowest();
 }
 
-std::vector<const Instance*> Picker::pick_by_key(Pool& pool, const Pick& request) {
-    if (pool.candidates.empty())
-        return {};
-    if (!pool.members) {
-        std::vector<ring::Member> members;
-        members.reserve(pool.candidates.size());
-        for (const Candidate& candidate : pool.candidates)
-            members.push_back({candidate.name, candidate.instance->weight, {}});
-        pool.members.emplace(ring::Placement{ring::Algorithm::Rendezvous, 0}, std::move(members));
+// All agents must agree on a key's instance, including those that lack some document.
+Picker::KeyPool Picker::make_key_pool(BytesView service) const {
+    std::map<Bytes, Catalog::Ref> by_name;
+    for (const Catalog::Ref ref : catalog_->refs(service, Catalog::Scope::Tagged))
+        if (ref.healthy())
+            by_name.emplace(name_of(ref), ref);
+    std::vector<Catalog::Ref> refs;
+    std::vector<ring::Member> members;
+    for (const auto& [name, ref] : by_name) {
+        refs.push_back(ref);
+        members.push_back({name, ref.weight, {}});
     }
+    return {std::move(refs),
+            ring::MemberSet(ring::Placement{ring::Algorithm::Rendezvous, 0}, std::move(members))};
+}
+
+Picked Picker::pick_by_key(Pool& pool, const Pick& request) const {
+    if (!pool.by_key)
+        pool.by_key.emplace(make_key_pool(request.service));
+    const KeyPool& tagged = *pool.by_key;
+    Picked picked{.ignored_extras = pool.extras};
+    if (!request.filter.empty()) {
+        for (const Candidate& each : pool.candidates)
+            if (each.ref.extra && !admits(each.ref, request.filter, picked))
+                --picked.ignored_extras;
+    }
+    if (tagged.refs.empty())
+        return picked;
     const std::uint64_t hash = xxh3_64(request.key);
-    if (request.count == 1 && request.tags.empty())
-        return {pool.candidates[ring::rendezvous_owner(*pool.members, hash)].instance};
-    std::vector<const Instance*> picked;
-    for (const std::uint32_t rank : ring::rendezvous_order(*pool.members, hash)) {
-        const Instance* instance = pool.candidates[rank].instance;
-        if (picked.size() < request.count && instance->has_tags(request.tags))
-            picked.push_back(instance);
+    if (request.count == 1 && request.filter.empty()) {
+        picked.instances.push_back(tagged.refs[ring::rendezvous_owner(tagged.members, hash)]);
+        return picked;
+    }
+    for (const std::uint32_t rank : ring::rendezvous_order(tagged.members, hash)) {
+        const Catalog::Ref ref = tagged.refs[rank];
+        if (picked.instances.size() < request.count && admits(ref, request.filter, picked))
+            picked.instances.push_back(ref);
     }
     return picked;
 }

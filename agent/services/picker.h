@@ -20,9 +20,16 @@ enum class Strategy : std::uint8_t { RoundRobin, Random, Nearest, Key };
 struct Pick {
     BytesView service = {};
     Strategy strategy = Strategy::RoundRobin;
-    BytesView key = {};       // for Strategy::Key
-    std::size_t count = 1;    // at least 1
-    cluster::Tags tags = {};  // see Instance::has_tags()
+    BytesView key = {};     // for Strategy::Key
+    std::size_t count = 1;  // at least 1
+    Filter filter = {};
+};
+
+struct Picked {
+    std::vector<Catalog::Ref> instances = {};  // distinct, the best first
+    std::size_t ignored_extras = 0;  // matching instances that a pick by key did not consider
+    std::optional<Catalog::Ref> undescribed = {};  // a candidate that the filter could not judge
+    bool is_offered = true;                        // the service has an instance, even if unhealthy
 };
 
 class Picker {
@@ -34,35 +41,49 @@ public:
     Picker(Bytes self, Distance distance, std::uint64_t seed);
 
     void set_catalog(Catalog catalog);
-    const Catalog& catalog() const { return catalog_; }
+    const Catalog& catalog() const { return *catalog_; }
+    const std::shared_ptr<const Catalog>& shared_catalog() const { return catalog_; }
 
-    // Returns up to `request.count` distinct instances, the best first. They point into catalog().
-    std::vector<const Instance*> pick(const Pick& request);
+    // Returns up to `request.count` instances of catalog().
+    Picked pick(const Pick& request);
 
 private:
     struct Candidate {
-        const Instance* instance = nullptr;
-        Bytes name;                   // MEMBER/ID
-        std::uint64_t tie_break = 0;  // differs between agents, so that they do not pick in step
+        Catalog::Ref ref;
+        // Identifies the instance across catalogs. It differs between agents, so that they do not
+        // pick in step.
+        std::uint64_t tie_break = 0;
         std::int64_t credit = 0;
-        double score = 0;  // in the current pick; the highest wins
+    };
+    // The healthy instances with a tag, sorted by MEMBER/ID.
+    struct KeyPool {
+        std::vector<Catalog::Ref> refs;
+        ring::MemberSet members;
     };
     // The healthy instances of one service. It is built by the first pick after each new catalog.
     struct Pool {
         bool is_current = false;
-        std::vector<Candidate> candidates;       // sorted by name
-        std::optional<ring::MemberSet> members;  // in the same order; built for the first key
+        std::vector<Candidate> candidates;  // the greatest tie_break first
+        std::size_t extras = 0;
+        std::optional<KeyPool> by_key;  // built for the first key
+        std::uint64_t last_pick = 0;
     };
 
-    void rebuild(Pool& pool, BytesView service) const;
-    static std::vector<const Instance*> pick_by_key(Pool& pool, const Pick& request);
+    Pool* current_pool(BytesView service);
+    void rebuild(Pool& pool, const std::vector<Catalog::Ref>& refs) const;
+    Bytes name_of(Catalog::Ref ref) const;
+    bool admits(Catalog::Ref ref, const Filter& filter, Picked& picked) const;
+    KeyPool make_key_pool(BytesView service) const;
+    Picked pick_by_key(Pool& pool, const Pick& request) const;
+    Picked pick_by_score(Pool& pool, const Pick& request);
     double score_of(Candidate& candidate, Strategy strategy);
 
     Bytes self_;
     Distance distance_;
     Random random_;
-    Catalog catalog_;
-    std::map<Bytes, Pool, std::less<>> pools_;  // only of services in the catalog
+    std::shared_ptr<const Catalog> catalog_ = std::make_shared<const Catalog>();
+    std::map<Bytes, Pool, std::less<>> pools_;
+    std::uint64_t picks_ = 0;
 };
 
 }  // namespace muster::services

@@ -36,12 +36,4 @@ Bytes hide_secrets(const CheckSpec& spec, BytesView text) {
     return hidden;
 }
 
-std::vector<ServiceTag> initial_tags(const std::vector<Spec>& specs) {
-    std::vector<ServiceTag> tags;
-    tags.reserve(specs.size());
-    for (const Spec& spec : specs)
-        tags.push_back(spec.tag(/*up=*/spec.checks.empty()));
-    return tags;
-}
-
 }  // namespace muster::services

@@ -85,9 +85,6 @@ struct Spec {
     bool operator==(const Spec&) const = default;
 };
 
-// Returns the instances as they are announced before their first result.
-std::vector<ServiceTag> initial_tags(const std::vector<Spec>& specs);
-
 // Limits for the configuration.
 inline constexpr Duration min_interval = std::chrono::milliseconds(200);  // also for `ttl`
 inline constexpr Duration max_interval = std::chrono::hours(24);  // also for `ttl` and `timeout`

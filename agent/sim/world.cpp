@@ -611,7 +611,7 @@ std::optional<RequestId> World::set_tags(HostId host, const cluster::Tags& tags)
     return submit(host, "is given tags", &Node::set_tags, tags);
 }
 
-void World::set_services(HostId host, const std::vector<cluster::ServiceTag>& instances) {
+void World::set_services(HostId host, const std::vector<services::Offer>& instances) {
     input(at(host), [&](Node& node, TimePoint now) { return node.set_services(now, instances); });
 }
 

@@ -99,7 +99,7 @@ public:
     std::optional<RequestId> member_request(HostId id, const MemberRequest& request);
     // Returns nullopt if the node rejects the tags.
     std::optional<RequestId> set_tags(HostId host, const cluster::Tags& tags);
-    void set_services(HostId host, const std::vector<cluster::ServiceTag>& instances);
+    void set_services(HostId host, const std::vector<services::Offer>& instances);
     void set_advertise(HostId id, const Endpoint& endpoint);
     // Drains the node for `time`. Duration::max() drains it indefinitely, and nullopt ends the
     // drain.

@@ -10,6 +10,7 @@ add_library(muster_store STATIC
     majority_rows.cpp
     marker.cpp
     registration_rows.cpp
+    roster_row.cpp
     service_rows.cpp
     snapshotter.cpp
     sqlite.cpp

@@ -714,6 +714,10 @@ std::vector<Option> all_options() {
         {"", "dns_single_address", bool_field<&dns::Config::single_address>(),
          "Answer a service's A and AAAA queries with one address, chosen by weight. Use it to "
          "balance clients that sort addresses, as glibc does."},
+        {"", "extra_instances", bool_field<&NodeConfig::extra_instances>(),
+         "Allow up to 256 instances of services, even if their tags do not fit. Rings, picks by "
+         "key "
+         "and older agents ignore the instances without a tag."},
         {"", "datacenter",
          text_field<&dns::Config::datacenter, parse_dns_name<dns::parse_datacenter>>(),
          "The datacenter that Consul's clients see, and an optional label in DNS names. It does "

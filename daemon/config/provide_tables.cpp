@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "agent/election/gossip_hints.h"
-#include "agent/services/announcer.h"
+#include "agent/services/roster.h"
 #include "daemon/config/check_tables.h"
 #include "daemon/config/table_reader.h"
 
@@ -86,6 +86,54 @@ private:
     services::Spec spec_;
 };
 
+Result<void> check_specs_fit(const std::vector<services::Spec>& specs, const services::Room& room,
+                             const services::Spec* added = nullptr) {
+    std::vector<services::Offer> offers;
+    offers.reserve(specs.size() + 1);
+    for (const services::Spec& spec : specs)
+        offers.push_back(spec.offer(/*up=*/false));
+    if (added != nullptr)
+        offers.push_back(added->offer(/*up=*/false));
+    const services::Roster roster = services::Roster().with(std::move(offers), room);
+    if (auto result = roster.check_tags(room); !result)
+        return result;
+    return roster.check_section(room);
+}
+
+// With `room`, it also reports each table that does not fit, which takes quadratic time.
+std::vector<services::Spec> read_provide_tables(const std::vector<ConfigTable>& tables,
+                                                const std::optional<services::Room>& room,
+                                                const Environment& environment,
+                                                std::vector<std::string>& errors) {
+    std::vector<services::Spec> specs;
+    std::vector<const ConfigTable*> accepted;
+    for (const ConfigTable& table : tables) {
+        ProvideTableReader reader(table, environment);
+        if (const std::optional<services::Spec> spec = reader.read(parse_checks(table, errors))) {
+            const auto other = std::find_if(specs.begin(), specs.end(), [&](const auto& each) {
+                return each.name == spec->name;
+            });
+            const Result<void> result = room && other == specs.end()
+                                            ? check_specs_fit(specs, *room, &*spec)
+                                            : Result<void>();
+            if (other != specs.end()) {
+                const ConfigTable& first =
+                    *accepted[static_cast<std::size_t>(other - specs.begin())];
+                reader.fail("name", "duplicate instance (first declared at " +
+                                        first.origin.relative_to(table.origin) +
+                                        "; give each a different id)");
+            } else if (result) {
+                specs.push_back(*spec);
+                accepted.push_back(&table);
+            } else {
+                reader.fail("name", result.error().text);
+            }
+        }
+        reader.append_errors(errors);
+    }
+    return specs;
+}
+
 }  // namespace
 
 const std::vector<Option>& provide_options() {
@@ -131,37 +179,18 @@ std::vector<services::Spec> parse_provide_tables(const std::vector<ConfigTable>&
                                                  const Settings& settings,
                                                  const Environment& environment,
                                                  std::vector<std::string>& errors) {
-    const cluster::Tags& tags = settings.agent.node.tags;
-    const Bytes muster_tag = election::longest_candidate_tag(settings.election().candidate);
+    const NodeConfig& node = settings.agent.node;
+    const services::Room room{node.tags,
+                              election::longest_candidate_tag(settings.election().candidate),
+                              node.extra_instances};
+    const std::size_t earlier_errors = errors.size();
+    std::vector<services::Spec> specs =
+        read_provide_tables(tables, std::nullopt, environment, errors);
     // If the tags alone do not fit, validate_settings() reports that.
-    const bool tags_fit = services::check_room(tags, {}, muster_tag).has_value();
-    std::vector<services::Spec> specs;
-    std::vector<const ConfigTable*> accepted;
-    for (const ConfigTable& table : tables) {
-        ProvideTableReader reader(table, environment);
-        if (const std::optional<services::Spec> spec = reader.read(parse_checks(table, errors))) {
-            const auto other = std::find_if(specs.begin(), specs.end(), [&](const auto& each) {
-                return each.name == spec->name;
-            });
-            std::vector<services::ServiceTag> instances = services::initial_tags(specs);
-            instances.push_back(spec->tag(/*up=*/false));
-            const Result<void> result = services::check_room(tags, instances, muster_tag);
-            if (other != specs.end()) {
-                const ConfigTable& first =
-                    *accepted[static_cast<std::size_t>(other - specs.begin())];
-                reader.fail("name", "duplicate instance (first declared at " +
-                                        first.origin.relative_to(table.origin) +
-                                        "; give each a different id)");
-            } else if (result) {
-                specs.push_back(*spec);
-                accepted.push_back(&table);
-            } else if (tags_fit) {
-                reader.fail("name", result.error().text);
-            }
-        }
-        reader.append_errors(errors);
-    }
-    return specs;
+    if (check_specs_fit(specs, room) || !check_specs_fit({}, room))
+        return specs;
+    errors.resize(earlier_errors);
+    return read_provide_tables(tables, room, environment, errors);
 }
 
 }  // namespace muster

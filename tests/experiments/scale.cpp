@@ -69,7 +69,7 @@ public:
     void fail_checks() {
         cluster::ServiceTag web{.name = {"web"}, .port = 8080, .up = true};
         for (sim::HostId host = 0; host < world_.size(); ++host) {
-            world_.config(host).services = {web};
+            world_.config(host).services = {{web}};
             boot(host);
             world_.run_for(Duration(1s) / world_.size());
         }
@@ -79,7 +79,7 @@ public:
         updates_ = 0;
         web.up = false;
         for (sim::HostId host = 0; host < world_.size(); ++host)
-            world_.set_services(host, {web});
+            world_.set_services(host, {{web}});
         const std::size_t pairs = world_.size() * world_.size();
         for (const auto& [name, count] : {std::pair{"99", pairs * 99 / 100}, {"all", pairs}}) {
             const std::size_t wanted = count;

@@ -6,8 +6,8 @@
 namespace muster::sim {
 namespace {
 
-std::vector<cluster::ServiceTag> web_instance(bool up) {
-    return {{.name = {"web"}, .port = 80, .up = up}};
+std::vector<services::Offer> web_instance(bool up) {
+    return {{{.name = {"web"}, .port = 80, .up = up}}};
 }
 
 Options offering_web() {
@@ -38,7 +38,7 @@ TEST_CASE("Services: down fits although the tags were filled while the instance 
     announce_web(sim, 1, false);
     CHECK(sim.run_until([&] { return web_seen_by(sim, 0, 1) == "80/down"; }, repair));
     CHECK(sim.node(0).member(sim.name(1))->tags.size() == cluster::max_tags_size);
-    CHECK_FALSE(sim.node(1).check_services({{.name = {"web", "b"}, .port = 80}}));
+    CHECK_FALSE(sim.node(1).check_services({{{.name = {"web", "b"}, .port = 80}}}));
 
     // The room of a removed instance is free at once, even that of the counter.
     sim.set_services(1, {});
@@ -96,7 +96,7 @@ TEST_CASE("Services: an observer that misses a down still sees changed tags (V3)
     Sim sim{1, lan()};
     sim.start(2);
     const auto set = [&](bool is_middle) {
-        sim.set_services(1, vanishes && !is_middle ? std::vector<cluster::ServiceTag>()
+        sim.set_services(1, vanishes && !is_middle ? std::vector<services::Offer>()
                                                    : web_instance(vanishes || !is_middle));
         sim.run_for(3s);
     };
@@ -127,7 +127,7 @@ TEST_CASE("Services: a flapping check does not keep a returned member held out (
     sim.hold_out(3);
     // Each new instance changes the tags.
     for (int i = 0; i < 35; ++i) {
-        sim.set_services(3, {{.name = {"web", std::to_string(i)}, .port = 80, .up = true}});
+        sim.set_services(3, {{{.name = {"web", std::to_string(i)}, .port = 80, .up = true}}});
         sim.run_for(2s);
     }
     CHECK(sim.sees(0, 3, Status::Alive));

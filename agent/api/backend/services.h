@@ -21,6 +21,8 @@ public:
 
     // Returns false while the member list may lack the cluster's other members.
     virtual bool has_joined() const = 0;
+    // See Node::is_loading_services().
+    virtual bool is_loading() const = 0;
     // Returns the instances that this agent checks, with their checks, sorted by name.
     virtual std::vector<InstanceInfo> local_instances() const = 0;
     // Returns the instance's declared `user`, or nullopt if it has none.

@@ -7,18 +7,16 @@ namespace muster::api {
 
 namespace {
 
-using services::Instance;
+constexpr std::size_t max_cached_picks = 1024;
 
-services::Catalog catalog_of(const MemberBackend& members) {
+services::Catalog catalog_of(const MemberBackend& members, const services::Catalog& previous) {
     std::vector<MemberView> views;
     members.list(views);
     std::vector<services::Host> hosts;
     hosts.reserve(views.size());
-    for (const MemberView& view : views) {
-        hosts.push_back({view.name, view.endpoint, view.tags, view.status, view.suspect,
-                         view.held_until.has_value()});
-    }
-    return services::Catalog(hosts);
+    for (const MemberView& view : views)
+        hosts.push_back(host_of(view));
+    return services::Catalog(hosts, &previous);
 }
 
 std::optional<Duration> round_trip_to(const MemberBackend& members, const Bytes& member) {
@@ -34,19 +32,31 @@ services::Strategy strategy_of(const PickRequest& request) {
     return request.by == "random" ? Random : request.by == "nearest" ? Nearest : RoundRobin;
 }
 
-Error no_instance_error(const services::Catalog& catalog, const PickRequest& request) {
-    const std::size_t known = catalog.find(request.name).size();
-    if (known == 0)
-        return {"no member offers service \"" + request.name + "\"", ErrorCode::NoInstance};
-    return {"service \"" + request.name + "\" has no healthy instance" +
-                (request.tags.empty() ? "" : " with these tags") + " (see `muster services " +
-                request.name + "`)",
-            ErrorCode::NoInstance};
+// Returns a member whose missing data could have changed the pick, or null.
+const Bytes* awaited_member(const services::Catalog& catalog, const PickRequest& request,
+                            const services::Picked& picked) {
+    if (picked.undescribed)
+        return &catalog.member(*picked.undescribed);
+    return request.key || catalog.incomplete().empty() ? nullptr : &catalog.incomplete().front();
 }
 
-template <class Reply>
-SharedBytes shared_body(const Reply& reply, format::Encoding encoding) {
-    return std::make_shared<std::string>(encode(reply, encoding));
+Error no_instance_error(const PickRequest& request, const services::Picked& picked,
+                        const Bytes* awaited) {
+    const bool has_filter =
+        !request.tags.empty() || !request.instance_tags.empty() || !request.meta.empty();
+    std::string text = "no member offers service \"" + request.name + "\"";
+    if (picked.is_offered) {
+        text = "service \"" + request.name + "\" has no healthy instance" +
+               (has_filter ? " with these tags" : "") + " (see `muster services " + request.name +
+               "`)";
+    }
+    if (picked.ignored_extras > 0) {
+        text += "; a pick by key ignores its " +
+                format::pluralize(picked.ignored_extras, "extra instance", "extra instances");
+    }
+    if (awaited != nullptr)
+        text += "; the data of member \"" + format::printable(*awaited) + "\" has not arrived";
+    return {text, ErrorCode::NoInstance};
 }
 
 }  // namespace
@@ -64,48 +74,58 @@ services::Picker& CatalogCache::current() {
     index_ = members.index();
     lists_.clear();
     single_picks_.clear();
-    picker_->set_catalog(catalog_of(members));
+    picker_->set_catalog(catalog_of(members, picker_->catalog()));
     return *picker_;
 }
 
-SharedBytes CatalogCache::list(const ServicesRequest& request, format::Encoding encoding) {
-    const services::Catalog& catalog = current().catalog();
-    const auto instances = request.name.empty() ? catalog.all() : catalog.find(request.name);
-    SharedBytes uncached;
-    SharedBytes& body =
-        request.tags.empty() && !instances.empty()
-            ? lists_[{request.name, request.healthy}][static_cast<std::size_t>(encoding)]
-            : uncached;
-    if (body)
-        return body;
-    ServicesReply reply{.index = index_};
-    for (const Instance& instance : instances)
-        if ((instance.healthy() || !request.healthy) && instance.has_tags(request.tags))
-            reply.instances.emplace_back(InstanceInfo::of(instance)).tags = *instance.tags;
-    body = shared_body(reply, encoding);
-    return body;
+// The index rises whenever this changes. REQUIRES: current() has been called.
+bool CatalogCache::is_loading() const {
+    return picker_->catalog().lacks_sections() && backend_->services.is_loading();
+}
+
+std::shared_ptr<InstanceList> CatalogCache::list(const ServicesRequest& request,
+                                                 format::Encoding encoding) {
+    const services::Picker& picker = current();
+    const bool is_common =
+        request.tags.empty() && request.instance_tags.empty() && request.meta.empty();
+    const std::tuple key(request.name, request.healthy, request.described, encoding);
+    if (const auto found = lists_.find(key); is_common && found != lists_.end())
+        return found->second;
+    auto made = std::make_shared<InstanceList>(
+        picker.shared_catalog(), request, ServicesReply{.index = index_, .loading = is_loading()},
+        encoding);
+    if (is_common && !made->empty())
+        lists_.emplace(key, made);
+    return made;
 }
 
 Result<SharedBytes> CatalogCache::pick(const PickRequest& request, format::Encoding encoding) {
     services::Picker& picker = current();
-    const std::vector<const Instance*> picked =
+    const services::Picked picked =
         picker.pick({.service = request.name,
                      .strategy = strategy_of(request),
                      .key = request.key ? BytesView(*request.key) : BytesView(),
                      .count = std::max<std::size_t>(request.count, 1),
-                     .tags = request.tags});
-    if (picked.empty())
-        return no_instance_error(picker.catalog(), request);
-    SharedBytes uncached;
-    SharedBytes& body = picked.size() == 1
-                            ? single_picks_[picked.front()][static_cast<std::size_t>(encoding)]
-                            : uncached;
-    if (body)
-        return body;
-    PickReply reply;
-    for (const Instance* instance : picked)
-        reply.instances.push_back(InstanceInfo::of(*instance));
-    body = shared_body(reply, encoding);
+                     .filter = {request.tags, request.instance_tags, request.meta}});
+    const Bytes* const awaited = awaited_member(picker.catalog(), request, picked);
+    // Without a key, any instance is better than a wait.
+    if (awaited != nullptr && (picked.instances.empty() || request.key) && is_loading())
+        return still_loading_error(*awaited);
+    if (picked.instances.empty())
+        return no_instance_error(request, picked, awaited);
+
+    PickReply reply{.ignored_extras = picked.ignored_extras, .incomplete = awaited != nullptr};
+    const bool is_common =
+        picked.instances.size() == 1 && reply.ignored_extras == 0 && !reply.incomplete;
+    const services::Catalog::Ref first = picked.instances.front();
+    const std::tuple key(first.member, first.entry, first.extra, encoding);
+    if (const auto found = single_picks_.find(key); is_common && found != single_picks_.end())
+        return found->second;
+    for (const services::Catalog::Ref ref : picked.instances)
+        reply.instances.push_back(InstanceInfo::of(picker.catalog().instance(ref)));
+    SharedBytes body = std::make_shared<std::string>(encode(reply, encoding));
+    if (is_common && single_picks_.size() < max_cached_picks)
+        single_picks_.emplace(key, body);
     return body;
 }
 

@@ -4,14 +4,13 @@
 // Thread safety: call all methods on the event loop's thread.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <utility>
+#include <tuple>
 
 #include "agent/api/backend/backend.h"
-#include "agent/api/server/reply_sink.h"
+#include "agent/api/handlers/instance_list.h"
 #include "agent/services/picker.h"
 
 namespace muster::api {
@@ -21,21 +20,22 @@ public:
     // REQUIRES: `backend` outlives the cache.
     explicit CatalogCache(const Backend& backend) : backend_(&backend) {}
 
-    // These return the body of the reply.
-    SharedBytes list(const ServicesRequest& request, format::Encoding encoding);
+    std::shared_ptr<InstanceList> list(const ServicesRequest& request, format::Encoding encoding);
+    // Returns the body of the reply.
     Result<SharedBytes> pick(const PickRequest& request, format::Encoding encoding);
 
 private:
-    using Bodies = std::array<SharedBytes, format::encoding_count>;
-
     services::Picker& current();
+    bool is_loading() const;
 
     const Backend* backend_;
     std::optional<services::Picker> picker_;  // holds the catalog
     std::uint64_t index_ = 0;                 // of the catalog and the bodies
-    // By the request's Name and Healthy. Only for names that are in the catalog.
-    std::map<std::pair<Bytes, bool>, Bodies> lists_;
-    std::map<const services::Instance*, Bodies> single_picks_;
+    // By the request's Name, Healthy and Described. Only for names that are in the catalog.
+    std::map<std::tuple<Bytes, bool, bool, format::Encoding>, std::shared_ptr<InstanceList>> lists_;
+    // By the member, entry and `extra` of the picked instance.
+    std::map<std::tuple<std::uint32_t, std::uint8_t, bool, format::Encoding>, SharedBytes>
+        single_picks_;
 };
 
 }  // namespace muster::api

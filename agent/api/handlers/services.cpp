@@ -15,6 +15,12 @@ Error not_joined_error() {
             ErrorCode::NotJoined};
 }
 
+void continue_list(const std::shared_ptr<InstanceList>& list, const Call<ServicesReply>& call) {
+    if (const std::optional<Result<SharedBytes>>& body = list->advance())
+        return *body ? call.reply_encoded(**body) : call.fail(body->error());
+    call.caller().continue_later([list, call] { continue_list(list, call); });
+}
+
 class ServiceHandlers {
 public:
     explicit ServiceHandlers(Backend& backend) : backend_(backend), cache_(backend) {}
@@ -24,9 +30,9 @@ public:
             return call.reply({backend_.members.index(), local_instances(request)});
         if (!backend_.services.has_joined())
             return call.fail(not_joined_error());
-        if (!request.tags.empty())
+        if (!request.tags.empty() || !request.instance_tags.empty() || !request.meta.empty())
             call.caller().yield();  // the reply is not cached
-        call.reply_encoded(cache_.list(request, call.caller().encoding()));
+        continue_list(cache_.list(request, call.caller().encoding()), call);
     }
 
     void pick(const PickRequest& request, const Call<PickReply>& call) {
@@ -44,6 +50,8 @@ private:
         std::erase_if(all, [&](const InstanceInfo& each) {
             return (!request.name.empty() && each.service != request.name) ||
                    (request.healthy && !each.healthy) ||
+                   !services::has_instance_tags(each.instance_tags, request.instance_tags) ||
+                   !services::has_tags(each.meta, request.meta) ||
                    !services::has_tags(backend_.members.tags(), request.tags);
         });
         return all;

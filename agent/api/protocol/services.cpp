@@ -50,15 +50,20 @@ Result<void> InstanceInfo::validate() const {
 }
 
 InstanceInfo InstanceInfo::of(const services::Instance& instance) {
-    return {.service = instance.name.service,
-            .id = instance.name.id,
-            .member = instance.member,
-            .addr = instance.endpoint.ip_text(),
-            .port = instance.endpoint.port(),
-            .weight = instance.weight,
-            .healthy = instance.healthy(),
-            .reason = services::reason_name(instance.health),
-            .suspect = instance.suspect};
+    InstanceInfo info{.service = instance.name.service,
+                      .id = instance.name.id,
+                      .member = instance.member,
+                      .addr = instance.endpoint.ip_text(),
+                      .port = instance.endpoint.port(),
+                      .weight = instance.weight,
+                      .healthy = instance.healthy(),
+                      .reason = services::reason_name(instance.health),
+                      .suspect = instance.suspect,
+                      .extra = instance.extra,
+                      .undescribed = !instance.description};
+    if (instance.description)
+        info.set_description(*instance.description);
+    return info;
 }
 
 void InstanceInfo::set_description(services::Description description) {
@@ -95,11 +100,18 @@ Result<ServicesReply> select_instances(const ServicesReply& all, const ServicesR
             has_healthy = has_healthy || each.healthy;
         }
     }
-    const bool must_wait = request.needs_descriptions() || (!request.name.empty() && !has_healthy);
-    if (all.loading && must_wait && !incomplete.empty())
-        return still_loading_error(*incomplete.begin());
     reply.incomplete.assign(incomplete.begin(), incomplete.end());
+    if (auto ready = check_list_ready(request, reply, has_healthy); !ready)
+        return ready.error();
     return reply;
+}
+
+Result<void> check_list_ready(const ServicesRequest& request, const ServicesReply& reply,
+                              bool has_healthy) {
+    const bool must_wait = request.needs_descriptions() || (!request.name.empty() && !has_healthy);
+    if (reply.loading && must_wait && !reply.incomplete.empty())
+        return still_loading_error(reply.incomplete.front());
+    return {};
 }
 
 Error still_loading_error(BytesView member) {

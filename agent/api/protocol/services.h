@@ -104,9 +104,11 @@ struct ServicesReply {
     }
 };
 
-// Returns the reply to `request`, given an unfiltered one. While that is `loading`, an incomplete
-// reply is an ErrorCode::NotJoined if it needs descriptions, or if it is for one service and has no
-// healthy instance.
+// Returns ErrorCode::NotJoined if `reply` is `loading` and incomplete, and either needs
+// descriptions or is for one service that has no healthy instance yet.
+Result<void> check_list_ready(const ServicesRequest& request, const ServicesReply& reply,
+                              bool has_healthy);
+// Returns the reply to `request`, given an unfiltered one, or the error of check_list_ready().
 Result<ServicesReply> select_instances(const ServicesReply& all, const ServicesRequest& request);
 // Returns the error for a request that must wait for the data of `member`.
 Error still_loading_error(BytesView member);

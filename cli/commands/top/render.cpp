@@ -164,11 +164,11 @@ struct ServiceHealth {
 
 // Adds a line with each service's health, worst first, unless there are no services.
 void add_service_health(const Model& model, std::size_t columns, Frame& out) {
-    const services::Catalog catalog = model.catalog();
-    if (catalog.all().empty())
+    const std::vector<services::Instance> instances = model.catalog().all();
+    if (instances.empty())
         return;
     std::vector<ServiceHealth> all;
-    for (const services::Instance& instance : catalog.all()) {
+    for (const services::Instance& instance : instances) {
         if (all.empty() || all.back().name != instance.name.service)
             all.push_back({instance.name.service});
         ++all.back().total;

@@ -80,7 +80,7 @@ const char* AvailabilityChecker::exclusion(HostId observer, HostId subject) cons
         return "is not listed as alive at its address";
     }
     const cluster::Tags tags = cluster::decode_tags(view->tags);
-    for (const cluster::ServiceTag& instance : world_.node(subject).announcer().wanted())
+    for (const cluster::ServiceTag& instance : world_.node(subject).announcer().wanted().tagged())
         if (instance.up && !cluster::offers_service(tags, instance.name.service))
             return "has an instance that is not listed as up";
     for (const ring::Tracker& tracker : node.rings().all())

@@ -12,7 +12,7 @@ Options SmallCluster::options() {
     Options options;
     options.disks = true;
     options.node.election.emplace();
-    options.node.services = {{.name = {"web"}, .port = 80, .up = true}};
+    options.node.services = {{{.name = {"web"}, .port = 80, .up = true}}};
     return options;
 }
 

@@ -15,6 +15,7 @@ namespace muster::api {
 class FakeServices final : public ServiceBackend {
 public:
     bool joined = true;
+    bool loading = false;
     std::vector<InstanceInfo> local;
     std::map<std::string, std::uint32_t> users;  // by NAME or NAME.ID
     // "attach web", "detach web", "pass web" or "fail web". A detach may outlive this object.
@@ -22,6 +23,7 @@ public:
     std::function<void()> revoke;  // of the last attachment
 
     bool has_joined() const override { return joined; }
+    bool is_loading() const override { return loading; }
     std::vector<InstanceInfo> local_instances() const override { return local; }
     std::optional<std::uint32_t> instance_user(const services::InstanceName& name) const override {
         const auto found = users.find(name.to_string());

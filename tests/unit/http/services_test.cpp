@@ -40,7 +40,7 @@ TEST_CASE("filter_services: applies the query's filters and keeps the index") {
         {{{"tag.zone", ""}}, "n1"},
         {{{"name", "cache"}}, ""},
     }));
-    const auto filtered = filter_services(three_instances(), *parse_services_query(parameters));
+    const auto filtered = *filter_services(three_instances(), *parse_services_query(parameters));
     std::string members;
     for (const api::InstanceInfo& each : filtered.instances)
         members += each.member;

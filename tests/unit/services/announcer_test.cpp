@@ -12,10 +12,18 @@ ServiceTag web_tag(bool up) {
     return {.name = {"web"}, .port = 80, .up = up};
 }
 
+Roster roster_of(const std::vector<ServiceTag>& tags) {
+    std::vector<Offer> offers;
+    offers.reserve(tags.size());
+    for (const ServiceTag& tag : tags)
+        offers.push_back({tag});
+    return Roster().with(offers, {});
+}
+
 struct AnnouncerFixture {
     // Sets the instances and returns how long their next announcement takes.
-    Duration change(std::vector<ServiceTag> instances) {
-        announcer.set(std::move(instances));
+    Duration change(const std::vector<ServiceTag>& instances) {
+        announcer.set(roster_of(instances));
         const TimePoint begin = now;
         now = std::max(now, announcer.next_deadline(TimePoint::min()));
         REQUIRE(now != never);
@@ -24,7 +32,7 @@ struct AnnouncerFixture {
     }
 
     TimePoint now{100s};
-    Announcer announcer{{web_tag(false)}, 0xff};
+    Announcer announcer{roster_of({web_tag(false)}), 0xff};
 };
 
 }  // namespace
@@ -44,19 +52,20 @@ TEST_CASE("Announcer: a change waits only for the gap after the last announcemen
 TEST_CASE("Announcer: a saved counter gives the same tags, also without instances") {
     AnnouncerFixture f;
     f.change({web_tag(true)});
-    CHECK(Announcer({web_tag(true)}, 7, f.announcer.counter()).tags() == f.announcer.tags());
+    CHECK(Announcer(roster_of({web_tag(true)}), 7, f.announcer.counter()).tags() ==
+          f.announcer.tags());
     f.change({});
-    CHECK(Announcer({}, 7, f.announcer.counter()).tags() == f.announcer.tags());
-    CHECK_FALSE(Announcer({}, 7).counter());
+    CHECK(Announcer(roster_of({}), 7, f.announcer.counter()).tags() == f.announcer.tags());
+    CHECK_FALSE(Announcer(roster_of({}), 7).counter());
 }
 
 TEST_CASE("Announcer: only a down interrupts the quiet period after a join") {
     AnnouncerFixture f;
     const TimePoint quiet_until = f.now + 4s;
-    f.announcer.set({web_tag(true)});
+    f.announcer.set(roster_of({web_tag(true)}));
     CHECK(f.announcer.next_deadline(quiet_until) == quiet_until);
     f.announcer.announce(f.now);
-    f.announcer.set({web_tag(false)});
+    f.announcer.set(roster_of({web_tag(false)}));
     CHECK(f.announcer.next_deadline(quiet_until) == f.now + announcement_gap);
 }
 

@@ -47,8 +47,8 @@ std::string picks(Picker& picker, Pick request, int times = 1) {
     request.service = "web";
     std::string members;
     for (int i = 0; i < times; ++i)
-        for (const Instance* instance : picker.pick(request))
-            members += instance->member;
+        for (const Catalog::Ref instance : picker.pick(request).instances)
+            members += picker.catalog().member(instance);
     return members;
 }
 
@@ -68,7 +68,7 @@ TEST_CASE("Picker: round robin follows the weights, and interleaves") {
         CHECK(members.find("aaa") == std::string::npos);
     }
     CHECK(sorted(picks(picker, {.count = 9})) == "abc");
-    CHECK(picker.pick({.service = "db"}).empty());
+    CHECK(picker.pick({.service = "db"}).instances.empty());
 }
 
 TEST_CASE("Picker: round robin continues across catalogs, and agents start at different places") {
@@ -136,7 +136,7 @@ TEST_CASE("Picker: a key follows the ring's rendezvous function on every agent")
         CHECK(picks(one, request) == expected.substr(0, 1));
         request.count = 3;
         CHECK(picks(other, request) == expected);
-        request.tags = {{"zone", "x"}};
+        request.filter.tags = {{"zone", "x"}};
         std::erase(expected, 'b');
         CHECK(picks(other, request) == expected);
     }
