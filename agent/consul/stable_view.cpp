@@ -1,0 +1,133 @@
+#include "agent/consul/stable_view.h"
+
+#include <algorithm>
+#include <iterator>
+#include <set>
+#include <tuple>
+#include <utility>
+
+namespace muster::consul {
+
+namespace {
+
+using api::InstanceInfo;
+
+bool is_listed_before(const InstanceInfo& a, const InstanceInfo& b) {
+    return std::tie(a.service, a.member, a.id) < std::tie(b.service, b.member, b.id);
+}
+
+struct PeerSummary {
+    std::size_t known = 0;  // peers that have not left
+    bool any_alive = false;
+    std::optional<Bytes> leaving_self;  // this agent's name, once it has begun to leave
+};
+
+PeerSummary summarize_peers(const std::vector<api::MemberInfo>& members) {
+    PeerSummary peers;
+    for (const api::MemberInfo& member : members) {
+        if (!member.self.value_or(false)) {
+            peers.known += member.status == "left" ? 0U : 1U;
+            peers.any_alive = peers.any_alive || member.status == "alive";
+        } else if (member.status == "leaving" || member.status == "left") {
+            peers.leaving_self = member.name;
+        }
+    }
+    return peers;
+}
+
+// Adds `kept` to the sorted list `shown`, replacing the entries for the same instances.
+void restore_instances(StableView::Instances kept, StableView::Instances& shown) {
+    if (kept.empty())
+        return;
+    std::sort(kept.begin(), kept.end(), is_listed_before);
+    StableView::Instances merged;
+    std::set_union(kept.begin(), kept.end(), shown.begin(), shown.end(), std::back_inserter(merged),
+                   is_listed_before);
+    shown = std::move(merged);
+}
+
+// Like restore_instances(), but only for services that have no healthy instance in `shown`.
+void restore_last_instances(StableView::Instances kept, StableView::Instances& shown) {
+    std::set<BytesView> served;
+    for (const InstanceInfo& each : shown)
+        if (each.healthy)
+            served.insert(each.service);
+    std::erase_if(kept, [&](const InstanceInfo& each) { return served.contains(each.service); });
+    restore_instances(std::move(kept), shown);
+}
+
+}  // namespace
+
+Result<void> StableView::check_complete(TimePoint now, const api::ServicesReply& all,
+                                        bool has_peer) {
+    const auto any = [&all](auto predicate) {
+        return std::any_of(all.instances.begin(), all.instances.end(), predicate);
+    };
+    const Duration uptime = now - started_at_;
+    if (uptime < settle_time)
+        return Error{"the agent has just started"};
+    if (has_peer) {
+        first_peer_at_ = first_peer_at_.value_or(now);
+        const bool lacks_data = !all.incomplete.empty() || any([](const auto& each) {
+            return each.healthy && each.undescribed;
+        });
+        if (lacks_data && now - *first_peer_at_ < peer_time)
+            return Error{"the agent is still fetching the other members' services"};
+        return {};
+    }
+    const bool has_healthy = any([](const auto& each) { return each.healthy; });
+    const bool remembers_backends = any([](const auto& each) { return each.reason == "failed"; });
+    if (remembers_backends ? !has_healthy || uptime < survivor_time
+                           : !has_healthy && uptime < peer_time) {
+        return Error{"the agent has reached no other member since its start (see `muster doctor`)"};
+    }
+    return {};
+}
+
+// A new instance is hidden until its description arrives, because its tags may disable it. One that
+// clients already use keeps its last description.
+StableView::Instances StableView::with_descriptions(Instances listed) const {
+    for (InstanceInfo& each : listed) {
+        if (!each.undescribed)
+            continue;
+        const auto last = std::lower_bound(shown_.begin(), shown_.end(), each, is_listed_before);
+        if (last == shown_.end() || is_listed_before(each, *last))
+            continue;
+        each.set_description({last->instance_tags, last->meta, last->registered_name,
+                              last->registered_id, last->host});
+        each.undescribed = false;
+    }
+    std::erase_if(listed, [](const InstanceInfo& each) { return each.undescribed; });
+    return listed;
+}
+
+Result<void> StableView::update(TimePoint now, api::ServicesReply all,
+                                const api::PeerContact& contact) {
+    const PeerSummary peers = summarize_peers(contact.members);
+    if (!is_complete_) {
+        if (auto result = check_complete(now, all, peers.any_alive); !result)
+            return result;
+        is_complete_ = true;
+    }
+    Instances next = with_descriptions(std::move(all.instances));
+    const auto listed = std::ssize(next);
+    next = guard_.apply(now, std::move(next), contact);
+    Instances kept(next.begin() + listed, next.end());
+    next.erase(next.begin() + listed, next.end());
+    // The loss of the only peer is more likely its crash, and a pair of hosts must fail over.
+    if (peers.known == 1)
+        restore_last_instances(std::move(kept), next);
+    else
+        restore_instances(std::move(kept), next);
+    // Clients use this agent's last answer until it has restarted.
+    if (peers.leaving_self) {
+        std::erase_if(shown_, [&](const InstanceInfo& each) {
+            return !each.healthy || each.member != *peers.leaving_self;
+        });
+        restore_last_instances(shown_, next);
+    }
+    shown_ = std::move(next);
+    return {};
+}
+
+}  // namespace muster::consul
