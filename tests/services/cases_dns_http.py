@@ -1,33 +1,23 @@
 """Finding services through DNS with dig, through HTTP, and through Prometheus's service discovery."""
+import collections
 import concurrent.futures
 import json
 import os
 import re
 import socket
+import sys
 import urllib.error
 
+from dig import answers, dig, status
 from harness.agents import BINARIES, run_in
+from harness.background import Background
 from harness.cases import case
 from harness.waiting import check, check_equal, wait_until
+from harness.world import World
 from prometheus import HTTP_PORT, Prometheus, get, metrics_of
 
-DNS_PORT = 8600
 WEB = "web.service.muster.internal"
 TTL_INSTANCE = '[[provide]]\nname = "web"\nport = 8080\nweight = 3\ncheck = "ttl"\nttl = "1h"\n'
-
-
-def dig(agent, *arguments) -> str:
-    done = run_in(None, "dig", "-r", f"@{agent.ip}", "-p", str(DNS_PORT), "+time=10", "+tries=1", *arguments)
-    check(done.returncode == 0, f"dig {' '.join(arguments)} exited with {done.returncode}: {done.stdout}")
-    return done.stdout
-
-
-def answers(agent, *arguments) -> list:
-    return sorted(dig(agent, "+short", *arguments).splitlines())
-
-
-def status(agent, *arguments) -> str:
-    return re.search(r"status: (\w+)", dig(agent, *arguments))[1]
 
 
 def report(agent, result):
@@ -67,7 +57,8 @@ def dig_finds_the_healthy_instances_without_http(run):
     target = f"{socket.inet_aton(provider.ip).hex()}.addr.muster.internal."
     for transport in ("+notcp", "+tcp"):
         check_equal(answers(agent, transport, "_web._tcp.service.muster.internal", "SRV"),
-                    [f"1 256 9090 fd{'0' * 29}5.addr.muster.internal.", f"1 768 8080 {target}"], f"SRV with {transport}")
+                    [f"1 256 9090 fd{'0' * 29}5.addr.muster.internal.", f"1 768 8080 {target}"],
+                    f"SRV with {transport}")
     check_equal(answers(agent, target, "A"), [provider.ip], "the target's address")
     check_equal([status(agent, "db.service.muster.internal"), status(agent, "example.org"),
                  status(agent, "+opcode=update", WEB), status(agent, "+edns=1", "+noednsneg", WEB)],
@@ -102,10 +93,66 @@ def dns_and_http_fail_until_the_agent_has_joined(run):
     check_equal(get(url(agent, "/v1/sd")), "[]\n", "the targets of a cluster without services")
 
 
+@case(budget=90)
+def dig_finds_consuls_names_and_follows_a_changed_tag(run):
+    cluster = run.cluster()
+    agent = serving(cluster, "dns", config='dns_domain = "consul"\ndatacenter = "EU"\ndns_ttl = "7s"\n').start()
+    table = '[[provide]]\nname = "db"\nport = 5432\ncheck = "none"\ntags = ["{}"]\n'
+    first = cluster.add("muster", name="Db1.example", config=table.format("primary")).start(agent)
+    second = cluster.add("muster", config=table.format("replica")).start(agent)
+    for name, host in (("primary.db.service", first), ("_db._replica.service.eu", second),
+                       ("db1.example.node.eu", first)):
+        wait_until(lambda: answers(agent, f"{name}.consul") == [host.ip], 30, name)
+    check_equal(dig(agent, "+noall", "+answer", "primary.db.service.consul").split()[1], "7", "the TTL")
+
+    first.leave()
+    wait_until(lambda: status(agent, "db1.example.node.consul") == "NXDOMAIN", 30, "the end of the member's name")
+    with open(second.config, "w") as file:
+        file.write(table.format("primary"))
+    second.json("reload")
+    wait_until(lambda: answers(agent, "primary.db.service.consul") == [second.ip], 30, "the new primary")
+    check_equal(status(agent, "replica.db.service.consul"), "NXDOMAIN", "the old tag")
+
+
+@case(budget=60, needs="root")
+def getaddrinfo_follows_the_weights_with_a_single_address(run):
+    world, cluster = run.closing(World(1)), run.cluster()
+    host = world.hosts[0]
+    host.resolve({})
+    with open(f"/etc/netns/{host.namespace}/resolv.conf", "w") as file:
+        file.write("nameserver 127.0.0.1\n")
+    # Given both addresses, glibc prefers the one that shares the longer prefix with the client's.
+    near, far = f"{world.network}.2", f"{world.network}.200"
+    agent = cluster.add("muster", host=host, config='dns_addr = "127.0.0.1:53"\ndns_single_address = true\n',
+                        tags={"svc.web.a": f"80/up/1/{near}", "svc.web.b": f"80/up/3/{far}"}).start()
+    wait_until(lambda: agent.cli("pick", "web").returncode == 0, 20, "the instances")
+    done = run_in(host.namespace, sys.executable, "-c",
+                  f"import socket\nfor _ in range(500): print(socket.getaddrinfo('{WEB}', 80)[0][4][0])")
+    counts = collections.Counter(done.stdout.split())
+    # The margin is six standard deviations.
+    check(counts[near] + counts[far] == 500 and abs(counts[near] - 125) < 60, f"the lookups: {counts} {done.stderr}")
+
+
+@case(budget=60)
+def a_service_whose_last_instance_vanished_has_zero_healthy_instances(run):
+    cluster = run.cluster()
+    agent = serving(cluster, "http").start()
+    provider = cluster.add("muster").start(agent)
+    server = f"import socket, time; listener = socket.create_server(('{provider.ip}', 8080)); time.sleep(60)"
+    wrapper = Background.muster(run, provider, "service", "run", "web", "--port=8080", "--",
+                                sys.executable, "-c", server)
+    series = 'muster_service_instances{{service="web",health="{}"}} {}\n'.format
+    wait_until(lambda: series("healthy", 1) in metrics_of(agent), 30, wrapper.output)
+    wrapper.close()
+    wait_until(lambda: all(series(health, 0) in metrics_of(agent) for health in ("healthy", "unhealthy")), 30,
+               "two series with the value 0")
+
+
 @case(budget=30)
 def invalid_dns_options_are_rejected_with_their_line(run):
     path = os.path.join(run.directory, "musterd.toml")
-    for key, value in (("dns_addr", "127.0.0.1:99999"), ("dns_domain", "muster..internal")):
+    for key, value in (("dns_addr", "127.0.0.1:99999"), ("dns_domain", "muster..internal"), ("dns_ttl", "1500ms"),
+                       ("dns_ttl", "2h"), ("datacenter", "eu.west")):
         with open(path, "w") as file:
             file.write(f'\n{key} = "{value}"\n')
         done = run_in(None, BINARIES["musterd"], f"--config={path}", "--validate")

@@ -2,8 +2,12 @@
 import http.client
 import os
 import pathlib
+import re
+import signal
+import socket
 import sys
 import threading
+import time
 
 from harness.agents import run_in
 from harness.background import Background
@@ -96,6 +100,13 @@ def haproxy_command(run, address) -> list:
     return [HAPROXY, "-db", "-dW", "-n", "100", "-f", str(config), "-f", f"{run.directory}/web.cfg"]
 
 
+def recipe(word) -> str:
+    """Returns the guide's configuration block that contains `word`."""
+    guide = pathlib.Path(__file__).parents[2] / "docs/guides/proxy-upstreams.md"
+    block, = (each for each in re.findall(r"```text\n(.*?)```", guide.read_text(), re.S) if word in each)
+    return block
+
+
 def succeed(done):
     check(done.returncode == 0, f"{done.args} exited with {done.returncode}: {done.stdout}{done.stderr}")
 
@@ -172,3 +183,88 @@ def both_proxies_accept_the_output_whatever_a_member_announces(run):
     cluster.add("serf", name="odd;}#", tags=tags).start(agent)
     wait_until(lambda: len(agent.json("services")["instances"]) == 5, 40, "the other member's instances")
     check_configurations(servers=4)
+
+
+@case(needs="muster")
+def nginx_includes_the_server_lines_in_the_guides_upstream_block(run):
+    cluster = run.cluster()
+    agent, = cluster.form("muster")
+    pathlib.Path(run.directory, "web.conf").write_text(recipe("least_conn"))
+    write = ("services", "web", "--format=nginx-servers", f"--write={run.directory}/web.servers")
+    succeed(agent.cli(*write))
+    command = nginx_command(run, agent.ip)
+    nginx = Background(run, *command)
+    wait_until(lambda: get(agent.ip) == "status 502", 30, nginx.output)
+    Background.muster(run, agent, *write, "--watch", "--", *command, "-s", "reload")
+    for address in (cluster.address(), cluster.address()):
+        Background(run, sys.executable, "-c", BACKEND, address)
+        succeed(agent.cli("tags", "set", f"svc.web=8080/up/1/{address}"))
+        wait_until(lambda: get(agent.ip) == address, 30, nginx.output)
+
+
+@case(needs="muster")
+def haproxy_with_the_guides_retries_avoids_a_crashed_server_that_is_still_listed(run):
+    cluster = run.cluster()
+    agent, = cluster.form("muster")
+    alive, crashed = cluster.address(), cluster.address()
+    Background(run, sys.executable, "-c", BACKEND, alive)
+    succeed(agent.cli("tags", "set", f"svc.web.a=8080/up/1/{alive}", f"svc.web.b=8080/up/9/{crashed}"))
+    backend = agent.cli("services", "web", "--format=haproxy").stdout
+    pathlib.Path(run.directory, "web.cfg").write_text(backend + recipe("redispatch"))
+    haproxy = Background(run, *haproxy_command(run, agent.ip))
+    wait_until(lambda: get(agent.ip) == alive, 30, haproxy.output)
+    check_equal({get(agent.ip) for _ in range(20)}, {alive}, "the responses")
+
+
+def haproxy_weights(address) -> dict:
+    """Returns the weights of the servers that HAProxy has resolved, by address and port."""
+    try:
+        with socket.create_connection((address, 8001), timeout=20) as connection:
+            connection.sendall(b"show servers state web\n")
+            _, header, *lines = connection.makefile().read().strip().splitlines()
+    except ConnectionRefusedError:
+        return {}
+    unresolved = 0x20
+    servers = [dict(zip(header.split()[1:], line.split())) for line in lines]
+    return {(each["srv_addr"], int(each["srv_port"])): int(each["srv_uweight"])
+            for each in servers if not int(each["srv_admin_state"]) & unresolved and each["srv_addr"] != "-"}
+
+
+@case(needs="muster", budget=120, long_budget=240)
+def haproxy_follows_srv_records_by_weight_and_keeps_them_without_the_agent(run):
+    cluster = run.cluster()
+    stable, canary = cluster.address(), cluster.address()
+    for address in (stable, canary):
+        Background(run, sys.executable, "-c", BACKEND, address)
+    provider = cluster.add("muster", tags={"svc.web.a": f"8080/up/95/{stable}", "svc.web.b": f"8080/up/5/{canary}"})
+    provider.start()
+    # These make the response exceed 512 bytes. Nothing listens on their ports.
+    crowd = cluster.add("muster", tags={f"svc.web.{n}": f"{9000 + n}/up" for n in range(15)}).start(provider)
+    agent = cluster.add("muster")
+    agent.extra.append(f"--dns-addr={agent.ip}")
+    agent.start(provider)
+    pathlib.Path(run.directory, "web.cfg").write_text(
+        recipe("server-template").replace("127.0.0.1", agent.ip) + f"global\n    stats socket {agent.ip}:8001\n")
+    haproxy = Background(run, *haproxy_command(run, agent.ip))
+
+    def wait_for_weights(expected):
+        wait_until(lambda: haproxy_weights(agent.ip) == expected, 40,
+                   lambda: f"{expected}, not {haproxy_weights(agent.ip)}:\n{haproxy.output()}")
+
+    weights = {(stable, 8080): 95, (canary, 8080): 5}
+    wait_for_weights(weights | {(crowd.ip, 9000 + n): 1 for n in range(15)})
+    crowd.leave()
+    wait_for_weights(weights)
+    wait_until(lambda: sorted(get(agent.ip) for _ in range(100)) == sorted([stable] * 95 + [canary] * 5), 30,
+               "95 and 5 of 100 requests")
+
+    load = run.closing(Load(agent.ip))
+    outage = 45 if run.long else 2      # by default, HAProxy drops its servers after 30 s
+    agent.kill()
+    time.sleep(outage)
+    provider.send_signal(signal.SIGSTOP)
+    agent.start(provider)               # responds with SERVFAIL until it has joined
+    time.sleep(outage)
+    load.close()
+    provider.send_signal(signal.SIGCONT)
+    check_equal(set(load.results) - {stable, canary}, set(), "failed requests")

@@ -538,8 +538,8 @@ def resolved(w):
     def resolves(domain, address):
         return host.run("getent", "ahostsv4", f"web.service.{domain}", check=False).startswith(f"{address} ")
 
-    for step in ("systemctl enable --now muster-dns", "systemctl restart systemd-resolved", "systemctl restart muster-dns",
-                 "systemctl stop systemd-resolved && systemctl start systemd-resolved"):
+    for step in ("systemctl enable --now muster-dns", "systemctl restart systemd-resolved",
+                 "systemctl restart muster-dns", "systemctl stop systemd-resolved && systemctl start systemd-resolved"):
         host.run("sh", "-c", step)
         wait_until(f"the service resolves after `{step}`", lambda: resolves("muster.internal", "127.0.0.1"))
         check(resolves("site.test", w.m3.address), f"another domain does not resolve after `{step}`")
