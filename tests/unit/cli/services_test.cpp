@@ -1,5 +1,6 @@
 // `muster services`, `muster pick` and `muster service`, against a fake agent. The commands that
 // keep running are tested in tests/e2e/cases_service_commands.py.
+#include "cli/commands/services/incomplete.h"
 #include "tests/unit/cli/agent.h"
 
 using namespace muster;
@@ -57,6 +58,19 @@ TEST_CASE("services: before the agent has joined, only --local succeeds and no f
     CHECK(muster_at(agent, {"pick", "web"}).status == ExitStatus::Error);
     CHECK_THAT(muster_at(agent, {"services", "--local"}).output,
                Contains("down    command  one\\x0atwo\n"));
+}
+
+TEST_CASE(
+    "services: an incomplete list replaces a file only after loading, with a healthy instance") {
+    api::ServicesReply reply{.instances = {declared_web("tcp")}, .loading = true};
+    CHECK_FALSE(is_too_incomplete_to_write(reply));
+    reply.incomplete = {"n2"};
+    reply.instances[0].healthy = true;
+    CHECK(is_too_incomplete_to_write(reply));
+    reply.loading = false;
+    CHECK_FALSE(is_too_incomplete_to_write(reply));
+    reply.instances[0].healthy = false;
+    CHECK(is_too_incomplete_to_write(reply));
 }
 
 TEST_CASE("pick: prints one endpoint per line, and exits 4 if no instance is healthy") {
