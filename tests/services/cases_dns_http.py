@@ -113,6 +113,10 @@ def dig_finds_consuls_names_and_follows_a_changed_tag(run):
     wait_until(lambda: answers(agent, "primary.db.service.consul") == [second.ip], 30, "the new primary")
     check_equal(status(agent, "replica.db.service.consul"), "NXDOMAIN", "the old tag")
 
+    second.kill()
+    wait_until(lambda: answers(agent, "primary.db.service.consul") == [], 60, "the removal of the failed instance")
+    check_equal(answers(agent, f"{second.name}.node.consul"), [second.ip], "the failed member's address")
+
 
 @case(budget=60, needs="root")
 def getaddrinfo_follows_the_weights_with_a_single_address(run):
