@@ -1,30 +1,19 @@
 """Debian's nginx and HAProxy, configured by `muster services`."""
-import http.client
 import os
 import pathlib
 import re
 import signal
 import socket
 import sys
-import threading
 import time
 
 from harness.agents import run_in
 from harness.background import Background
 from harness.cases import case
+from harness.proxies import BACKEND, Load, get
 from harness.waiting import check, check_equal, wait_until
 
 NGINX, HAPROXY = os.environ["NGINX"], os.environ["HAPROXY"]
-
-# Answers each request with its own address. SIGTERM kills it at once, even in the middle of a request.
-BACKEND = """
-import socket, sys
-listener = socket.create_server((sys.argv[1], 8080))
-while True:
-    with listener.accept()[0] as connection:
-        if connection.recv(65536):
-            connection.sendall(b"HTTP/1.0 200 OK\\r\\n\\r\\n" + sys.argv[1].encode())
-"""
 
 # Retries are off, so that every request that reaches a stopped backend fails.
 NGINX_CONFIG = """
@@ -50,42 +39,6 @@ frontend site
     bind ADDRESS:8000
     default_backend web
 """
-
-
-def get(address) -> str:
-    """Returns the address of the backend that answered, or else a description of the failure."""
-    connection = http.client.HTTPConnection(address, 8000, timeout=20)
-    try:
-        connection.request("GET", "/")
-        response = connection.getresponse()
-        return response.read().decode() if response.status == 200 else f"status {response.status}"
-    except (OSError, http.client.HTTPException) as error:
-        return repr(error)
-    finally:
-        connection.close()
-
-
-class Load:
-    """Sends one request after another, and records the results of get()."""
-
-    def __init__(self, address):
-        self.results, self._stop = [], threading.Event()
-        self._thread = threading.Thread(target=self._run, args=(address,))
-        self._thread.start()
-
-    def _run(self, address):
-        while not self._stop.wait(0.005):
-            self.results.append(get(address))
-
-    def sample(self) -> set:
-        """Returns the results of the next 12 requests."""
-        first = len(self.results) + 1
-        wait_until(lambda: len(self.results) >= first + 12, 30, "12 more responses")
-        return set(self.results[first:first + 12])
-
-    def close(self):
-        self._stop.set()
-        self._thread.join()
 
 
 def nginx_command(run, address) -> list:
