@@ -18,6 +18,31 @@ bool lacks_latest(data::State state) {
     return state != data::State::None && state != data::State::Current;
 }
 
+// Returns, by ring, the live members that have extra instances of its service.
+std::map<Bytes, std::vector<Bytes>> extras_ignored_by_rings(const NodeDriver& driver) {
+    std::vector<const ring::RingSettings*> rings;
+    for (const ring::Tracker& tracker : driver.node().rings().all())
+        if (!tracker.settings().service.empty())
+            rings.push_back(&tracker.settings());
+    std::map<Bytes, std::vector<Bytes>> ignored;
+    for (const MemberView& member : driver.members()) {
+        if (rings.empty() || member.status != cluster::Status::Alive || member.data == nullptr ||
+            member.data->health.empty()) {
+            continue;
+        }
+        const std::vector<services::Instance> instances = services::instances_of(host_of(member));
+        for (const ring::RingSettings* settings : rings) {
+            if (std::any_of(instances.begin(), instances.end(), [&](const auto& each) {
+                    return each.extra && each.name.service == settings->service &&
+                           each.has_tags(settings->filter);
+                })) {
+                ignored[settings->name].emplace_back(member.name);
+            }
+        }
+    }
+    return ignored;
+}
+
 }  // namespace
 
 void DataController::write(Bytes key, std::optional<Bytes> value, WriteDone done) {
@@ -136,7 +161,8 @@ api::Stats::mapped_type DataController::stats() const {
 diagnostics::DataFacts DataController::facts() const {
     return {.status = driver_.node().data_status(),
             .now = loop_.now(),
-            .store_error = writer_.last_error()};
+            .store_error = writer_.last_error(),
+            .ignored_by_rings = extras_ignored_by_rings(driver_)};
 }
 
 }  // namespace muster

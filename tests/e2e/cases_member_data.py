@@ -252,7 +252,7 @@ def member_data_is_served_over_http_with_long_polls_and_metrics(run):
 def member_data_and_descriptions_reach_the_libraries_and_templates(run):
     cluster = run.cluster()
     config = "extra_instances = true\n" + "".join(
-        provide("web", 8000 + number, id=f"i{number}", check="none", tags=[f"t{number}"], meta={"v": f"a {number}"})
+        provide("web", 8000 + number, id=f"i{number}", check="none", tags=[f"t{number}"], **{"meta.v": f"a {number}"})
         for number in range(40))
     owner = cluster.add("muster", config=config).start()
     reader = cluster.add("muster", config='[[ring]]\nname = "r"\nservice = "web"\n').start(owner)
@@ -273,3 +273,4 @@ def member_data_and_descriptions_reach_the_libraries_and_templates(run):
     template = '[{{#services.web}}"{{#instance_tags}}{{value}}{{/instance_tags}} {{meta.v}}",{{/services.web}}""]'
     rendered = json.loads(reader.cli("render", write_template(run, template), "--escape=json").stdout)
     check_equal(sorted(rendered[:-1]), sorted(f"t{number} a {number}" for number in range(40)), "the template")
+    wait_for_finding(reader, "ring r ignores extra instances", owner.name)

@@ -8,7 +8,7 @@ from harness.waiting import check
 
 @case(budget=90)
 def member_data_and_instance_tags_are_shown_as_text_and_follow_changes(run):
-    config = provide("web", 80, check="none", tags=["primary", "<b>x</b>", "long" * 50], meta={"version": "2"})
+    config = provide("web", 80, check="none", tags=["primary", "<b>x</b>", "long" * 50], **{"meta.version": "2"})
     agent = serving(run.cluster(), "n1", config=config).start()
     for key, value in (("blob", "\udcff\udcfe"), ("long", "x" * 5000), ("markup", "<img src=x>\nline 2")):
         agent.cli("data", "set", key, value)
@@ -17,7 +17,6 @@ def member_data_and_instance_tags_are_shown_as_text_and_follow_changes(run):
     activate(browser, "#member-rows .open")
     expect(lambda: browser.texts(".member-data dd"),
            ["binary, 2 bytes", "x" * 200 + "… 5,000 bytes", "<img src=x>\nline 2"], "the values")
-    browser.resize(1280, 1300); browser.driver.save_screenshot("/tmp/surface/page.png")
     agent.cli("data", "delete", "long")
     expect(lambda: browser.texts(".member-data dt"), ["blob", "markup"], "the keys")
     expect(lambda: "changed its data" in browser.text("#changes"), True, "the history")

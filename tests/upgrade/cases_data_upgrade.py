@@ -43,7 +43,7 @@ def serf_and_both_releases_keep_their_instances_while_others_use_member_data(run
     owner.terminate()
     with open(owner.config, "w") as file:
         file.write("extra_instances = true\n")
-        file.writelines(provide(name, 80, check="none", tags=["blue"], meta={"v": "2"}) for name in added + KEPT[1:])
+        file.writelines(provide(name, 80, check="none", tags=["blue"], **{"meta.v": "2"}) for name in added + KEPT[1:])
         file.write(provide(KEPT[0], 80, check="ttl", ttl="1h"))
     upgrade(owner)
     for value in ("a" * 10240, "b" * 10240):

@@ -49,7 +49,8 @@ TEST_CASE("all_options: covers every SWIM, cluster and encryption tunable") {
     // query_gossip_interval is swim's, sends_beacons follows from http_addr, first_index is the
     // time.
     constexpr std::size_t of_the_node = 3;
-    CHECK(count("cluster") == cluster_fields - of_the_node);
+    constexpr std::size_t of_member_data = 1;  // max_data_size
+    CHECK(count("cluster") == cluster_fields - of_the_node + of_member_data);
     CHECK(&broadcast_timeout == &cluster.broadcast_timeout);
     CHECK(&first_index == &cluster.first_index);
 }
