@@ -28,6 +28,7 @@ struct Filter {
 
     bool needs_descriptions() const { return described || !instance_tags.empty() || !meta.empty(); }
     bool empty() const { return tags.empty() && !needs_descriptions(); }
+    bool operator==(const Filter&) const = default;
 };
 
 class Catalog {

@@ -9,6 +9,15 @@
 #include "swim/base/hash.h"
 
 namespace muster::services {
+namespace {
+
+bool admits(Catalog::Ref ref, Catalog::Match match, Picked& picked) {
+    if (match == Catalog::Match::Undescribed)
+        picked.undescribed = ref;
+    return match == Catalog::Match::Yes;
+}
+
+}  // namespace
 
 Picker::Picker(Bytes self, Distance distance, std::uint64_t seed)
     : self_(std::move(self)), distance_(std::move(distance)), random_(seed) {}
@@ -25,6 +34,7 @@ void Picker::set_catalog(Catalog catalog) {
     for (auto& [service, pool] : pools_) {
         pool.is_current = false;
         pool.by_key.reset();
+        pool.matches.clear();
     }
 }
 
@@ -84,15 +94,18 @@ Picked Picker::pick(const Pick& request) {
     if (pool == nullptr)
         return {.is_offered = false};
     pool->last_pick = ++picks_;
+    apply_filter(*pool, request.filter);
     return request.strategy == Strategy::Key ? pick_by_key(*pool, request)
                                              : pick_by_score(*pool, request);
 }
 
-bool Picker::admits(Catalog::Ref ref, const Filter& filter, Picked& picked) const {
-    const Catalog::Match match = catalog_->match(ref, filter);
-    if (match == Catalog::Match::Undescribed)
-        picked.undescribed = ref;
-    return match == Catalog::Match::Yes;
+void Picker::apply_filter(Pool& pool, const Filter& filter) const {
+    if (filter.empty() || (pool.filter == filter && !pool.matches.empty()))
+        return;
+    pool.filter = filter;
+    pool.matches.clear();
+    for (const Candidate& candidate : pool.candidates)
+        pool.matches.push_back(catalog_->match(candidate.ref, filter));
 }
 
 Picked Picker::pick_by_score(Pool& pool, const Pick& request) {
@@ -105,8 +118,9 @@ Picked Picker::pick_by_score(Pool& pool, const Pick& request) {
     eligible.reserve(pool.candidates.size());
     const bool admits_all = request.filter.empty();
     std::size_t suspects = 0;
-    for (Candidate& candidate : pool.candidates) {
-        if (admits_all || admits(candidate.ref, request.filter, picked)) {
+    for (std::size_t i = 0; i < pool.candidates.size(); ++i) {
+        Candidate& candidate = pool.candidates[i];
+        if (admits_all || admits(candidate.ref, pool.matches[i], picked)) {
             eligible.push_back({&candidate});
             suspects += catalog_->is_suspect(candidate.ref) ? 1U : 0U;
         }
@@ -179,8 +193,8 @@ Picked Picker::pick_by_key(Pool& pool, const Pick& request) const {
     const KeyPool& tagged = *pool.by_key;
     Picked picked{.ignored_extras = pool.extras};
     if (!request.filter.empty()) {
-        for (const Candidate& each : pool.candidates)
-            if (each.ref.extra && !admits(each.ref, request.filter, picked))
+        for (std::size_t i = 0; i < pool.candidates.size(); ++i)
+            if (pool.candidates[i].ref.extra && pool.matches[i] != Catalog::Match::Yes)
                 --picked.ignored_extras;
     }
     if (tagged.refs.empty())
@@ -192,8 +206,10 @@ Picked Picker::pick_by_key(Pool& pool, const Pick& request) const {
     }
     for (const std::uint32_t rank : ring::rendezvous_order(tagged.members, hash)) {
         const Catalog::Ref ref = tagged.refs[rank];
-        if (picked.instances.size() < request.count && admits(ref, request.filter, picked))
+        if (picked.instances.size() < request.count &&
+            admits(ref, catalog_->match(ref, request.filter), picked)) {
             picked.instances.push_back(ref);
+        }
     }
     return picked;
 }

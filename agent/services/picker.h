@@ -66,13 +66,16 @@ private:
         std::vector<Candidate> candidates;  // the greatest tie_break first
         std::size_t extras = 0;
         std::optional<KeyPool> by_key;  // built for the first key
+        // The last filter, and its result for each candidate. Clients tend to repeat it.
+        Filter filter;
+        std::vector<Catalog::Match> matches;
         std::uint64_t last_pick = 0;
     };
 
     Pool* current_pool(BytesView service);
     void rebuild(Pool& pool, const std::vector<Catalog::Ref>& refs) const;
     Bytes name_of(Catalog::Ref ref) const;
-    bool admits(Catalog::Ref ref, const Filter& filter, Picked& picked) const;
+    void apply_filter(Pool& pool, const Filter& filter) const;
     KeyPool make_key_pool(BytesView service) const;
     Picked pick_by_key(Pool& pool, const Pick& request) const;
     Picked pick_by_score(Pool& pool, const Pick& request);

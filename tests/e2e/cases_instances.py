@@ -39,6 +39,8 @@ def extra_instances_are_listed_picked_and_discovered_by_their_tags(run: Any) -> 
     check_equal(call(reader, "pick", Name="website", InstanceTags=["a"])["Instances"][0]["Port"], 80, "the pick")
     check_equal(call(reader, "pick", Name="website", InstanceTags=["c"])["Code"], "no-instance", "another tag")
     check("ignores its 1 extra instance" in call(reader, "pick", Name="website", Key="k")["Error"], "a pick by key")
+    report(owner, "website", False)
+    wait_until(lambda: "website 0/1" in reader.cli("top", "--once").stdout, 20, "the extra instance in `muster top`")
 
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     with opener.open(f"http://{ip}:8000/v1/sd?instance_tag=b,a", timeout=20) as response:

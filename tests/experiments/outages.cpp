@@ -67,8 +67,8 @@ public:
         }
         for (const sim::HostId host : hosts_) {
             world_.set_seeds(host, {0, 1, 2});
-            world_.config(host).services = {cluster::ServiceTag{
-                .name = {"app" + std::to_string(host % services)}, .port = 8080, .up = true}};
+            world_.config(host).services = {{cluster::ServiceTag{
+                .name = {"app" + std::to_string(host % services)}, .port = 8080, .up = true}}};
         }
     }
 

@@ -23,7 +23,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t siz
     MUSTER_ASSERT(decode_health(encode_health(health)) == health);
 
     const Bytes tags = *cluster::encode_tags({{"svc.web", "80/up"}});
-    const Host host{.name = "n", .endpoint = *Endpoint::parse("10.0.0.1", 1), .tags = tags,
+    const Host host{.name = "n",
+                    .endpoint = *Endpoint::parse("10.0.0.1", 1),
+                    .tags = tags,
                     .published = std::make_shared<const Published>(Published().updated(document))};
     const Catalog catalog({&host, 1});
     MUSTER_ASSERT(catalog.refs({}).size() == instances_of(host).size());
@@ -35,7 +37,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t siz
             continue;
         const Description& description = *instance.description;
         MUSTER_ASSERT(decode_description(encode_description(description)) == description);
-        MUSTER_ASSERT(catalog.match(ref, {{}, description.tags, description.meta}) == Catalog::Match::Yes);
+        MUSTER_ASSERT(catalog.match(ref, {{}, description.tags, description.meta}) ==
+                      Catalog::Match::Yes);
         offers.push_back({{instance.name, instance.endpoint.port()}, description, instance.extra});
     }
 

@@ -22,6 +22,7 @@ muster_test(sim_tests
     heal_test.cpp
     trace_test.cpp
     hold_test.cpp
+    instances_test.cpp
     join_test.cpp
     leave_test.cpp
     machine_test.cpp

@@ -29,7 +29,8 @@ struct InstanceCluster {
         return result;
     }
 
-    explicit InstanceCluster(std::uint64_t seed, std::size_t count = 40, const Options& chosen = options())
+    explicit InstanceCluster(std::uint64_t seed, std::size_t count = 40,
+                             const Options& chosen = options())
         : sim(seed, chosen) {
         sim.start(3);
         while (offers.size() < count)
@@ -68,7 +69,8 @@ struct InstanceCluster {
     }
     // Returns what an older agent would see.
     std::vector<cluster::ServiceTag> tagged() const {
-        return cluster::service_tags(cluster::decode_tags(sim.node(reader).member(sim.name(owner))->tags));
+        return cluster::service_tags(
+            cluster::decode_tags(sim.node(reader).member(sim.name(owner))->tags));
     }
     services::Picked pick(const services::Pick& request, HostId host = reader) const {
         services::Picker picker(sim.name(host), {}, 1);
@@ -163,7 +165,8 @@ TEST_CASE("Instances: the slots of an owner with an empty disk raise no earlier 
     c.sim.config(1).services.back() = InstanceCluster::web(200);
     c.sim.restart(1);
     c.sim.join(1, {2});
-    REQUIRE(c.sim.run_until([&] { return !c.sim.node(0).member("n1")->published->is_current; }, repair));
+    REQUIRE(c.sim.run_until([&] { return !c.sim.node(0).member("n1")->published->is_current; },
+                            repair));
     CHECK(c.healthy().size() == 39);
 }
 
@@ -252,7 +255,8 @@ TEST_CASE("Instances: a restarted reader serves tags while a member's TCP port i
     c.announce();
     c.sim.restart(0);
     const Node& node = c.sim.node(0);
-    REQUIRE(c.sim.run_until([&] { return node.has_joined() && c.sim.sees(0, 1, Status::Alive); }, 10s));
+    REQUIRE(
+        c.sim.run_until([&] { return node.has_joined() && c.sim.sees(0, 1, Status::Alive); }, 10s));
     CHECK(c.healthy().size() == c.tagged().size());
     c.sim.run_for(ServiceDirectory::loading_time / 2);
     CHECK(node.is_loading_services());

@@ -45,6 +45,8 @@ paths:
         - {name: name, in: query, description: "Only instances of this service", schema: {type: string}}
         - {name: healthy, in: query, description: "Only healthy instances, or only the others", schema: {type: boolean}}
         - {name: tag.KEY, in: query, description: "Only instances on members whose tag KEY has this value; a missing tag counts as empty", schema: {type: string}}
+        - {name: instance_tag, in: query, description: "Only instances with all of these tags, separated by commas", schema: {type: string}}
+        - {name: meta.KEY, in: query, description: "Only instances whose meta KEY has this value; a missing key counts as empty", schema: {type: string}}
       responses:
         "200": {description: Instances, content: {application/json: {schema: {$ref: "#/components/schemas/Services"}}}}
         default: {$ref: "#/components/responses/Refused"}
@@ -55,6 +57,8 @@ paths:
       parameters:
         - {name: service, in: query, description: "Only instances of this service", schema: {type: string}}
         - {name: tag.KEY, in: query, description: "Only instances on members whose tag KEY has this value; a missing tag counts as empty", schema: {type: string}}
+        - {name: instance_tag, in: query, description: "Only instances with all of these tags, separated by commas", schema: {type: string}}
+        - {name: meta.KEY, in: query, description: "Only instances whose meta KEY has this value; a missing key counts as empty", schema: {type: string}}
       responses:
         "200": {description: One target group per instance, content: {application/json: {schema: {$ref: "#/components/schemas/TargetGroups"}}}}
         default: {$ref: "#/components/responses/Refused"}
@@ -217,6 +221,10 @@ components:
         tags: {$ref: "#/components/schemas/Tags"}
         tags_base64: {type: object}
         check: {type: object, nullable: true, description: "Always null: only `muster services --local` shows checks"}
+        instance_tags: {type: array, items: {type: string}}
+        meta: {$ref: "#/components/schemas/Tags"}
+        extra: {type: boolean, description: "Rings and picks by key ignore it"}
+        undescribed: {type: boolean, description: "Its tags and meta have not arrived"}
       additionalProperties: false
     Services:
       type: object
@@ -224,6 +232,7 @@ components:
       properties:
         index: {type: integer}
         instances: {type: array, items: {$ref: "#/components/schemas/Instance"}}
+        incomplete: {type: array, items: {type: string}, description: "Members whose instances may be missing"}
       additionalProperties: false
     Locks:
       type: object

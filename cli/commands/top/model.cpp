@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "agent/services/catalog.h"
+
 namespace muster::cli {
 
 void RecentChanges::append(history::ChangeRecord change) {
@@ -33,7 +35,9 @@ Bytes Model::node() const {
     return self != members.members.end() ? self->name : coordinates.self;
 }
 
-services::Catalog Model::catalog() const {
+std::vector<api::InstanceInfo> Model::instances() const {
+    if (services)
+        return services->instances;
     using cluster::Status;
     std::deque<Bytes> encoded;  // the hosts refer to these
     std::vector<services::Host> hosts;
@@ -51,7 +55,10 @@ services::Catalog Model::catalog() const {
                 host.status = status;
         hosts.push_back(host);
     }
-    return services::Catalog(hosts);
+    std::vector<api::InstanceInfo> all;
+    for (const services::Instance& instance : services::Catalog(hosts).all())
+        all.push_back(api::InstanceInfo::of(instance));
+    return all;
 }
 
 }  // namespace muster::cli

@@ -13,7 +13,7 @@
 #include "agent/api/protocol/locks.h"
 #include "agent/api/protocol/members.h"
 #include "agent/api/protocol/ring.h"
-#include "agent/services/catalog.h"
+#include "agent/api/protocol/services.h"
 
 namespace muster::cli {
 
@@ -54,14 +54,15 @@ struct Model {
     std::optional<api::LeaderReply> leader;
     std::optional<api::RingReply> ring;
     std::optional<api::LocksReply> locks;
-    std::int64_t locks_polled_ns = 0;  // Unix time to which the ages in `locks` refer
+    std::int64_t locks_polled_ns = 0;            // Unix time to which the ages in `locks` refer
+    std::optional<api::ServicesReply> services;  // polled only if a member may have extra instances
     RecentChanges history;
     MemberExplanation explanation;
 
     // Returns the name of the polled agent, or an empty string if it is unknown.
     Bytes node() const;
-    // Derives the instances from the members, as the agent does.
-    services::Catalog catalog() const;
+    // Returns the polled instances, or else derives them from the members as the agent does.
+    std::vector<api::InstanceInfo> instances() const;
 };
 
 }  // namespace muster::cli

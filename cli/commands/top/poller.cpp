@@ -11,6 +11,7 @@
 
 #include "agent/api/client/reconnecting_client.h"
 #include "agent/api/protocol/status.h"
+#include "agent/data/tag.h"
 #include "agent/os/clock.h"
 #include "cli/flag_set.h"
 
@@ -81,6 +82,25 @@ Result<void> update_locks(Client& client, Model& model) {
     return poll_reply(client, commands::locks, model.locks);
 }
 
+// The members' tags do not show extra instances.
+Result<void> update_services(Client& client, Model& model) {
+    const auto has_extras = [](const api::MemberInfo& member) {
+        return !data::find_tag(member.name, member.tags).value_or(data::Tag()).health.empty();
+    };
+    if (model.services && model.services->index == model.members.index)
+        return {};
+    model.services.reset();
+    if (std::none_of(model.members.members.begin(), model.members.members.end(), has_extras))
+        return {};
+    // An agent without services would close the connection.
+    std::optional<api::StatsReply> stats;
+    if (auto result = poll_reply(client, commands::stats, stats);
+        !result || !stats || !stats->sections.contains("data")) {
+        return result;
+    }
+    return poll_reply(client, commands::services, model.services);
+}
+
 Result<void> update_explanation(Client& client, const Bytes& member,
                                 MemberExplanation& explanation) {
     if (member.empty()) {
@@ -118,6 +138,8 @@ Result<void> update(Client& client, Model& model) {
             return result;
         }
         if (auto result = update_locks(client, model); !result)
+            return result;
+        if (auto result = update_services(client, model); !result)
             return result;
         if (auto result = update_history(client, model.history); !result)
             return result;

@@ -164,16 +164,17 @@ struct ServiceHealth {
 
 // Adds a line with each service's health, worst first, unless there are no services.
 void add_service_health(const Model& model, std::size_t columns, Frame& out) {
-    const std::vector<services::Instance> instances = model.catalog().all();
+    const std::vector<api::InstanceInfo> instances = model.instances();
     if (instances.empty())
         return;
     std::vector<ServiceHealth> all;
-    for (const services::Instance& instance : instances) {
-        if (all.empty() || all.back().name != instance.name.service)
-            all.push_back({instance.name.service});
+    for (const api::InstanceInfo& instance : instances) {
+        if (all.empty() || all.back().name != instance.service)
+            all.push_back({instance.service});
         ++all.back().total;
-        all.back().healthy += instance.healthy() ? 1U : 0U;
-        all.back().drained += instance.health == services::Health::Drained ? 1U : 0U;
+        all.back().healthy += instance.healthy ? 1U : 0U;
+        all.back().drained +=
+            instance.reason == services::reason_name(services::Health::Drained) ? 1U : 0U;
     }
     std::stable_sort(all.begin(), all.end(),
                      [](const auto& a, const auto& b) { return a.share() < b.share(); });

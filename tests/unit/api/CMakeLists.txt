@@ -12,6 +12,7 @@ muster_test(api_tests
     framer_test.cpp
     history_handlers_test.cpp
     hooks_handlers_test.cpp
+    instance_list_test.cpp
     key_text_test.cpp
     leader_handlers_test.cpp
     lease_test.cpp

@@ -6,6 +6,7 @@ muster_test(services_tests
     local_instances_test.cpp
     picker_test.cpp
     saved_state_test.cpp
+    section_test.cpp
     service_changes_test.cpp
     LIBS muster_history muster_services)
 muster_test(check_runner_tests

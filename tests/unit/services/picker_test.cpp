@@ -141,3 +141,12 @@ TEST_CASE("Picker: a key follows the ring's rendezvous function on every agent")
         CHECK(picks(other, request) == expected);
     }
 }
+
+TEST_CASE("Picker: a repeated filter follows the catalog") {
+    Picker picker = picker_with({{"a", "80/up", false, "x"}, {"b"}});
+    const Pick in_zone{.filter = {.tags = {{"zone", "x"}}}};
+    CHECK(picks(picker, in_zone, 2) == "aa");
+    picker.set_catalog(catalog_with({{"a"}, {"b", "80/up", false, "x"}}));
+    CHECK(picks(picker, in_zone, 2) == "bb");
+    CHECK(picks(picker, {.filter = {.tags = {{"zone", ""}}}}) == "a");
+}

@@ -29,7 +29,8 @@ TEST_CASE("Section: entries survive encoding, and every truncation is rejected")
     const Description description{{"b", "a"}, {{"k", "v"}}, "My_App", "App:1", "app.example"};
     const Bytes described = encode_description(description);
     const ServiceTag extra{{"web", "b"}, 8080, true, 7, *cluster::parse_service_address("fd00::1")};
-    const Bytes bytes = encode_section(max_layout, std::vector{SectionEntry{"db", "", described}, SectionEntry::of(extra, 255)});
+    const Bytes bytes = encode_section(
+        max_layout, std::vector{SectionEntry{"db", "", described}, SectionEntry::of(extra, 255)});
     const Section section = parse_section(bytes).value();
     CHECK(section.layout() == max_layout);
     CHECK(decode_description(section.at(0).description) == description);
@@ -42,8 +43,14 @@ TEST_CASE("Section: entries survive encoding, and every truncation is rejected")
 TEST_CASE("Section: invalid names, orders, slots and descriptions are rejected") {
     const SectionEntry first{"b", "", "", 1, 80};
     CHECK(parse_section(encode_section(0, {&first, 1})));
-    for (const SectionEntry& second : std::vector<SectionEntry>{
-             {"a"}, {"b"}, {"c;"}, {"c", "-"}, {"c", "", "junk"}, {"c", "", "", 1, 81}, {"c", "", "", 2, 0}, {"c", "", "", 2, 80, 101}}) {
+    for (const SectionEntry& second : std::vector<SectionEntry>{{"a"},
+                                                                {"b"},
+                                                                {"c;"},
+                                                                {"c", "-"},
+                                                                {"c", "", "junk"},
+                                                                {"c", "", "", 1, 81},
+                                                                {"c", "", "", 2, 0},
+                                                                {"c", "", "", 2, 80, 101}}) {
         CHECK_FALSE(parse_section(encode_section(0, std::vector{first, second})));
     }
 }
@@ -81,7 +88,8 @@ TEST_CASE("Roster: it accepts exactly the tags that fit beside all health bits")
         const Room room{{{"fill", Bytes(size, 'x')}}, "1"};
         cluster::Tags all = room.tags;
         all.emplace(data::tag_name, Bytes(data::tag_base_size + max_health_size, 'x'));
-        CHECK(roster.check_section(room).has_value() == check_room(all, roster.tagged(), "1").has_value());
+        CHECK(roster.check_section(room).has_value() ==
+              check_room(all, roster.tagged(), "1").has_value());
     }
 }
 
