@@ -221,7 +221,8 @@ struct PickInstance final : Command {
         context.warn(service_error_text(reply.error()));
         if (reply.error().code != ErrorCode::NoInstance)
             return ExitStatus::Error;
-        return context.print(context.json() ? api::to_json(api::PickReply{}) : "", ExitStatus::No);
+        // The other fields of the reply are not known after an error.
+        return context.print(context.json() ? "{\"instances\":[]}\n" : "", ExitStatus::No);
     }
 
     static void warn_of_omissions(const Context& context, const api::PickReply& reply) {
