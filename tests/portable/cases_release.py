@@ -13,8 +13,8 @@ from harness.world import World
 from release_files import (DIST, FOREIGN, NATIVE, ChrootedAgent, ContainerAgent, EmulatedAgent, release_file,
                            unpack_image, unpack_tarball)
 
-COMPILED_IN = ("libasio", "libcli11", "libfmt", "libkainjow", "libmsgpack", "libre2", "libspdlog", "libstdc++",
-               "libtomlplusplus", "libtsl", "libxxhash", "nlohmann")
+COMPILED_IN = ("libasio", "libboost", "libcli11", "libfmt", "libkainjow", "libmsgpack", "libre2", "libspdlog",
+               "libstdc++", "libtomlplusplus", "libtsl", "libxxhash", "nlohmann")
 LINKED_STATICALLY = (*COMPILED_IN, "libc6", "libevent", "libsqlite3", "nettle", "/usr/share/common-licenses/LGPL-2.1")
 
 
