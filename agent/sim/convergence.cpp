@@ -12,6 +12,11 @@ namespace {
 std::string document_error(const data::Document* copy, const Node& owner) {
     const std::optional<MemberView> own = owner.member(owner.name());
     const data::Document* original = own ? own->data : nullptr;
+    const BytesView announced = original != nullptr ? original->values.bytes() : BytesView();
+    if (announced != owner.local_data() && owner.data_status().blocked.empty() &&
+        !(announced.empty() && data::decode_values(owner.local_data())->values.empty())) {
+        return "without the values that it is about to announce";
+    }
     if (copy == nullptr || original == nullptr)
         return copy == original ? "" : "with a document that only one of them knows";
     const auto matches = [](const data::Section& a, const data::Section& b) {

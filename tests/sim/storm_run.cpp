@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "agent/sim/invariants.h"
+#include "tests/sim/data_writer.h"
 #include "tests/sim/guarantees.h"
 #include "tests/sim/leaders.h"
 #include "tests/sim/recovery_checker.h"
@@ -39,7 +40,9 @@ StormReport run_storm(std::uint64_t seed, std::string* text) {
                         .voters = voters});
     StormReport report;
     report.seed = seed;
+    DataWriter writer(world);
     storm.run();
+    writer.stop();
     report.broken = invariants.broken();
     if (report.broken.empty()) {
         storm.stop_faults();

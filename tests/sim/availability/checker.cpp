@@ -83,6 +83,10 @@ const char* AvailabilityChecker::exclusion(HostId observer, HostId subject) cons
     for (const cluster::ServiceTag& instance : world_.node(subject).announcer().wanted().tagged())
         if (instance.up && !cluster::offers_service(tags, instance.name.service))
             return "has an instance that is not listed as up";
+    if (view->data != nullptr &&
+        (view->data->services.is_awaited() || view->data->values.is_awaited())) {
+        return "has a document that has not arrived";
+    }
     for (const ring::Tracker& tracker : node.rings().all())
         if (tracker.in_use()->find(view->name) == ring::no_rank && tracker.next_deadline() == never)
             return "is missing from a settled ring";

@@ -1,7 +1,8 @@
 // AvailabilityChecker compares each member's view with the simulator's truth:
 //
 // - A member that runs and is reachable is not excluded for longer than max_exclusion. That covers
-//   its status, its instances and the rings, unless a ring is settling or it is a repeat offender.
+//   its status, its instances, its document and the rings, unless a ring is settling or it is a
+//   repeat offender.
 // - A member that has been reachable for that long is never reported as failed.
 //
 // Both hold for outages of up to ten minutes in which a link either works or does not.

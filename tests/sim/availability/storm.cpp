@@ -5,6 +5,7 @@
 #include "agent/sim/invariants.h"
 #include "tests/sim/availability/checker.h"
 #include "tests/sim/availability/small_cluster.h"
+#include "tests/sim/data_writer.h"
 #include "tests/sim/leaders.h"
 
 namespace muster::sim {
@@ -148,8 +149,10 @@ StormReport run_availability_storm(std::uint64_t seed, std::string* text) {
     Leaders leaders(world, cluster.voters());
     AvailabilityChecker checker(world);
     OrdinaryEvents events(world, cluster, checker, random.split());
+    DataWriter writer(world);
     for (int i = 0; i < events_per_storm && checker.violation().empty(); ++i)
         events.run_one();
+    writer.stop();
     leaders.judge();
 
     StormReport report;

@@ -1,0 +1,1 @@
+muster_test(member_data_tests documents_test.cpp LIBS muster_data)
