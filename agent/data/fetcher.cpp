@@ -15,6 +15,8 @@ constexpr Duration max_orphan_backoff = std::chrono::minutes(10);
 constexpr std::size_t bulk_threshold = 16;
 // An owner whose last request failed gets one request for this many to other members.
 constexpr unsigned relay_turns_after_error = 3;
+// An owner that refuses connections is usually restarting, which is faster than a slow member.
+constexpr unsigned misses_before_slow_relay = 8;
 // After a failed request, a member is asked only for its own document for this long.
 constexpr Duration relay_pause = std::chrono::seconds(30);
 
@@ -56,12 +58,10 @@ std::optional<Fetch> Fetcher::next(TimePoint now) {
         return std::nullopt;
     const std::vector<const SectionId*> due = collect_due(now);
     const Bytes* relay = due.empty() ? nullptr : choose_relay(now);
-    const bool in_bulk =
-        relay != nullptr && due.size() > bulk_threshold && peers_.at(*relay).has_answered;
     std::vector<SectionId> batch;
     for (const SectionId* id : due) {
         const auto owner = peers_.find(id->second);
-        if (relay != nullptr && is_relay_turn(*id, in_bulk)) {
+        if (relay != nullptr && is_relay_turn(*id, peers_.at(*relay), due.size())) {
             if (batch.size() < max_request_entries)
                 batch.push_back(*id);
         } else if (owner == peers_.end()) {
@@ -113,13 +113,16 @@ const Bytes* Fetcher::choose_relay(TimePoint now) {
     return choices.empty() ? nullptr : choices[random_.below(choices.size())];
 }
 
-bool Fetcher::is_relay_turn(const SectionId& id, bool in_bulk) const {
+bool Fetcher::is_relay_turn(const SectionId& id, const Peer& relay, std::size_t due) const {
     const auto owner = peers_.find(id.second);
     const Wanted& wanted = wanted_.at(id);
     if (owner == peers_.end())
         return true;
+    if (relay.is_slow() && !owner->second.is_slow() && wanted.misses < misses_before_slow_relay)
+        return false;
     if (!owner->second.error.empty())
         return wanted.relay_turns < relay_turns_after_error;
+    const bool in_bulk = due > bulk_threshold && relay.has_answered;
     return wanted.relay_turns == 0 &&
            (wanted.has_asked_owner || in_bulk || owner->second.presence == Presence::Suspect);
 }

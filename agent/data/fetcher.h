@@ -75,7 +75,7 @@ private:
     void expedite(TimePoint now, Wanted& wanted);
     std::vector<const SectionId*> collect_due(TimePoint now);
     const Bytes* choose_relay(TimePoint now);
-    bool is_relay_turn(const SectionId& id, bool in_bulk) const;
+    bool is_relay_turn(const SectionId& id, const Peer& relay, std::size_t due) const;
     Fetch start(TimePoint now, const Bytes& peer, std::vector<SectionId> sections);
     void finish(TimePoint now, const Fetch& fetch, const std::string& error);
     void back_off(TimePoint now, const SectionId& id, const Bytes& asked);

@@ -1,6 +1,7 @@
 // How documents travel between whole nodes (docs/internals/data.md).
 #include "agent/data/fetcher.h"
 #include "agent/data/publisher.h"
+#include "tests/sim/availability/checker.h"
 #include "tests/sim/sim.h"
 
 namespace muster::sim {
@@ -304,6 +305,21 @@ TEST_CASE("Member data: members with blocked ports do not delay the others") {
             sim.run_until([&] { return sim.node(0).data_status().lagging.size() < 3; }, 3s));
         CHECK(value_at(sim, 0, 1) == std::to_string(write));
     }
+}
+
+TEST_CASE("Member data: fetches that a pulled cable interrupts end soon after the repair") {
+    Sim sim{GENERATE(from_range(seeds(20))), all_publishing()};
+    Random random(sim.seed());
+    sim.start(2 + random.below(7));
+    for (HostId host = 0; host < sim.size(); ++host)
+        REQUIRE(sim.set_data(host, {{"k", "b"}}));
+    REQUIRE(sim.run_until([&] { return copy_at(sim, 0, 1).values.is_awaited(); }, 5s));
+    sim.cut_off(0);
+    sim.run_for(random.below(Duration(30s)));
+    sim.heal();
+    sim.run_for(max_exclusion);
+    for (HostId host = 0; host < sim.size(); ++host)
+        CHECK(sim.node(host).data_status().lagging.empty());
 }
 
 TEST_CASE("Member data: a restarted member fetches many documents per request") {
