@@ -21,6 +21,11 @@ Options all_publishing(std::size_t size = 1) {
     return options;
 }
 
+services::Offer described(const Bytes& service, bool up) {
+    return {.tag = {.name = {service}, .port = 80, .up = up},
+            .description = {.tags = {"about-" + service}}};
+}
+
 data::Document copy_at(const Sim& sim, HostId reader, HostId owner) {
     const std::optional<MemberView> member = sim.node(reader).member(sim.name(owner));
     return member && member->data != nullptr ? *member->data : data::Document();
@@ -183,18 +188,45 @@ TEST_CASE("Member data: a restart of the owner does not disturb readers") {
 TEST_CASE("Member data: writes are announced once a second, and health does not wait for them") {
     Sim sim{1};
     sim.start(2);
-    sim.set_services(1, {{.name = {"web"}, .port = 80, .up = true}});
+    sim.set_services(1, {described("web", true)});
     sim.run_for(5s);
     REQUIRE(sim.set_data(1, {{"k", "a"}}));
     REQUIRE(sim.set_data(1, {{"k", "b"}}));
     REQUIRE(sim.set_data(1, {{"k", "c"}}));
-    sim.set_services(1, {{.name = {"web"}, .port = 80, .up = false}});
+    sim.set_services(1, {described("web", false)});
     CHECK(tags_at(sim, 1, 1)["svc.web"] == "80/down");
     sim.run_for(data::values_gap - 1ms);
     CHECK(value_at(sim, 0, 1) == "a");
     sim.run_for(1s);
     CHECK(value_at(sim, 0, 1) == "c");
-    CHECK(fetches(sim, 0) == 2);
+    CHECK(fetches(sim, 0) == 3);  // the description and two versions
+}
+
+TEST_CASE("Member data: a write of a value leaves the descriptions current") {
+    Options options = lan();
+    options.node.services = {described("web", true)};
+    Sim sim{1, options};
+    sim.start(2);
+    sim.block(0, 1, Traffic::Streams);
+    REQUIRE(sim.set_data(1, {{"k", "a"}}));
+    REQUIRE(sim.run_until([&] { return copy_at(sim, 0, 1).values.is_awaited(); }, 5s));
+    CHECK(copy_at(sim, 0, 1).services.state == State::Current);
+}
+
+TEST_CASE("Member data: an instance is never announced before its description") {
+    Sim sim{GENERATE(from_range(seeds(3)))};
+    sim.start(3);
+    const auto looks_undescribed = [&] {
+        const data::Section section = copy_at(sim, 0, 1).services;
+        return tags_at(sim, 0, 1).contains("svc.db") && !section.is_awaited() &&
+               section.bytes().find("about-db") == BytesView::npos;
+    };
+    REQUIRE(sim.set_data(1, {{"k", "a"}}));
+    sim.set_services(1, {described("web", true)});
+    sim.set_services(1, {described("web", true), described("db", true)});
+    CHECK_FALSE(sim.run_until(looks_undescribed, 5s));
+    CHECK(tags_at(sim, 0, 1).contains("svc.db"));
+    CHECK(sim.converged());
 }
 
 TEST_CASE("Member data: a reader advances although each fetch outlasts the next write") {

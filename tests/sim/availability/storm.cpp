@@ -143,6 +143,8 @@ StormReport run_availability_storm(std::uint64_t seed, std::string* text) {
     options.seed = seed;
     options.keep_text = text != nullptr;
     options.keep_events = false;
+    if (seed % 2 == 0)
+        options.node.services.front().description.tags = {"primary"};
     World world(options);
     Invariants invariants(world);
     SmallCluster cluster(world, 2 + random.below(9));
