@@ -571,7 +571,7 @@ void Membership::merge(TimePoint now, std::span<const NodeState> nodes, BytesVie
 
 namespace {
 
-// The largest cluster in which an address change is also sent directly to each member. In larger
+// The largest cluster in which an update may also be sent directly to each member. In larger
 // clusters, gossip sends enough copies that members rarely miss an update.
 constexpr std::size_t max_direct_members = 64;
 // The same limit for the final leave. It is higher because a member that misses the leave cannot
@@ -632,6 +632,11 @@ void Membership::repeat(Output& out) {
 // sending to the old address, so we might never find out and retry.
 void Membership::send_to_all(Output& out) {
     send_to_each(max_direct_members, out);
+}
+
+void Membership::send_self_to_all(Output& out) {
+    encode_alive(self(), message_);
+    send_to_all(out);
 }
 
 // This is not done in leave(), because Serf reports a failure if the dead message arrives before

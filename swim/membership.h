@@ -67,6 +67,8 @@ public:
     // Also sends the update that was just broadcast directly to every live member, if the cluster
     // is small.
     void send_to_all(Output& out);
+    // Like send_to_all(), for this node's alive message.
+    void send_self_to_all(Output& out);
     // Sends the leave directly to every live member, unless the cluster is very large. Call just
     // before exiting. REQUIRES: leaving()
     void send_final_leave(Output& out);

@@ -83,6 +83,11 @@ public:
     void announce_left(TimePoint now, BytesView name, std::uint32_t incarnation, Output& out);
     // Announces new metadata. REQUIRES: meta.size() <= max_meta
     void update(TimePoint now, BytesView meta, std::uint64_t ticket, Output& out);
+    // Also sends the last update() directly to each member of a small cluster.
+    void send_update_to_all(Output& out) {
+        if (address_change_.settled())
+            membership_.send_self_to_all(out);
+    }
     // Changes this node's address (swim/address_change.h). `has_failed_peers` means that the layer
     // above is trying to reconnect to members, which this layer may have reaped.
     void move(TimePoint now, const Endpoint& endpoint, bool has_failed_peers, Output& out);

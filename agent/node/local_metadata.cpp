@@ -149,7 +149,11 @@ bool LocalMetadata::announce_due(TimePoint now, Effects& effects) {
     else if (now < announcer_.next_deadline(quiet_period_.end()))
         return false;
     announce_instances(now);
+    const std::uint32_t incarnation = swim_.self().incarnation;
     announce(now, std::nullopt, effects);
+    // Gossip can miss a member. Repair relies on probes, which are rare just after an outage.
+    if (swim_.self().incarnation != incarnation)
+        swim_.send_update_to_all(effects.wire);
     return true;
 }
 

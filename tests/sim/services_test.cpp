@@ -46,6 +46,16 @@ TEST_CASE("Services: down fits although the tags were filled while the instance 
     CHECK(sim.run_until([&] { return web_seen_by(sim, 0, 1).empty(); }, repair));
 }
 
+TEST_CASE("Services: an announcement reaches a small cluster without relying on gossip") {
+    Sim sim{GENERATE(from_range(seeds(3))), offering_web()};
+    sim.start(10);
+    sim.filter([](const SentDatagram& sent) { return sent.from != 1; });
+    announce_web(sim, 1, true);
+    sim.run_for(50ms);
+    for (HostId observer = 0; observer < sim.size(); ++observer)
+        CHECK(web_seen_by(sim, observer, 1) == "80/up");
+}
+
 TEST_CASE("Services: the node starts with the state that its owner passes (V2)") {
     Options options = offering_web();
     const bool was_set_by_hand = GENERATE(false, true);
