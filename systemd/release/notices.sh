@@ -7,7 +7,7 @@ set -euo pipefail
 source "$(dirname "$0")/../../tests/support/packages.sh"
 
 compiled_in() {
-    packages_in build | grep -e '-dev$'
+    packages_in build | grep -e '-dev$' | grep -v boost
     printf '%s\n' libc6-dev libfmt-dev "libstdc++-$(g++ -dumpversion)-dev"
     [ "$(debian_version)" != 13 ] || echo libabsl-dev
 }
@@ -30,6 +30,9 @@ for package in $(compiled_in | sort); do
     files+=("/usr/share/doc/$package/copyright")
     section "$package $(dpkg-query -W -f '${Version}\n' "$package" | sort -u)" "${files[-1]}"
 done
+# Boost's file has 2 MB of authors. The parts in use are all under its own licence.
+boost=$(dpkg-query -S /usr/include/boost/beast.hpp | cut -d: -f1)
+section "$boost" <(awk -v RS= '/^License: BSL-1.0\n/' "/usr/share/doc/$boost/copyright")
 for folder in "${@:2}"; do
     files+=("$folder/copyright")
     section "${folder##*/}" "${files[-1]}"

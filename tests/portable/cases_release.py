@@ -21,6 +21,7 @@ LINKED_STATICALLY = (*COMPILED_IN, "libc6", "libevent", "libsqlite3", "nettle", 
 def check_notices(prefix, names):
     text = (prefix / "share/doc/muster/THIRD-PARTY").read_text()
     check_equal([name for name in names if f"======== {name}" not in text], [], f"missing notices in {prefix}")
+    check("Permission is hereby granted" in text.split("======== libboost")[1][:300], "the text of Boost's licence")
 
 
 def succeeds(agent, *arguments):
