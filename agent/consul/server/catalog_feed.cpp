@@ -10,9 +10,10 @@ namespace muster::consul {
 
 namespace {
 
-// A refresh is followed by a pause of this many times its duration. A small catalog therefore
-// follows changes at once, and a large one cannot occupy the agent.
+// Each refresh adds this many times its duration to the pause, so that a large catalog cannot
+// occupy the agent. The first `pause_slack` is skipped, so that a short burst is followed at once.
 constexpr int pause_factor = 4;
+constexpr Duration pause_slack = std::chrono::milliseconds(50);
 constexpr Duration max_pause = std::chrono::seconds(2);
 constexpr Duration retry_pause = std::chrono::milliseconds(250);
 // The longest time between refreshes.
@@ -80,9 +81,11 @@ void CatalogFeed::update(const api::PeerContact& contact) {
 
 void CatalogFeed::finish(const Result<void>& outcome) {
     last_error_ = outcome ? "" : outcome.error().text;
-    const Duration pause =
-        std::clamp<Duration>(pause_factor * (clock_.now() - refresh_began_),
-                             outcome ? Duration::zero() : retry_pause, max_pause);
+    const TimePoint now = clock_.now();
+    rested_at_ = std::min(std::max(rested_at_, now) + pause_factor * (now - refresh_began_),
+                          now + max_pause);
+    const Duration pause = std::max<Duration>(rested_at_ - now - pause_slack,
+                                              outcome ? Duration::zero() : retry_pause);
     const auto micros = std::chrono::ceil<std::chrono::microseconds>(pause).count();
     const timeval time{micros / std::micro::den, micros % std::micro::den};
     event_add(pause_timer_.get(), &time);

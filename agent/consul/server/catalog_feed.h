@@ -47,6 +47,7 @@ private:
     std::optional<api::MemberInfo> self_;
     std::string last_error_ = "the agent has just started";
     std::uint64_t view_index_ = 0;
+    TimePoint rested_at_{};  // when the accumulated pause ends
     // The refresh in progress.
     TimePoint refresh_began_{};
     Result<api::ServicesReply> services_ = Error{};
