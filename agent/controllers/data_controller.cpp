@@ -146,8 +146,6 @@ TimePoint DataController::next_deadline() const {
 
 api::Stats::mapped_type DataController::stats() const {
     const data::Status status = driver_.node().data_status();
-    if (status.documents == 0 && status.local_size == 0 && status.fetches == 0)
-        return {};
     return {{"documents", std::to_string(status.documents)},
             {"local_bytes", std::to_string(status.local_size)},
             {"cluster_bytes", std::to_string(status.cluster_size)},

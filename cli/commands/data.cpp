@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "agent/api/protocol/data.h"
 #include "cli/table.h"
 
 namespace muster::cli {
@@ -22,17 +21,6 @@ ExitStatus show_data_write(const Context& context, const Result<api::DataWriteRe
     if (!reply)
         return fail_data_request(context, reply.error());
     return context.print(context.json() ? to_json(*reply) : "");
-}
-
-// Returns true if a copy is stale.
-bool warn_of_stale_data(const Context& context, const api::DataReply& reply) {
-    std::string names;
-    for (const api::MemberData& each : reply.members)
-        if (each.stale)
-            names += (names.empty() ? "" : ", ") + each.member + " (" + each.status + ")";
-    if (!names.empty())
-        context.warn("this agent lacks the latest data of " + names + "; see `muster doctor`");
-    return !names.empty();
 }
 
 // Returns the start of a value's first line.
@@ -155,7 +143,7 @@ struct DataList final : Command {
 
     void declare(FlagSet& flags) override {
         flags.option("--member", "NAME", request.member, "only this member's keys").not_empty();
-        flags.option("--prefix", "TEXT", request.prefix, "only keys that start with this text");
+        flags.option("--prefix", "PREFIX", request.prefix, "only keys that start with this text");
         flags.toggle("--wait", request.wait,
                      "wait up to 5s for stale copies, and exit with code 3 if one remains");
     }
@@ -177,6 +165,16 @@ struct DataList final : Command {
 
 }  // namespace
 
+bool warn_of_stale_data(const Context& context, const api::DataReply& reply) {
+    std::string names;
+    for (const api::MemberData& each : reply.members)
+        if (each.stale)
+            names += (names.empty() ? "" : ", ") + each.member + " (" + each.status + ")";
+    if (!names.empty())
+        context.warn("this agent lacks the latest data of " + names + "; see `muster doctor`");
+    return !names.empty();
+}
+
 void add_data_commands(CommandTable& table) {
     constexpr Topic topic = Topic::Members;
     table.add_group({"data", topic, "Publish and read values too large for tags",
@@ -197,7 +195,7 @@ void add_data_commands(CommandTable& table) {
         {"data list", topic, "List the keys of all members", "data list\ndata list --prefix ssh/",
          "The table shortens the values.\n\n"
          R"(JSON: {"index":7, "members":[{"member":"n2", "status":"alive", "stale":false, )"
-         R"("data":{"routes":"10.1.0.0/16"}}], "next":null})"});
+         R"("data": {"routes":"10.1.0.0/16"}}], "next":null})"});
     table.add<DataDelete>({"data delete", topic, "Delete one of this member's keys",
                            "data delete routes",
                            "Succeeds even if the key is not set.\n\n"

@@ -93,6 +93,23 @@ def member_data_survives_restarts_and_concurrent_writes(run):
     check("lost stored data" not in owner.cli("doctor").stdout, "deleting all keys is no loss")
 
 
+@case(budget=120, needs="muster")
+def member_data_of_a_failed_member_survives_a_restart_of_its_reader(run):
+    owner, reader, third = run.cluster().form(*["muster"] * 3, data=True)
+    for agent in (owner, third):
+        data(agent, "set", "k", agent.name)
+    file = pathlib.Path(run.directory, "output")
+    template = write_template(run, "{{#members}}{{data.k}} {{/members}}")
+    Background.muster(run, reader, "render", template, f"--write={file}", "--watch")
+    wait_for_words(file, [owner.name, third.name])
+    owner.kill()
+    wait_until(lambda: reader.table()[owner.name][2] == "failed", 60, "the failure")
+    reader.terminate()
+    data(reader.start(third), "set", "k", reader.name)
+    wait_for_words(file, [owner.name, reader.name, third.name])
+    wait_for_data(reader, owner, {"k": owner.name})
+
+
 @case(needs="muster")
 def member_data_is_new_when_a_member_update_hook_reads_it(run):
     seen = pathlib.Path(run.directory, "seen")

@@ -1,8 +1,8 @@
 """Member data, and the tags and meta of instances."""
 from browser import Browser, serving
-from cases_views import activate, expect
+from cases_views import activate, expect, expect_rows
 from harness.cases import case
-from harness.services import provide
+from harness.services import call, provide
 from harness.waiting import check
 
 
@@ -22,3 +22,17 @@ def member_data_and_instance_tags_are_shown_as_text_and_follow_changes(run):
     expect(lambda: "changed its data" in browser.text("#changes"), True, "the history")
     check("muster.data" not in browser.text("body"), "the internal tag is shown")
     browser.check_sound()
+
+
+@case(budget=90)
+def the_service_filter_finds_a_member_with_an_extra_instance(run):
+    cluster = run.cluster()
+    config = "extra_instances = true\n" + "".join(
+        provide(letter * 32, 80, id="i" * 16, check="none") for letter in "abcdefgh")
+    agent = serving(cluster, "n1", config=config).start()
+    cluster.add("muster").start(agent)
+    browser = run.closing(Browser()).open(agent, 2)
+    extra = next(each["Service"] for each in call(agent, "services")["Instances"] if each.get("Extra"))
+    expect(lambda: extra in browser.text("#service-list"), True, "the service")
+    activate(browser, f"[data-filter={extra}]")
+    expect_rows(browser, "n1")

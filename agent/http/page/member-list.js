@@ -66,6 +66,14 @@ export function role_finder() {
  */
 export const plain_tags = (member) => user_tags(member.tags).filter(([key, value]) => !is_service_tag(key, value));
 
+// "SERVICE MEMBER" for the instances that have no tag. They are known only in the live view.
+let extra_instances = new Set();
+
+/** @param {import("./types.js").Instance[]} instances */
+export function set_extra_instances(instances) {
+    extra_instances = new Set(instances.map((each) => `${each.service} ${id_of(each, "member")}`));
+}
+
 /** @returns {boolean} */
 export const has_filters = () => Boolean(view.q.trim() || view.status || view.service || view.tags.size);
 
@@ -101,7 +109,8 @@ export function matching_members(members) {
         if (!has_selected_status(member) || [...view.tags].some(([key, value]) => tag_value(member, key) !== value))
             return false;
         const tags = user_tags(member.tags);
-        if (view.service && !tags.some(([key, value]) => is_service_tag(key, value) && key.split(".")[1] === view.service))
+        const has_extra = !state.past && extra_instances.has(`${view.service} ${id_of(member)}`);
+        if (view.service && !has_extra && !tags.some(([key, value]) => is_service_tag(key, value) && key.split(".")[1] === view.service))
             return false;
         const text = [member.name, address(member), ...tags.map((tag) => tag.join("="))].join("\n").toLowerCase();
         return words.every((word) => text.includes(word));

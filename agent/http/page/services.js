@@ -1,7 +1,7 @@
 // The services panel: each service with its instances and their health.
 import {ask, pause, seen} from "./agent.js";
 import {by_id, el, set_text, svg} from "./dom.js";
-import {address, compare_text} from "./member-list.js";
+import {address, compare_text, set_extra_instances} from "./member-list.js";
 import {draw_expanded, Pager} from "./paging.js";
 import {id_of, state} from "./state.js";
 import {navigate, view} from "./view.js";
@@ -16,7 +16,7 @@ const initial_instances = 4;
 const page_size = 50;
 const max_labels = 6;
 
-/** @type {?{index: number, instances: Instance[]}} */
+/** @type {?{index: number, instances: Instance[], incomplete?: string[]}} */
 let catalog = null;
 let error = "";
 let service_limit = initial_services;
@@ -53,6 +53,7 @@ export async function follow(on_change) {
                 catalog = null;
                 error = /** @type {Error} */ (failure).message;
             }
+            set_extra_instances((catalog?.instances ?? []).filter((each) => each.extra));
             on_change();
         }
         await pause(state.known ? poll_interval_ms : 100);
@@ -192,7 +193,9 @@ function empty_text() {
 export function draw() {
     const services = by_service();
     const items = services.slice(0, service_limit).map(([name, instances]) => service_item(name, instances));
-    render(by_id("service-list"), [items.length ? el("ul", {}, items) : placeholder(empty_text())]);
+    const missing = state.past ? 0 : catalog?.incomplete?.length;
+    const notes = missing ? [el("p", {class: "hint"}, `The instances of ${plural(missing, "member")} may be missing. See muster doctor.`)] : [];
+    render(by_id("service-list"), [...notes, items.length ? el("ul", {}, items) : placeholder(empty_text())]);
     set_text(by_id("service-count"), services.length ? plural(services.length, "service") : "");
     by_id("service-more").hidden = services.length === items.length;
 }

@@ -44,6 +44,7 @@
  * @property {boolean} healthy
  * @property {?string} reason
  * @property {boolean} suspect
+ * @property {boolean} extra
  * @property {?string[]} instance_tags
  * @property {?Object<string, string>} meta
  */

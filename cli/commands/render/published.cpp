@@ -43,7 +43,10 @@ void Published::add_to(ClusterView& view, const ViewFilter& filter, bool describ
     }
     for (const api::MemberInfo& member : view.members) {
         const auto found = members_.find(member.name);
-        if (member.status == "alive" && found != members_.end() && !found->second.data)
+        if (found == members_.end() || found->second.data)
+            continue;
+        view.lacks_any_data = true;
+        if (member.status == "alive")
             view.lacks_data_of = member.name;
     }
     add_instances(view, filter.healthy, described_only);

@@ -6,6 +6,7 @@
 #include <fstream>
 
 #include "agent/api/protocol/leader.h"
+#include "cli/commands/data.h"
 #include "cli/commands/members.h"
 #include "cli/commands/render/published.h"
 #include "cli/commands/render/render_guard.h"
@@ -37,11 +38,12 @@ RenderGuard::Change change_to_file(const std::string& path, const std::string& c
     return file_has_content(path, content) ? RenderGuard::Change::None : RenderGuard::Change::Other;
 }
 
-// The request also waits for the join and for changes, so every template needs one. A single name
-// keeps the reply small.
+// The request also waits for the join and for changes, so every template needs one. Without
+// services it selects nothing, and has no name, because a missing service would wait for members'
+// data.
 api::ServicesRequest services_request_for(const TemplateUses& uses) {
     if (uses.services.empty())
-        return {.name = "muster-render"};
+        return {.tags = {{"muster-render", "none"}}};
     return {.name = uses.services.size() == 1 ? *uses.services.begin() : "",
             .described = uses.descriptions};
 }
@@ -132,8 +134,10 @@ private:
         const Result<std::string> text = view ? template_.render(*view, escaping) : view.error();
         if (!text)
             return text.error();
-        if (!std::exchange(has_rendered_, true))
+        if (!std::exchange(has_rendered_, true)) {
             warn_of_likely_mistakes(context, contact->members, *view);
+            warn_of_stale_data(context, *keys);
+        }
         return WatchedOutput{
             *text, guard_.wait_reason(now, *view, uses, change_to_file(output_.file, *text)),
             guard_.keeps_members()};

@@ -99,6 +99,8 @@ std::string RenderGuard::unsettled_reason(TimePoint now, const ClusterView& view
         return "the instances of " + view.lacks_instances_of + " are known";
     if (!is_settling)
         return {};
+    if (view.lacks_any_data)
+        return "the data of failed members has arrived, for at most 30s";
     if (lacks_service)
         return "each of its services has a healthy instance, for at most 30s";
     return uses.leader && !view.leader ? "a leader is known, for at most 30s" : "";

@@ -22,6 +22,7 @@ struct ClusterView {
     // Each names a live member whose data has not reached the agent, or is empty.
     Bytes lacks_data_of = {};
     Bytes lacks_instances_of = {};
+    bool lacks_any_data = false;  // also counts failed members, whose data a peer may have
 };
 
 // Self and the leader are never filtered out.

@@ -228,6 +228,8 @@ TEST_CASE("RenderGuard: missing data holds a file beyond 30 s only if no peer's 
     RenderGuard guard;
     const TimePoint start{};
     ClusterView view = *make_cluster_view(guard.apply(start, {three_members(), 1}), {}, {});
+    view.lacks_any_data = true;
+    CHECK_FALSE(guard.wait_reason(start, view, {}, Change::Shrinks).empty());
     view.lacks_data_of = "b";
     CHECK_FALSE(guard.wait_reason(start + 1h, view, {}, Change::Shrinks).empty());
     view.data["c"] = {{"k", "v"}};
