@@ -25,6 +25,7 @@ add_subdirectory(http)
 # The agent: runs the node (runtime/) and serves the API from it (controllers/).
 add_library(muster_agent STATIC
     agent.cpp
+    command_socket.cpp
     http_frontend.cpp
     controllers/config_reloader.cpp
     controllers/data_controller.cpp

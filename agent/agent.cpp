@@ -424,6 +424,8 @@ void Agent::Impl::stop(int code) {
         snapshotter.finish(driver.node_for_snapshot());
     leader.finish();
     transport.close();
+    if (server)
+        server->flush();  // HTTP passes these replies on before it stops
     http.stop();
     if (server)
         server->stop();

@@ -24,7 +24,13 @@ api::Access read_only_access() {
 }  // namespace
 
 Result<void> HttpFrontend::start(api::Server& api_server) {
-    const bool has_reads = config_.http.has_value();
+    if (!config_.http_socket.empty()) {
+        Result<http::Site> site = command_socket_.open(config_.http_socket, config_.api.mode, api_server);
+        if (!site)
+            return site.error();
+        add(*std::move(site));
+    }
+    const bool has_reads = config_.http || !config_.http_socket.empty();
     const http::Config http_config = settings();
 
     if (!has_reads && !has_sites_ && !config_.dns.enabled())
@@ -46,25 +52,26 @@ Result<void> HttpFrontend::start(api::Server& api_server) {
 }
 
 void HttpFrontend::stop() {
+    command_socket_.remove();
     server_.stop();
 }
 
-std::size_t HttpFrontend::reserve_clients(std::size_t requested) {
-    const std::size_t taken = reserved_descriptors + reserved_clients_;
-    const std::size_t limit = os::raise_descriptor_limit(requested + taken + api::Limits().waiters);
+std::size_t HttpFrontend::reserve_clients(std::size_t requested, std::size_t descriptors_each) {
+    const std::size_t taken = reserved_descriptors + client_descriptors_;
+    const std::size_t limit = os::raise_descriptor_limit(requested * descriptors_each + taken + api::Limits().waiters);
     const std::size_t clients =
-        std::min(requested, std::max(limit - std::min(limit, taken), min_http_clients));
+        std::min(requested, std::max((limit - std::min(limit, taken)) / descriptors_each, min_http_clients));
     if (clients < requested) {
         log_.warn("HTTP is limited to " + std::to_string(clients) +
                   " concurrent clients because the file descriptor limit is " +
                   std::to_string(limit) + " (raise LimitNOFILE or ulimit -n)");
     }
-    reserved_clients_ += clients;
+    client_descriptors_ += clients * descriptors_each;
     return clients;
 }
 
 void HttpFrontend::add(http::Site site) {
-    site.options.max_connections = reserve_clients(site.options.max_connections);
+    site.options.max_connections = reserve_clients(site.options.max_connections, site.descriptors_per_client);
     server_.add(std::move(site));
     has_sites_ = true;
 }
@@ -73,6 +80,7 @@ http::Config HttpFrontend::settings() {
     http::Config result = config_.http.value_or(http::Config{});
     if (config_.http)
         result.max_connections = reserve_clients(result.max_connections);
+    result.post = loop_.poster();
     result.warn = [this](const std::string& text) {
         loop_.post([this, text] { notices_.write({Notice::Level::Warning, text}); });
     };
@@ -85,6 +93,8 @@ http::Config HttpFrontend::settings() {
 }
 
 void HttpFrontend::log_addresses() {
+    if (!config_.http_socket.empty())
+        log_.info("serving commands over HTTP on " + config_.http_socket);
     if (config_.http) {
         const std::string address = server_.bound().to_string();
         log_.info("serving HTTP at http://" + address + "/");

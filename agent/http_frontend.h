@@ -8,6 +8,7 @@
 
 #include "agent/agent.h"
 #include "agent/api/server/server.h"
+#include "agent/command_socket.h"
 #include "agent/http/server.h"
 #include "agent/runtime/event_loop.h"
 #include "agent/runtime/notice_log.h"
@@ -26,7 +27,7 @@ public:
 
 private:
     // Raises the descriptor limit for a listener's clients. Returns how many of them fit.
-    std::size_t reserve_clients(std::size_t requested);
+    std::size_t reserve_clients(std::size_t requested, std::size_t descriptors_each = 1);
     void add(http::Site site);
     http::Config settings();
     void log_addresses();
@@ -35,8 +36,9 @@ private:
     EventLoop& loop_;
     Log& log_;
     NoticeLog& notices_;
-    std::size_t reserved_clients_ = 0;
+    std::size_t client_descriptors_ = 0;
     bool has_sites_ = false;
+    CommandSocket command_socket_;
     http::Server server_;
 };
 

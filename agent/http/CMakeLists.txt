@@ -2,6 +2,8 @@
 add_library(muster_http_responses STATIC
     response.cpp
     change_buffer.cpp
+    commands.cpp
+    commands_openapi.cpp
     metrics.cpp
     metrics_text.cpp
     query_params.cpp
@@ -10,6 +12,7 @@ add_library(muster_http_responses STATIC
 target_link_libraries(muster_http_responses PUBLIC muster_api_protocol muster_dns muster_hooks)
 
 add_library(muster_http STATIC
+    command_handler.cpp
     exchange.cpp
     libevent.cpp
     listener.cpp

@@ -1,10 +1,15 @@
 #include "agent/http/libevent.h"
 
 #include <event2/buffer.h>
+#include <event2/bufferevent.h>
 #include <event2/event.h>
 #include <event2/http.h>
 
 namespace muster::http {
+
+void LibeventDeleter::operator()(bufferevent* connection) const {
+    bufferevent_free(connection);
+}
 
 void LibeventDeleter::operator()(evbuffer* buffer) const {
     evbuffer_free(buffer);

@@ -3,6 +3,7 @@
 
 #include <memory>
 
+struct bufferevent;
 struct evbuffer;
 struct event;
 struct event_base;
@@ -11,6 +12,7 @@ struct evhttp;
 namespace muster::http {
 
 struct LibeventDeleter {
+    void operator()(bufferevent* connection) const;
     void operator()(evbuffer* buffer) const;
     void operator()(event* watcher) const;
     void operator()(event_base* base) const;

@@ -18,7 +18,6 @@
 #include "agent/http/exchange.h"
 #include "agent/os/descriptor.h"
 
-struct bufferevent;
 struct evconnlistener;
 struct evhttp_connection;
 

@@ -28,6 +28,7 @@ struct Site {
     std::vector<os::Descriptor> connections = {};  // to the local API; see api::Server::connect()
     // Called once, before the HTTP thread starts.
     std::function<std::unique_ptr<Handler>(const SiteContext&)> make_handler = {};
+    std::size_t descriptors_per_client = 1;
 };
 
 }  // namespace muster::http

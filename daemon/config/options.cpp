@@ -112,11 +112,12 @@ Result<void> parse_discover(const std::string& text, std::string& out) {
     return parse_string(text, out);
 }
 
+constexpr std::size_t max_socket_path = 107;  // sun_path has 108 bytes, including the NUL
+
 Result<void> parse_socket_path(const std::string& text, std::string& out) {
-    constexpr std::size_t max_path = 107;  // sun_path has 108 bytes, including the NUL
     if (text.empty())
         return Error{"must not be empty (omit it to use the default socket)"};
-    return parse_short_string<max_path>(text, out);
+    return parse_short_string<max_socket_path>(text, out);
 }
 
 Result<void> parse_label(const std::string& text, Bytes& out) {
@@ -692,6 +693,9 @@ std::vector<Option> all_options() {
          "can read members, tags and history.",
          with_flag(FlagGroup::Clients, "ADDR[:PORT]",
                    "serve metrics, JSON and the web page (default port: 7374)")},
+        {"", "http_socket", text_field<&AgentConfig::http_socket, parse_short_string<max_socket_path>>(),
+         "Serve the API's commands and the routes of `http_addr` over HTTP on this Unix socket, with the permissions of `api`. With the packaged unit, use `/run/muster/http.sock`.",
+         with_flag(FlagGroup::Clients, "PATH", "serve commands over HTTP on this Unix socket")},
         {"", "http_names", list_field<&http::Config::names>(),
          "A list of host names to accept in the HTTP Host header, in addition to IP addresses and "
          "localhost."},
