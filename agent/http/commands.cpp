@@ -23,7 +23,8 @@ Error unknown_field(const std::string& key, const std::vector<FieldType::Member>
             (valid.empty() ? "this command takes no fields" : valid) + ")"};
 }
 
-Result<void> check_keys(const api::Value::Map& record, const std::vector<FieldType::Member>& fields);
+Result<void> check_keys(const api::Value::Map& record,
+                        const std::vector<FieldType::Member>& fields);
 
 // Checks the keys of the records within `value`. The decoder checks the types.
 Result<void> check_nested_keys(const api::Value& value, const FieldType& type) {
@@ -39,7 +40,8 @@ Result<void> check_nested_keys(const api::Value& value, const FieldType& type) {
     return {};
 }
 
-Result<void> check_keys(const api::Value::Map& record, const std::vector<FieldType::Member>& fields) {
+Result<void> check_keys(const api::Value::Map& record,
+                        const std::vector<FieldType::Member>& fields) {
     for (const api::Value::Field& given : record) {
         const auto field = std::find_if(fields.begin(), fields.end(), [&given](const auto& each) {
             return given.key == each.key ||
@@ -56,9 +58,7 @@ Result<void> check_keys(const api::Value::Map& record, const std::vector<FieldTy
 int error_status(const Error& error) {
     if (error.text.starts_with("permission denied: "))
         return forbidden;
-    const bool may_pass = error.code == ErrorCode::NotJoined || error.code == ErrorCode::NoLeader ||
-                          error.code == ErrorCode::HistoryUnreadable;
-    return may_pass ? unavailable : conflict;
+    return is_temporary(error) ? unavailable : conflict;
 }
 
 // The API reports a busy or lost lock as a state, not as an error. With status 200 for those,
@@ -109,7 +109,8 @@ Result<api::CommandSpec> find_command(const CommandSpecs& specs, const std::stri
     const std::string quoted = name.substr(0, max_quoted_name);
     const std::string closest = format::closest_match(quoted, names);
     return Error{"unknown command '" + quoted + "' (" +
-                 (closest.empty() ? "see GET /v1/commands" : "did you mean '" + closest + "'?") + ")"};
+                 (closest.empty() ? "see GET /v1/commands" : "did you mean '" + closest + "'?") +
+                 ")"};
 }
 
 std::vector<FieldType::Member> body_fields(const api::CommandSpec& command) {
@@ -150,7 +151,8 @@ Result<std::string> command_line(const api::CommandSpec& command, std::string_vi
         return result.error();
     if (auto header = api::decode<api::RequestHeader>(*value, name); !header)
         return header.error();
-    std::string line = R"({"Command":")" + std::string(name) + (value->map()->empty() ? "\"" : "\",");
+    std::string line =
+        R"({"Command":")" + std::string(name) + (value->map()->empty() ? "\"" : "\",");
     line += body.substr(body.find('{') + 1);
     std::replace(line.begin(), line.end(), '\n', ' ');  // valid JSON has none inside its strings
     return line + '\n';
@@ -159,6 +161,12 @@ Result<std::string> command_line(const api::CommandSpec& command, std::string_vi
 Response command_response(const api::CommandSpec& command, std::string line) {
     const int status = reply_status(command, line);
     return make_response(std::move(line), status);
+}
+
+bool is_temporary(const Error& error) {
+    // `ring-owners` has a documented prefix instead of a code.
+    return error.code == ErrorCode::NotJoined || error.code == ErrorCode::NoLeader ||
+           error.code == ErrorCode::HistoryUnreadable || error.text.starts_with("not joined yet");
 }
 
 Response command_error(int status, std::string_view error) {

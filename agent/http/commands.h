@@ -28,6 +28,8 @@ bool has_base64_form(const api::FieldType::Member& field);
 Result<std::string> command_line(const api::CommandSpec& command, std::string_view body);
 // Returns the response that carries a line of the agent's reply.
 Response command_response(const api::CommandSpec& command, std::string line);
+// Returns true if an error of the API may pass by itself, so that its status is 503.
+bool is_temporary(const Error& error);
 // Returns a response whose body looks like an error of the API.
 Response command_error(int status, std::string_view error);
 

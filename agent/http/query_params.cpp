@@ -44,7 +44,7 @@ template <class Query>
 Result<void> add_tag(const Argument& argument, Query& query) {
     if (argument.name == tag_prefix)
         return Error{"the tag's key is missing (write tag.KEY=VALUE)"};
-    query.tags.emplace_back(argument.name.substr(tag_prefix.size()), argument.value);
+    query.tags.insert(query.tags.end(), {argument.name.substr(tag_prefix.size()), argument.value});
     return {};
 }
 
@@ -105,6 +105,34 @@ Result<void> set_wait(const Argument& argument, Query& query) {
 Result<void> set_service(const Argument& argument, ServicesQuery& query) {
     query.name = argument.value;
     return cluster::validate_service_name(argument.value);
+}
+
+// Picks and owners are not cached, so the work for each request must be small.
+template <class Request>
+Param<Request> count_param(std::uint64_t Request::* field) {
+    const auto set = [field](const Argument& argument, Request& request) -> Result<void> {
+        constexpr std::uint64_t max_count = 100;
+        request.*field = format::parse_uint(argument.value).value_or(0);
+        if (request.*field == 0 || request.*field > max_count)
+            return Error{"expected 1 to 100, got '" + argument.value + "'"};
+        return {};
+    };
+    return {"n", set};
+}
+
+Result<void> set_pick_key(const Argument& argument, api::PickRequest& request) {
+    return parse_value(argument, request.key.emplace());
+}
+
+Result<void> set_owned_key(const Argument& argument, api::RingOwnersRequest& request) {
+    return parse_value(argument, request.keys.emplace_back());
+}
+
+Result<void> set_distinct_zones(const Argument& argument, api::RingOwnersRequest& request) {
+    std::optional<bool> value;
+    Result<void> result = parse_value(argument, value);
+    request.distinct_zones = value.value_or(false);
+    return result;
 }
 
 }  // namespace
@@ -208,6 +236,30 @@ Result<ServicesQuery> parse_discovery_query(const QueryParams& parameters) {
     if (query)
         query->described = true;  // relabelling rules depend on the labels
     return query;
+}
+
+Result<api::PickRequest> parse_pick_query(const QueryParams& parameters) {
+    using Request = api::PickRequest;
+    const Params<Request> params{
+        param("by", &Request::by),    {"instance_tag", set_instance_tags<Request>},
+        {"key", set_pick_key},        {any_meta, add_meta<Request>},
+        count_param(&Request::count), param("name", &Request::name, /*required=*/true),
+        {any_tag, add_tag<Request>}};
+    Result<Request> request = parse_params(params, parameters, /*now_ns=*/0);
+    if (!request)
+        return request;
+    if (auto result = request->validate(); !result)
+        return result.error();
+    return request;
+}
+
+Result<api::RingOwnersRequest> parse_owners_query(const QueryParams& parameters) {
+    using Request = api::RingOwnersRequest;
+    const Params<Request> params{{"distinct_zones", set_distinct_zones},
+                                 {"key", set_owned_key, /*required=*/true},
+                                 count_param(&Request::owners),
+                                 param("ring", &Request::ring)};
+    return parse_params(params, parameters, /*now_ns=*/0);
 }
 
 Result<WatchQuery> parse_watch_query(const QueryParams& parameters,

@@ -14,6 +14,8 @@
 #include "agent/api/protocol/data.h"
 #include "agent/api/protocol/history.h"
 #include "agent/api/protocol/members.h"
+#include "agent/api/protocol/ring.h"
+#include "agent/api/protocol/services.h"
 #include "agent/api/protocol/time_spec.h"
 #include "agent/hooks/event_set.h"
 #include "agent/http/response.h"
@@ -150,6 +152,9 @@ Result<HistoryQuery> parse_history_query(const QueryParams& parameters, std::int
 Result<ServicesQuery> parse_services_query(const QueryParams& parameters);
 // Parses the parameters of Prometheus service discovery, which cannot wait.
 Result<ServicesQuery> parse_discovery_query(const QueryParams& parameters);
+Result<api::PickRequest> parse_pick_query(const QueryParams& parameters);
+// The request has exactly one key.
+Result<api::RingOwnersRequest> parse_owners_query(const QueryParams& parameters);
 // `last_event_id` is the Last-Event-ID header of a reconnecting client, or empty.
 Result<WatchQuery> parse_watch_query(const QueryParams& parameters, std::string_view last_event_id);
 

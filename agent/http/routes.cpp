@@ -8,6 +8,7 @@
 #include "agent/api/protocol/trace.h"
 #include "agent/format/duration.h"
 #include "agent/format/encoder.h"
+#include "agent/http/commands.h"
 #include "agent/http/services.h"
 
 namespace muster::http {
@@ -26,6 +27,7 @@ constexpr Duration ring_status_ttl = std::chrono::seconds(5);
 constexpr Duration locks_ttl = std::chrono::seconds(1);
 // Listing the jobs may also search the history.
 constexpr Duration jobs_ttl = std::chrono::seconds(5);
+constexpr Duration doctor_ttl = std::chrono::seconds(1);
 // After this long an agent counts as started even if it has not joined. Its seeds may be gone.
 constexpr Duration startup_timeout = std::chrono::minutes(1);
 
@@ -43,11 +45,39 @@ std::string to_json(const api::HistoryReply& page) {
     });
 }
 
+// Returns what `muster ring owners` prints for one key.
+std::string owners_json(const Bytes& key, const api::RingOwnersReply& reply) {
+    return api::json_object([&](format::JsonEncoder& json) {
+        json.text_field("ring", reply.ring);
+        json.text_field("fingerprint", reply.fingerprint);
+        json.text_field("key", key);
+        json.text_list_field("owners",
+                             reply.owners.empty() ? std::vector<Bytes>() : reply.owners[0]);
+    });
+}
+
+// Omits the evidence. It quotes the output of checks, which may hold a password, and these routes
+// have no authentication.
+std::string public_findings_json(const api::DoctorReply& reply) {
+    return api::json_object([&](format::JsonEncoder& json) {
+        json.key("findings");
+        json.begin_list(reply.findings.size());
+        for (const api::Finding& each : reply.findings) {
+            json.begin_map(2);
+            json.text_field("finding", each.finding);
+            json.text_field("remedy", each.remedy);
+            json.end_map();
+        }
+        json.end_list();
+    });
+}
+
 // Returns 404 if the agent rejected the request, as for an unknown name or a time before the
 // retained history. Returns 503 if the agent did not reply or cannot read its history, and for a
 // command without arguments, where nothing can be unknown.
 Response failure_response(const api::CommandInfo& command, const Error& error) {
-    const bool is_absent = command.has_request_body && error.code == ErrorCode::Other;
+    const bool is_absent = command.has_request_body && !is_temporary(error) &&
+                           (error.code == ErrorCode::Other || error.code == ErrorCode::NoInstance);
     return error_response(is_absent ? not_found : unavailable, error.text);
 }
 
@@ -117,6 +147,10 @@ void Routes::add_routes() {
         {"/v1/members", std::bind_front(&Routes::serve_members, this)},
         {"/v1/services", std::bind_front(&Routes::serve_services, this)},
         {"/v1/sd", std::bind_front(&Routes::serve_discovery, this)},
+        {"/v1/pick", std::bind_front(&Routes::serve_pick, this)},
+        {"/v1/ring/owners", std::bind_front(&Routes::serve_owners, this)},
+        {"/v1/doctor",
+         custom<api::NoBody>({}, [this](api::NoBody, const Done& done) { serve_doctor(done); })},
         {"/metrics",
          custom<api::NoBody>({}, [this](api::NoBody, const Done& done) { serve_metrics(done); })},
         {"/healthz/live", health(Health::Live)},
@@ -306,6 +340,18 @@ void Routes::serve_data(const QueryParams& parameters, const Done& done) {
     cache(connections_.rings, commands::data, parsed->request()).get(clock_.now(), respond);
 }
 
+// Not cached, because consecutive picks must differ.
+void Routes::serve_pick(const QueryParams& parameters, const Done& done) const {
+    const Result<api::PickRequest> request = parse_pick_query(parameters);
+    if (!request)
+        return done(error_response(bad_request, request.error().text));
+    connections_.current.call(commands::pick, *request,
+                              [done](const Result<api::PickReply>& reply) {
+                                  done(reply ? make_response(to_json(*reply))
+                                             : failure_response(commands::pick, reply.error()));
+                              });
+}
+
 // ---- long polls ----
 
 // Calls `respond` once the view's index exceeds `index`, or after `wait`.
@@ -368,6 +414,17 @@ void Routes::serve_ring(const api::RingRequest& request, const Done& done) {
     if (request.is_historical())
         return serve_past(commands::ring, request, done);
     serve_cached(connections_.rings, commands::ring, request, done);
+}
+
+void Routes::serve_owners(const QueryParams& parameters, const Done& done) const {
+    const Result<api::RingOwnersRequest> request = parse_owners_query(parameters);
+    if (!request)
+        return done(error_response(bad_request, request.error().text));
+    const auto respond = [key = request->keys[0], done](const Result<api::RingOwnersReply>& reply) {
+        done(reply ? make_response(owners_json(key, *reply))
+                   : failure_response(commands::ring_owners, reply.error()));
+    };
+    connections_.rings.call(commands::ring_owners, *request, respond);
 }
 
 // This queries all agents, so the result is cached for longer and the query has a short timeout.
@@ -476,6 +533,14 @@ void Routes::start_watch() {
 }
 
 // ---- metrics and health ----
+
+void Routes::serve_doctor(const Done& done) {
+    const auto respond = [done](const Result<Cache::Shared>& cached) {
+        done(cached ? make_response(public_findings_json((*cached)->as<api::DoctorReply>()))
+                    : failure_response(commands::doctor, cached.error()));
+    };
+    cache(connections_.current, commands::doctor, {}, doctor_ttl).get(clock_.now(), respond);
+}
 
 void Routes::serve_metrics(const Done& done) {
     const auto input = std::make_shared<MetricsInput>();

@@ -131,10 +131,13 @@ private:
     void serve_history(const QueryParams& parameters, const Done& done);
     void serve_services(const QueryParams& parameters, const Done& done);
     void serve_discovery(const QueryParams& parameters, const Done& done);
+    void serve_pick(const QueryParams& parameters, const Done& done) const;
+    void serve_owners(const QueryParams& parameters, const Done& done) const;
     void serve_ring(const api::RingRequest& request, const Done& done);
     void serve_ring_status(api::RingStatusRequest request, const Done& done);
     void serve_locks(const api::LocksRequest& request, const Done& done);
     void serve_jobs(const Done& done);
+    void serve_doctor(const Done& done);
     void serve_metrics(const Done& done);
     void add_service_metrics(const std::shared_ptr<MetricsInput>& input, const Done& done);
     enum class Health : std::uint8_t { Live, Ready, Startup };

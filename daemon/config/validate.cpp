@@ -67,6 +67,8 @@ private:
 
     void check_addresses() {
         const Settings& s = settings_;
+        if (!s.agent.http_socket.empty() && s.agent.http_socket == s.agent.api.path)
+            fail("http_socket", "api", "http_socket and api must be different paths");
         // Names are not resolved yet, and localhost is the only one that is certain to be loopback.
         if (s.agent.api.rpc && !s.agent.api.rpc->is_loopback() && s.names.rpc != "localhost" &&
             s.agent.api.auth_key.empty()) {

@@ -503,6 +503,7 @@ def every_answer_is_as_the_openapi_file_says(run):
     asked = ["/v1/members", "/v1/members?at=1", "/v1/members?x=1", "/v1/leader", "/v1/leader?x=1", "/v1/coordinates",
              "/v1/coordinates?x=1", "/v1/ring", "/v1/ring?ring=nope", "/v1/ring?at=1", "/v1/ring/status", "/v1/ring/status?x=1",
              "/v1/trace", "/v1/trace?x=1", "/v1/services", "/v1/services?name=X", "/v1/sd", "/v1/sd?x=1",
+             "/v1/pick?name=web", "/v1/pick?name=none", "/v1/ring/owners?key=a", "/v1/ring/owners", "/v1/doctor",
              "/v1/locks", "/v1/locks?x=1", "/v1/jobs", "/v1/jobs?x=1", "/v1/data", "/v1/data?x=1",
              "/v1/history?limit=1000", "/v1/history?from=x", f"/v1/explain?member={other.name}", f"/v1/explain?member={agent.name}",
              "/v1/explain?member=nobody", "/v1/explain", "/v1/info", "/v1/watch?on=nothing", "/healthz/live", "/healthz/ready",

@@ -37,7 +37,7 @@ def main():
     schemas = as_json_schema(document["components"]["schemas"])
     seen = set()
     for path, status, media, body in json.load(sys.stdin):
-        operation = document["paths"].get(path, {}).get("get")
+        operation = next(iter(document["paths"].get(path, {}).values()), None)
         if operation is None:
             print(f"{path}: the file does not have it")
             continue

@@ -5,7 +5,8 @@ info:
   description: >-
     Read-only access to one agent's view of the cluster. Keys may be added but never change, so clients
     should ignore unknown keys. Names and tags are bytes. Invalid UTF-8 is replaced, and the original bytes
-    are returned in base64 under the same key with the suffix `_base64`.
+    are returned in base64 under the same key with the suffix `_base64`. On `http_socket`,
+    `GET /v1/commands` describes the commands that it also serves.
 paths:
   /v1/members:
     get:
@@ -115,6 +116,38 @@ paths:
       responses:
         "200": {description: Ring agreement, content: {application/json: {schema: {$ref: "#/components/schemas/RingStatus"}}}}
         default: {$ref: "#/components/responses/Refused"}
+  /v1/ring/owners:
+    get:
+      summary: List the members that own a key, the primary first
+      parameters:
+        - {name: key, in: query, required: true, description: "The key", schema: {type: string}}
+        - {name: "n", in: query, description: "Number of owners; defaults to the ring's replicas", schema: {type: integer, minimum: 1, maximum: 100}}
+        - {name: distinct_zones, in: query, description: "Prefer owners in different zones", schema: {type: boolean}}
+        - {name: ring, in: query, description: "Ring name, as for `/v1/ring`", schema: {type: string}}
+      responses:
+        "200": {description: Owners, content: {application/json: {schema: {$ref: "#/components/schemas/Owners"}}}}
+        default: {$ref: "#/components/responses/Refused"}
+  /v1/pick:
+    get:
+      summary: Pick healthy instances of a service, the best first
+      description: Returns 404 if none matches, and 503 until the agent has joined.
+      parameters:
+        - {name: name, in: query, required: true, description: "The service", schema: {type: string}}
+        - {name: by, in: query, description: "Defaults to round-robin", schema: {type: string, enum: [round-robin, random, nearest]}}
+        - {name: key, in: query, description: "Pick by hashing this key, instead of `by`", schema: {type: string}}
+        - {name: "n", in: query, description: "Maximum number of instances (default 1)", schema: {type: integer, minimum: 1, maximum: 100}}
+        - {name: tag.KEY, in: query, description: "As for `/v1/services`", schema: {type: string}}
+        - {name: instance_tag, in: query, description: "As for `/v1/services`", schema: {type: string}}
+        - {name: meta.KEY, in: query, description: "As for `/v1/services`", schema: {type: string}}
+      responses:
+        "200": {description: Picks, content: {application/json: {schema: {$ref: "#/components/schemas/Picks"}}}}
+        default: {$ref: "#/components/responses/Refused"}
+  /v1/doctor:
+    get:
+      summary: List the findings of `muster doctor`, without their evidence
+      responses:
+        "200": {description: Findings, content: {application/json: {schema: {$ref: "#/components/schemas/Findings"}}}}
+        default: {$ref: "#/components/responses/Refused"}
   /v1/history:
     get:
       summary: List the changes that this agent recorded
@@ -218,7 +251,7 @@ components:
         healthy: {type: boolean}
         reason: {type: string, nullable: true, enum: [held-out, failed, leaving, drained, down, zero-weight, null], description: "Why the instance is unhealthy"}
         suspect: {type: boolean}
-        tags: {$ref: "#/components/schemas/Tags"}
+        tags: {type: object, nullable: true, additionalProperties: {type: string}, description: "Null only in `/v1/pick`"}
         tags_base64: {type: object}
         check: {type: object, nullable: true, description: "Always null: only `muster services --local` shows checks"}
         instance_tags: {type: array, items: {type: string}}
@@ -233,6 +266,35 @@ components:
         index: {type: integer}
         instances: {type: array, items: {$ref: "#/components/schemas/Instance"}}
         incomplete: {type: array, items: {type: string}, description: "Members whose instances may be missing"}
+      additionalProperties: false
+    Picks:
+      type: object
+      required: [instances]
+      properties:
+        instances: {type: array, items: {$ref: "#/components/schemas/Instance"}}
+        ignored_extras: {type: integer, description: "Healthy extra instances that a pick by key did not consider"}
+        incomplete: {type: boolean, description: "Some members' instances may be missing"}
+      additionalProperties: false
+    Owners:
+      type: object
+      required: [ring, fingerprint, key, owners]
+      properties:
+        ring: {type: string}
+        fingerprint: {$ref: "#/components/schemas/Fingerprint"}
+        key: {type: string}
+        key_base64: {type: string}
+        owners: {type: array, items: {type: string}}
+      additionalProperties: false
+    Findings:
+      type: object
+      required: [findings]
+      properties:
+        findings:
+          type: array
+          items:
+            type: object
+            required: [finding, remedy]
+            properties: {finding: {type: string}, remedy: {type: string}}
       additionalProperties: false
     Locks:
       type: object

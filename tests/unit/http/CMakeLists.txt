@@ -1,6 +1,7 @@
 muster_test(http_tests
     reply_cache_test.cpp
     change_buffer_test.cpp
+    commands_test.cpp
     metrics_test.cpp
     query_params_test.cpp
     server_test.cpp
