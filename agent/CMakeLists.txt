@@ -21,6 +21,7 @@ add_subdirectory(diagnostics)
 add_subdirectory(client)
 add_subdirectory(dns)
 add_subdirectory(http)
+add_subdirectory(consul)
 
 # The agent: runs the node (runtime/) and serves the API from it (controllers/).
 add_library(muster_agent STATIC
@@ -60,4 +61,4 @@ add_library(muster_agent STATIC
     runtime/shutdown.cpp)
 target_link_libraries(muster_agent
     PUBLIC muster_api muster_check_runner muster_diagnostics muster_hook_runner muster_journal muster_log muster_net muster_node muster_store
-    PRIVATE muster_asio muster_dns muster_http muster_version)
+    PRIVATE muster_asio muster_consul_server muster_dns muster_http muster_version)

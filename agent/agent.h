@@ -13,6 +13,7 @@
 
 #include "agent/api/backend/backend.h"
 #include "agent/api/server/config.h"
+#include "agent/consul/config.h"
 #include "agent/controllers/agent_status.h"
 #include "agent/controllers/reloaded_config.h"
 #include "agent/dns/config.h"
@@ -52,6 +53,7 @@ struct AgentConfig {
     std::optional<http::Config> http;  // nullopt: HTTP is not served
     std::string http_socket;           // the path; empty: commands are not served over HTTP
     dns::Config dns;
+    consul::Config consul;
     std::string data_dir;  // must exist; empty: no state is stored
     std::string version;
     TokenBucket::Limits event_limits;  // for user events from local clients

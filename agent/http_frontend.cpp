@@ -5,9 +5,11 @@
 #include <span>
 #include <utility>
 
+#include "agent/consul/server/api.h"
 #include "agent/http/site.h"
 #include "agent/os/descriptor_limit.h"
 #include "agent/os/random.h"
+#include "agent/os/socket.h"
 
 namespace muster {
 
@@ -25,13 +27,16 @@ api::Access read_only_access() {
 
 Result<void> HttpFrontend::start(api::Server& api_server) {
     if (!config_.http_socket.empty()) {
-        Result<http::Site> site = command_socket_.open(config_.http_socket, config_.api.mode, api_server);
+        Result<http::Site> site =
+            command_socket_.open(config_.http_socket, config_.api.mode, api_server);
         if (!site)
             return site.error();
         add(*std::move(site));
     }
     const bool has_reads = config_.http || !config_.http_socket.empty();
     const http::Config http_config = settings();
+    if (auto result = add_consul(api_server); !result)
+        return result;
 
     if (!has_reads && !has_sites_ && !config_.dns.enabled())
         return {};
@@ -58,9 +63,10 @@ void HttpFrontend::stop() {
 
 std::size_t HttpFrontend::reserve_clients(std::size_t requested, std::size_t descriptors_each) {
     const std::size_t taken = reserved_descriptors + client_descriptors_;
-    const std::size_t limit = os::raise_descriptor_limit(requested * descriptors_each + taken + api::Limits().waiters);
-    const std::size_t clients =
-        std::min(requested, std::max((limit - std::min(limit, taken)) / descriptors_each, min_http_clients));
+    const std::size_t limit =
+        os::raise_descriptor_limit(requested * descriptors_each + taken + api::Limits().waiters);
+    const std::size_t clients = std::min(
+        requested, std::max((limit - std::min(limit, taken)) / descriptors_each, min_http_clients));
     if (clients < requested) {
         log_.warn("HTTP is limited to " + std::to_string(clients) +
                   " concurrent clients because the file descriptor limit is " +
@@ -71,9 +77,34 @@ std::size_t HttpFrontend::reserve_clients(std::size_t requested, std::size_t des
 }
 
 void HttpFrontend::add(http::Site site) {
-    site.options.max_connections = reserve_clients(site.options.max_connections, site.descriptors_per_client);
+    site.options.max_connections =
+        reserve_clients(site.options.max_connections, site.descriptors_per_client);
     server_.add(std::move(site));
     has_sites_ = true;
+}
+
+Result<void> HttpFrontend::add_consul(api::Server& api_server) {
+    if (!config_.consul.enabled())
+        return {};
+    consul::Config consul_config = config_.consul;
+    consul_config.datacenter = config_.dns.datacenter;
+    Result<http::Site> site = consul::open_site(consul_config);
+    if (!site)
+        return site.error();
+    for (std::size_t i = 0; i < consul::read_connections; ++i) {
+        Result<os::Descriptor> connection = api_server.connect(read_only_access());
+        if (!connection)
+            return connection.error();
+        site->connections.push_back(*std::move(connection));
+    }
+    const Endpoint bound = os::local_endpoint(site->socket.get());
+    log_.info("serving Consul's discovery API at http://" + bound.to_string() + "/");
+    if (!bound.is_loopback()) {
+        log_.warn("Consul's API is open to other hosts: anyone who can reach " + bound.to_string() +
+                  " can read members, services and their tags");
+    }
+    add(*std::move(site));
+    return {};
 }
 
 http::Config HttpFrontend::settings() {

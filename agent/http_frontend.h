@@ -29,6 +29,7 @@ private:
     // Raises the descriptor limit for a listener's clients. Returns how many of them fit.
     std::size_t reserve_clients(std::size_t requested, std::size_t descriptors_each = 1);
     void add(http::Site site);
+    Result<void> add_consul(api::Server& api_server);
     http::Config settings();
     void log_addresses();
 

@@ -25,9 +25,14 @@ public:
             result = resolve_listener("http_addr", names_.http, settings_.http.listen);
         if (result && settings_.serves_dns)
             result = resolve_listener("dns_addr", names_.dns, agent_.dns.listen);
+        if (result && settings_.serves_consul)
+            result = resolve_listener("consul_addr", names_.consul, agent_.consul.listen);
         // Clients will send this name in their Host header.
         if (!names_.http.empty())
             settings_.http.names.push_back(names_.http);
+        agent_.consul.names = settings_.http.names;
+        if (!names_.consul.empty())
+            agent_.consul.names.push_back(names_.consul);
         return result;
     }
 

@@ -516,6 +516,19 @@ OptionValue dns_addr_value() {
     return {ValueKind::Text, parse, show};
 }
 
+// Setting the address enables the Consul API.
+OptionValue consul_addr_value() {
+    const auto parse = [](const Option&, Settings& s, const Values& values) {
+        s.serves_consul = true;
+        return parse_address(values.front(), consul::default_port, s.agent.consul.listen,
+                             s.names.consul);
+    };
+    const auto show = [](const Settings& s) -> std::string {
+        return s.serves_consul ? show_address(s.agent.consul.listen, s.names.consul) : "";
+    };
+    return {ValueKind::Text, parse, show};
+}
+
 // A profile resets every field of swim::Config except the name. The fields' initializers are the
 // lan profile.
 OptionValue profile_value() {
@@ -693,8 +706,10 @@ std::vector<Option> all_options() {
          "can read members, tags and history.",
          with_flag(FlagGroup::Clients, "ADDR[:PORT]",
                    "serve metrics, JSON and the web page (default port: 7374)")},
-        {"", "http_socket", text_field<&AgentConfig::http_socket, parse_short_string<max_socket_path>>(),
-         "Serve the API's commands and the routes of `http_addr` over HTTP on this Unix socket, with the permissions of `api`. With the packaged unit, use `/run/muster/http.sock`.",
+        {"", "http_socket",
+         text_field<&AgentConfig::http_socket, parse_short_string<max_socket_path>>(),
+         "Serve the API's commands and the routes of `http_addr` over HTTP on this Unix socket, "
+         "with the permissions of `api`. With the packaged unit, use `/run/muster/http.sock`.",
          with_flag(FlagGroup::Clients, "PATH", "serve commands over HTTP on this Unix socket")},
         {"", "http_names", list_field<&http::Config::names>(),
          "A list of host names to accept in the HTTP Host header, in addition to IP addresses and "
@@ -722,6 +737,11 @@ std::vector<Option> all_options() {
          "Allow up to 256 instances of services, even if their tags do not fit. Rings, picks by "
          "key "
          "and older agents ignore the instances without a tag."},
+        {"", "consul_addr", consul_addr_value(),
+         "Serve Consul's discovery API on this address. The default port is 8500. Any client that "
+         "reaches it can read members, services and their tags. `http_names` applies to it too.",
+         with_flag(FlagGroup::Clients, "ADDR[:PORT]",
+                   "serve Consul's discovery API (default port: 8500)")},
         {"", "datacenter",
          text_field<&dns::Config::datacenter, parse_dns_name<dns::parse_datacenter>>(),
          "The datacenter that Consul's clients see, and an optional label in DNS names. It does "

@@ -34,6 +34,7 @@ struct AddressNames {
     std::string rpc;
     std::string http;
     std::string dns;
+    std::string consul;
 };
 
 struct Settings {
@@ -49,7 +50,8 @@ struct Settings {
     // the server, and the other HTTP options may be set without it.
     http::Config http;
     bool serves_http = false;
-    bool serves_dns = false;  // agent.dns.listen may have only its port so far
+    bool serves_dns = false;     // agent.dns.listen may have only its port so far
+    bool serves_consul = false;  // likewise for agent.consul.listen
     AddressNames names;
     // Names or numbers, as configured. agent.api has their IDs.
     std::vector<std::string> lock_users;
