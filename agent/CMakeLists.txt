@@ -17,6 +17,7 @@ add_subdirectory(store)
 add_subdirectory(journal)
 add_subdirectory(hooks)
 add_subdirectory(api)
+add_subdirectory(registry)
 add_subdirectory(diagnostics)
 add_subdirectory(client)
 add_subdirectory(dns)
@@ -36,6 +37,7 @@ add_library(muster_agent STATIC
     controllers/member_controller.cpp
     controllers/messaging_controller.cpp
     controllers/pending_join.cpp
+    controllers/registration_controller.cpp
     controllers/ring_cache.cpp
     controllers/ring_controller.cpp
     controllers/service_controller.cpp
@@ -61,4 +63,4 @@ add_library(muster_agent STATIC
     runtime/shutdown.cpp)
 target_link_libraries(muster_agent
     PUBLIC muster_api muster_check_runner muster_diagnostics muster_hook_runner muster_journal muster_log muster_net muster_node muster_store
-    PRIVATE muster_asio muster_consul_server muster_dns muster_http muster_version)
+    PRIVATE muster_asio muster_consul_server muster_dns muster_http muster_registry muster_version)

@@ -13,6 +13,7 @@
 #include "agent/controllers/lock_controller.h"
 #include "agent/controllers/member_controller.h"
 #include "agent/controllers/messaging_controller.h"
+#include "agent/controllers/registration_controller.h"
 #include "agent/controllers/ring_controller.h"
 #include "agent/controllers/service_controller.h"
 #include "agent/controllers/status_controller.h"
@@ -108,6 +109,9 @@ struct Agent::Impl {
                               config.node.cluster.forget_after};
     HookController hooks{dispatcher, journal};
     ServiceController instances{loop, driver, checks, barrier, os::random_number()};
+    RegistrationController registrations{
+        {loop, driver, checks, instances, snapshotter, barrier, notices.writer()},
+        config.registration};
     ConfigReloader reloader{
         checks,          dispatcher, log, std::move(config.reload), std::move(config.entries),
         config.node.tags};
@@ -133,8 +137,9 @@ struct Agent::Impl {
                              lock_relay,
                              member_data,
                              reloader}};
-    api::Backend backend{members,  messaging, rings, leader,    history,    hooks,
-                         reloader, status,    bus,   instances, lock_relay, member_data};
+    api::Backend backend{members,    messaging,   rings,        leader, history,
+                         hooks,      reloader,    status,       bus,    instances,
+                         lock_relay, member_data, registrations};
 
     std::optional<api::Server> server;
     HttpFrontend http{config, loop, log, notices};
@@ -240,7 +245,7 @@ Result<void> Agent::Impl::create_node() {
         return result;
     losses.report(leader.lost_state());
     load_saved_checks(node, journal, loop.clock());
-    node.services = checks.start(config.services, node);
+    node.services = checks.start(registrations.restore(node.snapshot, config.services), node);
     // The configuration was checked without the stored election state.
     const Bytes muster_tag = ElectionDriver::longest_muster_tag(node.election);
     if (auto result = services::check_room(node.tags, roster_at_start(node, node.services).tagged(),
@@ -323,18 +328,19 @@ void Agent::Impl::tick() {
     journal.tick(now);
     dispatcher.tick(now);
     checks.tick(now);
+    registrations.tick(now);
     barrier.tick(now);
     if (!shutdown.exit_if_overdue(now))
         shutdown.maybe_exit(now);
 }
 
 TimePoint Agent::Impl::next_deadline() const {
-    return std::min({driver.node().next_deadline(), transport.next_deadline(),
-                     discovery.next_deadline(), shutdown.next_deadline(), heap.next_deadline(),
-                     snapshotter.next_deadline(), journal.next_deadline(),
-                     dispatcher.next_deadline(), checks.next_deadline(), lock_relay.next_deadline(),
-                     barrier.next_deadline(), data_writer.next_deadline(),
-                     member_data.next_deadline()});
+    return std::min(
+        {driver.node().next_deadline(), transport.next_deadline(), discovery.next_deadline(),
+         shutdown.next_deadline(), heap.next_deadline(), snapshotter.next_deadline(),
+         journal.next_deadline(), dispatcher.next_deadline(), checks.next_deadline(),
+         registrations.next_deadline(), lock_relay.next_deadline(), barrier.next_deadline(),
+         data_writer.next_deadline(), member_data.next_deadline()});
 }
 
 // ---- Effects ----

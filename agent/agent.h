@@ -22,6 +22,7 @@
 #include "agent/http/server.h"
 #include "agent/log/log.h"
 #include "agent/node/node.h"
+#include "agent/registry/config.h"
 #include "agent/services/spec.h"
 #include "swim/base/endpoint.h"
 #include "swim/base/result.h"
@@ -54,6 +55,7 @@ struct AgentConfig {
     std::string http_socket;           // the path; empty: commands are not served over HTTP
     dns::Config dns;
     consul::Config consul;
+    registry::Config registration;
     std::string data_dir;  // must exist; empty: no state is stored
     std::string version;
     TokenBucket::Limits event_limits;  // for user events from local clients

@@ -88,11 +88,14 @@ Result<void> HttpFrontend::add_consul(api::Server& api_server) {
         return {};
     consul::Config consul_config = config_.consul;
     consul_config.datacenter = config_.dns.datacenter;
-    Result<http::Site> site = consul::open_site(consul_config);
+    Result<http::Site> site = consul::open_site(consul_config, config_.registration);
     if (!site)
         return site.error();
-    for (std::size_t i = 0; i < consul::read_connections; ++i) {
-        Result<os::Descriptor> connection = api_server.connect(read_only_access());
+    const std::size_t writers = config_.registration.enabled() ? consul::write_connections : 0;
+    for (std::size_t i = 0; i < consul::read_connections + writers; ++i) {
+        api::Access access = read_only_access();
+        access.may_register = i >= consul::read_connections;
+        Result<os::Descriptor> connection = api_server.connect(access);
         if (!connection)
             return connection.error();
         site->connections.push_back(*std::move(connection));

@@ -2,6 +2,7 @@
 add_library(muster_daemon STATIC
     config/addresses.cpp
     config/check_tables.cpp
+    config/consul_files.cpp
     config/effective.cpp
     config/environment.cpp
     config/event_handler.cpp
@@ -10,6 +11,8 @@ add_library(muster_daemon STATIC
     config/flags.cpp
     config/help.cpp
     config/hook_tables.cpp
+    config/import_consul.cpp
+    config/import_output.cpp
     config/import_serf.cpp
     config/keyring_source.cpp
     config/load.cpp
@@ -33,7 +36,7 @@ add_library(muster_daemon STATIC
     lifecycle/status_reporter.cpp
     resident_memory.cpp)
 target_link_libraries(muster_daemon PUBLIC muster_api_protocol muster_cluster muster_election muster_history muster_hooks muster_log muster_ring PRIVATE muster_store
-    muster_dns muster_net muster_process muster_cli11 muster_json muster_dns muster_nettle muster_toml)
+    muster_dns muster_net muster_process muster_cli11 muster_json muster_registry muster_nettle muster_toml)
 
 # `musterd rehearse`, which runs the simulator.
 add_library(muster_rehearse STATIC rehearse.cpp)

@@ -15,6 +15,7 @@
 #include "agent/store/keyring_file.h"
 #include "daemon/config/addresses.h"
 #include "daemon/config/files.h"
+#include "daemon/config/import_consul.h"
 #include "daemon/config/import_serf.h"
 #include "daemon/config/load.h"
 #include "daemon/directories.h"
@@ -163,8 +164,7 @@ int run(LoadedConfig& loaded, const std::vector<std::string>& arguments) {
     return status;
 }
 
-int print_import(const SerfSources& sources) {
-    const ImportResult imported = import_serf(sources, {read_whole_file, json_files_in});
+int print_import(const ImportResult& imported) {
     for (const std::string& note : imported.notes)
         std::fprintf(stderr, "musterd: %s\n", note.c_str());
     for (const std::string& error : imported.errors)
@@ -218,7 +218,10 @@ int dispatch(LoadedConfig loaded, const std::vector<std::string>& arguments) {
         case LoadedConfig::Action::Rehearse:
             return rehearse(loaded.settings, loaded.rehearsal);
         case LoadedConfig::Action::ImportSerf:
-            return print_import(loaded.serf_sources);
+            return print_import(import_serf(loaded.serf_sources, {read_whole_file, json_files_in}));
+        case LoadedConfig::Action::ImportConsul:
+            return print_import(
+                import_consul(loaded.consul_paths, {read_whole_file, consul_files_in}));
         case LoadedConfig::Action::Run:
             break;
     }

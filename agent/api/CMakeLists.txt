@@ -51,6 +51,7 @@ add_library(muster_api STATIC
     handlers/members.cpp
     handlers/messaging.cpp
     handlers/read_limiter.cpp
+    handlers/registrations.cpp
     handlers/ring.cpp
     handlers/services.cpp
     handlers/status.cpp

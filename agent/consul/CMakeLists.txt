@@ -4,11 +4,13 @@ add_library(muster_consul STATIC
     query.cpp
     render.cpp
     request.cpp
-    stable_view.cpp)
-target_link_libraries(muster_consul PUBLIC muster_api_protocol)
+    stable_view.cpp
+    write_request.cpp)
+target_link_libraries(muster_consul PUBLIC muster_api_protocol muster_registry)
 
 add_library(muster_consul_server STATIC
     server/api.cpp
     server/catalog_feed.cpp
-    server/reads.cpp)
+    server/reads.cpp
+    server/writes.cpp)
 target_link_libraries(muster_consul_server PUBLIC muster_consul muster_http PRIVATE muster_libevent)

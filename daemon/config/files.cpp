@@ -53,6 +53,20 @@ Result<std::vector<std::string>> sorted_names_in(const std::string& directory,
     return names;
 }
 
+std::optional<Result<std::vector<std::string>>> wanted_files_in(
+    const std::string& path, bool (*is_wanted)(std::string_view)) {
+    std::error_code error;
+    if (path == standard_input || !std::filesystem::is_directory(path, error))
+        return std::nullopt;
+    Result<std::vector<std::string>> names = sorted_names_in(path, is_wanted);
+    if (names) {
+        std::erase_if(*names, [&](const std::string& name) {
+            return std::filesystem::is_directory(path + "/" + name, error);
+        });
+    }
+    return names;
+}
+
 }  // namespace
 
 bool is_read_once(const std::string& path) {
@@ -86,17 +100,13 @@ Result<std::string> read_whole_file(const std::string& path) {
 }
 
 std::optional<Result<std::vector<std::string>>> json_files_in(const std::string& path) {
-    std::error_code error;
-    if (path == standard_input || !std::filesystem::is_directory(path, error))
-        return std::nullopt;
-    Result<std::vector<std::string>> names =
-        sorted_names_in(path, [](std::string_view name) { return name.ends_with(".json"); });
-    if (names) {
-        std::erase_if(*names, [&](const std::string& name) {
-            return std::filesystem::is_directory(path + "/" + name, error);
-        });
-    }
-    return names;
+    return wanted_files_in(path, [](std::string_view name) { return name.ends_with(".json"); });
+}
+
+std::optional<Result<std::vector<std::string>>> consul_files_in(const std::string& path) {
+    return wanted_files_in(path, [](std::string_view name) {
+        return !name.starts_with("._") && (name.ends_with(".json") || name.ends_with(".hcl"));
+    });
 }
 
 Result<std::vector<std::string>> toml_files_in(const std::string& directory) {

@@ -24,6 +24,8 @@ Result<std::string> read_whole_file(const std::string& path);
 // Returns the sorted names in `path` that Serf reads: those that end in ".json" and are not
 // directories. Returns nullopt if `path` is not a directory.
 std::optional<Result<std::vector<std::string>>> json_files_in(const std::string& path);
+// The same for Consul, which also reads ".hcl". It omits the "._" files that macOS adds to a copy.
+std::optional<Result<std::vector<std::string>>> consul_files_in(const std::string& path);
 
 // Returns the names in `folder` that end in ".toml" and do not start with a dot, sorted bytewise.
 // Returns an empty list if the directory does not exist.

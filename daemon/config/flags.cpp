@@ -150,6 +150,8 @@ FlagValues read_flags(const std::vector<std::string>& arguments,
         serf_sources.command_line.assign(own_end + 1, arguments.end());
     CLI::App* const import_command = app.add_subcommand("import-serf");
     import_command->add_option("files", serf_sources.paths);
+    CLI::App* const consul_command = app.add_subcommand("import-consul");
+    consul_command->add_option("files", out.consul_paths);
     app.require_subcommand(0, 1);
     try {
         std::vector<std::string> reversed(std::make_reverse_iterator(own_end), arguments.rend());
@@ -180,9 +182,12 @@ FlagValues read_flags(const std::vector<std::string>& arguments,
     } else if (own_end != arguments.end()) {
         out.errors.emplace_back("unexpected argument '--' (see --help)");
     }
+    if (consul_command->parsed() && out.consul_paths.empty() && !help)
+        out.errors.emplace_back("import-consul requires a file, a directory or - (see --help)");
     if (help) {
         out.help = rehearse->parsed()         ? rehearse_help()
                    : import_command->parsed() ? import_serf_help()
+                   : consul_command->parsed() ? import_consul_help()
                                               : main_help(options);
     }
     for (std::string& error : unknown_argument_errors(app.remaining(/*recurse=*/true), arguments,

@@ -29,6 +29,7 @@ struct FlagValues {
     bool version = false;
     std::optional<RehearseFlags> rehearsal;   // set for the `rehearse` command
     std::optional<SerfSources> serf_sources;  // set for the `import-serf` command
+    std::vector<std::string> consul_paths;    // not empty for the `import-consul` command
     std::string help;                         // the help text if --help was given, else empty
 };
 

@@ -41,6 +41,7 @@ Options:
 Subcommands:
   rehearse                      simulate a cluster with this configuration under faults
   import-serf                   convert a Serf agent's configuration to TOML
+  import-consul                 convert Consul's service definitions to TOML
 
 Examples:
   musterd --tag role=db
@@ -84,6 +85,21 @@ Positionals:
 Examples:
   musterd import-serf /etc/serf > musterd.toml
   musterd import-serf -- -node=web-1 -iface=eth1 -config-dir=/etc/serf > musterd.toml
+
+Settings that have no equivalent are reported on standard error. See musterd(8).
+)";
+}
+
+std::string import_consul_help() {
+    return R"(Convert Consul's service definitions to [[provide]] tables, and print them.
+
+Usage: musterd import-consul PATH...
+
+Positionals:
+  paths PATH...                 JSON files or directories; - is standard input
+
+Examples:
+  musterd import-consul /etc/consul.d > /etc/muster/conf.d/services.toml
 
 Settings that have no equivalent are reported on standard error. See musterd(8).
 )";

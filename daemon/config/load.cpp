@@ -53,6 +53,20 @@ std::string variable_hint(const std::string& name, const std::vector<std::string
                                                      : "see `man muster.toml`";
 }
 
+Result<std::string> read_token_file(const std::string& path, const Environment& environment) {
+    if (path == standard_input)
+        return Error{"must name a file, because a reload reads it again"};
+    Result<std::string> text = environment.read_file(path);
+    if (!text)
+        return text;
+    if (text->starts_with("\xef\xbb\xbf"))
+        text->erase(0, 3);
+    const std::string_view token = format::trim(*text);
+    if (const auto result = registry::validate_token(token); !result)
+        return Error{path + ": " + result.error().text};
+    return std::string(token);
+}
+
 class Loader {
 public:
     Loader(const std::vector<std::string>& arguments, const Environment& environment)
@@ -62,19 +76,22 @@ public:
         out_.errors = flags_.errors;
         out_.warnings = flags_.warnings;
         out_.help = flags_.help;
-        out_.action = !flags_.help.empty()  ? LoadedConfig::Action::Help
-                      : flags_.version      ? LoadedConfig::Action::Version
-                      : flags_.serf_sources ? LoadedConfig::Action::ImportSerf
-                      : flags_.validate     ? LoadedConfig::Action::Validate
-                      : flags_.rehearsal    ? LoadedConfig::Action::Rehearse
-                                            : LoadedConfig::Action::Run;
+        out_.action = !flags_.help.empty()           ? LoadedConfig::Action::Help
+                      : flags_.version               ? LoadedConfig::Action::Version
+                      : flags_.serf_sources          ? LoadedConfig::Action::ImportSerf
+                      : !flags_.consul_paths.empty() ? LoadedConfig::Action::ImportConsul
+                      : flags_.validate              ? LoadedConfig::Action::Validate
+                      : flags_.rehearsal             ? LoadedConfig::Action::Rehearse
+                                                     : LoadedConfig::Action::Run;
         out_.serf_sources = flags_.serf_sources.value_or(SerfSources{});
-        if (out_.action == LoadedConfig::Action::ImportSerf)
+        out_.consul_paths = flags_.consul_paths;
+        const bool is_import = out_.action == LoadedConfig::Action::ImportSerf ||
+                               out_.action == LoadedConfig::Action::ImportConsul;
+        if (is_import)
             warn_about_flags_in_import();
         out_.rehearsal = flags_.rehearsal.value_or(RehearseFlags{});
         if (!out_.errors.empty() || out_.action == LoadedConfig::Action::Help ||
-            out_.action == LoadedConfig::Action::Version ||
-            out_.action == LoadedConfig::Action::ImportSerf) {
+            out_.action == LoadedConfig::Action::Version || is_import) {
             return std::move(out_);
         }
         set_defaults();
@@ -89,6 +106,7 @@ public:
         resolve_lock_access();
         resolve_storage();
         load_keys();
+        load_consul_token();
         if (out_.errors.empty())
             out_.errors = validate_settings(out_.settings, origins_, options_);
         if (out_.errors.empty()) {
@@ -204,8 +222,8 @@ private:
 
     void warn_about_flags_in_import() {
         for (const ConfigValue& value : flags_.values) {
-            out_.warnings.push_back(value.option->flag() +
-                                    " is not imported (put Serf's flags after --)");
+            out_.warnings.push_back(value.option->flag() + " is not imported" +
+                                    (flags_.serf_sources ? " (put Serf's flags after --)" : ""));
         }
     }
 
@@ -328,6 +346,27 @@ private:
             out_.only_keyring_failed =
                 out_.errors.empty() && !out_.settings.agent.keyring_file.empty();
             out_.errors.push_back(result.error().text);
+        }
+    }
+
+    void load_consul_token() {
+        registry::Config& config = out_.settings.agent.registration;
+        if (config.without_token) {
+            out_.warnings.emplace_back(
+                "consul_writes_without_token is set: every local user can attract any service's "
+                "traffic");
+        }
+        if (config.token_file.empty())
+            return;
+        const Result<std::string> token = read_token_file(config.token_file, environment_);
+        if (!config.token.empty()) {
+            out_.errors.emplace_back("consul_token and consul_token_file cannot be combined");
+        } else if (!token) {
+            out_.errors.push_back("consul_token_file: " + token.error().text);
+        } else {
+            config.token = *token;
+            out_.files_read.push_back(config.token_file);
+            out_.value_hashes["consul_token_file"] = hash_of({{config.token}});
         }
     }
 

@@ -14,10 +14,19 @@
 namespace muster {
 
 struct LoadedConfig {
-    enum class Action : std::uint8_t { Run, Validate, Version, Help, Rehearse, ImportSerf };
+    enum class Action : std::uint8_t {
+        Run,
+        Validate,
+        Version,
+        Help,
+        Rehearse,
+        ImportSerf,
+        ImportConsul
+    };
     Action action = Action::Run;
-    RehearseFlags rehearsal;   // for Action::Rehearse
-    SerfSources serf_sources;  // for Action::ImportSerf
+    RehearseFlags rehearsal;                // for Action::Rehearse
+    SerfSources serf_sources;               // for Action::ImportSerf
+    std::vector<std::string> consul_paths;  // for Action::ImportConsul
     std::string help;
     Settings settings;
     std::vector<std::string> errors;    // each names the origin, the problem and the fix

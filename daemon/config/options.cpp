@@ -106,6 +106,18 @@ Result<void> parse_seeds(const Values& values, Values& out) {
     return {};
 }
 
+Result<void> parse_networks(const Values& values, std::vector<services::IpNetwork>& out) {
+    std::vector<services::IpNetwork> networks;
+    for (const std::string& value : values) {
+        const Result<services::IpNetwork> network = services::IpNetwork::parse(value);
+        if (!network)
+            return network.error();
+        networks.push_back(*network);
+    }
+    out = std::move(networks);
+    return {};
+}
+
 Result<void> parse_discover(const std::string& text, std::string& out) {
     if (auto result = dns::check_mdns_cluster(text); !result && !text.empty())
         return result;
@@ -219,6 +231,13 @@ std::string show_value(T value) {
         return std::to_string(value);
 }
 
+std::string show_value(const std::vector<services::IpNetwork>& networks) {
+    Values texts;
+    for (const services::IpNetwork& network : networks)
+        texts.push_back(network.to_string());
+    return quote_list(texts);
+}
+
 std::string show_value(Duration value) {
     return format::duration_to_string(value);
 }
@@ -307,6 +326,8 @@ auto& field_in(S& s, T Owner::* member) {
         return s.http.*member;
     else if constexpr (std::is_same_v<Owner, dns::Config>)
         return s.agent.dns.*member;
+    else if constexpr (std::is_same_v<Owner, registry::Config>)
+        return s.agent.registration.*member;
     else if constexpr (std::is_same_v<Owner, LogConfig>)
         return s.log.*member;
     else if constexpr (std::is_same_v<Owner, ServiceSettings>)
@@ -512,6 +533,18 @@ OptionValue dns_addr_value() {
     const auto show = [](const Settings& settings) -> std::string {
         return settings.serves_dns ? show_address(settings.agent.dns.listen, settings.names.dns)
                                    : "";
+    };
+    return {ValueKind::Text, parse, show};
+}
+
+OptionValue consul_token_value() {
+    const auto parse = [](const Option&, Settings& s, const Values& values) {
+        s.agent.registration.token = values.front();
+        return values.front().empty() ? Result<void>() : registry::validate_token(values.front());
+    };
+    const auto show = [](const Settings& s) -> std::string {
+        const registry::Config& config = s.agent.registration;
+        return config.token.empty() || !config.token_file.empty() ? "" : secret_text;
     };
     return {ValueKind::Text, parse, show};
 }
@@ -742,6 +775,18 @@ std::vector<Option> all_options() {
          "reaches it can read members, services and their tags. `http_names` applies to it too.",
          with_flag(FlagGroup::Clients, "ADDR[:PORT]",
                    "serve Consul's discovery API (default port: 8500)")},
+        {"", "consul_token", consul_token_value(),
+         "Let clients of `consul_addr` that send this secret token register instances. Writes are "
+         "off by default."},
+        {"", "consul_token_file", text_field<&registry::Config::token_file>(),
+         "Read `consul_token` from this file at startup."},
+        {"", "consul_writes_without_token", bool_field<&registry::Config::without_token>(),
+         "Let any client register instances. `consul_addr` must be a loopback address. Every local "
+         "user can then attract any service's traffic."},
+        {"", "consul_check_networks",
+         list_field<&registry::Config::check_networks, parse_networks>(),
+         "A list of networks, such as `172.17.0.0/16`, that registered checks may connect to, in "
+         "addition to this host's addresses."},
         {"", "datacenter",
          text_field<&dns::Config::datacenter, parse_dns_name<dns::parse_datacenter>>(),
          "The datacenter that Consul's clients see, and an optional label in DNS names. It does "

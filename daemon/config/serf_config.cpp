@@ -110,7 +110,7 @@ std::string serf_key_suggestion(const std::string& key) {
 
 class SerfReader {
 public:
-    explicit SerfReader(const SerfFileSystem& files) : files_(files) {}
+    explicit SerfReader(const ImportFileSystem& files) : files_(files) {}
 
     SerfConfig run(const SerfSources& sources) {
         SerfFlags flags = read_serf_flags(sources.command_line);
@@ -230,7 +230,7 @@ private:
         merge("tags", *tags);
     }
 
-    const SerfFileSystem& files_;
+    const ImportFileSystem& files_;
     SerfConfig out_;
 };
 
@@ -331,7 +331,7 @@ Result<Duration> parse_go_duration(std::string_view text) {
     return text.starts_with('-') ? -*duration : *duration;
 }
 
-SerfConfig read_serf_config(const SerfSources& sources, const SerfFileSystem& files) {
+SerfConfig read_serf_config(const SerfSources& sources, const ImportFileSystem& files) {
     return SerfReader(files).run(sources);
 }
 

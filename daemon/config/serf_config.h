@@ -1,5 +1,5 @@
 // Reads a Serf agent's configuration from its files and its command line, and merges them as Serf
-// does (docs/protocol/rpc.md). Pure: all reads go through SerfFileSystem.
+// does (docs/protocol/rpc.md). Pure: all reads go through ImportFileSystem.
 #pragma once
 
 #include <cstdint>
@@ -23,7 +23,7 @@ struct SerfSources {
     std::vector<std::string> command_line = {};  // the arguments of `serf agent`
 };
 
-struct SerfFileSystem {
+struct ImportFileSystem {
     std::function<Result<std::string>(const std::string&)> read_file;
     // Returns the sorted names of a directory's JSON files, or nullopt for any other path.
     std::function<std::optional<Result<std::vector<std::string>>>(const std::string&)> list;
@@ -65,6 +65,6 @@ Result<Duration> parse_go_duration(std::string_view text);
 // Merges the paths in order, then the command line's files, then its flags. Lists are concatenated,
 // tags are merged by name, and otherwise the last value that is not empty, zero or false wins. The
 // contents of `tags_file` become `tags`.
-SerfConfig read_serf_config(const SerfSources& sources, const SerfFileSystem& files);
+SerfConfig read_serf_config(const SerfSources& sources, const ImportFileSystem& files);
 
 }  // namespace muster

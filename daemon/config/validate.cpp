@@ -20,6 +20,7 @@ public:
 
     std::vector<std::string> run() {
         check_addresses();
+        check_consul_writes();
         check_tags();
         check_storage();
         check_keys();
@@ -87,6 +88,22 @@ private:
                  "the advertise address " + s.agent.advertise->to_string() +
                      " and the bind address " + s.agent.bind.to_string() +
                      " must both be IPv4 or both be IPv6");
+        }
+    }
+
+    void check_consul_writes() {
+        const Settings& s = settings_;
+        const registry::Config& writes = s.agent.registration;
+        const char* const token_key =
+            writes.token_file.empty() ? "consul_token" : "consul_token_file";
+        const char* const key = writes.without_token ? "consul_writes_without_token" : token_key;
+        if (writes.enabled() && !s.serves_consul) {
+            fail(key, "has no effect without consul_addr");
+        } else if (writes.without_token && !writes.token.empty()) {
+            fail(key, "cannot be combined with " + name(token_key));
+        } else if (writes.without_token && !s.agent.consul.listen.is_loopback() &&
+                   s.names.consul != "localhost") {
+            fail(key, "requires a loopback address in consul_addr (set consul_token instead)");
         }
     }
 

@@ -15,6 +15,7 @@
 #include "agent/api/backend/locks.h"
 #include "agent/api/backend/members.h"
 #include "agent/api/backend/messaging.h"
+#include "agent/api/backend/registrations.h"
 #include "agent/api/backend/ring.h"
 #include "agent/api/backend/services.h"
 #include "agent/api/backend/status.h"
@@ -35,6 +36,7 @@ struct Backend {
     ServiceBackend& services;
     LockBackend& locks;
     DataBackend& member_data;
+    RegistrationBackend& registrations;
 };
 
 }  // namespace muster::api

@@ -26,6 +26,7 @@ Application make_application(Backend& backend) {
     add_watch_handler(router, backend);
     add_hook_handlers(router, backend);
     add_service_handlers(router, backend);
+    add_registration_handlers(router, backend);
     add_trace_handlers(router, backend, queries);
     return application;
 }

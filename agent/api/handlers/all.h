@@ -24,6 +24,7 @@ void add_history_handlers(Router& router, Backend& backend);
 void add_watch_handler(Router& router, Backend& backend);
 void add_hook_handlers(Router& router, Backend& backend);
 void add_service_handlers(Router& router, Backend& backend);
+void add_registration_handlers(Router& router, Backend& backend);
 void add_trace_handlers(Router& router, Backend& backend, BroadcastQueries& queries);
 
 // Returns the error for a failed read of the journal.

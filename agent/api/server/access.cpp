@@ -20,11 +20,4 @@ Access unix_access(uid_t peer, uid_t owner, const std::vector<uid_t>& writers) {
     return access;
 }
 
-bool is_token(BytesView given, BytesView token) {
-    std::size_t difference = given.size() ^ token.size();
-    for (std::size_t i = 0; i < given.size() && !token.empty(); ++i)
-        difference |= static_cast<std::size_t>(octet(given[i]) ^ octet(token[i % token.size()]));
-    return difference == 0;
-}
-
 }  // namespace muster::api

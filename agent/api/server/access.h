@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "swim/base/bytes.h"
+#include "swim/base/token.h"
 
 namespace muster::api {
 
@@ -26,9 +26,5 @@ struct Access {
 // Returns the access of a client on the Unix socket. Root, the daemon's own user and `writers` may
 // make changes.
 Access unix_access(uid_t peer, uid_t owner, const std::vector<uid_t>& writers);
-
-// Returns true if `given` equals `token`. It takes the same time for all wrong tokens of one
-// length, so that timing reveals nothing about the token.
-bool is_token(BytesView given, BytesView token);
 
 }  // namespace muster::api

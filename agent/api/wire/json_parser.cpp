@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <nlohmann/json.hpp>
 
 #include "agent/api/wire/value.h"
@@ -46,9 +47,12 @@ Result<Value> parse_json(std::string_view text, const ValueLimits& limits) {
     const bool parsed = Json::sax_parse(text.begin(), text.end(), &sax);
     if (sax.builder.exceeded())
         return Error{"the JSON line is nested too deeply or has too many values"};
-    if (!parsed)
-        return Error{"invalid JSON or UTF-8 at byte " + std::to_string(sax.error_position)};
-    return sax.builder.take();
+    if (parsed)
+        return sax.builder.take();
+    const std::string_view before = text.substr(0, std::min(sax.error_position, text.size()) - 1);
+    const auto line = 1 + std::count(before.begin(), before.end(), '\n');
+    return Error{"invalid JSON or UTF-8 at byte " + std::to_string(sax.error_position) +
+                 (line > 1 ? ", in line " + std::to_string(line) : "")};
 }
 
 }  // namespace muster::api

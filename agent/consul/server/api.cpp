@@ -5,14 +5,15 @@
 #include <utility>
 
 #include "agent/consul/server/reads.h"
+#include "agent/consul/server/writes.h"
 #include "agent/os/socket.h"
+#include "agent/registry/definition.h"
 #include "swim/base/errno_text.h"
 
 namespace muster::consul {
 
 namespace {
 
-constexpr std::size_t max_request_body = std::size_t{128} * 1024;
 static_assert(read_connections == Reads::connections);
 
 Request request_of(const http::Exchange& exchange) {
@@ -27,15 +28,31 @@ Request request_of(const http::Exchange& exchange) {
     return request;
 }
 
+Writes::Clients write_clients(const http::SiteContext& context) {
+    if (context.clients.size() < read_connections + write_connections)
+        return {};
+    const auto client = [&context](std::size_t i) {
+        return &*context.clients[read_connections + i];
+    };
+    return {client(0), client(1), client(2)};
+}
+
 class Api final : public http::Handler {
 public:
-    Api(const http::SiteContext& context, const Config& config)
-        : datacenter_(config.datacenter), reads_(context, config.datacenter) {}
+    Api(const http::SiteContext& context, const Config& config, const registry::Config& writes)
+        : datacenter_(config.datacenter),
+          reads_(context, config.datacenter),
+          writes_(writes, write_clients(context)) {}
 
     void serve(const http::SharedExchange& exchange) override {
         const Request request = request_of(*exchange);
         if (const std::optional<http::Response> refusal = refuse_unsupported(request, datacenter_))
             return exchange->respond(*refusal);
+        if (is_write_path(request.path)) {
+            return writes_.serve(request, [exchange](const http::Response& response) {
+                exchange->respond(response);
+            });
+        }
         std::variant<Query, http::Response> parsed = parse_query(request);
         if (const auto* const error = std::get_if<http::Response>(&parsed))
             return exchange->respond(*error);
@@ -51,11 +68,12 @@ public:
 private:
     std::string datacenter_;
     Reads reads_;
+    Writes writes_;
 };
 
 }  // namespace
 
-Result<http::Site> open_site(const Config& config) {
+Result<http::Site> open_site(const Config& config, const registry::Config& writes) {
     os::Descriptor socket = os::open_server_socket(config.listen, SOCK_STREAM);
     if (!socket) {
         const std::string reason = errno_text(errno);
@@ -65,10 +83,10 @@ Result<http::Site> open_site(const Config& config) {
     // POST and DELETE get through so that the error can name the unsupported feature.
     return http::Site{.socket = std::move(socket),
                       .options = {.methods = {"GET", "HEAD", "PUT", "POST", "DELETE"},
-                                  .max_body_bytes = max_request_body,
+                                  .max_body_bytes = registry::max_body_size,
                                   .names = config.names},
-                      .make_handler = [config](const http::SiteContext& context) {
-                          return std::make_unique<Api>(context, config);
+                      .make_handler = [config, writes](const http::SiteContext& context) {
+                          return std::make_unique<Api>(context, config, writes);
                       }};
 }
 

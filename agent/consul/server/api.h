@@ -5,12 +5,15 @@
 
 #include "agent/consul/config.h"
 #include "agent/http/site.h"
+#include "agent/registry/config.h"
 
 namespace muster::consul {
 
 inline constexpr std::size_t read_connections = 2;
+inline constexpr std::size_t write_connections = 3;
 
-// Opens the listening socket. The caller must add `read_connections` read-only API connections.
-Result<http::Site> open_site(const Config& config);
+// Opens the listening socket. The caller must add `read_connections` read-only API connections,
+// and then, if `writes` are enabled, `write_connections` that may register.
+Result<http::Site> open_site(const Config& config, const registry::Config& writes);
 
 }  // namespace muster::consul

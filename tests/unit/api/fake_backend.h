@@ -16,6 +16,7 @@
 #include "tests/unit/api/fake_data.h"
 #include "tests/unit/api/fake_hooks.h"
 #include "tests/unit/api/fake_locks.h"
+#include "tests/unit/api/fake_registrations.h"
 #include "tests/unit/api/fake_services.h"
 
 namespace muster::api {
@@ -86,11 +87,13 @@ public:
     FakeHooks fake_hooks;
     FakeServices fake_services;
     FakeLocks fake_locks;
+    FakeRegistrations fake_registrations;
     FakeData fake_data;
 
     // The interfaces passed to the server.
-    Backend interfaces{*this,      *this, *this, *this,         *this,      fake_hooks,
-                       fake_hooks, *this, *this, fake_services, fake_locks, fake_data};
+    Backend interfaces{
+        *this, *this, *this,         *this,      *this,     fake_hooks,        fake_hooks,
+        *this, *this, fake_services, fake_locks, fake_data, fake_registrations};
 
     // ---- inspected by the test ----
 
