@@ -21,7 +21,7 @@ if [[ " $* " =~ " --list " || " $* " =~ " --help " || " $* " =~ " -h " ]]; then
     PYTHONDONTWRITEBYTECODE=1 PYTHONPATH="$here:$here/../interop" exec python3 -m compare "$@"
 fi
 source tests/support/packages.sh
-install_packages build unit runner harness faults grpc
+install_packages build unit runner harness faults grpc load
 if [ "$(id -u)" != 0 ]; then
     echo "this needs root, for a network of its own: sudo bash tests/bench/run.sh" >&2
     exit 2

@@ -91,6 +91,11 @@ STEPS = (
     agents("services", "service discovery with real nginx, HAProxy, dig and Prometheus", "tests/services/run.sh", 10,
            needs=("nginx", "haproxy", "prometheus"), packages=("proxies", "services", "monitoring"),
            paths=("agent/*service*", "agent/*dns*", "cli/commands/services/*", *HARNESS, "tests/services/*")),
+    *(Step(f"consul-{part}", f"install Consul's clients from {source}", bash(f"tests/consul/install.sh {part}"),
+           Load.WAITING, 10, is_setup=True, online=True) for part, source in (("programs", "conda"), ("npm", "npm"))),
+    agents("consul", "Consul's API with real Traefik, Prometheus, Consul and libraries", "tests/consul/run.sh", 10,
+           needs=("consul-programs", "consul-npm"), packages=("consul",),
+           paths=("agent/consul/*", "agent/*service*", "agent/http/*.cpp", *HARNESS, "tests/consul/*")),
     Step("docs", "the commands in the README, the docs and the man pages", bash("tests/docs/run.sh"), Load.WAITING,
          15, needs=("release", "serf"), packages=("harness", "faults", "docs"), counts_cases=True, needs_root=True,
          builds_release=True, pattern="a page, or PAGE:LINE",
@@ -162,8 +167,8 @@ STEPS = (
     download("etcd", "etcd-server"),
     Step("bench", "memory, leave time and CLI time as ratios to Serf",
          bash("tests/bench/run.sh --short idle leave members-process"), Load.ALONE, 10,
-         needs=("release", "serf", "etcd"), packages=("unit", "harness", "faults", "grpc"), counts_cases=True,
-         needs_root=True, paths=("tests/bench/*",)),
+         needs=("release", "serf", "etcd"), packages=("unit", "harness", "faults", "grpc", "load"),
+         counts_cases=True, needs_root=True, paths=("tests/bench/*",)),
 )
 
 QUICK = ("compat", "e2e-main", "interop-main", "unit", "lint", "storms")
@@ -171,6 +176,6 @@ LINTERS = ("format", "python", "javascript", "tidy")
 # `asan`, `e2e` and `interop` include all cases of `unit`, `e2e-main` and `interop-main`.
 FULL = ("compat", "e2e", "interop", "systemd", "package", "upgrade", "page", "monitoring", "services", "docs",
         "install", "pip", "lint", "storms", "asan", "tsan", "determinism", "gate", "format", "python", "javascript",
-        "portable", "bench")
+        "portable", "consul", "bench")
 DEEP = (*FULL, "unprivileged", "e2e-long", "interop-long", "e2e-asan", "soak", "storms-deep", "tsan-all", "mutants",
         "fuzz", "tidy-all")

@@ -29,6 +29,8 @@ declare -gA package_sets=(
     [monitoring]="python3-yaml"
     [proxies]="libpcre2-8-0 libssl3 liblua5.3-0 libopentracing-c-wrapper0"
     [services]="bind9-dnsutils"
+    [consul]="python3-consul2"
+    [load]="wrk"
     [docs]="bind9-dnsutils curl jq socat sqlite3"
     [install]="pkgconf"
     [pip]="python3-pip python3-setuptools python3-venv python3-wheel"
@@ -49,6 +51,7 @@ declare -gA package_sets=(
 # The sets use Debian 12's names. These packages replace them on Debian 13.
 declare -gA debian_13_packages=(
     [catch2]="libcatch2-dev"
+    [python3-consul2]="python3-consul"
     [liblua5.3-0]="liblua5.4-0 libjemalloc2"
     [libopentracing-c-wrapper0]="libopentracing-c-wrapper0t64"
     [libssl3]="libssl3t64"
@@ -79,6 +82,7 @@ declare -gA package_probes=(
     [iproute2]="command ip"
     [nftables]="command nft"
     [bind9-dnsutils]="command dig"
+    [python3-consul2]="module consul"
     [python3-jsonschema]="module jsonschema"
     [python3-yaml]="module yaml"
 )
