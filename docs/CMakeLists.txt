@@ -12,6 +12,8 @@ install(FILES examples/vip/README.md examples/vip/vip.service DESTINATION ${exam
 install(PROGRAMS examples/vip/vip.py DESTINATION ${examples}/vip)
 install(DIRECTORY examples/templates DESTINATION ${examples})
 install(FILES examples/cron/README.md examples/cron/hourly examples/cron/nightly DESTINATION ${examples}/cron)
+install(FILES examples/http/deploy.go examples/http/deploy.mjs DESTINATION ${examples}/http)
+install(PROGRAMS examples/http/lock.sh DESTINATION ${examples}/http)
 install(FILES examples/locks/README.md examples/locks/singleton.service examples/locks/rolling-reboot.service
     examples/locks/rolling-reboot.timer examples/locks/rolling-reboot-unlock.service DESTINATION ${examples}/locks)
 install(FILES examples/clients/CMakeLists.txt examples/clients/worker.cpp DESTINATION ${examples}/clients)

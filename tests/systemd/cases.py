@@ -81,6 +81,7 @@ advertise = "{machine.address}"
 join = [{seeds}]
 voter = true
 expect = 3
+http_socket = "/run/muster/http.sock"
 [service]
 ready_timeout = "3s"
 {more}""", 0o400)
@@ -219,6 +220,20 @@ def access(w):
     check(w.m1.status(*as_reader, *api, "tags", "set", "a=b") != 0, "a reader may change tags")
     check(w.m1.status(*as_stranger, *api, "members") != 0, "a stranger may read")
     check(w.m1.status(*as_stranger, "ls", "/var/lib/muster") != 0, "a stranger may look at its state")
+
+
+def post_status(machine, command, prefix=(), socket="/run/muster/http.sock"):
+    """Returns the HTTP status of a command without fields, or 000 if the socket cannot be opened."""
+    return machine.run(*prefix, "curl", "-s", "-o", "/dev/null", "-w", "%{http_code}", "-X", "POST", "--unix-socket",
+                       socket, f"http://localhost/v1/commands/{command}", check=False).strip()
+
+
+@case("the HTTP socket has the permissions of the API socket")
+def http_access(w):
+    for user, command, status in (("root", "tags", "200"), ("reader", "members", "200"), ("reader", "tags", "403"),
+                                  ("stranger", "members", "000")):
+        as_user = ("setpriv", "--reuid", user, "--regid", user, "--init-groups")
+        same(post_status(w.m1, command, as_user), status, f"{command} by {user}")
 
 
 # ---- keys ----
@@ -495,6 +510,7 @@ def bind_mount(w):
         w.m2.run("sh", "-c", restart)
         wait_until(f"a new agent after `{restart}`", lambda old=before: pid_of(w.m2) not in (0, old))
         w.m2.run(*in_container, "muster", "--api", "/mnt/muster.sock", "wait", "--members", "3", "--timeout", "30s")
+        same(post_status(w.m2, "members", in_container, "/mnt/http.sock"), "200", "the HTTP socket")
     w.m2.run("systemctl", "stop", "container")
     for each in (w.m1, w.m3):
         wait_until(f"{each.name} sees m2 alive", lambda m=each: seen(m, "m2") == "alive")
