@@ -17,6 +17,13 @@ struct StoredEntry {
     api::Fields fields() { return {{"Registration", registration}, {"Resolved", resolved}}; }
 };
 
+Bytes stored_json(const StoredEntry& entry) {
+    Bytes json;
+    format::JsonEncoder encoder(json, api::base64_suffix);
+    api::write_value({.encoder = encoder}, entry);
+    return json;
+}
+
 bool has_expired(TimePoint now, const api::RegisteredCheck& definition,
                  const services::Check& check) {
     const std::optional<TimePoint> since = check.failing_since();
@@ -34,8 +41,7 @@ Result<void> Registry::put(const api::Registration& registration, const Endpoint
         spec->address = resolved;
     for (services::CheckSpec& check : spec->checks)
         check.limit = limit_;
-    Entry entry{registration, *std::move(spec),
-                api::encode(StoredEntry{registration, resolved.ip_text()}, format::Encoding::Json)};
+    Entry entry{registration, *std::move(spec), stored_json({registration, resolved.ip_text()})};
     if (auto result = check_fits(entry); !result)
         return result;
     entries_[registration.effective_id()] = std::make_shared<const Entry>(std::move(entry));
