@@ -7,6 +7,7 @@ target_link_libraries(muster_http_response PUBLIC muster_services)
 # Runs health checks on sockets and as child processes.
 add_library(muster_check_runner STATIC
     check_runner.cpp
+    host_lookups.cpp
     process_checks.cpp
     socket_checks.cpp)
 target_link_libraries(muster_check_runner

@@ -10,7 +10,7 @@
 namespace muster::services {
 
 CheckRunner::CheckRunner(asio::io_context& io, net::NameService names)
-    : sockets_(io), resolver_(io, {}, /*default_port=*/1, std::move(names)) {}
+    : sockets_(io), hosts_(io, std::move(names)) {}
 
 Result<void> CheckRunner::open() {
     // Checks that hang must not take the descriptors of gossip. A process needs two.
@@ -26,13 +26,14 @@ void CheckRunner::start(TimePoint now, const InstanceName& name, const Endpoint&
         return start_at(now, name, {ip->plain().with_port(port)}, spec, done);
     if (!net::is_host_name(spec.host))
         return done(CheckResult{false, "the check's address is not an IP address or a host name"});
-    resolver_.resolve({spec.host + ":" + std::to_string(port)},
-                      [this, now, name, spec, done](std::vector<net::Resolved> all) {
-                          net::Resolved& found = all.front();
-                          if (found.endpoints.empty())
-                              return done(CheckResult{false, spec.host + ": " + found.error});
-                          start_at(now, name, std::move(found.endpoints), spec, done);
-                      });
+    hosts_.resolve(spec.host, now + spec.timeout / 4,
+                   [this, now, name, port, spec, done](Result<std::vector<Endpoint>> found) {
+                       if (!found)
+                           return done(CheckResult{false, found.error().text});
+                       for (Endpoint& address : *found)
+                           address = address.with_port(port);
+                       start_at(now, name, *std::move(found), spec, done);
+                   });
 }
 
 void CheckRunner::start_at(TimePoint began, const InstanceName& name, std::vector<Endpoint> targets,
@@ -69,12 +70,13 @@ void CheckRunner::poll(TimePoint now) {
 }
 
 void CheckRunner::tick(TimePoint now) {
+    hosts_.tick(now);
     sockets_.tick(now);
     processes_.tick(now);
 }
 
 TimePoint CheckRunner::next_deadline() const {
-    return std::min(sockets_.next_deadline(), processes_.next_deadline());
+    return std::min({hosts_.next_deadline(), sockets_.next_deadline(), processes_.next_deadline()});
 }
 
 }  // namespace muster::services

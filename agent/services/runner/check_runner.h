@@ -6,7 +6,7 @@
 
 #include <vector>
 
-#include "agent/net/resolver.h"
+#include "agent/services/runner/host_lookups.h"
 #include "agent/services/runner/process_checks.h"
 #include "agent/services/runner/socket_checks.h"
 
@@ -40,7 +40,7 @@ private:
 
     SocketChecks sockets_;
     ProcessChecks processes_;
-    net::Resolver resolver_;
+    HostLookups hosts_;
     std::vector<Endpoint> own_addresses_;
     TimePoint own_addresses_expire_ = TimePoint::min();
 };

@@ -2,6 +2,7 @@
 
 #include <asio/ip/tcp.hpp>
 #include <catch2/catch.hpp>
+#include <future>
 
 #include "tests/unit/net/loop.h"
 
@@ -50,11 +51,37 @@ TEST_CASE("CheckRunner: a host name is resolved for each run") {
     answer = std::vector{address_of("127.0.0.1"), address_of("127.0.0.2")};
     CHECK_THAT(output(), Catch::StartsWith("connected to 127.0.0.2"));
 
+    answer = Error{"the name server has failed"};
+    CHECK_THAT(output(), Catch::StartsWith("connected to 127.0.0.2"));
+
     // A command sends no packet even if the limit fails.
     spec.kind = CheckKind::Command;
     spec.arguments = {"true"};
     answer = std::vector{address_of("203.0.113.7")};
     CHECK_THAT(output(), Catch::StartsWith("203.0.113.7 is neither on this host"));
+}
+
+TEST_CASE("CheckRunner: a check passes while the name server hangs") {
+    muster::test::Loop loop;
+    const asio::ip::tcp::acceptor listener{loop.io, {asio::ip::address_v4::loopback(), 0}};
+    std::promise<void> end_of_test;
+    const auto answer_once = [ended = end_of_test.get_future().share(),
+                              calls = 0](const std::string&) mutable {
+        if (++calls > 1)
+            ended.wait();
+        return std::vector{address_of("127.0.0.1")};
+    };
+    CheckRunner runner(loop.io, {.host = answer_once});
+    REQUIRE(runner.open());
+    const CheckSpec spec{.host = "web.test", .port = listener.local_endpoint().port()};
+    for (int run = 0; run < 3; ++run) {
+        const TimePoint now(run * spec.interval);
+        std::optional<CheckResult> result;
+        runner.start(now, {"web"}, {}, spec, [&](const auto& given) { result = given; });
+        runner.tick(now + spec.timeout / 2);
+        REQUIRE(loop.run_until([&] { return result.has_value(); }));
+        CHECK(result->passed);
+    }
 }
 
 TEST_CASE("ProcessChecks: processes that hang delay further ones only briefly") {
