@@ -78,6 +78,23 @@ bool append_if_room(const Room& room, const ServiceTag& tag, std::vector<Service
     return false;
 }
 
+// Adds as many tags of `is_candidate` offers to `is_tagged` as fit without the health bits.
+template <class Predicate>
+void fill_room(const std::vector<Offer>& offers, const Room& room, const Predicate& is_candidate,
+               std::vector<bool>& is_tagged) {
+    std::vector<ServiceTag> taken;
+    for (std::size_t i = 0; i < offers.size(); ++i)
+        if (is_tagged[i])
+            taken.push_back(offers[i].tag);
+    for (std::size_t i = 0; i < offers.size(); ++i)
+        if (!is_tagged[i] && is_candidate(offers[i]))
+            is_tagged[i] = append_if_room(room, offers[i].tag, taken);
+}
+
+bool has_room_for_bits(const Room& room, const TagSpace& space) {
+    return space.size() <= cluster::max_tags_size && !room.tags.contains(data::tag_name);
+}
+
 const char* advice_on_room(const Room& room) {
     return room.extra_instances
                ? "; instances keep their tags until you run `muster leave` and start the agent "
@@ -173,30 +190,35 @@ std::vector<bool> Roster::choose_tagged(const std::vector<Offer>& offers, const 
             }
         }
     };
-    const auto try_new = [&](const Offer& offer, std::size_t spare) {
-        return (is_starting_ || !find(offer.tag.name)) && space.try_add(offer.tag, spare);
+    const auto is_new = [this](const Offer& offer) {
+        return is_starting_ || !find(offer.tag.name);
     };
+    const auto take_room = [&space](const Offer& offer) {
+        space.add(offer.tag);
+        return true;
+    };
+    bool is_shared = false;  // with registered instances
     give_tags([&](const Offer& offer) {
         const bool has_tag = find(offer.tag.name) && !is_extra(offer.tag.name);
-        const bool needs_tag = has_tag || !(offer.may_be_extra || room.extra_instances);
-        if (needs_tag)
-            space.add(offer.tag);
-        return needs_tag;
+        is_shared = is_shared || (has_tag && offer.may_be_extra);
+        return has_tag && take_room(offer);
+    });
+    // An instance is not refused for room that registered ones have taken. It becomes extra.
+    const bool may_overflow = is_shared && has_room_for_bits(room, space);
+    give_tags([&](const Offer& offer) {
+        return is_new(offer) && !offer.may_be_extra && !room.extra_instances &&
+               (may_overflow ? space.try_add(offer.tag, 0) : take_room(offer));
     });
     // If the health bits do not fit, a tag is the only way to announce an instance.
-    const bool can_have_extras =
-        space.size() <= cluster::max_tags_size && !room.tags.contains(data::tag_name);
-    if (!can_have_extras) {
-        std::vector<ServiceTag> taken;
-        for (std::size_t i = 0; i < offers.size(); ++i)
-            if (is_tagged[i])
-                taken.push_back(offers[i].tag);
-        give_tags([&](const Offer& offer) {
-            return (is_starting_ || !find(offer.tag.name)) &&
-                   append_if_room(room, offer.tag, taken);
-        });
+    if (!has_room_for_bits(room, space)) {
+        fill_room(offers, room, is_new, is_tagged);
         return is_tagged;
     }
+    // Registered instances return first after a reboot, and must leave attached ones their room.
+    const auto try_new = [&](const Offer& offer, std::size_t spare) {
+        return is_new(offer) && (!offer.may_be_extra || !find(offer.tag.name)) &&
+               space.try_add(offer.tag, spare);
+    };
     give_tags([&](const Offer& offer) {
         return std::count(departed_.begin(), departed_.end(), offer.tag.name) > 0 &&
                try_new(offer, 0);

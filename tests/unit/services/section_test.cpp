@@ -100,3 +100,28 @@ TEST_CASE("Roster: a slot that a crash forgot is not assigned again under the sa
     CHECK(decode_health(restarted.with(numbered_offers(51), {}).health()).layout !=
           decode_health(saved.with(numbered_offers(51), {}).health()).layout);
 }
+
+TEST_CASE("Roster: registered instances do not lock attached ones out") {
+    std::vector<Offer> attached;
+    while (attached.size() < 10)
+        attached.push_back({{{"web", std::to_string(attached.size())}, 80}});
+    const std::vector<Offer> registered = numbered_offers(50);
+    std::vector<Offer> all = registered;
+    all.insert(all.end(), attached.begin(), attached.end());
+
+    SECTION("after a reboot, the attached ones get their tags back") {
+        const Roster before = Roster().with(attached, {}).with(all, {});
+        const Bytes saved = before.with(registered, {}).save();
+        CHECK(Roster(2, saved).with(registered, {}).with(all, {}).tagged() == before.tagged());
+    }
+    SECTION("if the room is taken, they become extra and stay so") {
+        const Roster roster = Roster().with(registered, {}).with(all, {});
+        CHECK_FALSE(roster.is_extra({"web", "0"}));
+        for (const Roster& each :
+             {roster, roster.with(attached, {}), Roster(2, roster.save()).with(all, {})}) {
+            CHECK(each.is_extra({"web", "9"}));
+            CHECK(each.check_tags({}));
+            CHECK(each.check_section({}));
+        }
+    }
+}
