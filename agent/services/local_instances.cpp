@@ -136,6 +136,10 @@ void LocalInstances::restore(TimePoint now, const SavedState& saved, bool has_le
     ++revision_;
     const bool is_restart = !has_left && saved.stopped_at.value_or(now) >= now - max_restart_time;
     drained_.insert(saved.drained.begin(), saved.drained.end());
+    // No check is new, even if a reboot has discarded its state, so none starts as passing.
+    for (auto& [name, entry] : entries_)
+        for (Check& check : entry.checks)
+            check.restore(now, {}, /*is_restart=*/false);
     std::map<InstanceName, std::vector<SavedInstance>> by_name;
     for (const SavedInstance& record : saved.instances)
         by_name[record.tag.name].push_back(record);

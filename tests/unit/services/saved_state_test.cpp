@@ -149,3 +149,15 @@ TEST_CASE("is_same_boot: tolerates drift, and detects a reboot") {
     CHECK_FALSE(is_same_boot({1000h, 10s}, {1024h + 5s, 24h}));
     CHECK_FALSE(is_same_boot({1000h, 10s}, {1000h + 5s, 30s}));
 }
+
+TEST_CASE("SavedState: a reboot does not repeat a check's initial pass") {
+    const TimePoint now{100s};
+    const CheckKind kind = GENERATE(CheckKind::Ttl, CheckKind::Http);
+    const Spec spec{
+        .name = {"web"}, .port = 80, .checks = {{.kind = kind, .ttl = 1h, .starts_passing = true}}};
+    LocalInstances instances(1);
+    REQUIRE(instances.set_registered(now, {spec}));
+    CHECK(instances.tags().front().up);
+    instances.restore(now, {}, /*has_left=*/false);
+    CHECK_FALSE(instances.tags().front().up);
+}
