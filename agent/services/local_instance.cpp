@@ -78,7 +78,12 @@ Check* LocalInstance::attachment() {
 
 bool LocalInstance::inherit(TimePoint now, const LocalInstance& before) {
     pid = before.pid;
-    return match_checks(*this, before.save({}), [&](Check& check, std::size_t index) {
+    std::vector<SavedInstance> records = before.save({});
+    // A host name stands for the same endpoint, whatever it resolves to.
+    if (!spec.description.host.empty() && spec.description.host == before.spec.description.host)
+        for (SavedInstance& record : records)
+            record.tag.address = spec.address;
+    return match_checks(*this, records, [&](Check& check, std::size_t index) {
         Check kept = before.checks[index];
         kept.reconfigure(check.spec(), now);
         check = std::move(kept);

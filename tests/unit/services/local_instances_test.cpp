@@ -203,3 +203,18 @@ TEST_CASE("LocalInstances: overdue checks take turns, and sockets do not wait fo
     instances.finish(now, instances.start_next(now)->ticket, CheckResult{true});
     CHECK(instances.start_next(now + 9s)->instance.port == 2);
 }
+
+TEST_CASE("LocalInstances: an instance stays up when its host name gets a new address") {
+    const TimePoint now{100s};
+    Spec spec{.name = {"web"},
+              .port = 80,
+              .description = {.host = "web.test"},
+              .checks = {{.kind = CheckKind::Ttl, .ttl = 1h}}};
+    LocalInstances instances(1);
+    REQUIRE(instances.set_registered(now, {spec}));
+    REQUIRE(instances.report(now, {"web"}, {true}));
+    spec.address = *cluster::parse_service_address("192.0.2.1");
+    spec.description.host = GENERATE(as<Bytes>(), "web.test", "other.test");
+    REQUIRE(instances.set_registered(now, {spec}));
+    CHECK(instances.tags().front().up == (spec.description.host == "web.test"));
+}
