@@ -69,8 +69,9 @@ IsolationGuard::Backends IsolationGuard::lost_backends(const Instances& listed,
             failed.insert(instance.member);
         else
             lost.erase(instance.member);
+    // A restarted agent lacks a failed member's document, so it may list none of its instances.
     for (const MemberInfo& member : contact.members)
-        if (!failed.contains(member.name))
+        if (member.status != "failed" && !failed.contains(member.name))
             lost.erase(member.name);
     return lost;
 }

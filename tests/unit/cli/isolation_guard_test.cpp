@@ -20,6 +20,7 @@ api::InstanceInfo instance_on(std::size_t peer) {
 struct GuardedProxy {
     // Shows the guard one view, a second after the last. Returns the numbers of the enabled peers.
     // Each letter is a peer: alive, suspect, failed, held out, down, left or unknown.
+    // 'm' is a failed peer whose instance is missing from the list.
     std::string see(std::string_view peers) {
         api::PeerContact contact{.members = {{.name = "proxy", .status = "alive", .self = true}},
                                  .acked_probes = acks};
@@ -33,14 +34,14 @@ struct GuardedProxy {
                               : state == 'd' ? "down"
                                              : "";
             instance.healthy = instance.reason.empty();
-            const char* status = state == 'f' || state == 'h' ? "failed"
-                                 : state == 'l'               ? "left"
-                                                              : "alive";
+            const char* status = state == 'f' || state == 'h' || state == 'm' ? "failed"
+                                 : state == 'l'                               ? "left"
+                                                                              : "alive";
             if (state != 'u') {
                 contact.members.push_back(
                     {.name = instance.member, .status = status, .suspect = instance.suspect});
             }
-            if (state != 'u' && state != 'l')
+            if (state != 'u' && state != 'l' && state != 'm')
                 listed.push_back(instance);
         }
         if (!guard.needs_contact(listed))
@@ -122,6 +123,15 @@ TEST_CASE_METHOD(GuardedProxy, "IsolationGuard: keeps an earlier file's servers 
     guard.assume_healthy(instance_on(1));
     const bool isolated = GENERATE(false, true);
     CHECK(see(isolated ? "ff" : "fa") == (isolated ? "1" : "2"));
+}
+
+TEST_CASE_METHOD(GuardedProxy,
+                 "IsolationGuard: keeps instances whose documents a restart has lost") {
+    see("aaa");
+    CHECK(see("fmm") == "123");
+    CHECK(see_after_ack("aam") == "123");
+    now += api::IsolationGuard::return_time;
+    CHECK(see_after_ack("aam") == "12");
 }
 
 TEST_CASE("enabled_servers: reads both proxy formats") {
