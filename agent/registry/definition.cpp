@@ -177,6 +177,11 @@ Result<api::Registration> parse_registration(BytesView body) {
     const Result<api::Value> object = parse_body(body);
     if (!object)
         return object.error();
+    if (object->find("service") != nullptr || object->find("services") != nullptr) {
+        return Error{
+            "this is a configuration file: send only the service's own object, or use `musterd "
+            "import-consul`"};
+    }
     Result<Definition> definition = read_definition(*object);
     if (!definition)
         return definition.error();
