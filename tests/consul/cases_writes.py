@@ -75,7 +75,8 @@ def a_refused_write_changes_nothing_and_secrets_stay_hidden(run):
     refused(write(agent.ip, path, {"Name": "web", "Port": 2, "Tags": ["x" * 140_000]}), 413, "")
     refused(write(agent.ip, path, {"Name": "declared", "Port": 2}), 400, "declared")
     refused(write(agent.ip, "agent/check/pass/service:web"), 400, "no TTL")
-    for route in ("service/deregister/declared", "service/maintenance/declared?enable=1", "check/pass/service:declared"):
+    for route in ("service/deregister/declared", "service/maintenance/declared?enable=1",
+                  "check/pass/service:declared"):
         refused(write(agent.ip, f"agent/{route}"), 404, "Unknown")
     check_equal(read(agent.ip, "agent/services").json, before, "the instances")
     shown = [agent.log(), read(agent.ip, "agent/self").text, read(agent.ip, "health/state/any").text,
