@@ -5,6 +5,8 @@
 #include <event2/event.h>
 #include <event2/http.h>
 #include <event2/listener.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -28,6 +30,7 @@ constexpr ev_ssize_t max_header_bytes = 8192;
 constexpr std::size_t body_slack = std::size_t{16} * 1024;
 // A client's buffered input may hold this besides a body: a few pipelined requests.
 constexpr std::size_t input_slack = std::size_t{64} * 1024;
+constexpr std::size_t max_write_bytes = std::size_t{256} * 1024;  // libevent's default is 16 KiB
 constexpr suseconds_t tick_microseconds = 250'000;
 
 // The argument of an acceptor's error callback belongs to evhttp, so the callback finds its
@@ -92,6 +95,10 @@ bool Listener::open(event_base* base, os::Descriptor socket) {
         this));
     if (!http_ || !tick_timer_ || !tracker_)
         return false;
+    // Otherwise the end of a response that takes several writes waits 40 ms for a delayed ack.
+    // Connections inherit the option, and a Unix socket rejects it.
+    const int on = 1;
+    ::setsockopt(socket.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
     acceptor_ = evconnlistener_new(base, nullptr, nullptr,
                                    LEV_OPT_CLOSE_ON_FREE | LEV_OPT_CLOSE_ON_EXEC, 0, socket.get());
     if (acceptor_ == nullptr)
@@ -140,6 +147,7 @@ bufferevent* Listener::on_accept(event_base* base) {
     if (socket == nullptr)
         return nullptr;
     bound_input(socket, options_.max_body_bytes + input_slack);
+    bufferevent_set_max_single_write(socket, max_write_bytes);
     bufferevent_incref(socket);
     accepted_.push_back(socket);
     event_active(tracker_.get(), EV_TIMEOUT, 0);
