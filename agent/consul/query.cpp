@@ -58,7 +58,7 @@ std::string unsupported_parameter(std::string_view name, std::string_view value,
     if (value.empty())
         return {};
     if (name == "filter")
-        return "filter expressions (use `tag`, `node-meta` or `passing`)";
+        return "filter expressions (use tag, node-meta or passing)";
     if (name == "dc" && format::keyword(value) != datacenter)
         return "other datacenters (its option `datacenter` is \"" + std::string(datacenter) + "\")";
     if (name == "ns" && value != "default")
