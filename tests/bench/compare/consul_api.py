@@ -112,7 +112,7 @@ def early_returns(writer, reader, services) -> int:
 
 def late_probes(agents) -> int:
     """Counts the stalls of the agents' timers, and the probes that got no direct ack in time."""
-    sections = [agent.rpc.stats()["probing"] for agent in agents]
+    sections = [agent.json("info")["probing"] for agent in agents]
     return sum(int(each[key]) for each in sections
                for key in ("stalls", "probes_relayed", "probes_tcp", "probes_failed"))
 
