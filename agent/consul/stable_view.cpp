@@ -19,17 +19,20 @@ bool is_listed_before(const InstanceInfo& a, const InstanceInfo& b) {
 struct PeerSummary {
     std::size_t known = 0;  // peers that have not left
     bool any_alive = false;
-    std::optional<Bytes> leaving_self;  // this agent's name, once it has begun to leave
+    bool self_leaves = false;
+    std::set<BytesView> departed;  // members that are leaving or have left, including this one
 };
 
 PeerSummary summarize_peers(const std::vector<api::MemberInfo>& members) {
     PeerSummary peers;
     for (const api::MemberInfo& member : members) {
+        if (member.status == "leaving" || member.status == "left")
+            peers.departed.insert(member.name);
         if (!member.self.value_or(false)) {
             peers.known += member.status == "left" ? 0U : 1U;
             peers.any_alive = peers.any_alive || member.status == "alive";
-        } else if (member.status == "leaving" || member.status == "left") {
-            peers.leaving_self = member.name;
+        } else {
+            peers.self_leaves = peers.departed.contains(member.name);
         }
     }
     return peers;
@@ -101,6 +104,24 @@ StableView::Instances StableView::with_descriptions(Instances listed) const {
     return listed;
 }
 
+// A leave is often part of a restart of the agent, during which its backends keep running.
+StableView::Instances StableView::track_departures(TimePoint now,
+                                                   const std::set<BytesView>& departed,
+                                                   bool may_expire) {
+    std::map<Bytes, Departure> latest;
+    for (const InstanceInfo& each : shown_)
+        if (each.healthy && departed.contains(each.member))
+            latest.try_emplace(each.member, Departure{now}).first->second.instances.push_back(each);
+    departures_.merge(latest);  // an earlier entry stays
+    std::erase_if(departures_, [&](const auto& each) {
+        return may_expire && now - each.second.at >= leave_time;
+    });
+    Instances recent;
+    for (const auto& [member, departure] : departures_)
+        recent.insert(recent.end(), departure.instances.begin(), departure.instances.end());
+    return recent;
+}
+
 Result<void> StableView::update(TimePoint now, api::ServicesReply all,
                                 const api::PeerContact& contact) {
     const PeerSummary peers = summarize_peers(contact.members);
@@ -119,13 +140,8 @@ Result<void> StableView::update(TimePoint now, api::ServicesReply all,
         restore_last_instances(std::move(kept), next);
     else
         restore_instances(std::move(kept), next);
-    // Clients use this agent's last answer until it has restarted.
-    if (peers.leaving_self) {
-        std::erase_if(shown_, [&](const InstanceInfo& each) {
-            return !each.healthy || each.member != *peers.leaving_self;
-        });
-        restore_last_instances(shown_, next);
-    }
+    // Clients use this agent's last answer until it has restarted, so nothing expires then.
+    restore_last_instances(track_departures(now, peers.departed, !peers.self_leaves), next);
     shown_ = std::move(next);
     return {};
 }

@@ -6,7 +6,9 @@
 #pragma once
 
 #include <chrono>
+#include <map>
 #include <optional>
+#include <set>
 
 #include "agent/api/protocol/isolation_guard.h"
 
@@ -22,6 +24,8 @@ public:
     static constexpr Duration peer_time = std::chrono::seconds(10);
     // The longest wait for remembered backends while this host has a healthy instance to offer.
     static constexpr Duration survivor_time = std::chrono::minutes(1);
+    // A service's last instances stay for this long after their members begin to leave.
+    static constexpr Duration leave_time = std::chrono::seconds(10);
 
     explicit StableView(TimePoint started_at) : started_at_(started_at) {}
 
@@ -34,17 +38,25 @@ public:
     Result<void> update(TimePoint now, api::ServicesReply all, const api::PeerContact& contact);
     const Instances& instances() const { return shown_; }
     // Returns true if the result can change with time alone.
-    bool is_isolated() const { return guard_.kept_members() > 0; }
+    bool keeps_instances() const { return guard_.kept_members() > 0 || !departures_.empty(); }
 
 private:
+    struct Departure {
+        TimePoint at;
+        Instances instances = {};  // those that were healthy
+    };
+
     Result<void> check_complete(TimePoint now, const api::ServicesReply& all, bool has_peer);
     Instances with_descriptions(Instances listed) const;
+    // Returns the instances of the members that left within leave_time.
+    Instances track_departures(TimePoint now, const std::set<BytesView>& departed, bool may_expire);
 
     TimePoint started_at_;
     std::optional<TimePoint> first_peer_at_;
     bool is_complete_ = false;
     api::IsolationGuard guard_;
-    Instances shown_;  // sorted like the agent's list
+    std::map<Bytes, Departure> departures_;  // by member
+    Instances shown_;                        // sorted like the agent's list
 };
 
 }  // namespace muster::consul

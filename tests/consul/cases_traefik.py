@@ -79,6 +79,23 @@ def restarting_the_agent_of_traefik_and_its_only_backend_fails_no_request(run):
     traefik.check_no_failure()
 
 
+@case(budget=120, needs="muster")
+def restarting_all_agents_at_once_fails_no_request(run):
+    proxy, *hosts = form(run, "", CHECKED, CHECKED)
+    start_backends(run, hosts)
+    traefik = Traefik(run, proxy, hosts, "watch=true")
+    for agent in (*hosts, proxy):
+        agent.send_signal(signal.SIGTERM)
+    for agent in (*hosts, proxy):
+        agent.wait_ended(30)
+    for agent in (proxy, *hosts):
+        agent.start(proxy, *hosts)
+    wait_for_passing(proxy.ip, "web", hosts)
+    traefik.wait_for(hosts)
+    traefik.check_keeps(hosts, 8)
+    traefik.check_no_failure()
+
+
 @case(budget=240, needs="muster")
 def traefik_keeps_its_backends_while_its_agent_is_cut_off_and_restarts(run):
     proxy, *hosts = form(run, "", CHECKED, CHECKED, CHECKED)

@@ -17,7 +17,7 @@ constexpr Duration pause_slack = std::chrono::milliseconds(50);
 constexpr Duration max_pause = std::chrono::seconds(2);
 constexpr Duration retry_pause = std::chrono::milliseconds(250);
 // The longest time between refreshes.
-constexpr Duration isolated_interval = std::chrono::seconds(1);
+constexpr Duration keeping_interval = std::chrono::seconds(1);
 constexpr Duration idle_interval = std::chrono::seconds(30);
 
 }  // namespace
@@ -43,7 +43,7 @@ void CatalogFeed::wait_for_change() {
     // The reply is empty, and serves only as a signal. The request fails if the wait times out.
     client_.call(
         api::commands::members_filtered, {.status = "none"}, [this](const auto&) { refresh(); },
-        view_index_ + 1, view_.is_isolated() ? isolated_interval : idle_interval);
+        view_index_ + 1, view_.keeps_instances() ? keeping_interval : idle_interval);
 }
 
 // The members are read second, so that they explain every instance that is missing from the list.

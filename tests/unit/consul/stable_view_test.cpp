@@ -87,6 +87,26 @@ TEST_CASE_METHOD(ProxyAgent, "StableView: a leaving agent keeps only a service's
     }
 }
 
+TEST_CASE_METHOD(ProxyAgent, "StableView: no service is emptied when all agents leave together") {
+    CHECK(shown() == all);
+    const bool self_first = GENERATE(true, false);
+    set_status(self_first ? "a" : "b", "left");
+    CHECK(shown() == (self_first ? "db@b web@b" : "db@b web@a"));
+    set_status(self_first ? "b" : "a", "leaving");
+    CHECK(shown() == all);
+    CHECK(shown(StableView::leave_time) == all);
+}
+
+TEST_CASE_METHOD(ProxyAgent, "StableView: the last instance goes soon after its member's leave") {
+    CHECK(shown() == all);
+    set_status("b", "left");
+    CHECK(shown() == "db@b web@a");
+    CHECK(view.keeps_instances());
+    CHECK(shown(StableView::leave_time) == "web@a");
+    CHECK(shown() == "web@a");
+    CHECK(!view.keeps_instances());
+}
+
 TEST_CASE_METHOD(ProxyAgent, "StableView: hides an undescribed instance only if it is new") {
     instances[0].instance_tags = {"primary"};
     CHECK(shown() == all);
