@@ -46,8 +46,13 @@ void Fetcher::want(TimePoint now, const SectionId& id) {
 
 // Sections share one random delay, so that they can share a request.
 void Fetcher::expedite(TimePoint now, Wanted& wanted) {
-    if (round_ < now)
-        round_ = now + random_.below(jitter_per_member * static_cast<int>(member_count_));
+    // An owner can serve this many members at once.
+    constexpr std::size_t max_members_without_jitter = 10;
+    if (round_ < now) {
+        round_ = now;
+        if (member_count_ > max_members_without_jitter)
+            round_ += random_.below(jitter_per_member * static_cast<int>(member_count_));
+    }
     wanted.misses = 0;
     wanted.due = std::min(wanted.due, round_);
     wake_ = std::min(wake_, wanted.due);
