@@ -21,7 +21,7 @@ public:
         : server_(&server), post_(context.post) {}
 
     Result<os::Descriptor> operator()(int client_socket) const {
-        const std::optional<api::Peer> peer = api::peer_of(client_socket);
+        const std::optional<api::PeerCredentials> peer = api::peer_of(client_socket);
         if (!peer)
             return Error{"cannot read the client's credentials: " + errno_text(errno)};
         // While the event loop is stalled, clients that retry must not use up the descriptors.
@@ -47,7 +47,8 @@ private:
 
 }  // namespace
 
-Result<http::Site> CommandSocket::open(const std::string& path, unsigned mode, api::Server& api_server) {
+Result<http::Site> CommandSocket::open(const std::string& path, unsigned mode,
+                                       api::Server& api_server) {
     const Result<api::UnixListener> listener = api::listen_unix(path, mode, "--http-socket");
     if (!listener)
         return listener.error();
@@ -55,7 +56,8 @@ Result<http::Site> CommandSocket::open(const std::string& path, unsigned mode, a
     listener_ = *listener;
     const auto make_handler = [&api_server](const http::SiteContext& context) {
         return std::make_unique<http::CommandHandler>(context.base, *context.reads,
-            api_server.command_specs(), PeerConnector(api_server, context));
+                                                      api_server.command_specs(),
+                                                      PeerConnector(api_server, context));
     };
     return http::Site{.socket = os::Descriptor(listener->descriptor),
                       .options = http::CommandHandler::listener_options(),

@@ -74,11 +74,6 @@ void InstanceInfo::set_description(services::Description description) {
     host = std::move(description.host);
 }
 
-Endpoint InstanceInfo::endpoint() const {
-    const Endpoint address = cluster::parse_service_address(addr).value_or(Endpoint());
-    return address.with_port(static_cast<std::uint16_t>(port));
-}
-
 Result<void> ServicesRequest::validate() const {
     if (auto result = name.empty() ? Result<void>() : check_instance_name(name, {}); !result)
         return result;

@@ -62,7 +62,10 @@ struct InstanceInfo {
     static InstanceInfo of(const services::Instance& instance);
     void set_description(services::Description description);
     // REQUIRES: validate() returns no error.
-    Endpoint endpoint() const;
+    Endpoint endpoint() const {
+        const Endpoint address = cluster::parse_service_address(addr).value_or(Endpoint());
+        return address.with_port(static_cast<std::uint16_t>(port));
+    }
 };
 
 inline constexpr std::size_t max_tag_filters = 32;

@@ -104,7 +104,7 @@ Result<int> listen_tcp(const Endpoint& endpoint, bool clients_authenticate) {
     return socket.release();
 }
 
-std::optional<Peer> peer_of(int descriptor) {
+std::optional<PeerCredentials> peer_of(int descriptor) {
     ucred credentials{};
     socklen_t size = sizeof credentials;
     if (::getsockopt(descriptor, SOL_SOCKET, SO_PEERCRED, &credentials, &size) != 0)
@@ -115,7 +115,7 @@ std::optional<Peer> peer_of(int descriptor) {
     if (::getsockopt(descriptor, SOL_SOCKET, SO_PEERGROUPS, groups.data(), &size) != 0)
         groups.clear();
     groups.push_back(credentials.gid);
-    return Peer{credentials.uid, std::move(groups), credentials.pid};
+    return PeerCredentials{credentials.uid, std::move(groups), credentials.pid};
 }
 
 }  // namespace muster::api

@@ -32,12 +32,12 @@ void remove_socket_file(const std::string& path, const UnixListener& listener);
 Result<int> listen_tcp(const Endpoint& endpoint, bool clients_authenticate);
 
 // The credentials that a process had when it connected to a Unix socket.
-struct Peer {
+struct PeerCredentials {
     uid_t uid;
     std::vector<gid_t> groups;  // primary and supplementary
     pid_t pid = 0;              // 0 if it is outside this PID namespace
 };
 // Returns nullopt if the kernel does not report them.
-std::optional<Peer> peer_of(int descriptor);
+std::optional<PeerCredentials> peer_of(int descriptor);
 
 }  // namespace muster::api

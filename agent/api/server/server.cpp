@@ -31,7 +31,7 @@ using Tcp = asio::ip::tcp;
 // How long to stop accepting after an error, such as running out of descriptors.
 constexpr auto accept_pause = std::chrono::milliseconds(100);
 
-bool is_lock_user(const ServerConfig& config, const Peer& peer) {
+bool is_lock_user(const ServerConfig& config, const PeerCredentials& peer) {
     if (std::count(config.lock_users.begin(), config.lock_users.end(), peer.uid) > 0)
         return true;
     const std::vector<gid_t>& groups = peer.groups;
@@ -51,7 +51,7 @@ struct Server::Impl final : ConnectionOwner, events::Subscriber {
     void accept(Acceptor& acceptor, asio::steady_timer& pause);
     void pause_accepting(asio::steady_timer& pause, std::function<void()> then) const;
     // `peer` is null for a TCP client.
-    void admit(SocketConnection::Socket socket, const Peer* peer);
+    void admit(SocketConnection::Socket socket, const PeerCredentials* peer);
     void begin(SocketConnection::Socket socket, Access access, SocketConnection::Client client);
     void log(const Notice& notice) const;
     std::size_t count_waiters() const;
@@ -153,7 +153,7 @@ Result<os::Descriptor> Server::connect(Access access) {
     return os::Descriptor(ends[1]);
 }
 
-void Server::admit(os::Descriptor socket, const Peer& peer) {
+void Server::admit(os::Descriptor socket, const PeerCredentials& peer) {
     UnixProtocol::socket client(impl_->loop);
     asio::error_code error;
     client.assign(UnixProtocol(), socket.get(), error);
@@ -208,7 +208,8 @@ void Server::Impl::accept(Acceptor& acceptor, asio::steady_timer& pause) {
                 socket.set_option(Tcp::no_delay(true), ignored);
                 socket.set_option(Tcp::socket::keep_alive(true), ignored);
                 admit(std::move(socket), nullptr);
-            } else if (const std::optional<Peer> peer = peer_of(socket.native_handle())) {
+            } else if (const std::optional<PeerCredentials> peer =
+                           peer_of(socket.native_handle())) {
                 admit(std::move(socket), &*peer);
             }
         }
@@ -224,7 +225,7 @@ void Server::Impl::pause_accepting(asio::steady_timer& pause, std::function<void
     });
 }
 
-void Server::Impl::admit(SocketConnection::Socket socket, const Peer* peer) {
+void Server::Impl::admit(SocketConnection::Socket socket, const PeerCredentials* peer) {
     ++stats.accepted;
     const std::size_t kept = peer != nullptr && peer->uid == 0 ? 0 : config.limits.kept_for_root;
     const std::size_t open = connections.size() - count_waiters();

@@ -23,7 +23,7 @@ namespace muster::api {
 
 struct Application;
 struct CommandSpec;
-struct Peer;
+struct PeerCredentials;
 
 class Server {
 public:
@@ -45,7 +45,7 @@ public:
     Result<os::Descriptor> connect(Access access);
     // Serves a connected socket as if `peer` had connected to the Unix socket, with the same
     // permissions and limits.
-    void admit(os::Descriptor socket, const Peer& peer);
+    void admit(os::Descriptor socket, const PeerCredentials& peer);
     // Writes the queued replies as far as that is possible without waiting. Call it only just
     // before stop().
     void flush();
