@@ -71,8 +71,11 @@ void warn_about_program(const services::Spec& spec, const Environment& environme
             check.tls ? "curl" : check.arguments.front(),
             own != check.environment.end() ? own->second : inherited_search_path(environment),
             environment);
+        const std::string prefix = "health check of '" + spec.name.to_string() + "': ";
         if (!problem.empty())
-            warnings.push_back("health check of '" + spec.name.to_string() + "': " + problem);
+            warnings.push_back(prefix + problem);
+        if (!check.ca_file.empty() && environment.exists && !environment.exists(check.ca_file))
+            warnings.push_back(prefix + "cannot find the ca_file '" + check.ca_file + "'");
     }
 }
 

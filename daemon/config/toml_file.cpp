@@ -325,6 +325,7 @@ private:
             if (errors_.size() >= max_file_errors)
                 return;
             TomlReader table_reader(name_, options, source_);
+            table_reader.file_options_ = file_options_;
             table_reader.read(*table.as_table(), section);
             const auto table_line = static_cast<unsigned>(table.source().begin.line);
             if (table_reader.errors_.empty()) {
@@ -355,13 +356,14 @@ private:
             find_option(provide_options(), "provide", key) != nullptr) {
             return text + " (it belongs in [[provide]], before the first [[provide.checks]])";
         }
+        const char* const top_hint = " (it belongs at the top of the file, before any [table])";
         std::vector<std::string> candidates;
         for (const Option& option : options_) {
             if (option.section == section)
                 candidates.emplace_back(option.key);
             if (option.key == key && option.section != section) {
                 return text + (option.section.empty()
-                                   ? " (it belongs at the top of the file, before any [table])"
+                                   ? top_hint
                                    : " (it belongs in [" + std::string(option.section) + "])");
             }
         }
@@ -373,11 +375,14 @@ private:
             candidates.emplace_back("provide");
         }
         const std::string suggestion = format::closest_match(key, candidates);
-        return suggestion.empty() ? text : text + " (did you mean '" + suggestion + "'?)";
+        if (!suggestion.empty())
+            return text + " (did you mean '" + suggestion + "'?)";
+        return find_option(*file_options_, "", key) != nullptr ? text + top_hint : text;
     }
 
     const std::string& name_;
     const std::vector<Option>& options_;
+    const std::vector<Option>* file_options_ = &options_;  // those outside any [[table]]
     const TomlText& source_;
     std::vector<std::string> warnings_;
     std::vector<ConfigValue> values_;

@@ -22,20 +22,28 @@ std::string check_service_name(const std::string& text) {
     return valid ? "" : valid.error().text;
 }
 
+std::string check_member_tag_filter(const std::string& text) {
+    if (text.find('=') != std::string::npos)
+        return {};
+    return "expected KEY=VALUE, got '" + text + "'; for an instance's own tag, use --instance-tag";
+}
+
 template <class Filter>
-void declare_filter(FlagSet& flags, std::string_view name, std::string_view placeholder,
-                    Filter& filter, std::string_view help) {
-    flags.option(name, placeholder, filter, help).check([&filter](const std::string& /*text*/) {
-        return filter.size() < api::max_tag_filters
-                   ? ""
-                   : "at most " + std::to_string(api::max_tag_filters) + " values are allowed";
-    });
+Flag& declare_filter(FlagSet& flags, std::string_view name, std::string_view placeholder,
+                     Filter& filter, std::string_view help) {
+    return flags.option(name, placeholder, filter, help)
+        .check([&filter](const std::string& /*text*/) {
+            return filter.size() < api::max_tag_filters
+                       ? ""
+                       : "at most " + std::to_string(api::max_tag_filters) + " values are allowed";
+        });
 }
 
 template <class Request>
 void declare_instance_filters(FlagSet& flags, Request& request) {
     declare_filter(flags, "--tag", "KEY=VALUE", request.tags,
-                   "only instances on members with exactly this tag value; repeatable");
+                   "only instances on members with exactly this tag value; repeatable")
+        .check(check_member_tag_filter);
     declare_filter(flags, "--instance-tag", "TAG", request.instance_tags,
                    "only instances that have this tag of their own; repeatable");
     declare_filter(flags, "--meta", "KEY=VALUE", request.meta,

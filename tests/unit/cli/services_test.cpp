@@ -80,6 +80,8 @@ TEST_CASE("pick: prints one endpoint per line, and exits 4 if no instance is hea
     CHECK(muster_at(agent, {"pick", "web", "-n", "5"}).output == "10.0.0.3:80\n[fd00::4]:81\n");
     CHECK(muster_at(agent, {"pick", "web", "--key", "k", "--tag", "zone="}).output ==
           "[fd00::4]:81\n");
+    CHECK_THAT(muster_at(agent, {"pick", "web", "--tag", "primary"}).errors,
+               Contains("use --instance-tag"));
     const Outcome none = muster_at(agent, {"pick", "db"});
     CHECK(none.status == ExitStatus::No);
     CHECK(none.output.empty());

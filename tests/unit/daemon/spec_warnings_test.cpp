@@ -54,6 +54,18 @@ TEST_CASE("warn_about_program: checks the program of a health check") {
           "health check of 'db.main': the program '/nonexistent/ready' does not exist");
 }
 
+TEST_CASE("warn_about_program: checks the CA file of an HTTPS check") {
+    services::Spec spec{.name = {"web", ""}};
+    for (const char* const file : {"", "/etc/passwd", "/nonexistent/ca.pem"})
+        spec.checks.push_back({.kind = services::CheckKind::Http, .tls = true, .ca_file = file});
+    Environment environment = process_environment();
+    environment.check_program = nullptr;
+    std::vector<std::string> warnings;
+    warn_about_program(spec, environment, warnings);
+    REQUIRE(warnings.size() == 1);
+    CHECK(warnings[0] == "health check of 'web': cannot find the ca_file '/nonexistent/ca.pem'");
+}
+
 TEST_CASE("warn_about_event_names: a * after the colon is not a wildcard") {
     hooks::Spec spec;
     spec.on_text = "*,member-*,user:deploy-*";
