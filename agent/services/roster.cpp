@@ -95,6 +95,16 @@ bool has_room_for_bits(const Room& room, const TagSpace& space) {
     return space.size() <= cluster::max_tags_size && !room.tags.contains(data::tag_name);
 }
 
+std::set<Bytes> services_of(const std::vector<ServiceTag>& tags,
+                            const std::vector<InstanceName>& names = {}) {
+    std::set<Bytes> services;
+    for (const ServiceTag& tag : tags)
+        services.insert(tag.name.service);
+    for (const InstanceName& name : names)
+        services.insert(name.service);
+    return services;
+}
+
 const char* advice_on_room(const Room& room) {
     return room.extra_instances
                ? "; instances keep their tags until you run `muster leave` and start the agent "
@@ -172,6 +182,14 @@ Roster Roster::with(std::vector<Offer> offers, const Room& room) const {
     next.departed_.insert(next.departed_.end(), departed_.begin(), departed_.end());
     std::erase_if(next.departed_,
                   [&next](const InstanceName& name) { return next.find(name).has_value(); });
+    // A successor has taken its predecessor's room.
+    for (const ServiceTag& tag : next.tagged()) {
+        const auto predecessor = std::find_if(
+            next.departed_.begin(), next.departed_.end(),
+            [&tag](const InstanceName& name) { return name.service == tag.name.service; });
+        if (is_extra(tag.name) && predecessor != next.departed_.end())
+            next.departed_.erase(predecessor);
+    }
     next.departed_.resize(std::min(next.departed_.size(), max_departed));
     return next;
 }
@@ -222,6 +240,13 @@ std::vector<bool> Roster::choose_tagged(const std::vector<Offer>& offers, const 
     give_tags([&](const Offer& offer) {
         return std::count(departed_.begin(), departed_.end(), offer.tag.name) > 0 &&
                try_new(offer, 0);
+    });
+    // A service's last tag passes to a successor, so that a deploy under a new ID leaves the member
+    // in that service's rings.
+    give_tags([&, had_tag = services_of(tagged(), departed_)](const Offer& offer) {
+        const Bytes& service = offer.tag.name.service;
+        return untagged.contains(service) && had_tag.contains(service) &&
+               (offer.tag.up || is_new(offer)) && space.try_add(offer.tag, 0);
     });
     give_tags([&](const Offer& offer) {
         return untagged.contains(offer.tag.name.service) && try_new(offer, spare_after_first_tag);

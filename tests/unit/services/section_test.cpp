@@ -125,3 +125,37 @@ TEST_CASE("Roster: registered instances do not lock attached ones out") {
         }
     }
 }
+
+TEST_CASE("Roster: a service keeps one tag through blue-green deploys on a full host") {
+    Roster roster;
+    const auto deploy = [&roster](std::vector<Offer> offers) {
+        for (int i = 0; i < 40; ++i)
+            offers.push_back({{{"other" + std::to_string(i)}, 80}});
+        const Room room{.extra_instances = true};
+        roster = roster.with(std::move(offers), room);
+        CHECK(roster.check_section(room));
+    };
+    Offer active{{{"api", "blue"}, 80, true}};
+    Offer standby{{{"api", "green"}, 81, true}};
+    deploy({active});
+    for (int round = 0; round < 4; ++round) {
+        deploy({active, standby});
+        CHECK(roster.is_extra(standby.tag.name));
+        deploy({standby});
+        CHECK_FALSE(roster.is_extra(standby.tag.name));
+        std::swap(active, standby);
+    }
+
+    SECTION("an instance that is down does not take the tag of one that restarts") {
+        standby.tag.up = false;
+        deploy({active, standby});
+        deploy({standby});
+        deploy({active, standby});
+        CHECK_FALSE(roster.is_extra(active.tag.name));
+        CHECK(roster.is_extra(standby.tag.name));
+    }
+    SECTION("a renamed instance has priority over a new service") {
+        deploy({Offer{{{"admin"}, 82}}, standby});
+        CHECK_FALSE(roster.is_extra(standby.tag.name));
+    }
+}
