@@ -19,7 +19,7 @@ void warn_about_event_names(const hooks::Spec& spec, std::vector<std::string>& w
 void warn_about_program(const hooks::Spec& spec, const Environment& environment,
                         std::vector<std::string>& warnings);
 
-// Adds a warning if the instance has a command check whose program is missing or not executable.
+// Adds a warning if a check's program is missing or not executable, or its CA file is missing.
 void warn_about_program(const services::Spec& spec, const Environment& environment,
                         std::vector<std::string>& warnings);
 
