@@ -52,8 +52,10 @@ Result<void> make_directories(const Settings& settings) {
         return result;
     }
     if (const std::string& socket = settings.agent.http_socket; !socket.empty()) {
-        if (auto result = make_directory(parent_of(socket), public_mode, "see --http-socket"); !result)
+        if (auto result = make_directory(parent_of(socket), public_mode, "see --http-socket");
+            !result) {
             return result;
+        }
     }
     return make_directory(settings.agent.data_dir, private_mode, "see --data-dir and --ephemeral");
 }

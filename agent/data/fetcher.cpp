@@ -86,7 +86,8 @@ std::vector<const SectionId*> Fetcher::collect_due(TimePoint now) {
     std::vector<std::pair<TimePoint, const SectionId*>> ranked;
     wake_ = never;
     for (const auto& [id, wanted] : wanted_) {
-        const Duration penalty = id.first == Part::Values ? max_fetch_timeout : Duration::zero();
+        const Duration penalty =
+            id.first == Part::UserValues ? max_fetch_timeout : Duration::zero();
         if (wanted.due > now)
             wake_ = std::min(wake_, wanted.due);
         else if (!in_flight_.contains(id))

@@ -33,7 +33,7 @@ void Replicas::observe(const Bytes& member, const std::optional<Tag>& tag) {
         entry.document.health = next.health;
     }
     announce({Part::Services, member}, entry, next.services);
-    announce({Part::Values, member}, entry, next.values);
+    announce({Part::UserValues, member}, entry, next.values);
     if (!tag)
         entries_.erase(member);
     if (size() < size_before)
@@ -131,11 +131,11 @@ void Replicas::drop(const SectionId& id, Entry& entry) {
 void Replicas::enforce_limit(const SectionId& id, Entry& entry) {
     if (size() <= max_size_)
         return;
-    if (id.first == Part::Values || sizes_[index_of(Part::Services)] > max_size_)
+    if (id.first == Part::UserValues || sizes_[index_of(Part::Services)] > max_size_)
         return drop(id, entry);
     for (auto other = entries_.begin(); size() > max_size_; ++other)
         if (other->first != self_ && other->second.document.values.body)
-            drop({Part::Values, other->first}, other->second);
+            drop({Part::UserValues, other->first}, other->second);
 }
 
 // Awaits the dropped sections for which there is room again.
@@ -143,7 +143,7 @@ void Replicas::await_dropped() {
     std::size_t planned = 0;
     std::vector<SectionId> fitting;
     for (const auto& [id, body_size] : dropped_) {
-        const std::size_t used = id.first == Part::Values ? size() : sizes_[index_of(id.first)];
+        const std::size_t used = id.first == Part::UserValues ? size() : sizes_[index_of(id.first)];
         if (used + planned + body_size <= max_size_) {
             planned += body_size;
             fitting.push_back(id);

@@ -16,8 +16,8 @@
 
 namespace muster::data {
 
-enum class Part : std::uint8_t { Services, Values };
-inline constexpr Part all_parts[] = {Part::Services, Part::Values};
+enum class Part : std::uint8_t { Services, UserValues };
+inline constexpr Part all_parts[] = {Part::Services, Part::UserValues};
 
 // Service sections sort first.
 using SectionId = std::pair<Part, Bytes>;

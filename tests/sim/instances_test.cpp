@@ -55,9 +55,9 @@ struct InstanceCluster {
     services::Catalog catalog(HostId host = reader) const {
         std::vector<MemberView> views;
         sim.node(host).members(views);
-        std::vector<services::Host> hosts(views.size());
-        std::transform(views.begin(), views.end(), hosts.begin(), host_of);
-        return services::Catalog(hosts);
+        std::vector<services::Host> owners(views.size());
+        std::transform(views.begin(), views.end(), owners.begin(), host_of);
+        return services::Catalog(owners);
     }
     // Returns the healthy instances at the reader, by port.
     std::map<unsigned, services::Instance> healthy() const {

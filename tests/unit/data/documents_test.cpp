@@ -72,9 +72,9 @@ TEST_CASE("Replicas: a response is ignored once the tag has returned to the copy
 
 TEST_CASE("Replicas: service sections displace values, and nothing else does") {
     Replicas replicas("self", 10);
-    deliver(replicas, {Part::Values, "self"}, "not counted at all");
-    deliver(replicas, {Part::Values, "a"}, "123456");
-    deliver(replicas, {Part::Values, "b"}, "123456");
+    deliver(replicas, {Part::UserValues, "self"}, "not counted at all");
+    deliver(replicas, {Part::UserValues, "a"}, "123456");
+    deliver(replicas, {Part::UserValues, "b"}, "123456");
     CHECK(replicas.find("b")->values.state == State::Dropped);
     deliver(replicas, {Part::Services, "c"}, "123456");
     deliver(replicas, {Part::Services, "d"}, "123456");
@@ -83,7 +83,7 @@ TEST_CASE("Replicas: service sections displace values, and nothing else does") {
     CHECK(replicas.find("d")->services.state == State::Dropped);
     replicas.observe("c", std::nullopt);
     CHECK(replicas.is_awaited({Part::Services, "d"}));
-    CHECK_FALSE(replicas.is_awaited({Part::Values, "a"}));
+    CHECK_FALSE(replicas.is_awaited({Part::UserValues, "a"}));
 }
 
 TEST_CASE("Fetcher: service sections come first, on at most two streams") {
@@ -91,7 +91,7 @@ TEST_CASE("Fetcher: service sections come first, on at most two streams") {
     const TimePoint start(1h);
     for (const char* name : {"a", "b"}) {
         fetcher.set_peer(start, name, Fetcher::Presence::Alive);
-        fetcher.want(start, {Part::Values, name});
+        fetcher.want(start, {Part::UserValues, name});
         fetcher.want(start, {Part::Services, name});
     }
     const TimePoint due = fetcher.next_deadline();
