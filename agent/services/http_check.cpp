@@ -141,8 +141,10 @@ std::string curl_configuration(const CheckSpec& spec, const std::vector<Endpoint
     text += curl_option("max-filesize", std::to_string(max_response_size));
     text += curl_option("write-out", std::string(curl_status_mark) + "%{http_code}");
     text += spec.method == "HEAD" ? "head\n" : curl_option("request", spec.method);
-    for (const auto& [key, value] : headers)
-        text += curl_option("header", key + (format::trim(value).empty() ? ";" : ": " + value));
+    for (const auto& [key, value] : headers) {
+        const std::string rest = format::trim(value).empty() ? ";" : ": " + value;
+        text += curl_option("header", key + rest);
+    }
     if (!spec.tls_verify)
         text += "insecure\n";
     // Without `capath`, curl would also trust the system's certificates.

@@ -21,7 +21,7 @@ LoadedConfig load_toml(const std::string& toml, const std::string& token_file = 
 
 // Imports a directory that has `json` and an HCL file.
 ImportResult import_json(const std::string& json) {
-    const Result<std::vector<std::string>> names = std::vector<std::string>{"a.json", "b.hcl"};
+    Result<std::vector<std::string>> names = std::vector<std::string>{"a.json", "b.hcl"};
     return import_consul({"d"}, {[&](const std::string&) { return json; },
                                  [&](const std::string&) { return names; }});
 }
@@ -68,7 +68,7 @@ TEST_CASE("import_consul: the output loads with the same tags and checks") {
         "service":{"name":"web","id":"Web_1","port":80,"tags":["\"\n[x]"],"meta":{"a.b":"c=d"},"checks":[
         {"http":"https://localhost:81/up","interval":"9s","tls_skip_verify":true,"header":{"A":["b"]}},
         {"args":["a","b c"],"interval":"9s"},{"args":["a"],"docker_container_id":"c"}]}})");
-    REQUIRE(result.errors == std::vector<std::string>());
+    REQUIRE(result.errors.empty());
     const services::Spec spec = load_toml(result.toml).settings.agent.services.at(0);
     CHECK(spec.name.to_string() == "web.web-1");
     CHECK(spec.description == services::Description{{"\"\n[x]"}, {{"a.b", "c=d"}}});
