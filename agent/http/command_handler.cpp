@@ -15,7 +15,8 @@ namespace muster::http {
 
 namespace {
 
-constexpr const char* handshake_line = R"({"Command":"handshake","Version":1,"ErrorCodes":true})" "\n";
+constexpr const char* handshake_line = R"({"Command":"handshake","Version":1,"ErrorCodes":true})"
+                                       "\n";
 
 }  // namespace
 
@@ -28,7 +29,8 @@ ListenerOptions CommandHandler::listener_options() {
             .names = std::nullopt};
 }
 
-CommandHandler::CommandHandler(event_base* base, Handler& reads, CommandSpecs specs, Connect connect)
+CommandHandler::CommandHandler(event_base* base, Handler& reads, CommandSpecs specs,
+                               Connect connect)
     : base_(base), reads_(reads), specs_(std::move(specs)), connect_(std::move(connect)) {}
 
 void CommandHandler::serve(const SharedExchange& exchange) {
@@ -38,8 +40,8 @@ void CommandHandler::serve(const SharedExchange& exchange) {
     if (exchange->method() == "POST")
         return exchange->respond(wrong_method("GET, HEAD", "POST is only for /v1/commands/NAME"));
     if (!exchange->body().empty()) {
-        return exchange->respond(error_response(content_too_large,
-            "only a command can have a body: put parameters in the URL"));
+        return exchange->respond(error_response(
+            content_too_large, "only a command can have a body: put parameters in the URL"));
     }
     if (path == commands_path)
         return exchange->respond(make_response(commands_openapi(specs_)));
@@ -57,8 +59,8 @@ void CommandHandler::serve_command(const SharedExchange& exchange, const std::st
         return exchange->respond(response);
     }
     if (!exchange->target().parameters.empty()) {
-        return exchange->respond(command_error(bad_request,
-            "a command takes no parameters in the URL: put them in a JSON body"));
+        return exchange->respond(command_error(
+            bad_request, "a command takes no parameters in the URL: put them in a JSON body"));
     }
     const Result<std::string> line = command_line(*command, exchange->body());
     if (!line)
@@ -72,7 +74,8 @@ Result<void> CommandHandler::start(const SharedExchange& exchange, const api::Co
     Result<os::Descriptor> socket = connect_(exchange->socket());
     if (!socket)
         return socket.error();
-    bufferevent* const connection = bufferevent_socket_new(base_, socket->get(), BEV_OPT_CLOSE_ON_FREE);
+    bufferevent* const connection =
+        bufferevent_socket_new(base_, socket->get(), BEV_OPT_CLOSE_ON_FREE);
     if (connection == nullptr)
         return Error{"the agent is out of memory"};
     const int descriptor = socket->release();
@@ -81,10 +84,12 @@ Result<void> CommandHandler::start(const SharedExchange& exchange, const api::Co
     call.position = calls_.begin();
     const auto on_close = [](bufferevent*, std::int16_t, void* self) {
         finish(*static_cast<Call*>(self),
-               command_error(unavailable, "the agent is stopping or has too many clients: retry later"));
+               command_error(unavailable,
+                             "the agent is stopping or has too many clients: retry later"));
     };
-    bufferevent_setcb(connection, [](bufferevent*, void* self) { read(*static_cast<Call*>(self)); },
-        nullptr, on_close, &call);
+    bufferevent_setcb(
+        connection, [](bufferevent*, void* self) { read(*static_cast<Call*>(self)); }, nullptr,
+        on_close, &call);
     bufferevent_enable(connection, EV_READ);
     // Send at once, so that the command also runs for a client that does not await the response.
     const std::string request = handshake_line + line;

@@ -88,7 +88,8 @@ std::string post_operation(const api::CommandSpec& command) {
     return R"("post":{"operationId":")" + name + R"(","description":"Permission: )" +
            permission_text(command.info->permission) + R"(","requestBody":{)" + request +
            R"(},"responses":{"200":{"description":"Success",)" + reply +
-           R"(},"default":{"description":"Failure; see Error, or State for a lock",)" + reply + "}}}";
+           R"(},"default":{"description":"Failure; see Error, or State for a lock",)" + reply +
+           "}}}";
 }
 
 }  // namespace
@@ -106,7 +107,8 @@ std::string commands_openapi(const CommandSpecs& specs) {
     }
     return R"({"openapi":"3.0.3","info":{"title":"muster commands","version":"1","description":)"
            R"("Served on http_socket. api.md in the manual explains the fields and permissions."},)"
-           R"("paths":{)" + paths + R"(},"components":{"schemas":{)" + schemas + "}}}\n";
+           R"("paths":{)" +
+           paths + R"(},"components":{"schemas":{)" + schemas + "}}}\n";
 }
 
 }  // namespace muster::http

@@ -19,12 +19,11 @@ Bytes service_name_for(BytesView name) {
 Bytes hashed_name(BytesView text) {
     constexpr std::size_t max_stem_size = 16;
     Bytes stem;
-    for (const char c : format::keyword(text.substr(0, max_stem_size)) + '-') {
+    for (const char c : format::keyword(text.substr(0, max_stem_size)) + '-')
         if ((c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'))
             stem += c;
         else if (!stem.empty() && stem.back() != '-')
             stem += '-';
-    }
     return fmt::format("{}{:08x}", stem, xxh3_64(text) >> 32U);
 }
 
