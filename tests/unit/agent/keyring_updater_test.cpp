@@ -213,7 +213,8 @@ TEST_CASE("KeyringUpdater: destruction during a change leaves a valid file") {
     f.start(true);
     f.ask(KeyAction::Install, raw('b'));
     f.ask(KeyAction::Use, raw('b'));
-    f.loop.poll();
+    // Only start the write. A longer poll would also run its completion if the disk is fast.
+    REQUIRE(f.loop.io.poll_one() == 1);
     f.keys.reset();
     CHECK(f.answers.empty());
     CHECK((f.in_file() == "a" || f.in_file() == "ab"));
