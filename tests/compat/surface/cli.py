@@ -44,6 +44,8 @@ class Cli:
             done = (agent or self.scenario.a).cli("--format=json", *line.format(attempt=attempt, **values).split())
             if until in (None, done.returncode) or time.monotonic() > deadline:
                 break
+            if agent is None or until != 0:     # the other commands are meant for `b` as the leader
+                self.scenario.return_leadership()
             time.sleep(0.1)
         self.surface.add(f"exit code of {line}{when and f' ({when})'}", done.returncode)
         return self.add_output(line, done.stdout)

@@ -93,9 +93,22 @@ class Scenario:
         """Repeats a command until it succeeds. A busy machine can cause an election or a query timeout at any time."""
         def attempt() -> Any:
             done = self.a.cli("--format=json", *arguments)
-            return done if done.returncode == 0 else None
+            if done.returncode == 0:
+                return done
+            self.return_leadership()
+            return None
+
         result: subprocess.CompletedProcess[str] = self.wait(attempt, f"`muster {' '.join(arguments)}` succeed")
         return result
+
+    def return_leadership(self) -> None:
+        """Transfers leadership to `a` if `b` has it.
+
+        A higher priority is only a head start. If `b` wins an election, it hands over by itself after 30 s.
+        """
+        for agent in self.cluster.agents:
+            if agent.name == "b" and agent.running:
+                agent.cli("leader", "transfer", "a")
 
     @staticmethod
     def wait(condition: Callable[[], Any], what: str) -> Any:
