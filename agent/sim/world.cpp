@@ -279,6 +279,15 @@ void World::inject(HostId id, const Endpoint& source, BytesView packet) {
     input(at(id), [&](Node& node, TimePoint now) { return node.receive(now, source, packet); });
 }
 
+void World::inject_stream(HostId id, const Endpoint& source, const swim::StreamMessage& request) {
+    transcript_.line(now_, id, "reads an injected stream");
+    input(at(id), [&](Node& node, TimePoint now) {
+        Effects effects = node.receive_stream(now, {.inbound = true}, source, request);
+        effects.wire.replies.clear();
+        return effects;
+    });
+}
+
 // ---- time ----
 
 void World::run_for(Duration time) {

@@ -127,6 +127,8 @@ public:
     // takes a sealed datagram.
     void inject(HostId id, const Endpoint& source, BytesView packet);
     void arrive(HostId id, const Endpoint& source, BytesView datagram);
+    // The same for a request on a stream. The response is discarded.
+    void inject_stream(HostId id, const Endpoint& source, const swim::StreamMessage& request);
 
     // ---- network ----
 

@@ -1,6 +1,10 @@
 #include "tests/experiments/outages.h"
 
 #include <cstdio>
+#include <deque>
+#include <functional>
+#include <limits>
+#include <set>
 #include <unordered_map>
 
 #include "tests/experiments/cluster.h"
@@ -13,7 +17,11 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::size_t default_members = 1000;
-constexpr std::size_t batches = 50;  // in which the members start and restart
+constexpr std::size_t batches = 50;  // of a rolling restart
+// A longer rolling restart at the same rate would take hours to simulate.
+constexpr std::size_t max_restarts = 1000;
+constexpr std::size_t racks = 50;
+constexpr Duration partition_time = 1min;
 constexpr std::size_t services = 20;
 constexpr Duration max_phase = 20min;
 constexpr Duration settle_time = 1min;  // after each phase; its traffic and failures count too
@@ -66,7 +74,6 @@ public:
             ids_.emplace(world_.name(host), host);
         }
         for (const sim::HostId host : hosts_) {
-            world_.set_seeds(host, {0, 1, 2});
             world_.config(host).services = {{cluster::ServiceTag{
                 .name = {"app" + std::to_string(host % services)}, .port = 8080, .up = true}}};
         }
@@ -74,16 +81,15 @@ public:
 
     // `extent.rows` selects the events.
     Measures run(const Extent& extent) && {
-        for (const sim::HostId host : hosts_) {
-            boot(host);
-            world_.run_for(Duration(1s) * batches / hosts_.size());
-        }
-        finish("start");
-        finish("idle");
+        if (hosts_.size() >= default_members)
+            report_progress();
+        form();
         if (extent.wants("restart"))
             restart_in_batches();
-        if (extent.wants("partition"))
-            split_and_heal();
+        if (extent.wants("rack"))
+            partition("rack", (hosts_.size() + racks - 1) / racks);
+        if (extent.wants("zone"))
+            partition("zone", hosts_.size() / 3);
         if (extent.wants("loss"))
             lose_a_third();
 
@@ -104,12 +110,45 @@ private:
         world_.boot(host);
     }
 
+    // Starts the agents alone, and gives each the whole member list in one push/pull. Real joins
+    // would cost as much as an event, and their gossip would last into the first one.
+    void form() {
+        for (const sim::HostId host : hosts_) {
+            world_.set_seeds(host, {host});
+            boot(host);
+            world_.run_for(Duration(1s) / hosts_.size());
+        }
+        world_.run_for(15s);
+        std::deque<Bytes> bytes;
+        const auto copy = [&](const auto& range) -> BytesView {
+            return bytes.emplace_back(range.begin(), range.end());
+        };
+        swim::StreamMessage state = swim::PushPullMessage{};
+        for (const sim::HostId host : hosts_) {
+            const MemberView self = *world_.node(host).member(world_.name(host));
+            std::get<swim::PushPullMessage>(state).nodes.push_back(
+                {.name = copy(self.name),
+                 .ip = copy(self.endpoint.ip()),
+                 .port = self.endpoint.port(),
+                 .meta = copy(self.tags),
+                 .incarnation = self.incarnation,
+                 .vsn = copy(self.versions.to_bytes())});
+        }
+        for (const sim::HostId host : hosts_) {
+            world_.set_seeds(host, {0, 1, 2});
+            world_.inject_stream(host, world_.endpoint(0), state);
+            world_.run_for(0s);  // merges the remaining batches
+        }
+        finish("start");
+    }
+
     // A batch restarts every two seconds, and its agents are down for half a second.
     void restart_in_batches() {
-        const std::size_t size = (hosts_.size() + batches - 1) / batches;
-        for (std::size_t first = 0; first < hosts_.size(); first += size) {
+        const std::size_t count = std::min(hosts_.size(), max_restarts);
+        const std::size_t batch_size = (count + batches - 1) / batches;
+        for (std::size_t first = 0; first < count; first += batch_size) {
             const auto batch =
-                std::span(hosts_).subspan(first, std::min(size, hosts_.size() - first));
+                std::span(hosts_).subspan(first, std::min(batch_size, count - first));
             world_.run_for(1500ms);
             for (const sim::HostId host : batch)
                 world_.stop_for_restart(host);
@@ -117,55 +156,82 @@ private:
             for (const sim::HostId host : batch)
                 boot(host);
         }
-        finish("restart");
+        // A restart changes no status, so wait until all agents know the new incarnations.
+        finish("restart", [this, pair = std::size_t{0}]() mutable {
+            const std::size_t size = hosts_.size();
+            while (pair < size * size && is_current(hosts_[pair / size], hosts_[pair % size]))
+                ++pair;
+            return pair == size * size;
+        });
     }
 
-    void split_and_heal() {
-        Random(world_.seed()).shuffle(hosts_);
-        const auto boundary = hosts_.begin() + std::ssize(hosts_) / 3;
-        const sim::Hosts third(hosts_.begin(), boundary);
-        world_.network().partition({third, {boundary, hosts_.end()}});
-        for (const sim::HostId host : third)
-            views_.set_cut_off(host, /*cut_off=*/true);
-        finish("split");
+    bool is_current(sim::HostId observer, sim::HostId subject) const {
+        return world_.sees(observer, subject).incarnation ==
+               world_.sees(subject, subject).incarnation;
+    }
+
+    // Cuts off `count` hosts, which still reach each other, and measures from the repair.
+    void partition(const std::string& phase, std::size_t count) {
+        sim::Hosts rest = hosts_;
+        Random(world_.seed()).shuffle(rest);
+        const sim::Hosts side(rest.end() - static_cast<std::ptrdiff_t>(count), rest.end());
+        rest.resize(rest.size() - count);
+        cut_off_ = {side.begin(), side.end()};
+        world_.network().partition({side, rest});
+        world_.run_for(partition_time);
         world_.network().heal();
-        for (const sim::HostId host : third)
-            views_.set_cut_off(host, /*cut_off=*/false);
-        finish("heal");
+        verdicts_across_ = 0;
+        finish(phase);
+        cut_off_.clear();
     }
 
     void lose_a_third() {
         for (const sim::HostId host : draw(world_, hosts_.size() / 3, world_.seed())) {
+            world_.restart(host);  // frees its tables; the new process sends nothing
             world_.kill(host);
             views_.set_runs(host, /*runs=*/false);
         }
         finish("loss");
     }
 
-    // Waits until each agent lists exactly the members that it can reach, and records the phase.
-    void finish(const std::string& phase) {
+    // Waits until each agent lists exactly the running members, and until `done`. Then records the
+    // phase. Its time is infinite if the agents do not agree within max_phase.
+    void finish(const std::string& phase, const std::function<bool()>& done = {}) {
         const TimePoint begin = world_.now();
-        world_.run_until([this] { return views_.agree(); }, max_phase);
-        const double time = seconds(world_.now() - begin);
+        const bool agreed =
+            world_.run_until([&] { return views_.agree() && (!done || done()); }, max_phase);
+        const double time =
+            agreed ? seconds(world_.now() - begin) : std::numeric_limits<double>::infinity();
         world_.run_for(settle_time);
         const TrafficMeter::Rates rates = meter_.take();
         measures_[phase].push_back(time);
         measures_[phase + " peak"].push_back(rates.peak);
         measures_[phase + " mean peak"].push_back(rates.mean_peak);
         measures_["wrong"].push_back(false_failures_);
+        measures_["late"].push_back(verdicts_across_);
         std::fprintf(stderr,
-                     "%s: all agree after %.3g s, %.0f false failures, peak %.4g KiB/s (mean agent "
-                     "%.3g)\n",
-                     phase.c_str(), time, false_failures_, rates.peak, rates.mean_peak);
-        false_failures_ = 0;
+                     "%s: all agree after %.3g s, %.0f false failures, %.0f late verdicts, peak "
+                     "%.4g KiB/s (mean agent %.3g)\n",
+                     phase.c_str(), time, false_failures_, verdicts_across_, rates.peak,
+                     rates.mean_peak);
+        false_failures_ = verdicts_across_ = 0;
+    }
+
+    void report_progress() {
+        std::fprintf(stderr, "%.0f s simulated\n", seconds(world_.elapsed()));
+        world_.after(20s, [this] { report_progress(); });
     }
 
     void observe(sim::HostId host, const Effects& effects) {
         for (const MemberEvent& event : effects.events) {
             const sim::HostId subject = ids_.at(event.name);
             views_.report(host, subject, event.to == cluster::Status::Alive);
-            if (event.kind == MemberEvent::Kind::Failed && views_.reaches(host, subject))
+            if (event.kind != MemberEvent::Kind::Failed || !views_.runs(subject))
+                continue;
+            if (cut_off_.contains(host) == cut_off_.contains(subject))
                 ++false_failures_;
+            else
+                ++verdicts_across_;
         }
     }
 
@@ -174,7 +240,10 @@ private:
     TrafficMeter meter_;
     sim::Hosts hosts_;
     std::unordered_map<Bytes, sim::HostId> ids_;
-    double false_failures_ = 0;  // in this phase, counted at every observer
+    std::set<sim::HostId> cut_off_;  // the smaller side of this phase's partition
+    // Failures of running members in this phase, counted at every observer.
+    double false_failures_ = 0;   // the observer could reach the member all along
+    double verdicts_across_ = 0;  // the member was on the other side; reset by the repair
     Measures measures_;
 };
 

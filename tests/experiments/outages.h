@@ -1,4 +1,4 @@
-// A large cluster with services goes through a rolling restart, a partition that heals, and the
+// A large cluster with services goes through a rolling restart, two partitions that heal, and the
 // loss of a third of its hosts.
 #pragma once
 

@@ -13,4 +13,6 @@ fi
 # The experiments create many short-lived clusters. Make malloc keep freed memory for reuse instead of
 # returning it to the kernel.
 export MALLOC_TRIM_THRESHOLD_=1000000000 MALLOC_MMAP_THRESHOLD_=1000000000 MALLOC_TOP_PAD_=67108864
+# Huge pages speed up random access to a large cluster.
+export GLIBC_TUNABLES=glibc.malloc.hugetlb=1
 exec build/release/tests/experiments/experiments "$@"

@@ -11,7 +11,7 @@ namespace muster::experiments {
 class Views {
 public:
     explicit Views(std::size_t members)
-        : runs_(members), cut_off_(members), lists_(members, std::vector<bool>(members)) {}
+        : runs_(members), lists_(members, std::vector<bool>(members)) {}
 
     // Records that a process has started with an empty view, or has exited.
     void set_runs(sim::HostId host, bool runs) {
@@ -20,26 +20,17 @@ public:
         lists_[host].assign(runs_.size(), false);
         wrong_ += wrong_pairs_with(host);
     }
-    // Moves a host to the other side of a partition, or back.
-    void set_cut_off(sim::HostId host, bool cut_off) {
-        wrong_ -= wrong_pairs_with(host);
-        cut_off_[host] = cut_off;
-        wrong_ += wrong_pairs_with(host);
-    }
     void report(sim::HostId observer, sim::HostId subject, bool alive) {
         wrong_ -= is_wrong(observer, subject);
         lists_[observer][subject] = alive;
         wrong_ += is_wrong(observer, subject);
     }
     bool runs(sim::HostId host) const { return runs_[host]; }
-    bool reaches(sim::HostId observer, sim::HostId subject) const {
-        return runs_[subject] && cut_off_[observer] == cut_off_[subject];
-    }
     bool agree() const { return wrong_ == 0; }
 
 private:
     unsigned is_wrong(sim::HostId observer, sim::HostId subject) const {
-        return runs_[observer] && lists_[observer][subject] != reaches(observer, subject) ? 1 : 0;
+        return runs_[observer] && lists_[observer][subject] != runs_[subject] ? 1 : 0;
     }
     std::size_t wrong_pairs_with(sim::HostId host) const {
         std::size_t pairs = 0;
@@ -49,7 +40,6 @@ private:
     }
 
     std::vector<bool> runs_;
-    std::vector<bool> cut_off_;
     std::vector<std::vector<bool>> lists_;
     std::size_t wrong_ = 0;
 };
