@@ -373,20 +373,7 @@ def heal(kind, scale):
         return {"heal": samples}
 
 
-# ---- as many as there is room for; a leader ----
-
-@experiment(Row("rss", "1,000 agents on this machine: RSS of one", "MiB"), Row("cpu", "1,000 agents on this machine: CPU of all", "cores"),
-            Row("join", "1,000 agents on this machine, 50 at a time: until all list all", "s"), rounds=1, kinds=("muster",),
-            on_demand=True)
-def largest(kind, scale):
-    with Fleet(kind, scale(1000, 100)) as fleet:
-        all_know = fleet.grow(50, seconds=1800)
-        time.sleep(scale(60, 5))
-        cpu, began = fleet.cpu(), time.monotonic()
-        time.sleep(scale(30, 5))
-        return {"join": all_know, "cpu": (fleet.cpu() - cpu) / seconds_since(began),
-                "rss": [memory(agent.process.pid)["rss"] / 2**20 for agent in fleet.agents]}
-
+# ---- a leader ----
 
 @experiment(Row("failover", "the leader of 3 voters is killed, until both others follow a new one", "s", 0.8), kinds=("muster", "etcd"))
 def failover(kind, scale):

@@ -1,7 +1,8 @@
-"""What one known member costs an agent in resident memory. The agent is real and its peers are simulated."""
+"""What one known member costs an agent in memory and on disk. The agent is real and its peers are simulated."""
 import socket
 import threading
 import time
+from pathlib import Path
 
 from harness import packing, wire
 from harness.peer import ask
@@ -10,7 +11,9 @@ from harness.waiting import check_equal, wait_until
 from .experiments import Row, experiment
 from .fleet import Fleet
 
-SIZES = (50, 1000, 10_000)
+BASELINE = 50
+LARGE = (1000, 10_000)
+SIZES = (10, BASELINE, 100, *LARGE)
 PORT = 17946    # of every simulated member, so that one socket receives for all of them
 SETTLED = 17    # seconds: musterd returns its free memory to the kernel 15 s after it starts
 
@@ -61,14 +64,19 @@ def resident(agent, field) -> int:
         return 1024 * next(int(line.split()[1]) for line in file if line.startswith(f"{field}:"))
 
 
+def disk_usage(agent) -> int:
+    return sum(512 * path.stat().st_blocks for path in Path(agent.directory, f"{agent.name}.data").rglob("*"))
+
+
 def count_alive(agent) -> int:
     stats = agent.rpc.stats()["serf"]
     return int(stats["members"]) - int(stats["failed"])
 
 
 @experiment(*(Row(f"rss {size}", f"an agent that knows {size:,} members, RSS", "MiB") for size in SIZES),
-            *(Row(f"each {size}", f"anonymous RSS for each member, from 50 to {size:,}", "bytes", most=1500)
-              for size in SIZES[1:]), rounds=1, kinds=("muster",))
+            *(Row(f"disk {size}", f"an agent that knows {size:,} members, data directory", "MiB") for size in SIZES),
+            *(Row(f"each {size}", f"anonymous RSS for each member, from {BASELINE} to {size:,}", "bytes", most=1500)
+              for size in LARGE), rounds=1, kinds=("muster",))
 def member_cost(kind, _scale):
     with SimulatedMembers() as members, Fleet(kind, len(SIZES), data=True) as fleet:
         states = members.states(max(SIZES))
@@ -83,6 +91,7 @@ def member_cost(kind, _scale):
         rss = {size: resident(agent, "VmRSS") for agent, size in zip(fleet.agents, SIZES)}
         # The rest of the RSS is shared code. It varies by a megabyte between runs, whatever the number of members.
         own = {size: resident(agent, "RssAnon") for agent, size in zip(fleet.agents, SIZES)}
+        disk = {f"disk {size}": disk_usage(agent) / 2**20 for agent, size in zip(fleet.agents, SIZES)}
         check_equal([count_alive(agent) for agent in fleet.agents], list(SIZES), "the members that are alive")
-    return ({f"rss {size}": rss[size] / 2**20 for size in SIZES} |
-            {f"each {size}": (own[size] - own[SIZES[0]]) / (size - SIZES[0]) for size in SIZES[1:]})
+    return ({f"rss {size}": rss[size] / 2**20 for size in SIZES} | disk |
+            {f"each {size}": (own[size] - own[BASELINE]) / (size - BASELINE) for size in LARGE})
