@@ -21,6 +21,7 @@ constexpr std::size_t batches = 50;  // of a rolling restart
 // A longer rolling restart at the same rate would take hours to simulate.
 constexpr std::size_t max_restarts = 1000;
 constexpr std::size_t racks = 50;
+constexpr double max_logged_failures = 20;  // per phase
 constexpr Duration partition_time = 1min;
 constexpr std::size_t services = 20;
 constexpr Duration max_phase = 20min;
@@ -228,10 +229,16 @@ private:
             views_.report(host, subject, event.to == cluster::Status::Alive);
             if (event.kind != MemberEvent::Kind::Failed || !views_.runs(subject))
                 continue;
-            if (cut_off_.contains(host) == cut_off_.contains(subject))
-                ++false_failures_;
-            else
+            if (cut_off_.contains(host) != cut_off_.contains(subject)) {
                 ++verdicts_across_;
+            } else if (++false_failures_ <= max_logged_failures) {
+                std::fprintf(
+                    stderr, "%.3f s: %s%s reports %s as failed (%s by %s)\n",
+                    seconds(world_.elapsed()), world_.name(host).c_str(),
+                    cut_off_.contains(host) ? " (cut off)" : "", event.name.c_str(),
+                    event.cause.kind == swim::CauseKind::TimedOut ? "suspected" : "declared",
+                    event.cause.by.c_str());
+            }
         }
     }
 
