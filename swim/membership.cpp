@@ -306,16 +306,23 @@ void Membership::start_suspicion(TimePoint now, Member& member, const Suspect& s
                           {}});
 }
 
-// A verdict may come from a member that was cut off, so the accused gets up to one second of
-// suspicion in which to refute it (docs/internals/detection.md, S21). Returns true if the verdict
-// must wait for that. After a crash it rarely does, because the suspicion arrived seconds earlier.
+// A verdict may come from a member that was cut off, so the accused gets up to one second to
+// refute it, counted from this node's first notification (docs/internals/detection.md, S21 and
+// S22). Returns true if the verdict must wait for that. After a crash it rarely does, because the
+// notifications began seconds earlier.
 bool Membership::verify_verdict(TimePoint now, Member& member, const Dead& dead, Output& out) {
     if (member.state == State::Alive)
         start_suspicion(now, member, {dead.incarnation, dead.node, dead.from}, {}, out);
     Suspicion& suspicion = *member.suspicion;
+    if (suspicion.verdict_from())
+        return true;
+    const Duration min =
+        suspicion_timeout(config_.suspicion_mult, table_.size(), config_.interval());
+    const Duration delay = suspicion.is_local ? Duration::zero() : hearsay_delay(config_, min);
+    const TimePoint first_notification = std::min(now, suspicion.start() + delay);
     // A refutation takes one round trip, however rarely this node probes.
     constexpr Duration max_wait = std::chrono::seconds(1);
-    const TimePoint deadline = suspicion.start() + std::min(config_.interval(), max_wait);
+    const TimePoint deadline = first_notification + std::min(config_.interval(), max_wait);
     if (now < deadline && suspicion.add_verdict(dead.from, deadline)) {
         suspicion.is_local = true;
         suspicion.notify_at = now;

@@ -105,6 +105,27 @@ TEST_CASE("outages: an unexpected verdict removes only a member that does not re
     CHECK_FALSE(sim.sees(0, 4).suspect);
 }
 
+TEST_CASE("outages: a verdict does not remove a member whose refutation is delayed (S22)") {
+    Sim sim{GENERATE(from_range(seeds(2))), SmallCluster::options()};
+    const SmallCluster cluster(sim, 30);
+    const std::uint32_t incarnation = sim.sees(0, 4).incarnation;
+    const auto report = [&](const auto& message) {
+        Bytes packet;
+        swim::encode(message, packet);
+        sim.inject(0, sim.endpoint(1), packet);
+    };
+    sim.filter([](const SentDatagram& sent) {
+        return sent.to == HostId{0} && carries<swim::Alive>(sent.packet);
+    });
+    report(swim::Suspect{incarnation, sim.name(4), sim.name(1)});
+    sim.run_for(1100ms);
+    sim.filter({});
+    report(swim::Dead{incarnation, sim.name(4), sim.name(1)});
+    sim.run_for(2s);
+    CHECK(removals(sim, 0, 4) == 0);
+    CHECK_FALSE(sim.sees(0, 4).suspect);
+}
+
 TEST_CASE("outages: a suspicion of a dead member is answered with the verdict") {
     Sim sim{GENERATE(from_range(seeds(2))), SmallCluster::options()};
     const SmallCluster cluster(sim, 4);

@@ -162,8 +162,8 @@ TEST_CASE("Node: counts member changes by kind, and returns from failure separat
     };
     receive(swim::Suspect{1, "n2", "n3"});
     CHECK(changes(MemberEvent::Kind::Suspect) == 1);
-    a.pass(1s);
     receive(swim::Dead{1, "n2", "n3"});
+    a.pass(1s);
     CHECK(changes(MemberEvent::Kind::Failed) == 1);
     CHECK(a.node.stats().returned == 0);
     const Endpoint where = endpoint(2);

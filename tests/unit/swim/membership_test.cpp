@@ -197,12 +197,25 @@ TEST_CASE("Membership: a dead message is a leave only if it comes from the membe
     CHECK(events[2].cause.by == "n2");
 }
 
-TEST_CASE("Membership: a verdict applies at once after a probe interval of suspicion") {
+TEST_CASE("Membership: a verdict applies at once a second after the first notification") {
     Script s(quiet());
     s.add_members(3);
     s.suspect(3, 1, 2);
-    s.pass(1s);
+    s.pass(2s);  // notifications start after 1 s
     s.dead(3, 1, 2);
+    CHECK(s.state(3) == State::Dead);
+}
+
+TEST_CASE("Membership: a verdict before the first notification waits a second despite copies") {
+    Script s(quiet());
+    s.add_members(100);
+    s.suspect(3, 1, 2);
+    s.pass(2s);  // notifications would start after 3.5 s
+    s.dead(3, 1, 2);
+    s.pass(1s - 1ns);
+    s.dead(3, 1, 4);
+    CHECK(s.state(3) == State::Suspect);
+    s.pass(1ns);
     CHECK(s.state(3) == State::Dead);
 }
 

@@ -38,7 +38,7 @@ TEST_CASE("Swim: probes each live peer once per round, and no other member") {
     Script s(only_probes());
     s.add_members(6);
     s.suspect(5, 1, 3);
-    s.now += 1s;
+    s.now += 2s;  // so that the verdict applies at once
     s.dead(5, 1, 3);
     s.dead(6, 1, 6);
     std::multiset<Bytes> probed;
