@@ -83,7 +83,7 @@ def idle_figures(kind, scale, prepare=lambda agents: None):
         datagrams, size = traffic.datagrams(length)
         figures = {"datagrams": datagrams / length / len(fleet.agents), "bytes": size / length / len(fleet.agents)}
         cpu, wakes, all_bytes, began = fleet.cpu(), fleet.wakes(), traffic.sent(), time.monotonic()
-        time.sleep(scale(30, 10))
+        time.sleep(scale(60, 10))  # each of 50 agents starts one push/pull a minute
         share = 1 / seconds_since(began) / len(fleet.agents)
         figures |= {"cpu": 100 * (fleet.cpu() - cpu) * share, "wakes": (fleet.wakes() - wakes) * share,
                     "all bytes": (traffic.sent() - all_bytes) * share}
