@@ -32,8 +32,10 @@ TEST_CASE("TargetLimit: permits this host and the listed networks") {
 
 TEST_CASE("CheckRunner: a host name is resolved for each run") {
     muster::test::Loop loop;
-    const asio::ip::tcp::acceptor listener{loop.io, {asio::ip::make_address("127.0.0.2"), 0}};
-    const std::uint16_t port = listener.local_endpoint().port();
+    // The port must be free on both addresses. Other tests use only the first, so choose it there.
+    const asio::ip::tcp::socket closed{loop.io, {asio::ip::address_v4::loopback(), 0}};
+    const std::uint16_t port = closed.local_endpoint().port();
+    const asio::ip::tcp::acceptor listener{loop.io, {asio::ip::make_address("127.0.0.77"), port}};
     Result<std::vector<Endpoint>> answer = Error{"no such name"};
     CheckRunner runner(loop.io, {.host = [&](const std::string&) { return answer; }});
     REQUIRE(runner.open());
@@ -47,12 +49,11 @@ TEST_CASE("CheckRunner: a host name is resolved for each run") {
     CHECK_THAT(output(), Catch::Contains("no such name"));
 
     // The first address refuses the connection.
-    const asio::ip::tcp::socket closed{loop.io, {asio::ip::address_v4::loopback(), port}};
-    answer = std::vector{address_of("127.0.0.1"), address_of("127.0.0.2")};
-    CHECK_THAT(output(), Catch::StartsWith("connected to 127.0.0.2"));
+    answer = std::vector{address_of("127.0.0.1"), address_of("127.0.0.77")};
+    CHECK_THAT(output(), Catch::StartsWith("connected to 127.0.0.77"));
 
     answer = Error{"the name server has failed"};
-    CHECK_THAT(output(), Catch::StartsWith("connected to 127.0.0.2"));
+    CHECK_THAT(output(), Catch::StartsWith("connected to 127.0.0.77"));
 
     // A command sends no packet even if the limit fails.
     spec.kind = CheckKind::Command;
