@@ -45,6 +45,16 @@ def public_surface_services_and_dns(run):
     check_area(run, "services")
 
 
+@case(budget=120)
+def public_surface_member_data_descriptions_and_http_commands(run):
+    check_area(run, "documents")
+
+
+@case(budget=120)
+def public_surface_consul_api_and_registrations(run):
+    check_area(run, "consul")
+
+
 @case()
 def public_surface_commands_and_flags(run):
     check_area(run, "flags")

@@ -9,10 +9,7 @@ what the release reported. data/fb553bee was recorded from that commit and must 
 All settings are the defaults, under which claims and history expire. So the agents' clocks are set to the day of the
 recording. As with record_data.py, do not record while the compatibility tests are running.
 """
-import argparse
 import contextlib
-import json
-import shutil
 import tempfile
 import time
 from pathlib import Path
@@ -24,8 +21,8 @@ from harness.lock_api import SECOND, LockApi
 from harness.machine import Clock
 from harness.recorder import Recorder, hook
 from harness.services import provide, report, wait_for_states
-from record_data import CLOCK_OFFSET, RECORDED_AT, RecordedAgent, wait_for, wait_for_hook
-from stored_data import ADDRESSES, DEAD_HOOK, PORT, copy_data, data_directory, hook_calls, members, muster
+from record_data import CLOCK_OFFSET, RECORDED_AT, RecordedAgent, output_argument, save_voter, wait_for, wait_for_hook
+from stored_data import ADDRESSES, DEAD_HOOK, PORT, copy_data, hook_calls, members, muster
 
 FIXTURE = Path(__file__).resolve().parent / "data/fb553bee"
 JOBS = [{"Name": name, "Start": RECORDED_AT, "Every": seconds * SECOND}
@@ -83,22 +80,8 @@ def record(output: Path) -> None:
                              config=provide("db", 5432, id="main", weight=3, address="10.0.0.9", check="none"))
         for agent in (voter, peer):
             stack.callback(agent.stop)
-        expected = produce(voter, peer)
-        voter.kill()
-        (output / "voter").mkdir(parents=True)
-        for file in data_directory(voter).iterdir():
-            shutil.copyfile(file, output / "voter" / file.name)
-    (output / "expected.json").write_text(json.dumps(expected, indent=1) + "\n")
-
-
-def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("output", metavar="OUTPUT", type=Path, help="the directory to create")
-    output = parser.parse_args().output.resolve()
-    if output.exists():
-        parser.error(f"{output} already exists; a recorded fixture is never overwritten")
-    record(output)
+        save_voter(voter, produce(voter, peer), output)
 
 
 if __name__ == "__main__":
-    main()
+    record(output_argument(__doc__))

@@ -196,14 +196,24 @@ def record(output: Path) -> None:
     (output / "expected.json").write_text(json.dumps(expected, indent=1) + "\n")
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+def save_voter(voter: MusterAgent, expected: dict[str, Any], output: Path) -> None:
+    """Kills the voter, and writes a fixture that consists of its data directory and its report."""
+    voter.kill()
+    (output / "voter").mkdir(parents=True)
+    for file in data_directory(voter).iterdir():
+        shutil.copyfile(file, output / "voter" / file.name)
+    (output / "expected.json").write_text(json.dumps(expected, indent=1) + "\n")
+
+
+def output_argument(description: str | None) -> Path:
+    """Returns the directory that the command line names."""
+    parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("output", metavar="OUTPUT", type=Path, help="the directory to create")
-    output = parser.parse_args().output.resolve()
+    output: Path = parser.parse_args().output.resolve()
     if output.exists():
         parser.error(f"{output} already exists; a recorded fixture is never overwritten")
-    record(output)
+    return output
 
 
 if __name__ == "__main__":
-    main()
+    record(output_argument(__doc__))

@@ -25,6 +25,7 @@ ADDRESSES = {
     "alive-peer": "127.19.0.2",
     "failed-peer": "127.19.0.3",
     "left-peer": "127.19.0.4",
+    "second-failed-peer": "127.19.0.5",
 }
 
 WAITING_HOOK = "deploy"

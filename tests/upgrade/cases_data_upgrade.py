@@ -28,7 +28,7 @@ def upgrade(agent):
 
 
 @case(budget=180)
-def serf_and_both_releases_keep_their_instances_while_others_use_member_data(run):
+def serf_and_the_first_two_releases_keep_their_instances_while_others_use_member_data(run):
     cluster = run.cluster()
     serf = cluster.add("serf").start()
     first, second = (use(cluster.add("muster"), programs).start(serf) for programs in (FIRST, SECOND))
@@ -63,7 +63,7 @@ def serf_and_both_releases_keep_their_instances_while_others_use_member_data(run
     check(refused.returncode == 1 and "upgrade" in refused.stderr, f"{refused}")
 
 
-@case_for_each_release(budget=120)
+@case_for_each_release((FIRST, SECOND), budget=120)
 def member_data_is_withdrawn_by_a_downgrade_and_returns_with_the_upgrade(run, programs):
     owner, reader = run.cluster().form("muster", "muster", data=True)
     owner.cli("data", "set", "k", "v")

@@ -8,7 +8,7 @@ from harness.agents import ROOT
 from harness.cases import case
 from harness.lock_api import LockApi
 from harness.waiting import check, check_equal, wait_until
-from releases import FIRST, SECOND
+from releases import FIRST, SECOND, THIRD, case_for_each_release
 
 sys.path.insert(0, os.path.join(ROOT, "agent/client"))
 import muster  # noqa: E402
@@ -45,11 +45,11 @@ def the_python_client_asks_for_an_upgrade_of_an_agent_that_lacks_a_request(run):
         check("upgrade it" in str(outcome), outcome)
 
 
-@case(budget=400)
-def locks_stay_held_through_a_rolling_upgrade_and_downgrade_of_three_voters(run):
+@case_for_each_release((SECOND, THIRD), budget=400)
+def locks_stay_held_through_a_rolling_upgrade_and_downgrade_of_three_voters(run, previous):
     cluster = run.cluster()
-    workers = [use(cluster.add("muster", profile="lan"), programs) for programs in (SECOND, TODAY)]
-    voters = [use(cluster.add("muster", data=True, profile="lan", extra=["--voter", "--expect=3"]), SECOND)
+    workers = [use(cluster.add("muster", profile="lan"), programs) for programs in (previous, TODAY)]
+    voters = [use(cluster.add("muster", data=True, profile="lan", extra=["--voter", "--expect=3"]), previous)
               for _ in range(3)]
     workers[0].start()
     for agent in workers[1:] + voters:
@@ -77,8 +77,8 @@ def locks_stay_held_through_a_rolling_upgrade_and_downgrade_of_three_voters(run)
             with LockApi(leader_of(voters)) as api:
                 return api.call("stats")["locks"][key]
 
-        versions = {voter.name: SECOND for voter in voters}
-        for programs in (TODAY, SECOND):
+        versions = {voter.name: previous for voter in voters}
+        for programs in (TODAY, previous):
             for voter in voters:
                 versions[voter.name] = programs
                 restart(voter, programs)

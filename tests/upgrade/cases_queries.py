@@ -6,7 +6,7 @@ import pathlib
 from cases_upgrade import KEY, TODAY, use
 from harness.waiting import check, check_equal, holds_for, wait_until
 from harness.world import World
-from releases import case_for_each_release
+from releases import FIRST, SECOND, THIRD, case_for_each_release
 
 
 def keyring_of(run, agent):
@@ -29,8 +29,8 @@ def mixed_cluster(run, previous, hosts=(None,) * 3):
     return agents
 
 
-@case_for_each_release(budget=90)
-def only_current_programs_exchange_query_outcomes(run, previous):
+@case_for_each_release((FIRST, SECOND), budget=90)
+def the_first_two_releases_exchange_no_query_outcomes(run, previous):
     new, old, serf = mixed_cluster(run, previous)
     use(new, TODAY)
     for agent, client in (old, previous), (old, TODAY), (new, previous):
@@ -43,6 +43,16 @@ def only_current_programs_exchange_query_outcomes(run, previous):
         check(f"no answer from {agent.name}: {reason}" in text, text)
     text = new.cli("query", "load", "--tag=role=web|db").stdout
     check(f"ack from {serf.name}" in text and old.name not in text, text)
+
+
+@case_for_each_release((THIRD,), budget=90)
+def later_releases_exchange_query_outcomes(run, previous):
+    new, old, serf = mixed_cluster(run, previous)
+    use(new, TODAY)
+    for agent, client in (old, TODAY), (new, previous), (new, TODAY):
+        text = agent.cli("query", "load", "--relay-factor=2", by=client).stdout
+        for member, reason in (new, "no hook"), (old, "no hook"), (serf, "only its ack"):
+            check(f"no answer from {member.name}: {reason}" in text, text)
 
 
 # A probe can fall into the cut.

@@ -11,16 +11,18 @@ ReleaseCase = Callable[[Run, Programs], None]
 # By the first seven digits of the commit.
 RELEASES = {os.path.basename(folder)[:7]: {name: os.path.join(folder, name) for name in ("musterd", "muster")}
             for folder in os.environ["PREVIOUS"].splitlines()}
-# The first release has neither locks nor services.
-FIRST, SECOND = RELEASES["8f1928d"], RELEASES["fb553be"]
+# The second release added locks and services. The third added the annex, member data and registrations.
+FIRST, SECOND, THIRD = RELEASES["8f1928d"], RELEASES["fb553be"], RELEASES["b63fd83"]
 
 
-def case_for_each_release(**options: Any) -> Callable[[ReleaseCase], None]:
+def case_for_each_release(among: tuple[Programs, ...] = tuple(RELEASES.values()),
+                          **options: Any) -> Callable[[ReleaseCase], None]:
     """Like `case`, but adds one case per release, whose name ends with the commit."""
     def mark(function: ReleaseCase) -> None:
         for commit, programs in RELEASES.items():
             def with_release(run: Run, programs: Programs = programs) -> None:
                 function(run, programs)
             with_release.__name__ = f"{function.__name__}_{commit}"
-            case(**options)(with_release)
+            if programs in among:
+                case(**options)(with_release)
     return mark

@@ -1,12 +1,12 @@
 """The areas of the public surface. Each is recorded in released/COMMIT/AREA.txt."""
 from harness.cases import Run
 
-from . import cli, clients, config, daemon, flags, hooks, locks, rpc, services, web
+from . import cli, clients, config, consul, daemon, documents, flags, hooks, locks, rpc, services, web
 from .items import Surface
 
-AREAS = {"cli": cli.collect, "clients": clients.collect, "config": config.collect, "daemon": daemon.collect,
-         "flags": flags.collect, "hooks": hooks.collect, "http": web.collect, "locks": locks.collect,
-         "rpc": rpc.collect, "services": services.collect}
+AREAS = {"cli": cli.collect, "clients": clients.collect, "config": config.collect, "consul": consul.collect,
+         "daemon": daemon.collect, "documents": documents.collect, "flags": flags.collect, "hooks": hooks.collect,
+         "http": web.collect, "locks": locks.collect, "rpc": rpc.collect, "services": services.collect}
 
 
 def collect(area: str, run: Run) -> dict[str, str]:

@@ -22,7 +22,8 @@ CPP_TYPES = {
     "Change": "seq time event subject from to tags cause by number payload",
     "Instance": "service id member address port weight healthy reason tags", "PickOptions": "by key count tags",
     "LockInfo": "name limit holders waiters", "LockInfo::Holder": "member slot token ttl kept",
-    "LockOptions": "limit ttl", "Lock": "", "Attachment": "",
+    "LockOptions": "limit ttl", "Lock": "", "Attachment": "", "Description": "tags meta",
+    "DescribedInstance": "description", "MemberData": "member status stale values",
     "Error": "", "News": "", "Duration": "", "Agent": "", "Ring": "", "LiveRing": "", "Watch": "", "Leadership": ""}
 # Symbol names do not cover return types, default arguments or inline functions, so these expressions do.
 CPP_EXPRESSIONS = """forever; Duration(); News(); as<Error>().what(); as<Member>().is_up(); Agent(); Agent().members();
@@ -32,7 +33,9 @@ CPP_EXPRESSIONS = """forever; Duration(); News(); as<Error>().what(); as<Member>
     as<Leadership>().term(); as<Leadership>().cluster(); as<Leadership>().left(); as<Leadership>().wait_lost();
     as<Instance>().endpoint(); Agent().services(); Agent().pick(""); Agent().report("", true); Agent().locks();
     Attachment(""); Attachment("").trouble(); Lock::wait(""); as<Lock>().token(); as<Lock>().slot();
-    as<Lock>().cluster(); as<Lock>().left(); as<Lock>().wait_lost(); as<Lock>().trouble()"""
+    as<Lock>().cluster(); as<Lock>().left(); as<Lock>().wait_lost(); as<Lock>().trouble();
+    Agent().services_with(""); Agent().pick_with("", {}); Agent().set_data("", ""); Agent().delete_data("");
+    Agent().get_data(""); Agent().list_data()"""
 CPP_PROLOGUE = r"""
 #include <muster/client.h>
 #include <cstdio>
@@ -46,7 +49,9 @@ template <class T> T& as();
 SHELL_CALLS = ("muster_members", "muster_self", "muster_leader", "muster_owners key", "muster_mine key",
                "muster_wait 10s --members 1", "muster_lock name --keep -- echo ran", "muster_locks",
                "muster_holders name", "muster_services web", "muster_pick web", "muster_report batch true",
-               "muster_report batch false", "muster_as_leader echo ran")
+               "muster_report batch false", "muster_data_set key value", "muster_data_get key",
+               "muster_data_get key a", "muster_data_delete key", "muster_data_get unknown",
+               "muster_as_leader echo ran")
 SERVICES = provide("web", 80, check="none", address="10.0.0.1") + provide("batch", 81, check="ttl", ttl="1h")
 
 
@@ -134,7 +139,9 @@ def collect_python(surface: Surface, agent: MusterAgent) -> None:
     watch = module.Watch(after="0", path=agent.socket)
     with (module.LiveRing(path=agent.socket) as ring, module.lead("job", DEADLINE, agent.socket) as leadership,
           module.lock("name", path=agent.socket) as lock, module.Attachment("api", 82, path=agent.socket) as attached):
-        for function, argument in (("locks", "name"), ("services", "web"), ("pick", "web")):
+        module.set_data("key", "value", path=agent.socket)
+        for function, argument in (("locks", "name"), ("services", "web"), ("pick", "web"), ("get_data", "key"),
+                                   ("list_data", "k")):
             surface.add_value(f"python {function}(): ", getattr(module, function)(argument, path=agent.socket))
         for instance in (watch, ring, ring.now(), leadership, lock, attached):
             for name, value in inspect.getmembers(instance, lambda value: not callable(value)):

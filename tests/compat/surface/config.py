@@ -15,12 +15,14 @@ Settings = dict[str, Any]
 
 EVENTS = """member-join member-leave member-failed member-update member-reap member-suspect member-cleared conflict user
     user:name query query:name leader-acquired leader-lost new-leader quorum-lost quorum-regained members-missing
-    members-back ring-changed start gap * all service-up service-down lock-acquired lock-released lock-lost lock-kept"""
+    members-back ring-changed start gap * all service-up service-down lock-acquired lock-released lock-lost lock-kept
+    job-claimed job-skipped"""
 # Keys that accept the same sample value.
 GROUPS: list[tuple[str, Any, str]] = [
     ("", 3, "event_rate event_burst"),
-    ("", "text", "node label rpc_auth http_files data_dir dns_domain"),
-    ("", True, "serf_stats allow_unencrypted"),
+    ("", "text", "node label rpc_auth http_files data_dir dns_domain datacenter discover"),
+    ("", True, "serf_stats allow_unencrypted dns_single_address extra_instances consul_writes_without_token"),
+    ("", "1s", "dns_ttl"),
     ("election.", "1h", "replace_after"),
     ("election.", 3, "priority"),
     ("service.", "1s", "ready_timeout"),
@@ -40,6 +42,7 @@ GROUPS: list[tuple[str, Any, str]] = [
         user_quiescent_period beacon_interval hold_time"""),
     ("cluster.", 1024, """max_intents_size event_buffer query_buffer queue_max user_event_size_limit query_size_limit
         query_response_size_limit query_timeout_mult max_queries max_members max_remembered"""),
+    ("cluster.", 1048576, "max_data_size"),
     ("cluster.", True, "rejoin_after_leave name_conflict_resolution hold_out"),
     ("ring.", "text", "name zone_tag weight_tag service"),
     ("ring.", 3, "vnodes replicas"),
@@ -47,8 +50,8 @@ GROUPS: list[tuple[str, Any, str]] = [
     ("hook.", "text", "name shell member"),
     ("hook.", 3, "retries concurrency queue"),
     ("hook.", "1s", "timeout batch debounce"),
-    ("provide.", "text", "name id"),
-    ("provide.", 3, "port weight rise fall"),
+    ("provide.", "text", "name id tls_server_name"),
+    ("provide.", 3, "port weight rise fall check_port"),
     ("provide.", "1s", "interval timeout ttl"),
 ]
 ENUMERATIONS = {
@@ -56,19 +59,23 @@ ENUMERATIONS = {
     "election.mode": "quorum view off", "election.timing": "standard steady fast",
     "ring.algorithm": "vnodes rendezvous", "hook.whose": "anybody self others",
     "hook.only": "always leader quorum majority", "hook.json": "stdin fd3", "hook.on": EVENTS,
-    "journal.keep": "1h 1000000000ns 1000000us 1000ms 1s 1m 1d", "provide.check": "tcp http attached none",
+    "journal.keep": "1h 1000000000ns 1000000us 1000ms 1s 1m 1d", "provide.check": "tcp http https attached none",
 }
+TOKEN = "a-token-for-the-tests-only"
 VOTER = {"voter": True, "data_dir": "text"}
 # Other keys that a key needs. None removes a key.
 REQUIRES: dict[str, Settings] = {"voter": VOTER, "expect": VOTER, "election.voters": VOTER,
                                  "hook.run": {"hook.shell": None}, "provide.path": {"provide.check": "http"},
                                  "provide.run": {"provide.check": "command"}, "provide.ttl": {"provide.check": "ttl"},
-                                 "provide.user": {"provide.check": "attached"}}
+                                 "provide.user": {"provide.check": "attached"},
+                                 **{f"provide.{key}": {"provide.check": "https"}
+                                    for key in ("method", "headers", "ca_file", "tls_verify", "tls_server_name")},
+                                 "provide.environment": {"provide.check": "command", "provide.run": ["true"]}}
 MINIMAL_TABLES: dict[str, Settings] = {"hook": {"hook.name": "text", "hook.on": "member-join", "hook.shell": "true"},
                                        "ring": {"ring.name": "text"},
                                        "provide": {"provide.name": "text", "provide.port": 80}}
 # Keys that contradict other samples. Each is tested in an agent of its own.
-EXCLUSIVE = ("ephemeral", "encrypt_key", "election.voters", "interface")
+EXCLUSIVE = ("ephemeral", "encrypt_key", "election.voters", "interface", "consul_token", "consul_token_file")
 ALIASES = {"tags": "tag", "keyring_file": "keyring", "event_handlers": "event_handler"}
 
 
@@ -83,7 +90,12 @@ def samples(ip: str) -> Settings:
         "election.cluster": "0123456789abcdef", "ring.filter": {"a": "b"}, "hook.run": ["true"],
         "hook.tags": {"a": "b"}, "hook.environment": {"A": "b"}, "hook.directory": "/", "interface": "lo",
         "dns_addr": f"{ip}:8600", "provide.address": "10.0.0.1", "provide.path": "/", "provide.run": ["true"],
-        "provide.user": "root"}
+        "provide.user": "root", "lock_users": ["root"], "lock_groups": ["root"], "http_socket": "http.sock",
+        "consul_addr": ip, "consul_token": TOKEN, "consul_token_file": "token",
+        "consul_check_networks": ["127.0.0.0/8"],
+        "provide.tags": ["a"], "provide.meta": {"a": "b"}, "provide.check_address": ip, "provide.method": "HEAD",
+        "provide.headers": {"A": "b"}, "provide.ca_file": "/etc/passwd", "provide.tls_verify": False,
+        "provide.environment": {"A": "b"}}
     return values | {alias: values[key] for alias, key in ALIASES.items()}
 
 
@@ -120,6 +132,7 @@ class Prober:
         self.api = f"--api={os.path.join(run.directory, 'agent.sock')}"
         self.musterd = [BINARIES["musterd"], self.api, f"--bind={self.ip}"]
         write_file(run, "keyring", json.dumps([KEY]))
+        write_file(run, "token", TOKEN)
 
     def validates(self, *flags: str, variables: dict[str, str] | None = None) -> bool:
         done = run_in(None, *self.musterd, "--validate", *flags, cwd=self.run.directory,
@@ -130,6 +143,8 @@ class Prober:
         settings = MINIMAL_TABLES.get(key.partition(".")[0], {}) | REQUIRES.get(key, {}) | {key: value}
         if key == "rpc_auth":
             settings["rpc_addr"] = self.ip
+        if key.startswith("consul_"):
+            settings["consul_addr"] = self.ip
         return self.validates(f"--config={write_file(self.run, 'probe.toml', as_toml(settings))}")
 
     def keys_from_environment(self, settings: Settings) -> set[str]:
@@ -166,9 +181,11 @@ def collect_keys(surface: Surface, prober: Prober, values: Settings) -> None:
 
 def collect_variables(surface: Surface, prober: Prober, values: Settings) -> None:
     values = {key: value for key, value in values.items() if key.partition(".")[0] not in MINIMAL_TABLES}
+    del values["discover"]  # An agent with this key would send multicast.
+    consul = {"consul_addr": prober.ip}
     groups = [{key: value for key, value in values.items() if key not in (*EXCLUSIVE, *ALIASES, "api", "bind")},
               {key: values[key] for key in ALIASES},
-              *(REQUIRES.get(key, {}) | {key: values[key]} for key in EXCLUSIVE)]
+              *(consul | REQUIRES.get(key, {}) | {key: values[key]} for key in EXCLUSIVE)]
     for group in groups:
         used = prober.keys_from_environment(group)
         for key, value in group.items():

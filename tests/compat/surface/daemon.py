@@ -10,6 +10,7 @@ from .items import Surface
 from .programs import DEADLINE, json_lines, write_file
 
 SCENARIOS = ("rolling-restart", "partition", "lossy", "overload", "mass-crash")
+CONSUL_SERVICE = '{"service": {"name": "a", "port": 80}}'
 TOKENS: list[tuple[str, list[str], dict[str, str]]] = [
     ("--rpc-auth", ["--rpc-auth=token"], {}), ("$MUSTER_RPC_AUTH", [], {"MUSTER_RPC_AUTH": "token"}),
     ("no token", [], {})]
@@ -24,6 +25,8 @@ def collect_commands(run: Run, surface: Surface) -> None:
         "without its keyring file": [f"--keyring={run.directory}/missing"],
         "import-serf with valid input": ["import-serf", write_file(run, "valid.json", '{"node_name": "a"}')],
         "import-serf with invalid input": ["import-serf", write_file(run, "invalid.json", "{")],
+        "import-consul with valid input": ["import-consul", write_file(run, "consul.json", CONSUL_SERVICE)],
+        "import-consul with invalid input": ["import-consul", write_file(run, "invalid.json", "{")],
         "rehearse with an unknown scenario": ["rehearse", "--scenario=unknown"],
     }
     for name, arguments in commands.items():

@@ -14,12 +14,19 @@ from harness.waiting import check
 from .items import Surface
 from .programs import DEADLINE, KEY, Background, write_file
 
+CHILD_FLAGS = ("--wait-children=1s", "--signal-all")
+INSTANCE_FILTERS = ("--instance-tag=a --instance-tag=b", "--meta=a=b --meta=c=d")
 # For each command: arguments that make it valid, then one probe per flag. The last word of a probe is the flag under
 # test, and words before it are flags that it requires. `a|b` lists enumerated values. A probe that starts with `!`
 # replaces the arguments of the command.
 MUSTER = {
-    "": ["!", "members --format=text|json", "members --rpc-auth=token", "--version", "-v", "--help", "-h"],
+    "": ["!", "members --format=text|json", "members --json", "members --rpc-auth=token", "--version", "-v", "--help",
+         "-h"],
     "config": [""],
+    "data delete": ["key"],
+    "data get": ["key", "--member=a"],
+    "data list": ["", "--member=a", "--prefix=a", "--wait"],
+    "data set": ["key value"],
     "doctor": [""],
     "drain off": [""],
     "drain on": ["", "--for=1m"],
@@ -35,6 +42,9 @@ MUSTER = {
     "hooks status": ["name"],
     "hooks test": ["name"],
     "info": ["", "--all"],
+    "jobs": [""],
+    "jobs list": [""],
+    "jobs remove": ["name", "! --id=5f1c0e9a7b23"],
     "join": ["{ip} {ip}:7946", "--replay"],
     "keygen": ["", "--keyring=new.keyring"],
     "keys install": [KEY],
@@ -50,18 +60,22 @@ MUSTER = {
     "leader transfer": ["name"],
     "leave": ["", "--for-good"],
     "lock": ["name -- true", "--limit=2", "--ttl=10s", "--wait=1s", "--no-wait", "--grace=1s", "--lost-status=9",
-             "--keep"],
+             "--keep", *CHILD_FLAGS],
     "locks": ["name"],
     "members": ["", "--status=alive|suspect|leaving|left|failed", "--name=a", "--tag=a=b --tag=c=d", "--detailed",
                 "--exclude-drained", "--watch", "--at=1|10m|2026-01-31T03:12:07Z"],
     "monitor": ["", "--log-level=trace|debug|info|warn|err|error"],
-    "once": ["name --every=1h -- true", "--wait=1s"],
-    "pick": ["name", "--by=round-robin|random|nearest", "--key=a", "-n=2", "--tag=a=b --tag=c=d"],
+    "once": ["name --every=1h -- true", "--wait=1s", "--time-zone=UTC", "--offset=1m"],
+    "pick": ["name", "--by=round-robin|random|nearest", "--key=a", "-n=2", "--tag=a=b --tag=c=d",
+             *INSTANCE_FILTERS],
     "query": ["name payload", "--filter-node=a --filter-node=b", "--filter-tag=a=b --filter-tag=c=d", "--timeout=1s",
-              "--no-ack", "--relay-factor=1"],
+              "--no-ack", "--relay-factor=1", "--tag=a=b --tag=c=d"],
     "reachability": [""],
     "release": ["name"],
     "reload": [""],
+    "render": ["template", "--status=alive", "--name=a", "--tag=a=b --tag=c=d", "--exclude-drained", "--healthy",
+               "--escape=percent|json", "--write=list", "--write=list --in-place", "--write=list --watch"],
+    "revoke": ["name", "--member=a", "--token=1"],
     "ring diff": ["--without=a", "! --without=a", "! --with=a:1", "! --at=1", "--ring=a"],
     "ring export": ["", "--ring=a"],
     "ring owners": ["key1 key2", "-n=2", "--distinct-zones", "--ring=a"],
@@ -69,12 +83,17 @@ MUSTER = {
     "ring status": ["", "--timeout=1s", "--ring=a"],
     "rtt": ["a b"],
     "run": ["--as-leader -- true", "! true --as-leader", "--no-wait", "--wait=1s", "--once=key",
-            "--once=key --lasts=1h", "--grace=10ms", "--hold-off=1s", "--lost-status=9", "--name=a", "--unfenced"],
-    "service fail": ["name.id", "--note=a"],
-    "service pass": ["name.id", "--note=a"],
-    "service run": ["name.id -- true", "--port=80", "--port=80 --weight=2", "--linger=1s"],
-    "services": ["name", "--healthy", "--tag=a=b --tag=c=d", "--local", "--format=text|json|nginx|haproxy",
-                 "--write=list", "--watch"],
+            "--once=key --lasts=1h", "--grace=10ms", "--hold-off=1s", "--lost-status=9", "--name=a", "--unfenced",
+            *CHILD_FLAGS],
+    "service drain": ["name.id"],
+    "service fail": ["name.id", "--note=a", "--check=a"],
+    "service pass": ["name.id", "--note=a", "--check=a"],
+    "service run": ["name.id -- true", "--port=80", "--port=80 --weight=2", "--linger=1s", "--port=80 --tag=a",
+                    "--port=80 --meta=a=b", "--ready-path=/", "--ready-command=true", *CHILD_FLAGS],
+    "service undrain": ["name.id"],
+    "services": ["name", "--healthy", "--tag=a=b --tag=c=d", "--local",
+                 "--format=text|json|nginx|nginx-servers|haproxy",
+                 "--write=list", "--write=list --in-place", "--watch", *INSTANCE_FILTERS],
     "tags delete": ["a b"],
     "tags set": ["a=b c=d"],
     "top": ["", "--once"],
@@ -82,14 +101,16 @@ MUSTER = {
     "unlock": ["name", "--member=a", "--wait=1s"],
     "version": [""],
     "voters add": ["name"],
+    "voters disable-annex": [""],
+    "voters enable-annex": [""],
     "voters list": [""],
-    "voters recover": ["a b"],
+    "voters recover": ["a b", "--accept-annex-loss"],
     "voters remove": ["name"],
     "voters replace": ["old new"],
     "voters target": ["3"],
     "wait": ["--timeout=1s --members=1", "! --leader --timeout=500ms|3s|2m|1h|1d", "! --timeout=1s --members=1",
              "--leader", "--voters=1", "--member=a=alive|a=suspect|a=leaving|a=left|a=failed|a=none", "--ring-agreed",
-             "--ring-agreed --ring=a"],
+             "--ring-agreed --ring=a", "--service=name.id", "--service=name --count=2", "--service=name --on=a"],
     "watch": ["-- true", "--on=all", "--from=0", "--cursor=cursor", "--name=a", "--timeout=1s", "--retries=1",
               "--on-failure=stop|skip"],
 }
@@ -99,7 +120,9 @@ MUSTERD = {
          "--ephemeral", "--profile=lan|wan|local|fast", "--label=a", "--keyring=keyring", "--data-dir=data --voter",
          "--data-dir=data --voter --expect=3", "--event-handler=true --event-handler=user=true",
          "--log-level=trace|debug|info|warn|error", "--log-format=text|json", "--validate", "--version", "--help",
-         "-h", "--interface=lo", "--dns-addr={ip}:8600"],
+         "-h", "--interface=lo", "--dns-addr={ip}:8600", "--discover=a", "--http-socket=http.sock",
+         "--consul-addr={ip}:8500"],
+    "import-consul": ["consul.json"],
     "import-serf": ["serf.json serf.json"],
     "rehearse": ["--scenario=lossy", "! --scenario=lossy", "--nodes=3", "--seed=2", "--format=text|json"],
 }
@@ -157,7 +180,8 @@ def probe_command(surface: Surface, prober: Prober, program: str, command: str, 
 
 def collect(run: Run, surface: Surface) -> None:
     prober = Prober(run)
-    for name, text in {"empty.toml": "", "serf.json": "{}", "keyring": f'["{KEY}"]'}.items():
+    for name, text in {"empty.toml": "", "serf.json": "{}", "keyring": f'["{KEY}"]', "template": "text",
+                       "consul.json": '{"service": {"name": "a", "port": 80}}'}.items():
         write_file(run, name, text)
     for program, commands in (("muster", MUSTER), ("musterd", MUSTERD)):
         for command, table in commands.items():

@@ -12,7 +12,8 @@ from .rpc import Connection
 from .rpc_client import Message
 from .single_voter import SingleVoter
 
-EVENTS = ("lock-acquired", "lock-released", "lock-lost", "lock-kept")
+STREAMED_EVENTS = ("lock-acquired", "lock-released", "lock-lost", "lock-kept")
+EVENTS = (*STREAMED_EVENTS, "job-claimed", "job-skipped")
 YEAR = 365 * 86400
 
 
@@ -60,9 +61,27 @@ def collect_commands(voter: SingleVoter) -> None:
         voter.retry(command, "recorded", *options, "--", "sh", "-c", f"{voter.recorder} {command} </dev/null")
 
 
+def collect_administration(voter: SingleVoter) -> None:
+    """Adds the revocation of locks, the list and removal of jobs, and the annex. The jobs exist already."""
+    voter.site.get("/v1/jobs")
+    with LockApi(voter.a) as client:
+        for number, api in enumerate(voter.apis):
+            hold = client.acquire(f"revoked-{api.encoding}", 30 + number)
+            call_until(api, "released", "lock-revoke", Name=hold["Name"], Token=hold["Token"])
+            api.call("jobs")
+            call_until(api, "released", "job-remove", Name=api.encoding)
+            for action in ("enable", "disable"):
+                api.call("voters-annex", {"Action": action})
+        client.acquire("revoked", 40)
+        for line, code in (("revoke revoked --member=a", 0), ("revoke unknown", None), ("jobs list", 0),
+                           ("jobs remove job", 0), ("jobs remove unknown", None), ("voters enable-annex", 0),
+                           ("voters disable-annex", 0)):
+            voter.cli.run(line, until=code)
+
+
 def collect(run: Run, surface: Surface) -> None:
     voter = SingleVoter(run, surface, EVENTS)
-    streams = [(api, api.client.call("stream", {"Type": ",".join(EVENTS)})[0])
+    streams = [(api, api.client.call("stream", {"Type": ",".join(STREAMED_EVENTS)})[0])
                for api in voter.apis if api.encoding != "serf"]
     with LockApi(voter.a) as client:
         client.acquire("expires", 1, ttl=2)
@@ -77,6 +96,7 @@ def collect(run: Run, surface: Surface) -> None:
     for api, seq in streams:
         api.records("stream", seq)
     voter.site.add_metrics("muster_(lock|job)")
+    collect_administration(voter)
 
     without_voters = voter.cluster.add("muster", profile="lan").start()
     with LockApi(without_voters) as client:

@@ -17,12 +17,12 @@ class SingleVoter(Scenario):
     """A scenario with only agent `a` and no stages. Its clients add what they see to `surface`."""
 
     def __init__(self, run: Run, surface: Surface, events: tuple[str, ...], tables: str = "") -> None:
-        """Hooks record `events`. `tables` is more configuration, in which {recorder} is the recorder's path."""
+        """Hooks record `events`. `tables` is more configuration, which may use {recorder} and the agent's {ip}."""
         self.run, self.cluster, self.surface, self.events = run, run.cluster(), surface, events
         self.recorder, self.calls = make_recorder(run)
         ip = self.cluster.address()
         config = (f'http_addr = "{ip}:{HTTP_PORT}"\ndns_addr = "{ip}:{DNS_PORT}"\n'
-                  + tables.format(recorder=self.recorder)
+                  + tables.format(recorder=self.recorder, ip=ip)
                   + hook("hook", ",".join(events), run=[self.recorder, "hook"])
                   + hook("hook-json", ",".join(events), run=[self.recorder, "hook-json"], json="stdin"))
         self.a = self.cluster.add("muster", "a", ip=ip, config=config, data=True, profile="lan", tags={"role": "web"},
