@@ -17,7 +17,6 @@ bool is_listed_before(const InstanceInfo& a, const InstanceInfo& b) {
 }
 
 struct PeerSummary {
-    std::size_t known = 0;  // peers that have not left
     bool any_alive = false;
     bool self_leaves = false;
     std::set<BytesView> departed;  // members that are leaving or have left, including this one
@@ -28,12 +27,10 @@ PeerSummary summarize_peers(const std::vector<api::MemberInfo>& members) {
     for (const api::MemberInfo& member : members) {
         if (member.status == "leaving" || member.status == "left")
             peers.departed.insert(member.name);
-        if (!member.self.value_or(false)) {
-            peers.known += member.status == "left" ? 0U : 1U;
+        if (!member.self.value_or(false))
             peers.any_alive = peers.any_alive || member.status == "alive";
-        } else {
+        else
             peers.self_leaves = peers.departed.contains(member.name);
-        }
     }
     return peers;
 }
@@ -132,14 +129,10 @@ Result<void> StableView::update(TimePoint now, api::ServicesReply all,
     }
     Instances next = with_descriptions(std::move(all.instances));
     const auto listed = std::ssize(next);
-    next = guard_.apply(now, std::move(next), contact);
+    next = guard_.apply_with_failover(now, std::move(next), contact);
     Instances kept(next.begin() + listed, next.end());
     next.erase(next.begin() + listed, next.end());
-    // The loss of the only peer is more likely its crash, and a pair of hosts must fail over.
-    if (peers.known == 1)
-        restore_last_instances(std::move(kept), next);
-    else
-        restore_instances(std::move(kept), next);
+    restore_instances(std::move(kept), next);
     // Clients use this agent's last answer until it has restarted, so nothing expires then.
     restore_last_instances(track_departures(now, peers.departed, !peers.self_leaves), next);
     shown_ = std::move(next);

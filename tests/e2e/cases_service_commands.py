@@ -1,6 +1,7 @@
 """`muster services --watch`, `muster service run`, and services in the Python and shell clients."""
 import os
 import pathlib
+import re
 import signal
 import sys
 
@@ -92,6 +93,28 @@ def v5_an_agent_that_leaves_with_the_only_instance_keeps_the_proxy_configuration
     agent.terminate()
     wait_for_output(watch, "no agent answers")
     check("weight=1" in file.read_text(), file.read_text)
+
+
+@case(budget=120)
+def a_proxy_in_a_cluster_of_two_fails_over_to_its_own_server(run):
+    proxy, peer = run.cluster().form("muster", "muster")
+    file = pathlib.Path(run.directory, "web.conf")
+
+    def wait_for_servers(*agents):
+        wanted = sorted(f"{agent.ip}:8080" for agent in agents)
+        wait_until(lambda: file.exists() and sorted(re.findall(r"server (\S+) weight", file.read_text())) == wanted, 60,
+                   lambda: f"the servers {wanted}: {watch.output()}")
+
+    for agent in (proxy, peer):
+        agent.cli("tags", "set", "svc.web=8080/up")
+    watch = Background.muster(run, proxy, "services", "web", "--healthy", "--format=nginx", f"--write={file}",
+                              "--watch")
+    wait_for_servers(proxy, peer)
+    peer.kill()
+    wait_for_servers(proxy)
+    # The peer may only be cut off, so it is better than no server.
+    proxy.cli("tags", "set", "svc.web=8080/down")
+    wait_for_servers(peer)
 
 
 @case(budget=180, needs="root")

@@ -111,4 +111,25 @@ IsolationGuard::Instances IsolationGuard::apply(TimePoint now, Instances listed,
     return listed;
 }
 
+IsolationGuard::Instances IsolationGuard::apply_with_failover(TimePoint now, Instances listed,
+                                                              const PeerContact& contact) {
+    const auto peers = std::count_if(
+        contact.members.begin(), contact.members.end(),
+        [](const auto& member) { return !member.self.value_or(false) && member.status != "left"; });
+    if (peers != 1)
+        return apply(now, std::move(listed), contact);
+    std::set<Bytes> served;
+    for (const InstanceInfo& instance : listed)
+        if (instance.healthy)
+            served.insert(instance.service);
+    const auto count = std::ssize(listed);
+    Instances all = apply(now, std::move(listed), contact);
+    all.erase(std::remove_if(all.begin() + count, all.end(),
+                             [&](const auto& kept) { return served.contains(kept.service); }),
+              all.end());
+    if (std::ssize(all) == count)
+        kept_members_ = 0;
+    return all;
+}
+
 }  // namespace muster::api

@@ -43,6 +43,9 @@ public:
     // Returns `listed`, followed by the kept instances as they were when healthy. `listed` is the
     // agent's list, including the unhealthy instances.
     Instances apply(TimePoint now, Instances listed, const PeerContact& contact);
+    // Like apply(), but in a cluster of two it keeps only instances of services that have no other
+    // healthy one. The loss of the only peer is more likely its crash, and a pair must fail over.
+    Instances apply_with_failover(TimePoint now, Instances listed, const PeerContact& contact);
     // Returns the number of members whose instances the last apply() kept.
     std::size_t kept_members() const { return kept_members_; }
 

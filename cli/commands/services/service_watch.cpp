@@ -58,8 +58,8 @@ Result<api::ServicesReply> ServiceWatch::next_list(InstanceFeed& feed, Clock::du
         guard_.needs_contact(instances) ? feed.peer_contact() : PeerContact{};
     if (!contact)
         return contact.error();
-    instances =
-        guard_.apply(TimePoint(Clock::now().time_since_epoch()), std::move(instances), *contact);
+    instances = guard_.apply_with_failover(TimePoint(Clock::now().time_since_epoch()),
+                                           std::move(instances), *contact);
     if (options_.request.healthy)
         std::erase_if(instances, [](const auto& each) { return !each.healthy; });
     return reply;
