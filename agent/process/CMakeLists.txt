@@ -11,6 +11,7 @@ add_library(muster_process STATIC
     process_pool.cpp
     program.cpp
     reaper.cpp
+    stop_recipients.cpp
     supervisor.cpp
     unsignallable.cpp)
 target_link_libraries(muster_process PUBLIC muster_os muster_swim)

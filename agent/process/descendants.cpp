@@ -45,7 +45,11 @@ std::string stat_of(pid_t pid) {
     return {text, size};
 }
 
-std::vector<pid_t> children_of(pid_t parent) {
+bool kernel_lists_children() {
+    return access("/proc/thread-self/children", R_OK) == 0;
+}
+
+std::vector<pid_t> listed_children(pid_t parent) {
     const std::string tasks = "/proc/" + std::to_string(parent) + "/task/";
     const std::unique_ptr<DIR, int (*)(DIR*)> threads(opendir(tasks.c_str()), &closedir);
     std::vector<pid_t> children;
@@ -63,7 +67,7 @@ std::vector<pid_t> walk_children(const std::vector<pid_t>& excluded) {
     std::set<pid_t> seen(excluded.begin(), excluded.end());
     std::vector<pid_t> found{getpid()};
     for (std::size_t next = 0; next < found.size(); ++next) {
-        for (const pid_t child : children_of(found[next]))
+        for (const pid_t child : listed_children(found[next]))
             if (seen.insert(child).second)
                 found.push_back(child);
     }
@@ -80,6 +84,17 @@ pid_t parent_in_stat(const std::string& stat) {
     if (name_end == std::string::npos || stat.size() < name_end + state)
         return 0;
     return parse_pid(std::string_view(stat).substr(name_end + state)).value_or(0);
+}
+
+std::vector<pid_t> children_of(pid_t parent) {
+    if (kernel_lists_children())
+        return listed_children(parent);
+    std::vector<pid_t> children;
+    for_each_process([&](pid_t pid) {
+        if (parent_in_stat(stat_of(pid)) == parent)
+            children.push_back(pid);
+    });
+    return children;
 }
 
 std::vector<pid_t> descendants_of(pid_t root, const std::vector<pid_t>& excluded) {
@@ -101,8 +116,7 @@ std::vector<pid_t> descendants_of(pid_t root, const std::vector<pid_t>& excluded
 }
 
 std::vector<pid_t> own_descendants(const std::vector<pid_t>& excluded) {
-    const bool lists_children = access("/proc/thread-self/children", R_OK) == 0;
-    return lists_children ? walk_children(excluded) : descendants_of(getpid(), excluded);
+    return kernel_lists_children() ? walk_children(excluded) : descendants_of(getpid(), excluded);
 }
 
 bool others_in_group(pid_t leader) {

@@ -14,6 +14,9 @@ namespace muster::process {
 // process name may contain any character.
 pid_t parent_in_stat(const std::string& stat);
 
+// Returns the children of `parent` in no particular order.
+std::vector<pid_t> children_of(pid_t parent);
+
 // Returns the descendants of `root` in no particular order, omitting `excluded` and their
 // descendants. A concurrent fork may be missed, so repeat the call until none remain.
 std::vector<pid_t> descendants_of(pid_t root, const std::vector<pid_t>& excluded = {});

@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <csignal>
+#include <map>
 #include <string_view>
 #include <system_error>
 
@@ -20,6 +21,7 @@
 #include "agent/process/kill_switch.h"
 #include "agent/process/program.h"
 #include "agent/process/reaper.h"
+#include "agent/process/stop_recipients.h"
 #include "agent/process/unsignallable.h"
 #include "swim/base/errno_text.h"
 
@@ -34,6 +36,9 @@ constexpr int max_wait_ms = 1000;
 // survivor after this long, and the rounds of SIGKILL slow down.
 constexpr Duration survivor_timeout = std::chrono::seconds(1);
 constexpr int slow_kill_round_ms = 100;
+constexpr Duration default_child_wait = std::chrono::seconds(10);
+// The kernel does not report that a process has left its session, so the supervisor polls.
+constexpr Duration session_poll_interval = std::chrono::milliseconds(50);
 // Replaces ChildPolicy::wait after a request to stop or a crash. It lets a pipe's reader finish.
 constexpr Duration brief_child_wait = std::chrono::milliseconds(250);
 constexpr Duration switch_update_interval = std::chrono::milliseconds(200);
@@ -41,6 +46,10 @@ constexpr Duration switch_update_interval = std::chrono::milliseconds(200);
 void print_warning(const std::string& text) {
     const std::string line = "muster: " + text + "\n";
     (void)!write(STDERR_FILENO, line.data(), line.size());
+}
+
+bool is_stop_signal(int signal) {
+    return signal == SIGTERM || signal == SIGINT || signal == SIGQUIT;
 }
 
 int shell_status(int wait_status) {
@@ -110,6 +119,7 @@ public:
         : program_(program),
           grace_(command.grace),
           children_(command.children),
+          child_wait_(children_.wait.value_or(default_child_wait)),
           cgroup_(cgroup),
           guard_(guard),
           control_(control),
@@ -140,6 +150,7 @@ private:
         const pid_t supervisor = getpid();
         if (!guard_.shares_group)
             setsid();
+        session_ = getsid(0);
         int gate[2] = {-1, -1};
         main_ = pipe2(gate, O_CLOEXEC) == 0 ? fork() : -1;
         if (main_ < 0) {
@@ -187,27 +198,58 @@ private:
         }
     }
 
+    bool was_sent_to_group(int signal) {
+        const bool witnessed = witness_.received(signal, wait_ms(clock_.now(), never));
+        // A sender that reaches the supervisor too selects processes by name, as pkill does.
+        return !take_pending(signal) && witnessed;
+    }
+
     void forward(int signal) {
         const TimePoint now = clock_.now();
         // An interactive program outlives SIGINT and SIGQUIT, so they count only for a while.
         if (is_stop_request(signal)) {
             stopping_until_ =
-                std::max(stopping_until_, signal == SIGTERM ? never : now + children_.wait);
+                std::max(stopping_until_, signal == SIGTERM ? never : now + child_wait_);
         }
-        // A sender that reaches the supervisor too selects processes by name, as pkill does.
-        const bool witnessed = witness_.received(signal, wait_ms(now, never));
-        const bool to_group = !take_pending(signal) && witnessed;
-        if (children_.signal_all) {
-            for (const pid_t pid : descendants_of(getpid(), {witness_.pid()}))
-                if (!to_group || getpgid(pid) != guard_.group)
-                    kill(pid, signal);
-        } else if (!main_exited() && !to_group) {
-            kill(main_, signal);
-        } else if (const pid_t group = main_exited() ? -1 : getpgid(main_);
-                   group > 1 && group != guard_.group) {
-            kill(-group, signal);
+        const bool to_group = was_sent_to_group(signal);
+        const pid_t main_group = main_exited() ? -1 : getpgid(main_);
+        // Without a terminal, or under timeout(1), the command is not in the signalled group.
+        const bool relay =
+            to_group && !children_.signal_all && main_group > 1 && main_group != guard_.group;
+        const auto has_it_from_group = [&](pid_t pid) {
+            const pid_t group = getpgid(pid);
+            return to_group && (group == guard_.group || (relay && group == main_group));
+        };
+        const std::vector<pid_t> recipients = recipients_of(signal);
+        if (to_group)
+            note_group_signal(guard_.group, signal);
+        if (relay) {
+            note_group_signal(main_group, signal);
+            kill(-main_group, signal);
             take_pending(signal);
         }
+        for (const pid_t pid : recipients)
+            if (!has_it_from_group(pid) && kill(pid, signal) == 0)
+                note_signal(pid, signal);
+    }
+
+    std::vector<pid_t> recipients_of(int signal) const {
+        if (children_.signal_all)
+            return descendants_of(getpid(), {witness_.pid()});
+        if (main_exited())
+            return {};
+        return is_stop_signal(signal) ? stop_recipients(main_) : std::vector{main_};
+    }
+
+    void note_signal(pid_t pid, int signal) {
+        if (is_stop_signal(signal))
+            asked_to_stop_[pid] |= signal == SIGTERM;
+    }
+
+    void note_group_signal(pid_t group, int signal) {
+        for (const pid_t pid : own_descendants({witness_.pid()}))
+            if (getpgid(pid) == group)
+                note_signal(pid, signal);
     }
 
     // The shell sees only the guard, so the guard stops and continues with the main process.
@@ -232,6 +274,9 @@ private:
             stopping_until_ = never;
         main_exited_at_ = clock_.now();
         running_.close();
+        // A signal to the group can end the main process before the guard has reported it.
+        if (guard_.shares_group && !terminating_ && was_sent_to_group(SIGTERM))
+            note_group_signal(guard_.group, SIGTERM);
         witness_.stop();
     }
 
@@ -244,7 +289,21 @@ private:
         if (!main_exited())
             return never;
         return main_exited_at_ +
-               (exited_on_request() ? std::min(children_.wait, brief_child_wait) : children_.wait);
+               (exited_on_request() ? std::min(child_wait_, brief_child_wait) : child_wait_);
+    }
+
+    // Returns true while the wait for the remaining processes depends on their sessions.
+    bool watches_session() const { return main_exited() && !terminating_ && !children_.wait; }
+
+    // The main process may have started its own session, as under setsid(1).
+    bool any_left_in_session() const {
+        const std::vector<pid_t> pids = own_descendants();
+        // A process that exits during the scan can hide its children. It still counts, as a zombie
+        // or as an error, so the next scan decides.
+        return std::any_of(pids.begin(), pids.end(), [this](pid_t pid) {
+            const pid_t session = getsid(pid);
+            return session < 0 || session == session_ || session == main_;
+        });
     }
 
     // Returns the timeout for a wait that ends by `until`, and before the next signal is due.
@@ -270,8 +329,30 @@ private:
         // After a request to stop, only SIGKILL is worth a report.
         if (!exited_on_request())
             note_leftovers();
-        signal_descendants(getpid(), SIGTERM);
+        if (stops_in_order())
+            terminate_unattended();
+        else
+            signal_descendants(getpid(), SIGTERM);
         signal_descendants(getpid(), SIGCONT);
+    }
+
+    bool stops_in_order() const {
+        return terminating_ && !exit_.lost && exited_on_request() && !asked_to_stop_.empty();
+    }
+
+    // Sends SIGTERM to the processes that have not had it. It leaves the workers of a process that
+    // was asked to stop to that process, so call it again when one may have exited.
+    void terminate_unattended() {
+        std::vector<pid_t> pids = children_of(getpid());
+        for (std::size_t next = 0; next < pids.size(); ++next) {
+            if (!asked_to_stop_.contains(pids[next])) {
+                const std::vector<pid_t> children = children_of(pids[next]);
+                pids.insert(pids.end(), children.begin(), children.end());
+            }
+        }
+        for (const pid_t pid : pids)
+            if (!std::exchange(asked_to_stop_[pid], true))
+                kill(pid, SIGTERM);
     }
 
     // Reaps all children that have exited. Returns true if no child remains.
@@ -295,9 +376,13 @@ private:
             descendant_switches_.update();
             next_switch_update_ = clock_.now() + switch_update_interval;
         }
+        if (watches_session() && !any_left_in_session())
+            child_wait_ = {};
         const TimePoint now = clock_.now();
         if (!terminating_ && (guard_gone_ || now >= std::min(terminate_at_, children_deadline())))
             begin_termination(now);
+        else if (stops_in_order())
+            terminate_unattended();
         const bool killing = terminating_ && now >= kill_at_;
         if (killing) {
             note_leftovers();
@@ -309,7 +394,8 @@ private:
             exit_if_unkillable();
         const int round_ms = overdue ? slow_kill_round_ms : kill_round_ms;
         pollfd fds[] = {{guard_gone_ ? -1 : control_, POLLIN, 0}, {sigchld_fd, POLLIN, 0}};
-        poll(fds, 2, killing ? round_ms : wait_ms(now, next_switch_update_));
+        const TimePoint next_poll = watches_session() ? now + session_poll_interval : never;
+        poll(fds, 2, killing ? round_ms : wait_ms(now, std::min(next_switch_update_, next_poll)));
         signalfd_siginfo ignored[8];
         while (read(sigchld_fd, ignored, sizeof ignored) > 0) {
         }
@@ -336,6 +422,7 @@ private:
     Program& program_;
     const Duration grace_;
     const ChildPolicy children_;
+    Duration child_wait_;  // zero once no process is left to wait for
     const CommandCgroup& cgroup_;
     const GuardProcess guard_;
     const int control_;
@@ -348,6 +435,8 @@ private:
     GroupWitness witness_;
     os::Clock clock_;
     pid_t main_ = -1;
+    pid_t session_ = -1;                   // in which the command started
+    std::map<pid_t, bool> asked_to_stop_;  // true if the process has had SIGTERM
     TimePoint terminate_at_;
     TimePoint kill_at_;
     TimePoint main_exited_at_ = never;
@@ -367,8 +456,7 @@ bool has_terminal() {
 bool is_stop_request(int signal) {
     struct sigaction action{};
     sigaction(signal, nullptr, &action);
-    return (signal == SIGTERM || signal == SIGINT || signal == SIGQUIT) &&
-           action.sa_handler != SIG_IGN;
+    return is_stop_signal(signal) && action.sa_handler != SIG_IGN;
 }
 
 Error exec_unsupervised(const SupervisedCommand& command) {

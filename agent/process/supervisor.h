@@ -46,8 +46,10 @@ bool is_stop_request(int signal);
 
 // How to treat the processes of a command other than its main one.
 struct ChildPolicy {
-    Duration wait = std::chrono::seconds(10);  // from the main process's exit to SIGTERM
-    bool signal_all = false;                   // they get forwarded signals too
+    // From the main process's exit to SIGTERM. nullopt selects 10 s, and ends the wait as soon as
+    // no process is left in the command's session.
+    std::optional<Duration> wait = {};
+    bool signal_all = false;  // all of them get forwarded signals
 };
 
 struct SupervisedCommand {
@@ -92,7 +94,7 @@ public:
     // Replaces the deadlines. Has no effect once termination has started.
     void set_deadlines(const KillDeadlines& deadlines) const;
     // Forwards a signal that the guard has received to the processes that would have got it without
-    // a guard, unless they have it already.
+    // a guard, unless they have it already. A request to stop also goes to stop_recipients().
     void send_signal(int signal) const;
     // Returns a descriptor that becomes readable when the supervisor reports or exits.
     int descriptor() const { return report_; }

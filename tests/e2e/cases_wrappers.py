@@ -19,6 +19,7 @@ LOCK = "muster lock $ID --ttl 30s --"
 RUN = "muster run --as-leader --no-wait --name $ID --"
 ONCE = "muster once $ID --every 1d --time-zone Asia/Kolkata --offset 3h --"
 SERVICE = "muster service run web --port 9 --"
+SUPERVISORS = [LOCK, RUN, SERVICE]
 WRAPPERS = ["env", LOCK, RUN, ONCE, SERVICE, f"{ONCE} {RUN} {LOCK} {SERVICE}"]
 
 # A main process and a worker that print each signal. On SIGWINCH, both exit after the earlier signals.
@@ -35,13 +36,41 @@ if worker:
     os.kill(worker, got)
     os.wait()
 """
+# A server that prints each request to stop. It takes longer to stop its worker than a wrapper waits before it
+# terminates what a shell has left behind, so a second signal or one for the worker shows in the output.
+ORDERLY = """
+import os, signal
+wanted = [signal.SIGHUP, signal.SIGINT, signal.SIGQUIT, signal.SIGTERM, signal.SIGWINCH]
+signal.pthread_sigmask(signal.SIG_BLOCK, wanted)
+worker = os.fork()
+def show(number):
+    os.write(2, f"<{'main' if worker else 'worker'} {signal.Signals(number).name[3:]}>".encode())
+if not worker:
+    while (got := signal.sigwait(wanted)) != signal.SIGWINCH:
+        show(got)
+else:
+    os.write(2, b"ready\\n")
+    show(signal.sigwait(wanted))
+    while late := signal.sigtimedwait(wanted, 0.5):
+        show(late.si_signo)
+    os.kill(worker, signal.SIGWINCH)
+    os.wait()
+"""
+TRAP = 'trap \'echo "<trap>"; exit 3\' TERM INT QUIT\n'
+SHEBANGS = {"sh": "/bin/sh", "dash": "/bin/dash", "bash": "/bin/bash", "env": "/usr/bin/env bash"}
+# A detached process that prints <waited> unless it is terminated well before the default of --wait-children.
+HELPER = "setsid sh -c 'sleep 5; echo \"<waited>\"' &"
 # These names are in the working directory of each shell.
 FILES = {"server": f"exec {sys.executable} -S server.py", "server.py": SERVER,
          "prompt": 'echo ready; read -r word </dev/tty; echo "<$word>"',
          "script": '"$@"; echo "<next $?>"',
          "forker": 'trap "" TERM HUP; echo $$ >main; echo ready; read -r _\n'
                    'sleep 100 & echo $! >child; setsid sleep 100 & echo $! >daemon; echo ready; wait',
-         "pid": 'echo $$ >pid.txt; exec "$@"'}
+         "pid": 'echo $$ >pid.txt; exec "$@"',
+         "orderly": f"#!{sys.executable} -S{ORDERLY}",
+         "helper": HELPER, "sorter": f"{HELPER}\nprintf '<b>\\n<a>\\n' | tee >(sleep 0.5; sort >out) >/dev/null",
+         "sleeper": "#!/bin/sh\necho ready >&2; exec sleep 100",
+         **{f"{name}-job": f'#!{shell}\n{TRAP}eval "$*"; echo "<next>"' for name, shell in SHEBANGS.items()}}
 
 
 class Shell:
@@ -51,6 +80,7 @@ class Shell:
         self.directory = pathlib.Path(tempfile.mkdtemp(dir=run.directory))
         for name, text in FILES.items():
             (self.directory / name).write_text(text)
+            (self.directory / name).chmod(0o700)
         self.terminal, inner = os.openpty()
         self.output, self.position = "", 0
         environment = ENVIRONMENT | {
@@ -100,6 +130,10 @@ def signalled(launcher, names, kill=os.kill):
     return [f"{launcher} sh pid $W sh server\n", READY, *steps, send("WINCH")]
 
 
+def stopped(command, *names, launcher="", kill=os.kill):
+    return [f"{launcher} sh pid $W {command}\n", READY, *(send(name, kill) for name in names or ["TERM"])]
+
+
 def received(names, *processes):
     return [f"{process} {name}" for name in names for process in processes] + ["0"]
 
@@ -128,6 +162,34 @@ BEHAVIOURS = {
 }
 
 
+# Here a wrapper differs from the bare command, whose shell would keep the request to itself.
+STOPS = {
+    **{f"a script for {name}": (stopped(f"./{name}-job ./sleeper"), ["trap", "3"]) for name in SHEBANGS},
+    **{f"SIG{name} for a script": (stopped("./bash-job ./orderly", name), [f"main {name}", "trap", "3"])
+       for name in ("INT", "QUIT", "TERM")},
+    "no terminal": (stopped("./sh-job ./orderly", launcher=NO_TERMINAL), ["main TERM", "trap", "3"]),
+    "nested shells": (stopped("./sh-job \"./bash-job '(./sleeper; :)'\""), ["trap", "trap", "3"]),
+    "a pipeline": (stopped("./bash-job 'sleep 100 | ./orderly'"), ["main TERM", "trap", "3"]),
+    "a shell that execs a server": (stopped("sh -c 'exec ./orderly'"), ["main TERM", "0"]),
+    "a server that outlives its shell": (stopped("sh -c './orderly; :'"), ["main TERM", "143"]),
+    "a child in its own session": (stopped("./sh-job setsid ./orderly"), ["main TERM", "trap", "3"]),
+    "a script that logs through a pipe": (stopped("./bash-job 'exec > >(cat); ./sleeper'"), ["trap", "3"]),
+    "a reload before the request": (stopped("./sh-job 'trap : HUP; ./orderly'", "HUP", "TERM"),
+                                    ["main TERM", "trap", "3"]),
+    **{f"the group {where}": (stopped("sh -c './orderly; :'", launcher=launcher, kill=os.killpg),
+                              ["main TERM", "worker TERM", "143"])
+       for where, launcher in (("on a terminal", ""), ("without a terminal", NO_TERMINAL))},
+    "the group, and a child outside it": (stopped("./sh-job setsid ./orderly", kill=os.killpg),
+                                          ["main TERM", "trap", "3"]),
+}
+LEFTOVERS = {
+    "a detached helper": (["$W bash helper\n", see("terminated process")], ["0"]),
+    "a detached helper without a terminal": ([f"{NO_TERMINAL} $W bash helper\n", see("terminated process")], ["0"]),
+    "late output beside a detached helper": (["$W bash sorter; cat out\n"], ["a", "b", "0"]),
+    "late output in a session that the command started": (["$W setsid bash sorter; cat out\n"], ["a", "b", "0"]),
+}
+
+
 def sole_voter(run):
     agent = run.cluster().add("muster", data=True, config='[election]\ntiming = "steady"\n',
                               extra=["--voter", "--expect=1"]).start()
@@ -152,10 +214,28 @@ def a_wrapped_command_behaves_like_the_bare_command(run):
             check_behaviour(run, agent, wrapper, name, steps, expected)
 
 
+@case(needs="muster", budget=240)
+def a_request_to_stop_reaches_the_children_of_a_shell_once(run):
+    agent = sole_voter(run)
+    for name, (steps, expected) in STOPS.items():
+        for wrapper in SUPERVISORS:
+            check_behaviour(run, agent, wrapper, name, steps, expected)
+
+
+@case(needs="muster", budget=120)
+def a_wrapper_waits_only_for_processes_in_the_session_of_its_command(run):
+    agent = sole_voter(run)
+    for wrapper in SUPERVISORS:
+        for name, (steps, expected) in LEFTOVERS.items():
+            check_behaviour(run, agent, wrapper, name, steps, expected)
+        check_behaviour(run, agent, f"{wrapper}wait-children 1h --", "a daemon that is waited for on request",
+                        ["$W setsid --fork sh -c 'sleep 0.5; echo \"<late>\"'\n"], ["late", "0"])
+
+
 @case(needs="muster", budget=120)
 def a_wrapper_signals_and_terminates_the_remaining_processes(run):
     agent = sole_voter(run)
-    for wrapper in (LOCK, RUN, SERVICE):
+    for wrapper in SUPERVISORS:
         check_behaviour(run, agent, f"{wrapper}signal-all --", "--signal-all", signalled("", SIGNALS),
                         received(SIGNALS, "main", "worker"))
         check_behaviour(run, agent, f"{wrapper}wait-children 100ms --", "a child that stays",

@@ -14,6 +14,7 @@
 #include "agent/os/clock.h"
 #include "agent/process/command_cgroup.h"
 #include "agent/process/descendants.h"
+#include "agent/process/stop_recipients.h"
 
 namespace muster::process {
 namespace {
@@ -94,6 +95,29 @@ TEST_CASE("parent_in_stat: handles spaces and parentheses in the process name") 
     CHECK(parent_in_stat("12 (a) R 9 (b) S 7 12") == 7);
     CHECK(parent_in_stat("12 (sh) S") == 0);
     CHECK(parent_in_stat("") == 0);
+}
+
+TEST_CASE("is_shell_name: accepts paths, login shells and versions, but not similar names") {
+    for (const char* name : {"sh", "/usr/bin/dash", "-bash", "ksh93", "/bin/zsh-5.9"})
+        CHECK(is_shell_name(name));
+    for (const char* name : {"", "-", "93", "ssh", "/bin/sh/", "dash-app", "job.sh", "busybox"})
+        CHECK_FALSE(is_shell_name(name));
+}
+
+TEST_CASE("Supervisor: a worker gets SIGTERM once it has outlived the server that was to stop it") {
+    const Pipe pipe;
+    // The subshell is the server. Its worker starts after the request, and so has not had it.
+    SupervisedCommand script = shell("(trap 'sleep 600 & sleep 0.3; exit' TERM; echo ready" +
+                                     pipe.out() + "; while :; do sleep 0.01; done); :");
+    script.grace = 1h;
+    SupervisedProcess command;
+    REQUIRE(command.start(script, {never, never}));
+    REQUIRE(pipe.line() == "ready");
+    command.send_signal(SIGTERM);
+    pollfd report{command.descriptor(), POLLIN, 0};
+    CHECK(poll(&report, 1, 30'000) == 1);
+    command.kill_all();
+    CHECK(nothing_left());
 }
 
 TEST_CASE("own_cgroup: finds the cgroup under a mount of the cgroup v2 root") {
