@@ -61,6 +61,7 @@ add_library(muster_api STATIC
     server/event_filter.cpp
     server/listeners.cpp
     server/pending_queries.cpp
+    server/router.cpp
     server/rpc_session.cpp
     server/server.cpp
     server/socket_connection.cpp

@@ -14,15 +14,18 @@ struct CommandSpec {
     Result<void> (*check)(const Value& body, std::string_view name) = nullptr;
 };
 
+// CommandSpec::check. It is not a lambda, so that all commands with one type of request share it.
+template <class Request>
+Result<void> check_decoding(const Value& body, std::string_view name) {
+    const Result<Request> request = decode<Request>(body, name);
+    return request ? Result<void>() : request.error();
+}
+
 // REQUIRES: `command` outlives the result.
 template <class Request, class Reply>
 CommandSpec command_spec(const Command<Request, Reply>& command) {
     static_assert(requires(Request request) { request.fields(); }, "a request needs a field table");
-    const auto check = [](const Value& body, std::string_view name) -> Result<void> {
-        const Result<Request> request = decode<Request>(body, name);
-        return request ? Result<void>() : request.error();
-    };
-    return {&command, type_of<Request>, type_of<Reply>, check};
+    return {&command, type_of<Request>, type_of<Reply>, check_decoding<Request>};
 }
 
 }  // namespace muster::api

@@ -2,7 +2,6 @@
 // agent/api/handlers adds them all.
 #pragma once
 
-#include <algorithm>
 #include <functional>
 #include <memory>
 #include <string>
@@ -17,9 +16,11 @@
 namespace muster::api {
 
 struct Route {
-    const CommandInfo* command = nullptr;
     // Decodes the body and calls the handler. Returns an error if the body is malformed.
-    std::function<Result<void>(const Value& body, const UntypedCall& call)> handle = {};
+    using Handle = std::function<Result<void>(const Value& body, const UntypedCall& call)>;
+
+    const CommandInfo* command = nullptr;
+    Handle handle = {};
     // Encodes the body of a failed call. Serf's clients read a body after an error, too.
     std::function<std::string(format::Encoding encoding)> error_body = {};
     CommandSpec spec = {};
@@ -42,8 +43,7 @@ public:
             std::invoke(handler, context, *std::move(request), Call<Reply>(call));
             return {};
         };
-        return routes_.emplace_back(
-            Route{&command, handle, error_body_of(NoBody{}), command_spec(command)});
+        return add_route(command_spec(command), handle);
     }
 
     // Makes an object that lives as long as the router, for state that all connections share.
@@ -55,11 +55,7 @@ public:
     }
 
     // Returns null if there is no such command.
-    const Route* find(std::string_view name) const {
-        const auto is_named = [name](const Route& route) { return route.command->name == name; };
-        const auto found = std::find_if(routes_.begin(), routes_.end(), is_named);
-        return found != routes_.end() ? &*found : nullptr;
-    }
+    const Route* find(std::string_view name) const;
 
     const std::vector<Route>& routes() const { return routes_; }
 
@@ -70,6 +66,9 @@ public:
     }
 
 private:
+    // The part of add() that is the same for all commands, and so is compiled only once.
+    Route& add_route(const CommandSpec& spec, Route::Handle handle);
+
     std::vector<Route> routes_;
     std::vector<std::shared_ptr<void>> owned_;
 };
