@@ -1,5 +1,10 @@
+# Runs the CLI against a scripted agent. The client library's tests use it too.
+add_library(muster_cli_test_agent STATIC agent.cpp)
+target_link_libraries(muster_cli_test_agent
+    PUBLIC muster_cli muster_fake_backend muster_asio muster_json muster_version muster_test_main
+    PRIVATE muster_test_options)
+
 muster_test(cli_tests
-    agent.cpp
     command_line_test.cpp
     context_test.cpp
     cursor_test.cpp
@@ -28,13 +33,12 @@ muster_test(cli_tests
     wait_test.cpp
     watch_test.cpp
     ../api/vectors.cpp
-    LIBS muster_cli muster_fake_backend muster_asio muster_json muster_version)
+    LIBS muster_cli_test_agent)
 
 # `muster top` polls the agent from its own thread.
 muster_test(top_tests
-    agent.cpp
     top_poller_test.cpp
     top_screen_test.cpp
     top_test.cpp
-    LIBS muster_cli muster_fake_backend muster_asio muster_json muster_version
+    LIBS muster_cli_test_agent
     THREADED)

@@ -7,7 +7,5 @@ muster_test(client_tests
     ring_copy_test.cpp
     services_test.cpp
     watch_test.cpp
-    ../cli/agent.cpp
-    LIBS muster_client muster_cli muster_api_client muster_fake_backend muster_asio muster_json
-        muster_version
+    LIBS muster_client muster_cli_test_agent
     THREADED)
