@@ -17,6 +17,7 @@ option(MUSTER_FUZZ "Build the fuzz targets (clang only)" OFF)
 option(MUSTER_WERROR "Treat warnings as errors" OFF)
 option(MUSTER_RECORD_WARNINGS "Save each object's warnings beside it, for tests/support/build.sh" OFF)
 option(MUSTER_UNITY "Compile sources and tests in batches, which halves the time of a first build" OFF)
+option(MUSTER_QUICK "Fully optimise only the protocol libraries. Such a build cannot be installed" OFF)
 set(MUSTER_SANITIZE "" CACHE STRING "Sanitizers, as -fsanitize takes them: address,undefined or thread")
 
 if(MUSTER_FUZZ AND NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
@@ -30,8 +31,8 @@ include(GNUInstallDirs)
 if(NOT CMAKE_CXX_COMPILER_LAUNCHER)
     set(CMAKE_CXX_COMPILER_LAUNCHER sh ${PROJECT_SOURCE_DIR}/tests/support/cached.sh ${PROJECT_SOURCE_DIR})
 endif()
-# Users and tests share the release build. A warning must not stop a user's build, so the tests look
-# for warnings afterwards.
+# Users and tests share the quick and release builds. A warning must not stop a user's build, so the
+# tests look for warnings afterwards.
 if(MUSTER_RECORD_WARNINGS)
     list(PREPEND CMAKE_CXX_COMPILER_LAUNCHER bash ${PROJECT_SOURCE_DIR}/tests/support/record_warnings.sh)
 endif()
@@ -106,6 +107,9 @@ target_compile_definitions(muster_version INTERFACE MUSTER_VERSION="${PROJECT_VE
 include(CheckLinkerFlag)
 check_linker_flag(CXX "-static-libstdc++;-static-libgcc" MUSTER_HAS_STATIC_RUNTIME)
 
+if(MUSTER_QUICK)
+    install(CODE [[message(FATAL_ERROR "This build is not fully optimised. Build and install the preset `release`.")]])
+endif()
 # After `sudo cmake --install`, the manifest belongs to root, and the user could not rewrite it.
 install(CODE "file(REMOVE [[${PROJECT_BINARY_DIR}/install_manifest.txt]])")
 
@@ -141,6 +145,17 @@ function(muster_static_program target)
     target_compile_options(${target}_static PRIVATE $<TARGET_PROPERTY:${target},COMPILE_OPTIONS>)
     # -static-pie must follow the -pie that CMake adds.
     target_link_libraries(${target}_static PRIVATE ${libraries} -static-pie)
+endfunction()
+
+# muster_link_first(TARGET LIBRARY...) links these libraries ahead of a program's own objects. The
+# linker keeps the first copy of each template function. Without this, optimised libraries would call
+# the copies of less optimised code, and simulations would take a third longer.
+function(muster_link_first target)
+    if(TARGET ${target})
+        list(TRANSFORM ARGN REPLACE ".+" "$<TARGET_FILE:\\0>" OUTPUT_VARIABLE files)
+        list(JOIN files "," files)
+        target_link_options(${target} PRIVATE "-Wl,--whole-archive,${files},--no-whole-archive")
+    endif()
 endfunction()
 
 # muster_c_library(TARGET HEADER LIBRARY...) adds the interface target of a C library. It is linked by
@@ -224,50 +239,74 @@ add_subdirectory(cli)
 set(CMAKE_UNITY_BUILD OFF)
 muster_static_program(musterd)
 muster_static_program(muster)
-# The release preset compiles each library as one unit, so that its templates are optimised once. The
-# CLI is the largest and the last to start, and would leave the other cores idle.
-if(CMAKE_BUILD_TYPE STREQUAL "Release")
-    set_target_properties(muster_cli PROPERTIES UNITY_BUILD_BATCH_SIZE 27)
-endif()
-if(TARGET muster_client_shared)
-    add_dependencies(muster muster_client_shared)  # so that building the programs is enough to install
-endif()
 
-# Cold code is optimised for size, which makes it a third smaller than -O2. musterd's own source is
-# not, because the linker keeps the first copy of each template, including std::string's.
-if(CMAKE_BUILD_TYPE STREQUAL "Release")
-    set(cold_targets muster_daemon muster muster_cli muster_process)
-    foreach(target ${cold_targets})
-        target_compile_options(${target} PRIVATE -Os)
+# muster_find_libraries(VARIABLE FOLDER...) appends the static libraries in and below the folders.
+function(muster_find_libraries variable)
+    foreach(folder ${ARGN})
+        get_directory_property(targets DIRECTORY ${folder} BUILDSYSTEM_TARGETS)
+        foreach(target ${targets})
+            get_target_property(type ${target} TYPE)
+            if(type STREQUAL "STATIC_LIBRARY")
+                list(APPEND ${variable} ${target})
+            endif()
+        endforeach()
+        get_directory_property(children DIRECTORY ${folder} SUBDIRECTORIES)
+        muster_find_libraries(${variable} ${children})
     endforeach()
-endif()
-
-# muster_use_standard_headers(FOLDER): gives the precompiled header to the libraries in and below
-# FOLDER. Cold code has other flags, and so cannot use it.
-function(muster_use_standard_headers folder)
-    get_directory_property(targets DIRECTORY ${folder} BUILDSYSTEM_TARGETS)
-    foreach(target ${targets})
-        get_target_property(type ${target} TYPE)
-        if(type STREQUAL "STATIC_LIBRARY" AND NOT target IN_LIST cold_targets)
-            target_precompile_headers(${target} REUSE_FROM muster_standard_headers)
-        endif()
-    endforeach()
-    get_directory_property(children DIRECTORY ${folder} SUBDIRECTORIES)
-    foreach(child ${children})
-        muster_use_standard_headers(${child})
-    endforeach()
+    return(PROPAGATE ${variable})
 endfunction()
-# The release build parses the common standard headers once. The other builds do not, so they still
-# notice a missing include.
-if(MUSTER_UNITY AND CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+
+# muster_share_headers(NAME LIBRARY... [OPTIONS FLAG...]) precompiles the common standard headers for
+# libraries that have these flags. Debug builds do not, so they still notice a missing include.
+function(muster_share_headers name)
+    if(NOT MUSTER_UNITY OR NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+        return()
+    endif()
+    cmake_parse_arguments(PARSE_ARGV 1 ARG "" "" "OPTIONS")
     file(CONFIGURE OUTPUT empty.cpp CONTENT "")
-    add_library(muster_standard_headers STATIC ${PROJECT_BINARY_DIR}/empty.cpp)
-    target_link_libraries(muster_standard_headers PRIVATE muster_options)
-    target_precompile_headers(muster_standard_headers PRIVATE
+    add_library(${name} STATIC ${PROJECT_BINARY_DIR}/empty.cpp)
+    target_link_libraries(${name} PRIVATE muster_options)
+    target_compile_options(${name} PRIVATE ${ARG_OPTIONS})
+    target_precompile_headers(${name} PRIVATE
         <algorithm> <array> <charconv> <chrono> <deque> <functional> <map> <memory> <optional> <set> <span>
         <string> <variant> <vector>)
-    muster_use_standard_headers(swim)
-    muster_use_standard_headers(agent)
+    foreach(library ${ARG_UNPARSED_ARGUMENTS})
+        target_precompile_headers(${library} REUSE_FROM ${name})
+    endforeach()
+endfunction()
+
+# The protocol libraries are those that the simulator runs. They have the same flags in the quick and
+# release builds, so that ccache shares them. All other libraries are glue.
+set(protocol muster_swim muster_format muster_cluster muster_election muster_locks muster_lock_holder
+    muster_data muster_ring muster_services muster_node muster_sim)
+muster_find_libraries(glue swim agent daemon cli)
+list(REMOVE_ITEM glue ${protocol})
+
+if(CMAKE_BUILD_TYPE STREQUAL "Release")
+    # The presets compile each library as one unit, so that its templates are compiled once. The CLI is
+    # the largest and the last to start, and would leave the other cores idle.
+    set_target_properties(muster_cli PROPERTIES UNITY_BUILD_BATCH_SIZE 27)
+    if(MUSTER_QUICK)
+        # -Og compiles faster than -O0, which has to emit every small template function.
+        foreach(target ${glue} musterd muster)
+            target_compile_options(${target} PRIVATE -Og)
+        endforeach()
+        muster_link_first(musterd muster_swim muster_cluster muster_election muster_node muster_sim)
+        muster_share_headers(muster_standard_headers ${protocol})
+        muster_share_headers(muster_glue_headers ${glue} OPTIONS -Og)
+    else()
+        # Cold code is optimised for size, which makes it a third smaller than -O2. musterd's own source
+        # is not, because the linker keeps the first copy of each template, including std::string's.
+        set(cold muster_daemon muster_cli muster_process)
+        foreach(target ${cold} muster)
+            target_compile_options(${target} PRIVATE -Os)
+        endforeach()
+        list(REMOVE_ITEM glue ${cold})
+        muster_share_headers(muster_standard_headers ${protocol} ${glue})
+        if(TARGET muster_client_shared)
+            add_dependencies(muster muster_client_shared)  # so that building the programs is enough to install
+        endif()
+    endif()
 endif()
 
 # Simulations under the sanitizers take three times as long unless these libraries are optimised.

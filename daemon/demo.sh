@@ -19,8 +19,8 @@ for name in ${!MUSTER_@}; do
     unset "$name"
 done
 
-musterd=build/release/daemon/musterd
-muster=build/release/cli/muster
+musterd=build/quick/daemon/musterd
+muster=build/quick/cli/muster
 timeout_s=60
 work=
 clients=() # the background processes that are not agents
@@ -97,16 +97,16 @@ echo "all packages are installed"
 say "Build musterd and muster (the first build takes about 10 CPU-minutes)"
 work=$(mktemp -d "${TMPDIR:-/tmp}/muster-demo.XXXXXX") || fail "cannot create a temporary directory"
 started=$SECONDS
-if [ ! -f build/release/build.ninja ]; then
+if [ ! -f build/quick/build.ninja ]; then
     # Skip the tests, which need more packages.
-    cmake --preset release -DMUSTER_TESTS=OFF >"$work/configure.log" 2>&1 ||
+    cmake --preset quick -DMUSTER_TESTS=OFF >"$work/configure.log" 2>&1 ||
         fail "cmake failed to configure the build"
     rm "$work/configure.log"
 fi
 # Run Ninja directly, because `cmake --build` does not pass SIGTERM on.
 mkfifo "$work/progress" || fail "cannot create a pipe in $work"
 spawn "$work/progress" env NINJA_STATUS='[%f/%t] ' \
-    ninja -C build/release -j "${CMAKE_BUILD_PARALLEL_LEVEL:-$(nproc)}" musterd muster
+    ninja -C build/quick -j "${CMAKE_BUILD_PARALLEL_LEVEL:-$(nproc)}" musterd muster
 clients+=("$pid")
 show_progress <"$work/progress"
 if ! wait "$pid"; then
@@ -265,5 +265,5 @@ fi
 
 clean_up
 trap - EXIT
-say "Done. All agents have stopped, and the programs remain in build/release"
+say "Done. All agents have stopped, and the programs remain in build/quick"
 echo "demo: ok"

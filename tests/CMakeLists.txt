@@ -12,6 +12,16 @@ add_library(muster_test_options INTERFACE)
 target_link_libraries(muster_test_options INTERFACE muster_options)
 target_compile_options(muster_test_options INTERFACE -O0 -U_FORTIFY_SOURCE)
 
+# clang compiles test code in two thirds of the time that g++ takes, so the quick build uses it if it
+# is installed. The libraries under test still come from g++.
+if(MUSTER_QUICK AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    find_program(MUSTER_CLANG clang++)
+    if(MUSTER_CLANG)
+        list(PREPEND CMAKE_CXX_COMPILER_LAUNCHER
+            bash ${CMAKE_CURRENT_SOURCE_DIR}/support/use_clang.sh ${CMAKE_CXX_COMPILER} ${MUSTER_CLANG})
+    endif()
+endif()
+
 # Catch2's main is slow to compile, so all test programs share one copy.
 add_library(muster_test_main STATIC support/main.cpp)
 target_link_libraries(muster_test_main PUBLIC muster_options Catch2::Catch2 PRIVATE muster_test_options)
@@ -21,14 +31,16 @@ if(Catch2_VERSION VERSION_GREATER_EQUAL 3)
     target_include_directories(muster_test_main SYSTEM PUBLIC support/catch2_v3)
 endif()
 
-# Tests have other flags than the libraries, so they get their own precompiled header, with Catch2.
+# Tests have other flags than the libraries, so they get their own precompiled header, with Catch2 and
+# the headers that most of them use.
 if(TARGET muster_standard_headers)
     # A program, because the header must be compiled with the same flags as its users.
     add_executable(muster_test_headers ${PROJECT_BINARY_DIR}/empty.cpp)
     target_link_libraries(muster_test_headers PRIVATE muster_test_main muster_test_options)
     target_precompile_headers(muster_test_headers PRIVATE
         <algorithm> <array> <catch2/catch.hpp> <chrono> <deque> <filesystem> <fstream> <functional> <map>
-        <memory> <optional> <set> <span> <sstream> <string> <thread> <variant> <vector>)
+        <memory> <optional> <set> <span> <sstream> <string> <thread> <variant> <vector>
+        ${PROJECT_SOURCE_DIR}/agent/history/change.h ${PROJECT_SOURCE_DIR}/agent/node/node.h)
 endif()
 function(muster_use_test_headers name)
     if(TARGET muster_test_headers)
@@ -41,20 +53,20 @@ set(MUSTER_TEST_ENVIRONMENT
     ASAN_OPTIONS=detect_stack_use_after_return=1:strict_string_checks=1
     UBSAN_OPTIONS=print_stacktrace=1)
 
-# muster_batch(NAME VARIABLE): replaces the *_test.cpp files in the list VARIABLE with generated
-# sources that each include up to 12 of them. See support/batch.sh.
+# muster_batch(NAME VARIABLE): replaces the *_test.cpp and *_fuzz.cpp files in the list VARIABLE with
+# generated sources that each include up to 20 of them. See support/batch.sh.
 add_custom_target(test_batches)  # generates the sources without compiling them, for clang-tidy
 function(muster_batch name variable)
     set(script ${PROJECT_SOURCE_DIR}/tests/support/batch.sh)
     set(sources ${${variable}})
     set(waiting ${sources})
-    list(FILTER sources EXCLUDE REGEX "_test\\.cpp$")
-    list(FILTER waiting INCLUDE REGEX "_test\\.cpp$")
+    list(FILTER sources EXCLUDE REGEX "_(test|fuzz)\\.cpp$")
+    list(FILTER waiting INCLUDE REGEX "_(test|fuzz)\\.cpp$")
     list(TRANSFORM waiting PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
     set(batches)
     set(number 0)
     while(waiting)
-        list(SUBLIST waiting 0 12 files)
+        list(SUBLIST waiting 0 20 files)
         list(REMOVE_ITEM waiting ${files})
         set(batch ${CMAKE_CURRENT_BINARY_DIR}/${name}_batch${number}.cpp)
         add_custom_command(OUTPUT ${batch} COMMAND bash ${script} ${batch} ${files}
@@ -102,38 +114,6 @@ function(muster_test name)
     if(ARG_THREADED)
         add_dependencies(threaded_tests ${name})
         set_tests_properties(${tests} PROPERTIES LABELS threaded)
-    endif()
-endfunction()
-
-# muster_link_first(NAME libraries...): links these libraries ahead of the program's own objects.
-# The linker keeps the first copy of each template function. Without this, the optimised libraries
-# would call the tests' unoptimised copies, and simulations would take a third longer.
-function(muster_link_first name)
-    if(TARGET ${name})
-        list(TRANSFORM ARGN REPLACE ".+" "$<TARGET_FILE:\\0>" OUTPUT_VARIABLE files)
-        list(JOIN files "," files)
-        target_link_options(${name} PRIVATE "-Wl,--whole-archive,${files},--no-whole-archive")
-    endif()
-endfunction()
-
-# muster_fuzz(NAME source LIBS targets...): a fuzz target whose source defines
-# LLVMFuzzerTestOneInput, with its corpus in corpus/NAME/. With MUSTER_FUZZ, `fuzz_NAME` is a
-# libFuzzer program. Otherwise it is an ordinary test that replays the corpus.
-add_custom_target(fuzz_targets)
-function(muster_fuzz name source)
-    cmake_parse_arguments(PARSE_ARGV 2 ARG "" "" "LIBS")
-    set(corpus ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
-    add_executable(fuzz_${name} ${source})
-    target_link_libraries(fuzz_${name} PRIVATE muster_options ${ARG_LIBS})
-    if(MUSTER_FUZZ)
-        target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)
-        add_dependencies(fuzz_targets fuzz_${name})
-        add_test(NAME fuzz_${name} COMMAND fuzz_${name} -runs=0 ${corpus})
-    else()
-        target_link_libraries(fuzz_${name} PRIVATE muster_corpus_replay muster_test_options)
-        muster_use_test_headers(fuzz_${name})
-        add_test(NAME corpus_${name} COMMAND fuzz_${name} ${corpus})
-        set_tests_properties(corpus_${name} PROPERTIES ENVIRONMENT "${MUSTER_TEST_ENVIRONMENT}")
     endif()
 endfunction()
 

@@ -1,8 +1,31 @@
-# The main() of the programs that replay a corpus without libFuzzer.
-add_library(muster_corpus_replay OBJECT EXCLUDE_FROM_ALL replay.cpp)
-target_link_libraries(muster_corpus_replay PRIVATE muster_test_options)
+# muster_fuzz(NAME source LIBS targets...): a fuzz target whose source defines
+# LLVMFuzzerTestOneInput, with its corpus in corpus/NAME/. With MUSTER_FUZZ, `fuzz_NAME` is a
+# libFuzzer program. Otherwise the target is part of `corpus_replay`, and a test replays its corpus.
+add_custom_target(fuzz_targets)
+function(muster_fuzz name source)
+    cmake_parse_arguments(PARSE_ARGV 2 ARG "" "" "LIBS")
+    set(corpus ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
+    if(MUSTER_FUZZ)
+        add_executable(fuzz_${name} ${source})
+        target_link_libraries(fuzz_${name} PRIVATE muster_options ${ARG_LIBS})
+        target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)
+        add_dependencies(fuzz_targets fuzz_${name})
+        add_test(NAME fuzz_${name} COMMAND fuzz_${name} -runs=0 ${corpus})
+        return()
+    endif()
+    # Each target's function is named after its file. support/batch.sh does the same in a batch.
+    cmake_path(GET source STEM function)
+    set_property(SOURCE ${source} PROPERTY COMPILE_DEFINITIONS LLVMFuzzerTestOneInput=run_${function})
+    string(APPEND declarations "extern \"C\" Target run_${function};\n")
+    string(APPEND entries "    {\"${name}\", run_${function}},\n")
+    list(APPEND sources ${source})
+    list(APPEND libraries ${ARG_LIBS})
+    add_test(NAME corpus_${name} COMMAND corpus_replay ${name} ${corpus})
+    set_tests_properties(corpus_${name} PROPERTIES ENVIRONMENT "${MUSTER_TEST_ENVIRONMENT}")
+    return(PROPAGATE declarations entries sources libraries)
+endfunction()
 
-# One fuzz target for each decoder, and one for the node. See tests/CMakeLists.txt.
+# One fuzz target for each decoder, and one for the node.
 muster_fuzz(annex annex_fuzz.cpp LIBS muster_locks)
 muster_fuzz(api api_fuzz.cpp LIBS muster_fake_backend)
 muster_fuzz(config config_fuzz.cpp LIBS muster_daemon)
@@ -23,3 +46,13 @@ muster_fuzz(seal seal_fuzz.cpp LIBS muster_swim)
 muster_fuzz(section section_fuzz.cpp LIBS muster_services)
 muster_fuzz(serf serf_fuzz.cpp LIBS muster_cluster)
 muster_fuzz(stream stream_fuzz.cpp LIBS muster_swim)
+
+if(NOT MUSTER_FUZZ)
+    if(MUSTER_UNITY)
+        muster_batch(corpus_replay sources)
+    endif()
+    configure_file(targets.cpp.in targets.cpp @ONLY)
+    add_executable(corpus_replay replay.cpp ${CMAKE_CURRENT_BINARY_DIR}/targets.cpp ${sources})
+    target_link_libraries(corpus_replay PRIVATE muster_test_options ${libraries})
+    muster_use_test_headers(corpus_replay)
+endif()

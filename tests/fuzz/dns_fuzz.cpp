@@ -33,7 +33,7 @@ void check(BytesView query, Transport transport, std::size_t max_size, const Zon
         return;
     MUSTER_ASSERT(response->message.size() <= max_size);
     MUSTER_ASSERT(response->message.starts_with(query.substr(0, 2)));
-    const auto parsed = test::parse_response(response->message);
+    const auto parsed = dns::test::parse_response(response->message);
     MUSTER_ASSERT(parsed.has_value());
     MUSTER_ASSERT(response->rcode == Rcode::NoError || parsed->answers.empty());
     // Two responders must not answer each other.

@@ -1,5 +1,5 @@
-// Runs a fuzz target on its corpus without libFuzzer, as a regression test in every build. Fails if
-// the corpus is empty.
+// corpus_replay TARGET FOLDER...: runs a fuzz target on its corpus without libFuzzer, as a
+// regression test in every build. Fails if the corpus is empty.
 #include <cstddef>
 #include <cstdint>
 #include <cstdio>
@@ -8,7 +8,7 @@
 #include <iterator>
 #include <string>
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size);
+#include "tests/fuzz/targets.h"
 
 namespace {
 
@@ -20,8 +20,14 @@ std::string read(const std::filesystem::path& path) {
 }  // namespace
 
 int main(int count, char** arguments) {
+    const auto targets = muster::fuzz::targets();
+    const auto target = targets.find(count > 1 ? arguments[1] : "");
+    if (target == targets.end()) {
+        std::fputs("usage: corpus_replay TARGET FOLDER...\n", stderr);
+        return 2;
+    }
     std::size_t replayed = 0;
-    for (int i = 1; i < count; ++i) {
+    for (int i = 2; i < count; ++i) {
         for (const auto& entry : std::filesystem::recursive_directory_iterator(arguments[i])) {
             if (!entry.is_regular_file())
                 continue;
@@ -29,8 +35,7 @@ int main(int count, char** arguments) {
             // Print the name first, in case the input crashes the process.
             std::printf("%s (%zu bytes)\n", entry.path().filename().c_str(), bytes.size());
             std::fflush(stdout);
-            LLVMFuzzerTestOneInput(reinterpret_cast<const std::uint8_t*>(bytes.data()),
-                                   bytes.size());
+            target->second(reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size());
             ++replayed;
         }
     }

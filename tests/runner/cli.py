@@ -31,7 +31,7 @@ def parse(arguments: Sequence[str]) -> argparse.Namespace:
     mode.add_argument("--full", action="store_true", help="run every suite once, with sanitizers")
     mode.add_argument("--deep", action="store_true", help="also run fuzzers, planted faults, soak and many seeds")
     mode.add_argument("--changed", action="store_true",
-                      help="run the linters, and the suites beyond the quick ones that recent changes affect")
+                      help="run the linters, the remaining seeds, and the other suites that recent changes affect")
     mode.add_argument("--list", action="store_true", help="list the suites")
     mode.add_argument("suite", nargs="?", metavar="SUITE", help="run only this suite")
     parser.add_argument("pattern", nargs="?", metavar="PATTERN", help="run only the cases that match")
@@ -43,7 +43,8 @@ def print_suites() -> None:
     print(f"{'SUITE':16}{'RUNS IN':20}WHAT IT TESTS")
     for step in suites.STEPS:
         if not step.is_setup:
-            runs_in = [mode for mode, names in modes.items() if step.name in names] + ["CI"] * bool(step.paths)
+            in_ci = bool(step.paths) or step.name in suites.EVERY_CHANGE
+            runs_in = [mode for mode, names in modes.items() if step.name in names] + ["CI"] * in_ci
             print(f"{step.name:16}{' '.join(runs_in):20}{step.summary}"
                   + (f" (PATTERN: {step.pattern})" if step.pattern else ""))
 
@@ -67,7 +68,7 @@ def affected_suites() -> list[str]:
     reasons = selection.affected(files, suites.STEPS)
     for name, file in reasons.items():
         print(f"{name} is affected by {file}")
-    return [*suites.LINTERS, *reasons]
+    return [*suites.EVERY_CHANGE, *reasons]
 
 
 def choose_steps(options: argparse.Namespace) -> list[Step]:

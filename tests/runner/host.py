@@ -19,6 +19,9 @@ def environment(step: Step, user: Mapping[str, str]) -> dict[str, str]:
     """Returns the environment in which `step` runs, given the user's."""
     kept = {name: value for name, value in user.items()
             if INHERITED.fullmatch(name) or (step.online and INHERITED_ONLINE.fullmatch(name))}
+    if step.programs:
+        build = ROOT / "build" / step.programs
+        kept |= {"MUSTERD": str(build / "daemon/musterd"), "MUSTER": str(build / "cli/muster")}
     path = ":".join(filter(None, [SYSTEM_PATH, user.get("PATH")]))
     return kept | {"PATH": path, "LANG": "C.UTF-8", "PYTHONUNBUFFERED": "1"}
 

@@ -100,7 +100,7 @@ class Scheduling(RunnerTest):
 
     def test_steps_that_would_disturb_each_other_do_not_overlap(self):
         waiting = step("a", "")
-        ninja = dataclasses.replace(waiting, builds_release=True)
+        ninja = dataclasses.replace(waiting, builds="release")
         busy, batch, alone = (step("a", "", load) for load in (Load.BUSY, Load.BATCH, Load.ALONE))
         for first, second in ((busy, batch), (batch, batch), (alone, waiting), (ninja, ninja)):
             self.assertFalse(scheduler.can_start(first, [second]))
@@ -137,18 +137,29 @@ class Environment(RunnerTest):
     def test_the_users_settings_do_not_reach_a_suite(self):
         self.assertEqual(self.variables(), set())
 
+    def test_a_step_can_name_the_build_of_its_programs(self):
+        [result], _ = self.run_steps(step("a", "printenv MUSTERD", programs="quick"))
+        self.assertEqual(result.log.read_text(), f"{ROOT}/build/quick/daemon/musterd\n")
+
     def test_only_steps_that_download_get_the_proxy(self):
         self.assertEqual(self.variables(online=True), {"http_proxy"})
 
 
 class Selection(unittest.TestCase):
     def test_every_suite_runs_in_some_mode(self):
-        modes = {*suites.QUICK, *suites.LINTERS, *suites.DEEP, *(each.name for each in suites.STEPS if each.paths)}
+        modes = {*suites.QUICK, *suites.EVERY_CHANGE, *suites.DEEP,
+                 *(each.name for each in suites.STEPS if each.paths)}
         self.assertEqual({each.name for each in suites.STEPS if not each.is_setup}, modes)
 
     def test_a_suite_brings_the_builds_that_it_needs(self):
         names = [each.name for each in selection.with_needs(["unit"], suites.STEPS)]
-        self.assertEqual(names, ["release", "release-tests", "unit"])
+        self.assertEqual(names, ["quick", "quick-tests", "unit"])
+
+    def test_the_quick_suites_build_only_the_quick_preset(self):
+        self.assertEqual({each.builds for each in selection.with_needs(suites.QUICK, suites.STEPS)}, {"", "quick"})
+
+    def test_a_full_run_tests_no_program_of_the_quick_preset(self):
+        self.assertEqual([each.name for each in suites.STEPS if each.programs and each.name in suites.FULL], [])
 
     def test_a_change_selects_only_the_suites_that_it_affects(self):
         self.assertEqual(selection.affected(["docs/ring.md"], suites.STEPS), {"docs": "docs/ring.md"})

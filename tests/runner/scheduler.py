@@ -14,7 +14,7 @@ def can_start(step: Step, running: Sequence[Step]) -> bool:
     """Returns whether `step` may run beside the steps that are running."""
     if running and any(each.load is Load.ALONE for each in (step, *running)):
         return False
-    if step.builds_release and any(other.builds_release for other in running):
+    if step.builds and any(other.builds == step.builds for other in running):
         return False
     if step.load in USES_ALL_CORES:
         return not any(other.load in USES_ALL_CORES for other in running)

@@ -34,8 +34,10 @@ class Step:
     needs_root: bool = False
     # Downloads packages. Every other step gets its own network namespace when the runner is root.
     online: bool = False
-    # Runs CMake or Ninja in build/release, which only one process may do at a time.
-    builds_release: bool = False
+    # The preset in whose folder the step runs CMake or Ninja, which only one process may do at a time.
+    builds: str = ""
+    # The preset whose musterd and muster the harness runs. Empty for its default, which is `release`.
+    programs: str = ""
     # What a PATTERN on the command line selects. Empty if the step takes none.
     pattern: str = ""
     # Globs of the files that select this step under --changed. "*" also matches "/".

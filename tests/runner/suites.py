@@ -25,7 +25,7 @@ def bash(command: str) -> tuple[str, ...]:
 def build(name: str, summary: str, preset: str, targets: str, packages: tuple[str, ...],
           needs: tuple[str, ...] = ()) -> Step:
     return Step(name, summary, bash(f"tests/support/build.sh {preset} {targets}"), Load.BATCH, 30, needs=needs,
-                packages=("build", *packages), is_setup=True, builds_release=preset == "release")
+                packages=("build", *packages), is_setup=True, builds=preset)
 
 
 def download(name: str, package: str) -> Step:
@@ -47,11 +47,14 @@ def catch2(name: str, summary: str, command: str, needs: str, *, paths: tuple[st
 
 STEPS = (
     download("serf", "serf"),
-    build("release", "build musterd and muster", "release", "musterd muster", ()),
+    build("quick", "build musterd, muster and the client library", "quick", "musterd muster muster_client_shared", ()),
+    build("quick-tests", "build the tests", "quick", "all", ("unit",), needs=("quick",)),
+    build("quick-storms", "build the simulator", "quick", "storms", ("unit",)),
+    build("release", "build musterd and muster, fully optimised", "release", "musterd muster", ()),
     Step("previous", "build the released versions", bash("tests/upgrade/build.sh"), Load.BATCH, 30,
          packages=("build", "git"), is_setup=True),
-    build("release-tests", "build the tests", "release", "all", ("unit",), needs=("release",)),
-    build("release-storms", "build the simulator", "release", "storms", ("unit",), needs=("release",)),
+    build("release-tests", "build the tests in the release build", "release", "all", ("unit",), needs=("release",)),
+    build("release-storms", "build the simulator in the release build", "release", "storms", ("unit",)),
     build("dev", "build everything with ASan and UBSan", "dev", "all", ("unit", "clang")),
     Step("dev-changed", "build the changed libraries' tests with ASan and UBSan",
          bash("tests/support/asan_changed.sh build"), Load.BATCH, 30, packages=("build", "unit", "clang", "git"),
@@ -61,11 +64,13 @@ STEPS = (
 
     # Real processes.
     Step("compat", "the released versions' data and public surface", bash("tests/compat/run.sh"), Load.WAITING, 10,
+         needs=("quick",), programs="quick", packages=("harness",), counts_cases=True, pattern="part of a case's name"),
+    Step("compat-release", "the same, with the fully optimised programs", bash("tests/compat/run.sh"), Load.WAITING, 10,
          needs=("release",), packages=("harness",), counts_cases=True, pattern="part of a case's name"),
     Step("e2e-main", "the main end-to-end cases", bash("tests/support/main_cases.sh e2e"), Load.WAITING, 10,
-         needs=("release", "serf"), packages=("harness", "faults"), counts_cases=True),
+         needs=("quick", "serf"), programs="quick", packages=("harness", "faults"), counts_cases=True),
     Step("interop-main", "the main cases with real Serf agents", bash("tests/support/main_cases.sh interop"),
-         Load.WAITING, 10, needs=("release", "serf"), packages=("harness",), counts_cases=True),
+         Load.WAITING, 10, needs=("quick", "serf"), programs="quick", packages=("harness",), counts_cases=True),
     agents("e2e", "musterd end to end, with failing links and disks", "tests/e2e/run.sh", 30,
            packages=("faults", "e2e"), paths=(*PROGRAMS, *HARNESS, "tests/e2e/*", "docs/examples/*")),
     agents("interop", "clusters that include real Serf agents", "tests/interop/run.sh", 30, packages=("faults",),
@@ -76,7 +81,7 @@ STEPS = (
          counts_cases=True, needs_root=True, online=True, paths=("systemd/*", "daemon/*", "tests/systemd/*")),
     Step("package", "the Debian package, installed in a bare Debian", bash("tests/package/run.sh"), Load.WAITING,
          20, needs=("release",), packages=("harness", "bootstrap", "deb", "package"), counts_cases=True,
-         needs_root=True, online=True, builds_release=True,
+         needs_root=True, online=True, builds="release",
          paths=(*INSTALLED, "tests/package/*", "tests/install/*", "tests/support/debian.sh")),
     agents("upgrade", "clusters that include the released versions", "tests/upgrade/run.sh", 15, needs=("previous",),
            packages=("faults",), paths=("tests/upgrade/*",)),
@@ -97,8 +102,8 @@ STEPS = (
            needs=("consul-programs", "consul-npm"), packages=("consul",),
            paths=("agent/consul/*", "agent/*service*", "agent/http/*.cpp", *HARNESS, "tests/consul/*")),
     Step("docs", "the commands in the README, the docs and the man pages", bash("tests/docs/run.sh"), Load.WAITING,
-         15, needs=("release", "serf"), packages=("harness", "faults", "docs"), counts_cases=True, needs_root=True,
-         builds_release=True, pattern="a page, or PAGE:LINE",
+         15, needs=("quick", "release", "serf"), packages=("harness", "faults", "docs"), counts_cases=True,
+         needs_root=True, builds="quick", pattern="a page, or PAGE:LINE",
          paths=("README.md", "docs/*", "cli/*", "daemon/*", *HARNESS, "tests/docs/*")),
     Step("install", "cmake --install, also from a clone that is then deleted", bash("tests/install/run.sh"),
          Load.WAITING, 20, needs=("release",), packages=("git", "install"), counts_cases=True,
@@ -108,21 +113,25 @@ STEPS = (
          paths=("agent/client/*", "CMakeLists.txt", "tests/install/python.sh")),
 
     Step("dist", "build the release files", bash("systemd/release/build.sh"), Load.BATCH, 45, needs=("release",),
-         packages=("build", "deb", "pip", "image"), is_setup=True, online=True, builds_release=True),
+         packages=("build", "deb", "pip", "image"), is_setup=True, online=True, builds="release"),
     agents("portable", "the static programs, also for arm64, and the container image", "tests/portable/run.sh", 10,
            needs=("dist",), packages=("faults", "image", "portable"),
            paths=("systemd/release/*", "agent/os/static_nss.cpp", "tests/portable/*")),
 
     # Unit tests and the simulator.
-    catch2("unit", "unit tests, simulator scenarios and the fuzz corpus", "release -LE lint", "release-tests"),
+    catch2("unit", "unit tests, simulator scenarios and the fuzz corpus", "quick -LE lint", "quick-tests"),
     Step("unprivileged", "the unit suite as the user nobody", bash("tests/support/unprivileged.sh"), Load.BUSY, 30,
-         needs=("release-tests",), packages=("harness",), counts_cases=True, needs_root=True,
+         needs=("quick-tests",), packages=("harness",), counts_cases=True, needs_root=True,
          pattern="a program, or part of a case's name", paths=(*UNIT_TESTED, "tests/support/*")),
     Step("lint", "the project's own rules: layers, purity, docs, scripts",
-         bash("tests/support/ctest.sh release -L lint"), Load.BUSY, 10, needs=("release",),
+         bash("tests/support/ctest.sh quick -L lint"), Load.BUSY, 10, needs=("quick",),
          packages=("unit", "lint"), counts_cases=True, pattern="a lint's name"),
     Step("storms", "random fault schedules in the simulator", bash("tests/sim/run.sh"), Load.BATCH, 15,
-         needs=("release-storms",), counts_cases=True, pattern="a seed, or FIRST..LAST"),
+         needs=("quick-storms",), counts_cases=True, pattern="a seed, or FIRST..LAST"),
+    Step("storms-rest", "the seeds of storms-full that storms leaves out", bash("tests/sim/run.sh --rest"), Load.BATCH,
+         15, needs=("quick-storms",), counts_cases=True),
+    Step("storms-full", "1,200 storms in the release build", bash("tests/sim/run.sh --full"), Load.BATCH, 15,
+         needs=("release-storms",), counts_cases=True),
     catch2("asan", "the unit suite with ASan and UBSan", "dev -LE lint", "dev"),
     Step("asan-changed", "the unit tests of the changed libraries, with ASan and UBSan",
          bash("tests/support/asan_changed.sh test"), Load.BUSY, 15, needs=("dev-changed",), counts_cases=True,
@@ -132,7 +141,7 @@ STEPS = (
          bash("tests/sim/run.sh --compare-builds"), Load.BATCH, 10, needs=("release-storms", "dev"),
          counts_cases=True),
     Step("gate", "the simulator against the Lifeguard paper's figures", bash("tests/experiments/gate.sh"), Load.BATCH,
-         10, needs=("release-storms",), counts_cases=True, builds_release=True,
+         10, needs=("release-storms",), counts_cases=True, builds="release",
          paths=("swim/*", "agent/sim/*", "tests/experiments/*")),
 
     # Formatter and linters.
@@ -157,7 +166,7 @@ STEPS = (
          90, needs=("release-tests",), counts_cases=True),
     catch2("tsan-all", "the whole unit suite with TSan", "tsan -LE lint", "tsan-tests"),
     Step("mutants", "every planted fault must fail a test", bash("tests/mutants/run.sh --jobs 2"), Load.BATCH, 40,
-         needs=("release-tests",), packages=("build", "unit", "git"), builds_release=True),
+         needs=("release-tests",), packages=("build", "unit", "git"), builds="release"),
     Step("fuzz", "libFuzzer on every target, for 20 minutes in all", bash("tests/fuzz/run.sh 1200"), Load.BUSY, 60,
          packages=("build", "unit", "clang"), counts_cases=True),
     Step("tidy-all", "clang-tidy on every source", bash(".ci/tidy --all"), Load.BATCH, 240,
@@ -172,10 +181,11 @@ STEPS = (
 )
 
 QUICK = ("compat", "e2e-main", "interop-main", "unit", "lint", "storms")
-LINTERS = ("format", "python", "javascript", "tidy")
-# `asan`, `e2e` and `interop` include all cases of `unit`, `e2e-main` and `interop-main`.
-FULL = ("compat", "e2e", "interop", "systemd", "package", "upgrade", "page", "monitoring", "services", "docs",
-        "install", "pip", "lint", "storms", "asan", "tsan", "determinism", "gate", "format", "python", "javascript",
-        "portable", "consul", "bench")
+# --changed runs these after any change.
+EVERY_CHANGE = ("storms-rest", "format", "python", "javascript", "tidy")
+# `compat-release`, `e2e`, `interop`, `asan` and `storms-full` include all cases of their quick counterparts.
+FULL = ("compat-release", "e2e", "interop", "systemd", "package", "upgrade", "page", "monitoring", "services", "docs",
+        "install", "pip", "lint", "storms-full", "asan", "tsan", "determinism", "gate", "format", "python",
+        "javascript", "portable", "consul", "bench")
 DEEP = (*FULL, "unprivileged", "e2e-long", "interop-long", "e2e-asan", "soak", "storms-deep", "tsan-all", "mutants",
         "fuzz", "tidy-all")

@@ -8,7 +8,7 @@ namespace muster::sim {
 namespace {
 
 // Counts over all runs of the host.
-std::size_t deliveries(const Sim& sim, HostId host, BytesView name) {
+std::size_t count_events(const Sim& sim, HostId host, BytesView name) {
     const auto& events = sim.host(host).user_events;
     return static_cast<std::size_t>(std::count_if(
         events.begin(), events.end(), [&](const auto& event) { return event.name == name; }));
@@ -42,7 +42,7 @@ TEST_CASE("Event loss: a restarted member receives an unseen event with an old L
     sim.run_for(repair);
     for (const char* name : {"isolated", "first", "second"}) {
         CAPTURE(name);
-        CHECK(deliveries(sim, 1, name) == 1);
+        CHECK(count_events(sim, 1, name) == 1);
     }
     CHECK(sim.node(1).stats().missed_events == 0);
 }
@@ -60,7 +60,7 @@ TEST_CASE("Event loss: a restarted member does not reuse the time of a coalesced
     sim.run_for(is_cut_off ? 900ms : 300ms);
     sim.kill(1);
     sim.run_for(2s);
-    REQUIRE(deliveries(sim, 0, "deploy") == 1);
+    REQUIRE(count_events(sim, 0, "deploy") == 1);
     if (is_cut_off)
         sim.cut_off(1);
     sim.boot(1);
@@ -68,7 +68,7 @@ TEST_CASE("Event loss: a restarted member does not reuse the time of a coalesced
     sim.run_for(10s);
     sim.heal();
     sim.run_for(repair);
-    CHECK(deliveries(sim, 0, "deploy") == 2);
+    CHECK(count_events(sim, 0, "deploy") == 2);
 }
 
 TEST_CASE("Event loss: a member that returns counts what it missed, and can send at once") {
@@ -90,9 +90,9 @@ TEST_CASE("Event loss: a member that returns counts what it missed, and can send
         REQUIRE(sim.user_event(2, "back", ""));  // its saved clock is 700 behind
     }
     sim.run_for(repair);
-    CHECK(deliveries(sim, 2, "bulk") < sent);
-    CHECK(deliveries(sim, 2, "bulk") + sim.node(2).stats().missed_events == sent);
-    CHECK(deliveries(sim, 0, "back") == one_if(restarts));
+    CHECK(count_events(sim, 2, "bulk") < sent);
+    CHECK(count_events(sim, 2, "bulk") + sim.node(2).stats().missed_events == sent);
+    CHECK(count_events(sim, 0, "back") == one_if(restarts));
     CHECK(sim.node(1).stats().missed_events == 0);
 
     sim.start(1);
@@ -110,9 +110,9 @@ TEST_CASE("Event loss: a starting member defers a bounded number of events for a
     for (std::size_t i = 0; i < DeferredEvents::max_events; ++i)
         REQUIRE(sim.user_event(1, "early", ""));
     CHECK_FALSE(sim.user_event(1, "early", ""));
-    CHECK(deliveries(sim, 1, "early") == 0);
+    CHECK(count_events(sim, 1, "early") == 0);
     sim.run_for(DeferredEvents::max_wait + 100ms);
-    CHECK(deliveries(sim, 1, "early") == DeferredEvents::max_events);
+    CHECK(count_events(sim, 1, "early") == DeferredEvents::max_events);
 }
 
 }  // namespace

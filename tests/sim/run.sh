@@ -1,8 +1,10 @@
 #!/bin/bash
 # Runs storms (random fault schedules) in the simulator. tests/run.sh builds the programs first.
 #
-#   run.sh [SEED | FIRST..LAST]   these seeds of the membership (1..600), lock and availability (1..300)
-#                                 storms; checks that a seed repeats exactly
+#   run.sh [SEED | FIRST..LAST]   these seeds of the membership (1..100), lock (1..300) and availability
+#                                 (1..50) storms; checks that a seed repeats exactly
+#   run.sh --rest                 the seeds that --full adds to those, for CI
+#   run.sh --full                 600 membership, 300 lock and 300 availability storms, in the release build
 #   run.sh --locks FIRST..LAST    these seeds of the lock storms only
 #   run.sh --compare-builds       checks that the release and sanitizer builds give the same transcripts
 #   run.sh --deep                 12,000 seeds, 20,000 lock and availability storms, and 2,000 of each election storm
@@ -10,6 +12,7 @@
 # The last line is `N passed, N failed`.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
+preset=quick
 passed=0
 failed=0
 
@@ -36,19 +39,35 @@ same_transcripts() {
 }
 
 storms() {
-    check "the storms of seeds $1" build/release/tests/sim/storms --seeds "$1" --jobs "$(nproc)"
+    check "the storms of seeds $1" "build/$preset/tests/sim/storms" --seeds "$1" --jobs "$(nproc)"
 }
 
 lock_storms() {
-    check "the lock storms of seeds $1" build/release/tests/sim/storms --locks --seeds "$1" --jobs "$(nproc)"
+    check "the lock storms of seeds $1" "build/$preset/tests/sim/storms" --locks --seeds "$1" --jobs "$(nproc)"
 }
 
 availability_storms() {
     check "the availability storms of seeds $1" \
-        build/release/tests/sim/storms --availability --seeds "$1" --jobs "$(nproc)"
+        "build/$preset/tests/sim/storms" --availability --seeds "$1" --jobs "$(nproc)"
+}
+
+# all_storms MEMBERSHIP_SEEDS LOCK_SEEDS AVAILABILITY_SEEDS
+all_storms() {
+    check "12 seeds give the same transcripts in two runs" same_transcripts "$preset" "$preset"
+    storms "$1"
+    lock_storms "$2"
+    availability_storms "$3"
 }
 
 case ${1:-} in
+    --rest)
+        storms 101..600
+        availability_storms 51..300
+        ;;
+    --full)
+        preset=release
+        all_storms 1..600 1..300 1..300
+        ;;
     --locks)
         lock_storms "${2:-1..300}"
         ;;
@@ -56,6 +75,7 @@ case ${1:-} in
         check "12 seeds give the same transcripts in the release and sanitizer builds" same_transcripts release dev
         ;;
     --deep)
+        preset=release
         storms 1..12000
         lock_storms 1..20000
         availability_storms 1..20000
@@ -63,10 +83,7 @@ case ${1:-} in
             build/release/tests/sim/election/election_sim_tests --filenames-as-tags '[#storm_test]'
         ;;
     *)
-        check "12 seeds give the same transcripts in two runs" same_transcripts release release
-        storms "${1:-1..600}"
-        lock_storms "${1:-1..300}"
-        availability_storms "${1:-1..300}"
+        all_storms "${1:-1..100}" "${1:-1..300}" "${1:-1..50}"
         ;;
 esac
 echo "$passed passed, $failed failed"

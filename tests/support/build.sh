@@ -10,7 +10,7 @@ tests=ON
 cmake --preset "$preset" -DMUSTER_TESTS=$tests
 cmake --build --preset "$preset" --parallel "$(nproc)" --target "$@"
 
-# The release preset has no -Werror. It saves the compiler's output instead (record_warnings.sh).
+# The quick and release presets have no -Werror. They save the compiler's output instead (record_warnings.sh).
 cd "build/$preset"
 objects=$(ninja -t inputs "$@" | grep '\.o$')
 warned=0

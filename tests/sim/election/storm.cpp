@@ -33,7 +33,7 @@ std::vector<std::uint64_t> seeds(unsigned ordinarily) {
 
 std::string replay(std::uint64_t seed, const std::string& test) {
     return "replay: MUSTER_SIM_SEED=" + std::to_string(seed) +
-           " build/release/tests/sim/election/election_sim_tests \"" + test + "\"";
+           " build/quick/tests/sim/election/election_sim_tests \"" + test + "\"";
 }
 
 StormOptions random_options(std::uint64_t seed) {
