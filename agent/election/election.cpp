@@ -767,8 +767,9 @@ TimePoint Election::yield(TimePoint now, Duration hold_off, Output& out) {
     resignation.hold_off = hold_off;
     resignation.yields = true;
     const bool has_majority = majority_responds(now, leader_context());
-    (void)resign(now, resignation, out);
+    // This needs the record, which resigning drops if a reset is pending.
     const TimePoint until = hold_off_end(now, hold_off);
+    (void)resign(now, resignation, out);
     // If no other voter can take over, waiting would only leave the locks without a leader. The
     // node transfers to itself, because a pre-vote could overtake the Release and be rejected.
     if (resignation.target == no_voter) {
