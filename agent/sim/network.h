@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "agent/sim/bottleneck.h"
 #include "agent/sim/event_queue.h"
 #include "swim/base/random.h"
 #include "swim/base/time.h"
@@ -51,6 +52,8 @@ public:
     Link& link() { return link_; }
     // Returns the link for one direction. It starts as a copy of the default link.
     Link& link(HostId from, HostId to);
+    // Returns the link that all hosts share. It is unlimited by default.
+    Bottleneck& bottleneck() { return bottleneck_; }
     // Sets the loss for all traffic to and from a host, in addition to the loss of its links.
     void set_host_loss(HostId id, double in, double out);
 
@@ -96,6 +99,7 @@ private:
 
     Random random_;
     Link link_;
+    Bottleneck bottleneck_;
     std::map<Direction, Link> links_;
     std::set<Direction> blocked_datagrams_;
     std::set<Direction> blocked_streams_;

@@ -45,8 +45,9 @@ void Streams::open(TimePoint now, const StreamEnd& opener, swim::StreamOpen&& re
     if (target) {
         connection.target = *target;
         connection.backoff = redial_first;
-        schedule(now + network_.handshake_delay(opener.host, target->host), target->host, number,
-                 Step::Dialed);
+        const Duration queued = network_.bottleneck().segment(now, 0);
+        schedule(now + queued + network_.handshake_delay(opener.host, target->host), target->host,
+                 number, Step::Dialed);
     } else {
         connection.target.endpoint = request.to;
     }
@@ -66,8 +67,10 @@ void Streams::reply(TimePoint now, HostId host, swim::StreamReply&& reply) {
     connection.sent = 0;
     connection.backoff = segment_retransmission_first;
     connection.reader = swim::StreamReader(swim::StreamReader::From::Listener);
-    schedule(now + network_.stream_delay(host, connection.opener.host), connection.opener.host,
-             found->first, connection.bytes.empty() ? Step::Closed : Step::Reply);
+    const Duration queued = network_.bottleneck().segment(now, connection.bytes.size());
+    schedule(now + queued + network_.stream_delay(host, connection.opener.host),
+             connection.opener.host, found->first,
+             connection.bytes.empty() ? Step::Closed : Step::Reply);
 }
 
 StreamInput Streams::advance(TimePoint now, const Event& event, const std::vector<RunId>& run_ids) {
@@ -176,7 +179,9 @@ void Streams::dialed(TimePoint now, const Event& event, Connection& connection,
     // Both calls draw random numbers. Separate statements fix their order across compilers.
     const Duration handshake = network_.handshake_delay(target, opener);
     const Duration request = network_.stream_delay(opener, target);
-    schedule(now + handshake + request, target, event.item, Step::Request);
+    Duration queued = network_.bottleneck().segment(now, 0);
+    queued += network_.bottleneck().segment(now, connection.bytes.size());
+    schedule(now + queued + handshake + request, target, event.item, Step::Request);
 }
 
 StreamInput Streams::request_piece(TimePoint now, const Event& event, Connection& connection) {

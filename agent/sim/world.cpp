@@ -850,7 +850,9 @@ void World::send(Host& host, const Endpoint& target, BytesView packet) {
         return;
     }
     const Fate fate = network_.datagram(host.id, *to, sealed_.size());
-    if (fate.verdict != Fate::Verdict::Arrives) {
+    // A cut drops the datagram at its receiver, so it has used the shared link.
+    const std::optional<Duration> queued = network_.bottleneck().datagram(now_, sealed_.size());
+    if (fate.verdict != Fate::Verdict::Arrives || !queued) {
         ++host.traffic.dropped_by_network;
         transcript_.datagram(now_, "lost", host.id, *to, packet);
         return;
@@ -863,7 +865,7 @@ void World::send(Host& host, const Endpoint& target, BytesView packet) {
         parcel.to = at(*to).address;
         parcel.source = endpoint_of(host.address);
         parcel.bytes = sealed_;
-        queue_.push({.at = now_ + fate.delay[i],
+        queue_.push({.at = now_ + *queued + fate.delay[i],
                      .item = number,
                      .host = *to,
                      .kind = Event::Kind::Datagram});

@@ -18,6 +18,8 @@
 #include "tests/experiments/lifeguard.h"
 #include "tests/experiments/lossy.h"
 #include "tests/experiments/outages.h"
+#include "tests/experiments/overload.h"
+#include "tests/experiments/partitions.h"
 #include "tests/experiments/rapid.h"
 #include "tests/experiments/scale.h"
 #include "tests/experiments/stragglers.h"
@@ -150,6 +152,36 @@ const std::vector<Experiment>& all() {
           {"late", "late", Figure::Sum}},
          {},
          outage_runs},
+        {"minorities",
+         "A few members lose all others: seconds until they have reported them and until all agree "
+         "after the repair, suspicions within the majority, and false failures",
+         {{"reported", "reported", Figure::Median},
+          {"worst", "reported", Figure::Max},
+          {"healed", "healed", Figure::Median},
+          {"worst", "healed", Figure::Max},
+          {"suspicions", "suspicions", Figure::Mean},
+          {"wrong", "wrong", Figure::Sum}},
+         {},
+         partition_runs},
+        {"congestion",
+         "Members share a slow link, and a third pauses for 10 s: seconds until the cluster is "
+         "calm "
+         "(at most 300), false failures per run, and the peak datagrams/s per member",
+         {{"calm", "calm", Figure::Median},
+          {"worst", "calm", Figure::Max},
+          {"wrong", "wrong", Figure::Mean},
+          {"peak", "peak", Figure::Median}},
+         {},
+         congestion_runs},
+        {"bursts",
+         "Datagrams at one of 40 members that pauses, push/pulls for one restart, and the most "
+         "push/pulls within 3 s after 30 members have joined at once",
+         {{"pause", "pause", Figure::Median},
+          {"worst", "pause", Figure::Max},
+          {"restart", "restart", Figure::Max},
+          {"in 3 s", "window", Figure::Median}},
+         {},
+         burst_runs},
     };
     return experiments;
 }

@@ -44,17 +44,10 @@ std::vector<Run> lossy_runs(const Extent& extent) {
     const std::size_t members = extent.members.value_or(usual_members);
     std::vector<Run> runs;
     for (const unsigned loss : losses) {
-        for (const bool ours : {false, true}) {
-            const std::string row =
-                (ours ? "muster, " : "Serf, ") + std::to_string(loss) + " % lost";
-            for (std::uint64_t i = 0; extent.wants(row) && i < extent.repeats; ++i) {
-                const std::uint64_t seed = extent.first_seed + i;
-                runs.push_back({row, seed, std::to_string(members) + " members", [=] {
-                                    return lossy(ours ? NodeConfig{} : serf_alike(), seed, members,
-                                                 loss / 100.0);
-                                }});
-            }
-        }
+        add_serf_and_muster(extent, std::to_string(loss) + " % lost", runs,
+                            [=](const NodeConfig& config, std::uint64_t seed) {
+                                return lossy(config, seed, members, loss / 100.0);
+                            });
     }
     return runs;
 }

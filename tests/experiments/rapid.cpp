@@ -84,16 +84,10 @@ std::vector<Run> rapid_runs(const Extent& extent) {
     const std::size_t members = extent.members.value_or(usual_members);
     std::vector<Run> runs;
     for (const Trouble& trouble : troubles) {
-        for (const bool ours : {false, true}) {
-            const std::string row = (ours ? "muster, " : "Serf, ") + std::string(trouble.name);
-            for (std::uint64_t i = 0; extent.wants(row) && i < extent.repeats; ++i) {
-                const std::uint64_t seed = extent.first_seed + i;
-                runs.push_back({row, seed, std::to_string(members) + " members", [=] {
-                                    return rapid(ours ? NodeConfig{} : serf_alike(), seed, members,
-                                                 trouble.begin);
-                                }});
-            }
-        }
+        add_serf_and_muster(extent, trouble.name, runs,
+                            [=](const NodeConfig& config, std::uint64_t seed) {
+                                return rapid(config, seed, members, trouble.begin);
+                            });
     }
     return runs;
 }

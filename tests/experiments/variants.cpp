@@ -108,4 +108,17 @@ NodeConfig serf_alike() {
     return config;
 }
 
+void add_serf_and_muster(const Extent& extent, std::string_view name, std::vector<Run>& runs,
+                         const Scenario& scenario) {
+    for (const bool is_muster : {false, true}) {
+        const std::string row = (is_muster ? "muster, " : "Serf, ") + std::string(name);
+        for (std::uint64_t i = 0; extent.wants(row) && i < extent.repeats; ++i) {
+            const std::uint64_t seed = extent.first_seed + i;
+            runs.push_back({row, seed, std::string(name), [=] {
+                                return scenario(is_muster ? NodeConfig{} : serf_alike(), seed);
+                            }});
+        }
+    }
+}
+
 }  // namespace muster::experiments

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "agent/node/node.h"
+#include "tests/experiments/experiment.h"
 
 namespace muster::experiments {
 
@@ -20,5 +21,10 @@ const Variant& variant(std::string_view name);
 
 // Matches Serf's behaviour on the wire: all of Lifeguard, with Serf's alpha.
 NodeConfig serf_alike();
+
+using Scenario = std::function<Measures(const NodeConfig& config, std::uint64_t seed)>;
+// Adds the runs of the rows "Serf, NAME" and "muster, NAME", as far as `extent` selects them.
+void add_serf_and_muster(const Extent& extent, std::string_view name, std::vector<Run>& runs,
+                         const Scenario& scenario);
 
 }  // namespace muster::experiments
