@@ -74,7 +74,7 @@ bool FlapDamper::returned(TimePoint now, BytesView name, const Return& info) {
 }
 
 void FlapDamper::incarnation_rose(TimePoint now, BytesView name, bool tags_changed,
-                                  std::size_t members) {
+                                  std::size_t members, bool is_still_degraded) {
     const auto position =
         tags_changed ? records_.find(name) : records_.try_emplace(Bytes(name)).first;
     if (position == records_.end())
@@ -85,8 +85,11 @@ void FlapDamper::incarnation_rose(TimePoint now, BytesView name, bool tags_chang
     if (!record.unsettled || record.failed_at)
         return;
     start_timer(now, *position);
-    if (record.hold == HoldReason::Degraded && loss_detector_.is_lossy(now, members))
+    // In a small cluster, the false suspicions of one degraded member look like a lossy network.
+    if (record.hold == HoldReason::Degraded && !is_still_degraded &&
+        loss_detector_.is_lossy(now, members)) {
         set_timer_end(*position, std::clamp(record.held_since + base_hold_, now, record.timer_end));
+    }
 }
 
 void FlapDamper::suspected(BytesView name) {

@@ -70,9 +70,10 @@ public:
     bool returned(TimePoint now, BytesView name, const Return& info);
 
     // Records that a live member's incarnation rose, which restarts its timer. `members` is as in
-    // Circumstances. While the whole network is lossy, a rise does not extend the hold of a
-    // degraded member beyond `base_hold`.
-    void incarnation_rose(TimePoint now, BytesView name, bool tags_changed, std::size_t members);
+    // Circumstances. While the whole network is lossy, a rise extends the hold of a
+    // degraded member beyond `base_hold` only if it `is_still_degraded`.
+    void incarnation_rose(TimePoint now, BytesView name, bool tags_changed, std::size_t members,
+                          bool is_still_degraded = false);
     void suspected(BytesView name);
     // Starts a hold for a live member that refutes too often, and returns true. Returns false if it
     // is already held, or if the network or this node is the likely cause.

@@ -47,14 +47,14 @@ void HoldOuts::track_flapping(TimePoint now, const swim::WireEvent& event,
             return damper_.suspected(event.name);
         case Kind::Cleared:
             return damper_.incarnation_rose(now, event.name, record.meta != member->meta,
-                                            members_.expected());
+                                            members_.expected(), record.degraded);
         case Kind::Update:
         case Kind::Refreshed:
             // New tags are no sign of trouble. A flapping health check must not prolong a hold.
             if (event.incarnation > member->incarnation &&
                 (event.kind == Kind::Refreshed || record.meta == member->meta)) {
                 damper_.incarnation_rose(now, event.name, /*tags_changed=*/false,
-                                         members_.expected());
+                                         members_.expected(), record.degraded);
             }
             return;
         case Kind::Join:
