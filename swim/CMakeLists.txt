@@ -17,15 +17,19 @@ add_library(muster_swim STATIC
     membership.cpp
     mtu_check.cpp
     output.cpp
+    pinger.cpp
     precedence.cpp
     probe_schedule.cpp
     prober.cpp
     push_pull.cpp
+    push_pull_scheduler.cpp
     recent_broadcasts.cpp
     repair.cpp
     sender.cpp
+    slowdown.cpp
     suspect_notifier.cpp
     suspicion.cpp
+    sweep.cpp
     swim.cpp
     wire/cipher.cpp
     wire/codec.cpp

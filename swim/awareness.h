@@ -15,6 +15,7 @@ public:
     explicit Awareness(unsigned max) : max_(static_cast<int>(max)) {}
 
     void apply(int delta) { score_ = std::clamp(score_ + delta, 0, max_ - 1); }
+    void reset() { score_ = 0; }
     unsigned score() const { return static_cast<unsigned>(score_); }
     Duration scale(Duration interval) const { return interval * (score_ + 1); }
 

@@ -71,8 +71,8 @@ struct Config {
     bool broadcast_at_once = true;
     bool exchange_floods = true;  // use push/pull and direct sends when gossip is overloaded
     bool accuse_first = true;
-    // Does not rely on one member's view: delays a verdict on a single report, verifies the
-    // verdicts of others, and does not broadcast a verdict that was reached in isolation.
+    // Does not rely on one member's view: delays a verdict on a single report, and verifies the
+    // verdicts of others.
     bool second_opinion = true;
     bool notice_own_stall = true;
     // Sends direct corrections to a member that suspects an incarnation we have already refuted,
@@ -87,6 +87,10 @@ struct Config {
     // Offers recent broadcasts in pings and acks, and requests those that gossip did not deliver
     // (swim/repair.h).
     bool repair = true;
+    // Stretches the timers while the acks of several members arrive late (swim/slowdown.h).
+    bool slow_down = true;
+    // Pings all members when a probe suggests that this node is cut off (swim/sweep.h).
+    bool sweep = true;
 };
 
 enum class Profile : std::uint8_t { Lan, Wan, Local, Fast };

@@ -15,8 +15,14 @@ constexpr unsigned max_empty_attempts = 8;
 
 }  // namespace
 
-Gossip::Gossip(const Config& config, MemberTable& table, Sender& sender, Random& random)
-    : config_(config), table_(table), sender_(sender), random_(random), spacing_(first_spacing) {}
+Gossip::Gossip(const Config& config, MemberTable& table, Sender& sender, const Slowdown& slowdown,
+               Random& random)
+    : config_(config),
+      table_(table),
+      sender_(sender),
+      slowdown_(slowdown),
+      random_(random),
+      spacing_(first_spacing) {}
 
 void Gossip::start(TimePoint now) {
     started_ = config_.gossip_interval > Duration::zero();
@@ -51,8 +57,9 @@ void Gossip::update_timers(TimePoint now) {
 void Gossip::tick(TimePoint now, Output& out) {
     if (now >= next_extra_) {
         next_extra_ = never;
-        // Skip the extra round if the queues exceed one packet. The regular ticks spread that load.
-        if (sender_.fits_one_packet()) {
+        // Skip the extra round if the queues exceed one packet or the network is congested. The
+        // regular ticks spread that load.
+        if (sender_.fits_one_packet() && slowdown_.factor() == 1) {
             round(now, BroadcastQueue::Round::Extra, out);
             last_extra_ = now;
             spacing_ = std::min(spacing_ * 2, config_.gossip_interval);
@@ -61,7 +68,7 @@ void Gossip::tick(TimePoint now, Output& out) {
     }
     if (now >= next_tick_) {
         round(now, BroadcastQueue::Round::Regular, out);
-        next_tick_ = next_phase(now);
+        next_tick_ = next_phase(now + config_.gossip_interval * (slowdown_.factor() - 1));
     }
 }
 
@@ -81,10 +88,12 @@ void Gossip::round(TimePoint now, BroadcastQueue::Round round, Output& out) {
                 now - member.state_change <= config_.gossip_to_the_dead_time);
     };
     const std::size_t n = table_.size();
+    // Gossip is most of the load on a congested link, so it slows down more than the probes do.
+    const unsigned fanout = (config_.gossip_nodes + slowdown_.factor() - 1) / slowdown_.factor();
     unsigned sent = 0;
     unsigned empty_attempts = 0;
     const Member* last_recipient = nullptr;
-    for (std::size_t visited = 0; visited < n && sent < config_.gossip_nodes; ++visited) {
+    for (std::size_t visited = 0; visited < n && sent < fanout; ++visited) {
         const Member& member = *table_.entries()[cursor_ % n];
         if (is_recipient(member)) {
             if (sender_.gossip(member.endpoint, member.understands_crc(), round, out)) {

@@ -12,12 +12,14 @@
 #include "swim/config.h"
 #include "swim/member_table.h"
 #include "swim/sender.h"
+#include "swim/slowdown.h"
 
 namespace muster::swim {
 
 class Gossip {
 public:
-    Gossip(const Config& config, MemberTable& table, Sender& sender, Random& random);
+    Gossip(const Config& config, MemberTable& table, Sender& sender, const Slowdown& slowdown,
+           Random& random);
 
     // Picks a random phase for the ticks, so that agents started together do not gossip in step.
     void start(TimePoint now);
@@ -34,6 +36,7 @@ private:
     const Config& config_;
     MemberTable& table_;
     Sender& sender_;
+    const Slowdown& slowdown_;
     Random& random_;
     bool started_ = false;
     TimePoint phase_{};

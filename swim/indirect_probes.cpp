@@ -29,39 +29,38 @@ Endpoint reply_address(const Source& source, const Endpoint& from) {
     return Endpoint::from_bytes(source.ip, source.port).value_or(from);
 }
 
-IndirectProbes::IndirectProbes(const Config& config, Membership& membership, Sender& sender,
-                               SequenceNumbers& sequences)
-    : config_(config), membership_(membership), sender_(sender), sequences_(sequences) {}
+IndirectProbes::IndirectProbes(const Config& config, Sender& sender, Pinger& pinger,
+                               const Slowdown& slowdown)
+    : config_(config), sender_(sender), pinger_(pinger), slowdown_(slowdown) {}
 
 void IndirectProbes::request(TimePoint now, const Endpoint& from, const IndirectPing& request,
                              Bytes verdict, Output& out) {
     const std::uint16_t port = request.target_port != 0 ? request.target_port : config_.bind_port;
     const auto target = Endpoint::from_bytes(request.target_ip, port);
     if (target && request.node.size() <= max_name) {
-        start({sequences_.next_sequence(), request.sequence, reply_address(request.source, from),
-               request.nack, now + nack_delay(config_), now + config_.probe_timeout,
-               std::move(verdict)},
+        start(now,
+              {pinger_.next_sequence(), request.sequence, reply_address(request.source, from),
+               request.nack, now + slowdown_.scale(nack_delay(config_)),
+               now + slowdown_.scale(config_.probe_timeout), std::move(verdict)},
               request.node, *target, out);
     }
 }
 
 void IndirectProbes::answer_suspicion(TimePoint now, const Endpoint& requester, BytesView name,
                                       const Endpoint& target, Bytes verdict, Output& out) {
-    start({sequences_.next_sequence(), std::nullopt, requester, /*nack=*/false, never,
-           now + config_.probe_timeout, std::move(verdict)},
+    start(now,
+          {pinger_.next_sequence(), std::nullopt, requester, /*nack=*/false, never,
+           now + slowdown_.scale(config_.probe_timeout), std::move(verdict)},
           name, target, out);
 }
 
-void IndirectProbes::start(Relay relay, BytesView name, const Endpoint& target, Output& out) {
+void IndirectProbes::start(TimePoint now, Relay relay, BytesView name, const Endpoint& target,
+                           Output& out) {
     if (relays_.size() >= max_relays)
         return;
-    const Endpoint& self = membership_.local_endpoint();
-    message_.clear();
-    encode(Ping{relay.sequence, name, {self.ip(), self.port(), config_.name}}, message_);
-    const BytesView parts[] = {message_};
     // A dead member's address may belong to another cluster by now, so it gets no gossip.
     const auto fill = relay.verdict.empty() ? Sender::Fill::Piggyback : Sender::Fill::Bare;
-    sender_.send(target, parts, fill, /*crc=*/false, out);
+    pinger_.ping(now, relay.sequence, name, target, out, fill);
     relays_.push_back(std::move(relay));
 }
 

@@ -11,17 +11,16 @@
 #include <vector>
 
 #include "swim/config.h"
-#include "swim/membership.h"
 #include "swim/output.h"
+#include "swim/pinger.h"
 #include "swim/sender.h"
-#include "swim/sequence_numbers.h"
+#include "swim/slowdown.h"
 
 namespace muster::swim {
 
 class IndirectProbes {
 public:
-    IndirectProbes(const Config& config, Membership& membership, Sender& sender,
-                   SequenceNumbers& sequences);
+    IndirectProbes(const Config& config, Sender& sender, Pinger& pinger, const Slowdown& slowdown);
 
     // Relays a probe. `verdict` is the dead message about its target, or empty if there is none.
     void request(TimePoint now, const Endpoint& from, const IndirectPing& request, Bytes verdict,
@@ -46,12 +45,12 @@ private:
         Bytes verdict;  // sent when the relay expires
     };
 
-    void start(Relay relay, BytesView name, const Endpoint& target, Output& out);
+    void start(TimePoint now, Relay relay, BytesView name, const Endpoint& target, Output& out);
 
     const Config& config_;
-    Membership& membership_;
     Sender& sender_;
-    SequenceNumbers& sequences_;
+    Pinger& pinger_;
+    const Slowdown& slowdown_;
     std::vector<Relay> relays_;
     Bytes message_;
 };

@@ -31,7 +31,9 @@ struct Member {
     std::unique_ptr<Suspicion> suspicion;  // while state is Suspect
     std::uint32_t incarnation = 0;
     State state = State::Dead;
-    bool unverified = false;  // no sign that it is alive since this node's last long pause
+    bool unverified = false;  // no sign that it is alive since this node's last long absence
+    // It did not answer a sweep (swim/sweep.h). Its suspicion and failure are then known only here.
+    bool silent = false;
     Endpoint endpoint;
     Versions versions;
     std::uint32_t last_probed = 0;   // in probe intervals of our clock (swim/probe_schedule.h)

@@ -53,11 +53,12 @@ Cause cause_of_dead(Origin origin, const Dead& dead, const Member& member) {
 }  // namespace
 
 Membership::Membership(const Config& config, MemberTable& table, Sender& sender,
-                       Awareness& awareness, Random& random)
+                       Awareness& awareness, const Slowdown& slowdown, Random& random)
     : config_(config),
       table_(table),
       sender_(sender),
       awareness_(awareness),
+      slowdown_(slowdown),
       random_(random),
       incarnation_(config.previous_run ? config.previous_run->incarnation : 0) {}
 
@@ -163,10 +164,14 @@ void Membership::alive(TimePoint now, const Alive& alive, Origin origin, Output&
         }
         return;
     }
-    if (!moves && judge({member->state, member->incarnation}, UpdateKind::Alive,
-                        alive.incarnation) == Verdict::Ignore) {
-        maybe_send_dead_to(*member, out);
-        return;
+    // A silent member was never told of its failure, so it does not refute it.
+    const bool is_unrefuted = member->silent && alive.incarnation == member->incarnation;
+    if (!moves && is_unrefuted) {
+        if (member->is_live() || origin.is_peer_reachable)
+            return;
+    } else if (!moves && judge({member->state, member->incarnation}, UpdateKind::Alive,
+                               alive.incarnation) == Verdict::Ignore) {
+        return maybe_send_dead_to(*member, out);
     }
     apply_alive(now, *member, alive, *endpoint, cause_of_alive(origin, *member), out);
 }
@@ -203,20 +208,21 @@ bool Membership::may_move(const Member& member, TimePoint now) const {
 void Membership::apply_alive(TimePoint now, Member& member, const Alive& alive,
                              const Endpoint& endpoint, Cause cause, Output& out) {
     const State before = member.state;
-    const bool is_new = member.incarnation == 0;
     const bool changed = member.meta != alive.meta;
     if (!changed && before != State::Left && alive.incarnation > member.incarnation) {
         member.refutation_rate.note(now, config_.probe_interval,
                                     alive.incarnation - member.incarnation);
     }
+    member.silent = false;
     member.endpoint = endpoint;
     member.meta = alive.meta;
     member.versions = Versions::from_bytes(alive.vsn);
     member.incarnation = alive.incarnation;
     if (before != State::Alive)
         table_.set_state(member, State::Alive, now);
-    if (is_new && is_bulk_merge_) {
+    if (is_bulk_merge_) {
         encode_alive(member, message_);
+        sender_.withdraw(member.name, out);
         sender_.recent().add_update(member.name, message_);
     } else {
         broadcast_alive(member, 0, out);
@@ -256,7 +262,7 @@ void Membership::suspect(TimePoint now, const Suspect& suspect, Origin origin, O
                              /*same=*/false, leaving_) == Verdict::Refute) {
             refute(suspect.incarnation, out);
         } else if (!note_stale_reporter(StateAtPeer::Alive, suspect.incarnation, suspect.from)) {
-            correct_reporter(suspect.incarnation, suspect.from, out);
+            correct_reporter(now, suspect.incarnation, suspect.from, out);
         }
         return;
     }
@@ -270,7 +276,9 @@ void Membership::suspect(TimePoint now, const Suspect& suspect, Origin origin, O
         sender_.broadcast(member->name, message_, 0, out);
     };
     if (verdict == Verdict::Confirm) {
-        if (member->suspicion->confirm(suspect.from)) {
+        member->suspicion->is_tentative = false;
+        // The sweep decides on a silent member. A confirmation may have waited out the whole cut.
+        if (!member->silent && member->suspicion->confirm(suspect.from)) {
             table_.update_deadlines(*member);
             rebroadcast();
         }
@@ -280,22 +288,32 @@ void Membership::suspect(TimePoint now, const Suspect& suspect, Origin origin, O
     start_suspicion(now, *member, suspect, origin, out);
 }
 
-void Membership::start_suspicion(TimePoint now, Member& member, const Suspect& suspect,
-                                 Origin origin, Output& out) {
-    member.incarnation = suspect.incarnation;
-    table_.set_state(member, State::Suspect, now);
+Suspicion::Limits Membership::suspicion_limits() const {
     // Expect no confirmations if there are too few members to provide them (section 8.5).
     const std::size_t n = table_.size();
     const unsigned expected = config_.suspicion_mult > 2 ? config_.suspicion_mult - 2 : 0;
     const bool enough = n >= 2 && n - 2 >= expected;
     const Duration min = suspicion_timeout(config_.suspicion_mult, n, config_.interval());
-    member.suspicion = std::make_unique<Suspicion>(
-        now,
-        Suspicion::Limits{enough && config_.confirm_suspicions ? expected : 0, min,
-                          min * static_cast<Duration::rep>(config_.suspicion_max_timeout_mult)},
-        suspect.from);
-    if (config_.accuse_first)
-        member.suspicion->notify_at = now + hearsay_delay(config_, min);
+    return {enough && config_.confirm_suspicions ? expected : 0, min,
+            min * static_cast<Duration::rep>(config_.suspicion_max_timeout_mult)};
+}
+
+void Membership::stretch_suspicions() {
+    for (const Member* member : table_.suspects()) {
+        member->suspicion->stretch(slowdown_.factor());
+        table_.update_deadlines(*member);
+    }
+}
+
+void Membership::start_suspicion(TimePoint now, Member& member, const Suspect& suspect,
+                                 Origin origin, Output& out) {
+    member.incarnation = suspect.incarnation;
+    table_.set_state(member, State::Suspect, now);
+    const Suspicion::Limits limits = suspicion_limits();
+    member.suspicion = std::make_unique<Suspicion>(now, limits, suspect.from);
+    member.suspicion->stretch(slowdown_.factor());
+    if (config_.accuse_first && !member.silent)
+        member.suspicion->notify_at = now + slowdown_.scale(hearsay_delay(config_, limits.min));
     table_.update_deadlines(member);
     out.events.push_back({WireEvent::Kind::Suspect,
                           member.name,
@@ -316,15 +334,18 @@ bool Membership::verify_verdict(TimePoint now, Member& member, const Dead& dead,
     Suspicion& suspicion = *member.suspicion;
     if (suspicion.verdict_from())
         return true;
-    const Duration min =
-        suspicion_timeout(config_.suspicion_mult, table_.size(), config_.interval());
-    const Duration delay = suspicion.is_local ? Duration::zero() : hearsay_delay(config_, min);
-    const TimePoint first_notification = std::min(now, suspicion.start() + delay);
+    const Duration delay = suspicion.is_local
+                               ? Duration::zero()
+                               : slowdown_.scale(hearsay_delay(config_, suspicion_limits().min));
+    const TimePoint first_notification =
+        member.silent ? now : std::min(now, suspicion.start() + delay);
     // A refutation takes one round trip, however rarely this node probes.
     constexpr Duration max_wait = std::chrono::seconds(1);
-    const TimePoint deadline = first_notification + std::min(config_.interval(), max_wait);
+    const TimePoint deadline =
+        first_notification + slowdown_.scale(std::min(config_.interval(), max_wait));
     if (now < deadline && suspicion.add_verdict(dead.from, deadline)) {
         suspicion.is_local = true;
+        suspicion.is_tentative = false;
         suspicion.notify_at = now;
         table_.update_deadlines(member);
     }
@@ -345,7 +366,7 @@ void Membership::dead(TimePoint now, const Dead& dead, Origin origin, Output& ou
                              /*same=*/false, leaving_) == Verdict::Refute) {
             refute(dead.incarnation, out);
         } else if (!note_stale_reporter(StateAtPeer::Dead, dead.incarnation, dead.from)) {
-            correct_reporter(dead.incarnation, dead.from, out);
+            correct_reporter(now, dead.incarnation, dead.from, out);
         }
         return;
     }
@@ -361,12 +382,11 @@ void Membership::dead(TimePoint now, const Dead& dead, Origin origin, Output& ou
     // Compute the cause and broadcast before changing the member. The cause reads its suspicion,
     // and the views in `dead` may point into it.
     Cause cause = cause_of_dead(origin, dead, *member);
-    // A verdict that was reached in isolation stays here. It would otherwise wait in the ARP queue,
-    // and remove a healthy member at the Serf agents when the link returns.
-    if (!config_.second_opinion || cause.kind != CauseKind::TimedOut ||
-        !is_isolated(member->suspicion->start())) {
+    // The verdict on a silent member stays here. It would otherwise wait in the ARP queue, and
+    // remove a healthy member at the Serf agents when the link returns.
+    member->silent = member->silent && dead.from != dead.node;
+    if (!member->silent)
         broadcast_dead(dead, 0, out);
-    }
     declare_dead(now, *member, dead, std::move(cause), out);
     // A peer's table may contain the leave of a previous run that all other members have reaped.
     // Left members receive no gossip, so notify the member directly to let it refute.
@@ -416,13 +436,21 @@ void Membership::refute(std::uint32_t reported_incarnation, Output& out) {
 // Sends our alive message to a member that suspects an incarnation we have already refuted. That
 // member missed the refutation, whose broadcast has finished. Under memberlist's rules we would
 // ignore the message, and the member would declare us dead.
-void Membership::correct_reporter(std::uint32_t reported_incarnation, BytesView reporter,
-                                  Output& out) {
+//
+// After a pause, the socket holds several messages from each member. One answer to each is enough.
+void Membership::correct_reporter(TimePoint now, std::uint32_t reported_incarnation,
+                                  BytesView reporter, Output& out) {
     const Member* member = table_.find(reporter);
     if (!config_.correct_stale || leaving_ || silent_ || reported_incarnation >= incarnation_ ||
         member == nullptr || member == self_ || !member->is_live()) {
         return;
     }
+    if (now >= corrected_until_) {
+        corrected_.clear();
+        corrected_until_ = now + slowdown_.scale(config_.probe_timeout) / 2;
+    }
+    if (!corrected_.emplace(reporter).second)
+        return;
     encode_alive(self(), message_);
     const BytesView parts[] = {message_};
     sender_.send(member->endpoint, parts, Sender::Fill::Bare, member->understands_crc(), out);
@@ -457,11 +485,9 @@ void Membership::expire_suspicions(TimePoint now, Output& out) {
         MUSTER_ASSERT(expired != suspects.end());
         const Member& member = **expired;
         Suspicion& suspicion = *member.suspicion;
-        // A node that has received no ack for the whole suspicion is isolated and decides alone.
         // The extension is bounded, because members that already know of the death do not confirm
         // it.
-        const bool in_touch = !is_isolated(now - suspicion.max_timeout());
-        if (config_.second_opinion && in_touch && suspicion.unconfirmed() &&
+        if (config_.second_opinion && !member.silent && suspicion.unconfirmed() &&
             now < suspicion.start() + 2 * suspicion.max_timeout()) {
             suspicion.extend(now + config_.interval());
             table_.update_deadlines(member);
@@ -474,6 +500,54 @@ void Membership::expire_suspicions(TimePoint now, Output& out) {
 
 TimePoint Membership::next_suspicion_deadline() const {
     return table_.deadlines().expiry;
+}
+
+// Silent members: the suspicions and verdicts of a sweep (swim/sweep.h).
+
+void Membership::mark_silent(TimePoint now, Member& member, Output& out) {
+    member.silent = true;
+    member.unverified = true;
+    if (member.state == State::Alive) {
+        start_suspicion(now, member, {member.incarnation, member.name, config_.name},
+                        {Origin::Kind::OwnProbe, {}}, out);
+        member.suspicion->is_tentative = true;
+        return;
+    }
+    sender_.withdraw(member.name, out);
+    if (member.suspicion) {
+        member.suspicion->notify_at = never;
+        table_.update_deadlines(member);
+    }
+}
+
+void Membership::unmark_silent(TimePoint now, Member& member, Output& out) {
+    if (!member.is_live() || !std::exchange(member.silent, false))
+        return;
+    if (!member.suspicion->is_tentative) {
+        member.suspicion->notify_at = config_.accuse_first ? now : never;
+        member.suspicion->postpone(now + config_.interval());
+        return table_.update_deadlines(member);
+    }
+    table_.set_state(member, State::Alive, now);
+    out.events.push_back({WireEvent::Kind::Cleared,
+                          member.name,
+                          State::Suspect,
+                          State::Alive,
+                          member.incarnation,
+                          {CauseKind::Alive, {}, {}},
+                          {}});
+}
+
+void Membership::fail_silent(TimePoint now, const Member& member, Output& out) {
+    dead(now, {member.incarnation, member.name, config_.name}, {Origin::Kind::Timeout, {}}, out);
+}
+
+void Membership::note_answer(TimePoint now, Member& member, Output& out) {
+    member.unverified = false;
+    if (member.silent && member.is_live()) {
+        member.suspicion->is_tentative = true;
+        unmark_silent(now, member, out);
+    }
 }
 
 // Merging a peer's table (docs/protocol/memberlist.md sections 3.13 and 9.4).
@@ -532,9 +606,9 @@ Result<void> Membership::check_versions(const PushPullMessage& remote) const {
     return {};
 }
 
-void Membership::merge(TimePoint now, std::span<const NodeState> nodes, BytesView peer,
+void Membership::merge(TimePoint now, std::span<const NodeState> nodes, Origin origin,
                        Output& out) {
-    const Origin origin{Origin::Kind::PushPull, peer};
+    const BytesView peer = origin.peer;
     // memberlist records itself as the reporter of a peer's suspicion. A lone reporter would then
     // see its own suspicion come back as a confirmation (docs/internals/detection.md, S13).
     const bool report_as_self = !config_.second_opinion || peer.empty();
@@ -543,12 +617,13 @@ void Membership::merge(TimePoint now, std::span<const NodeState> nodes, BytesVie
         const Member* member = table_.find(name);
         return member != nullptr && member->state == State::Suspect;
     };
-    const auto is_unknown = [this](const NodeState& node) {
-        return table_.find(node.name) == nullptr;
+    const auto is_new = [this](const NodeState& node) {
+        const Member* member = table_.find(node.name);
+        return member == nullptr || member->silent || member->incarnation < node.incarnation;
     };
     is_bulk_merge_ =
         config_.exchange_floods && nodes.size() > flood_threshold &&
-        std::cmp_greater(std::count_if(nodes.begin(), nodes.end(), is_unknown), flood_threshold);
+        std::cmp_greater(std::count_if(nodes.begin(), nodes.end(), is_new), flood_threshold);
     sender_.recent().set_merging(true);
     for (const NodeState& node : nodes) {
         switch (node.state) {

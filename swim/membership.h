@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <utility>
@@ -21,6 +22,7 @@
 #include "swim/member_table.h"
 #include "swim/output.h"
 #include "swim/sender.h"
+#include "swim/slowdown.h"
 #include "swim/wire/message.h"
 
 namespace muster::swim {
@@ -35,6 +37,8 @@ struct Origin {
     };
     Kind kind = Kind::Gossip;
     BytesView peer;
+    bool is_peer_reachable =
+        true;  // false if this node listed `peer` as silent, gone or not at all
 };
 
 // Replaces `message` with an alive message built from the member's entry.
@@ -43,7 +47,7 @@ void encode_alive(const Member& member, Bytes& message);
 class Membership {
 public:
     Membership(const Config& config, MemberTable& table, Sender& sender, Awareness& awareness,
-               Random& random);
+               const Slowdown& slowdown, Random& random);
 
     // Broadcasts an alive message for this node with the next incarnation. Call at startup, and
     // after `meta` or `endpoint` changes. A nonzero ticket is reported when the broadcast finishes.
@@ -88,21 +92,31 @@ public:
     // Reads this node's entry in a compatible table. Records a PeerReport if there is an old
     // address. Otherwise adopts the peer's form of our address. Call before merge().
     void read_own_entry(const PushPullMessage& remote, BytesView peer);
-    // Merges all or part of a compatible table.
-    void merge(TimePoint now, std::span<const NodeState> nodes, BytesView peer, Output& out);
+    // Merges all or part of a compatible table. If it comes from a member that this node has lost,
+    // it also takes back the local verdicts on the members that it lists as alive.
+    void merge(TimePoint now, std::span<const NodeState> nodes, Origin origin, Output& out);
 
-    // Marks all other members as unverified. Call after a pause or silence longer than
+    // Marks all other members as unverified. Call after a pause longer than
     // gossip_to_the_dead_time. A member may have left during the pause and been reaped by all
     // peers, and we must not reintroduce it. It is verified again when a peer reports it alive or
     // it acks a probe.
     void mark_all_unverified();
-    // Records that another member has acked one of our pings.
-    void note_ack(TimePoint now) { last_ack_ = now; }
-    // Returns true if no member has acked since `since`.
-    bool is_isolated(TimePoint since) const { return last_ack_ < since; }
+
+    // Suspects a member that did not answer a sweep, without telling any other member.
+    void mark_silent(TimePoint now, Member& member, Output& out);
+    // Undoes mark_silent() for a live member. A suspicion with any other cause continues.
+    void unmark_silent(TimePoint now, Member& member, Output& out);
+    // Declares a silent member dead, again without telling any other member.
+    void fail_silent(TimePoint now, const Member& member, Output& out);
+    // Records that the member has acked. That ends the suspicion of a silent member.
+    void note_answer(TimePoint now, Member& member, Output& out);
+
+    // Returns the timeouts of a suspicion that starts now, before any slowdown.
+    Suspicion::Limits suspicion_limits() const;
+    // Applies a changed slowdown to the running suspicions.
+    void stretch_suspicions();
     // Declares members dead whose suspicion has expired. An unconfirmed suspicion lasts up to twice
-    // as long while acks still arrive, because a node that loses most of its packets suspects
-    // all healthy members.
+    // as long, because a node that loses most of its packets suspects all healthy members.
     void expire_suspicions(TimePoint now, Output& out);
     TimePoint next_suspicion_deadline() const;
 
@@ -139,7 +153,8 @@ private:
                      Cause cause, Output& out);
     std::uint32_t next_incarnation();
     void refute(std::uint32_t reported_incarnation, Output& out);
-    void correct_reporter(std::uint32_t reported_incarnation, BytesView reporter, Output& out);
+    void correct_reporter(TimePoint now, std::uint32_t reported_incarnation, BytesView reporter,
+                          Output& out);
     void maybe_send_dead_to(const Member& member, Output& out);
     void send_dead_to(const Member& member, Output& out);
     void broadcast_alive(const Member& member, std::uint64_t ticket, Output& out);
@@ -156,6 +171,7 @@ private:
     MemberTable& table_;
     Sender& sender_;
     Awareness& awareness_;
+    const Slowdown& slowdown_;
     Random& random_;
     Member* self_ = nullptr;
     std::uint32_t incarnation_ = 0;
@@ -168,9 +184,11 @@ private:
     std::optional<PeerReport> peer_report_;
     std::uint64_t refutations_ = 0;
     std::uint64_t rejected_ = 0;
-    // Set while merge() adds more members than gossip could pass on. They are not broadcast.
+    // Set while merge() applies more updates than gossip could pass on. They are not broadcast.
     bool is_bulk_merge_ = false;
-    TimePoint last_ack_{};
+    // The members that correct_reporter() has answered, and when it forgets them.
+    std::set<Bytes, std::less<>> corrected_;
+    TimePoint corrected_until_{};
     Bytes message_;  // encoding buffer
 };
 

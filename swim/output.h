@@ -118,6 +118,7 @@ struct PushPullResult {
     std::string error;          // empty if the reply was received and merged
     std::size_t others = 0;     // members in the reply, excluding this node
     bool rest_follows = false;  // a large state is still being merged; its UserState comes last
+    Bytes name = {};            // the member given to Swim::reconnect(); otherwise empty
 };
 
 // The round-trip time of a direct probe, with the target's name and the ack's payload (Serf's

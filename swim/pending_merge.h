@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "swim/membership.h"
 #include "swim/output.h"
 #include "swim/wire/message.h"
 
@@ -19,10 +20,12 @@ namespace muster::swim {
 
 class PendingMerge {
 public:
-    // `peer` is the sender's name, or empty if unknown. `user_state` is delivered after the last
-    // batch.
-    PendingMerge(std::span<const NodeState> nodes, BytesView peer, UserState user_state)
-        : user_state_(std::move(user_state)), peer_(peer), nodes_(nodes.begin(), nodes.end()) {
+    // `user_state` is delivered after the last batch.
+    PendingMerge(std::span<const NodeState> nodes, Origin origin, UserState user_state)
+        : user_state_(std::move(user_state)),
+          peer_(origin.peer),
+          is_peer_reachable_(origin.is_peer_reachable),
+          nodes_(nodes.begin(), nodes.end()) {
         static constexpr std::array fields = {&NodeState::name, &NodeState::ip, &NodeState::meta,
                                               &NodeState::vsn};
         std::size_t size = 0;
@@ -49,12 +52,13 @@ public:
     }
     bool done() const { return merged_ == nodes_.size(); }
 
-    const Bytes& peer() const { return peer_; }
+    Origin origin() const { return {Origin::Kind::PushPull, peer_, is_peer_reachable_}; }
     UserState& user_state() { return user_state_; }
 
 private:
     UserState user_state_;
     Bytes peer_;
+    bool is_peer_reachable_;
     Bytes bytes_;
     std::vector<NodeState> nodes_;
     std::size_t merged_ = 0;

@@ -2,9 +2,6 @@
 
 #include <algorithm>
 
-#include "swim/wire/codec.h"
-#include "swim/wire/stream.h"
-
 namespace muster::swim {
 
 namespace {
@@ -15,16 +12,18 @@ constexpr std::size_t max_named_pings = 64;
 }  // namespace
 
 Prober::Prober(const Config& config, MemberTable& table, Membership& membership, Sender& sender,
-               Awareness& awareness, SuspectNotifier& notifier, Random& random,
-               SequenceNumbers& sequences)
+               Pinger& pinger, Awareness& awareness, const Slowdown& slowdown,
+               SuspectNotifier& notifier, Sweep& sweep, Random& random)
     : config_(config),
       table_(table),
       membership_(membership),
       sender_(sender),
+      pinger_(pinger),
       awareness_(awareness),
+      slowdown_(slowdown),
       notifier_(notifier),
+      sweep_(sweep),
       random_(random),
-      sequences_(sequences),
       schedule_(config, table) {}
 
 void Prober::start(TimePoint now) {
@@ -55,17 +54,23 @@ Member* Prober::next_target(TimePoint now) {
     return nullptr;
 }
 
+// Returns how many slots pass unused after each probe.
+unsigned Prober::skipped_slots() const {
+    return std::max(awareness_.score(), slowdown_.factor() - 1);
+}
+
 // Returns how long to wait for a direct ack before sending indirect pings. This is ten times the
-// target's last round-trip time, but at least a tenth of the interval to tolerate short pauses. For
-// a target that has never acked, the slowest recent round trip is used. A target whose last ack was
-// late gets the full probe_timeout, or it would be late every time.
+// target's last round-trip time plus the recent jitter, but at least a tenth of the interval to
+// tolerate short pauses. For a target that has never acked, the slowest recent round trip is used.
+// A target whose last ack was late gets the full probe_timeout, or it would be late every time.
 Duration Prober::direct_timeout(const Member& target) const {
     const Duration round_trip = target.last_heard.round_trip().value_or(slowest_);
-    if (!config_.measured_timeout || round_trip == Duration::zero() || awareness_.score() > 0 ||
+    if (!config_.measured_timeout || round_trip == Duration::zero() || skipped_slots() > 0 ||
         target.missed_direct_ack) {
-        return config_.probe_timeout;
+        return slowdown_.scale(config_.probe_timeout);
     }
-    return std::min(std::max(round_trip * 10, config_.probe_interval / 10), config_.probe_timeout);
+    return std::min(std::max((round_trip + jitter_) * 10, config_.probe_interval / 10),
+                    config_.probe_timeout);
 }
 
 void Prober::begin(TimePoint now, Member* target, Output& out) {
@@ -73,7 +78,7 @@ void Prober::begin(TimePoint now, Member* target, Output& out) {
         return;
     ++counts_.begun;
     Probe& probe = probes_.emplace_back();
-    probe.sequence = sequences_.next_sequence();
+    probe.sequence = pinger_.next_sequence();
     probe.name.swap(spare_name_);
     probe.name = target->name;
     probe.endpoint = target->endpoint;
@@ -83,26 +88,18 @@ void Prober::begin(TimePoint now, Member* target, Output& out) {
     const Duration direct = direct_timeout(*target);
     probe.relays_at = now + direct;
     // A shorter direct timeout leaves the time for the indirect pings unchanged.
-    probe.expires =
-        now + awareness_.scale(config_.probe_interval) - (config_.probe_timeout - direct);
+    const Duration length =
+        std::max(awareness_.scale(config_.probe_interval), slowdown_.scale(config_.probe_interval));
+    probe.expires = now + length - (slowdown_.scale(config_.probe_timeout) - direct);
 
-    encode_ping(probe.sequence, target->name, sender_.recent().offer(now));
-    if (target->state == State::Alive || !config_.buddy_system) {
-        const BytesView parts[] = {message_};
-        sender_.send(target->endpoint, parts, Sender::Fill::Piggyback, /*crc=*/false, out);
-        return;
-    }
+    const BytesView have = sender_.recent().offer(now);
     // Lifeguard's buddy system: send the suspicion with the ping, so the target can refute at once.
-    message2_.clear();
-    encode(Suspect{target->incarnation, target->name, config_.name}, message2_);
-    const BytesView parts[] = {message_, message2_};
-    sender_.send(target->endpoint, parts, Sender::Fill::Bare, target->understands_crc(), out);
-}
-
-void Prober::encode_ping(std::uint32_t sequence, BytesView node, BytesView have) {
-    const Endpoint& self = membership_.local_endpoint();
-    message_.clear();
-    encode(Ping{sequence, node, {self.ip(), self.port(), config_.name}, have}, message_);
+    if (target->state == State::Suspect && !target->silent && config_.buddy_system) {
+        pinger_.ping_suspect(now, probe.sequence, *target, out, have);
+    } else {
+        pinger_.ping(now, probe.sequence, target->name, target->endpoint, out,
+                     Sender::Fill::Piggyback, have);
+    }
 }
 
 void Prober::send_indirect_pings(TimePoint now, Probe& probe, Output& out) {
@@ -114,38 +111,16 @@ void Prober::send_indirect_pings(TimePoint now, Probe& probe, Output& out) {
                    member.name != probe.name;
         },
         chosen_);
-    const Endpoint& self = membership_.local_endpoint();
     for (const Member* relay : chosen_) {
         const bool nack = relay->versions.protocol_max >= version_with_nack;
         probe.expected_nacks += nack ? 1U : 0U;
-        message_.clear();
-        encode(IndirectPing{probe.sequence,
-                            probe.endpoint.ip(),
-                            probe.endpoint.port(),
-                            probe.name,
-                            nack,
-                            {self.ip(), self.port(), config_.name}},
-               message_);
-        const BytesView parts[] = {message_};
-        sender_.send(relay->endpoint, parts, Sender::Fill::Piggyback, /*crc=*/false, out);
+        pinger_.ping_indirectly(probe.sequence, probe.name, probe.endpoint, relay->endpoint, nack,
+                                Sender::Fill::Piggyback, out);
     }
-    if (config_.stream_pings && probe.versions.protocol_max >= version_with_stream_ping)
-        ping_stream(now, probe, out);
-}
-
-void Prober::ping_stream(TimePoint now, Probe& probe, Output& out) {
-    encode_ping(probe.sequence, probe.name, sender_.recent().offer(now));
-    StreamOpen open;
-    open.id = sequences_.next_stream();
-    open.to = probe.endpoint;
-    open.deadline = probe.expires;
-    open.kind = MessageType::Ping;
-    if (config_.compression)
-        compress_stream(message_, open.bytes);
-    else
-        open.bytes = message_;
-    probe.stream = open.id;
-    out.opens.push_back(std::move(open));
+    if (pinger_.can_use_stream(probe.versions)) {
+        probe.stream = pinger_.ping_stream(probe.sequence, probe.name, probe.endpoint,
+                                           sender_.recent().offer(now), probe.expires, out);
+    }
 }
 
 BytesView Prober::target_of(std::uint32_t sequence) const {
@@ -169,7 +144,7 @@ bool Prober::ack(TimePoint now, const Ack& ack, Output& out) {
             out.bytes += probe->name;
             out.bytes += ack.payload;
         }
-        note_ack(now, *probe, /*streamed=*/false);
+        note_ack(now, *probe, /*streamed=*/false, out);
         succeed(now, probe, out);
         return true;
     }
@@ -200,7 +175,7 @@ bool Prober::stream_ack(TimePoint now, StreamId id, std::uint32_t sequence, Outp
         return false;
     probe->stream.reset();
     if (sequence == probe->sequence) {
-        note_ack(now, *probe, /*streamed=*/true);
+        note_ack(now, *probe, /*streamed=*/true, out);
         succeed(now, probe, out);
     }
     return true;
@@ -214,14 +189,17 @@ bool Prober::stream_failed(StreamId id) {
     return true;
 }
 
-void Prober::note_ack(TimePoint now, const Probe& probe, bool streamed) {
+void Prober::note_ack(TimePoint now, const Probe& probe, bool streamed, Output& out) {
     Member* const member = table_.find(probe.name);
     LastHeard discarded;
     LastHeard& last_heard = member != nullptr ? member->last_heard : discarded;
     if (member != nullptr) {
-        member->unverified = false;
+        membership_.note_answer(now, *member, out);
         member->missed_direct_ack = streamed || probe.relayed;
     }
+    pinger_.loss_rate().note_answer(!streamed && !probe.relayed);
+    const Duration change = now - probe.sent - last_heard.round_trip().value_or(now - probe.sent);
+    jitter_ = std::max(std::min(change, config_.probe_timeout), jitter_ * 7 / 8);
     if (streamed) {
         ++counts_.streamed;
         last_heard.streamed(now);
@@ -239,7 +217,6 @@ void Prober::succeed(TimePoint now, Probes::iterator probe, Output& out) {
     spare_name_.swap(probe->name);
     probes_.erase(probe);
     has_verdict_ = true;
-    unanswered_.clear();
     awareness_.apply(-1);
     run_deferred_tick(now, out);
 }
@@ -252,10 +229,9 @@ void Prober::fail(TimePoint now, Probes::iterator probe, Output& out) {
         ++counts_.forgiven;
     } else {
         ++counts_.failed;
-        if (!may_be_isolated() &&
-            std::find(unanswered_.begin(), unanswered_.end(), failed.name) == unanswered_.end()) {
-            unanswered_.push_back(failed.name);
-        }
+        // Relays are chosen at random, so if most of them are silent, most members may be.
+        if (2 * failed.nacks <= failed.expected_nacks && !slowdown_.expects_late_acks(now))
+            sweep_.start(now);
         awareness_.apply(
             failed.expected_nacks > 0 ? static_cast<int>(failed.expected_nacks - failed.nacks) : 1);
         if (Member* member = table_.find(failed.name)) {
@@ -289,11 +265,14 @@ void Prober::ping_by_name(TimePoint now, BytesView name, const Endpoint& endpoin
         out.pings.push_back({Bytes(name), endpoint, /*answered=*/false});
         return;
     }
-    const std::uint32_t sequence = sequences_.next_sequence();
-    named_.push_back({sequence, Bytes(name), endpoint, now + config_.interval()});
-    encode_ping(sequence, name);
-    const BytesView parts[] = {message_};
-    sender_.send(endpoint, parts, Sender::Fill::Bare, /*crc=*/false, out);
+    const std::uint32_t sequence = pinger_.next_sequence();
+    named_.push_back({sequence, Bytes(name), endpoint, now + slowdown_.scale(config_.interval())});
+    pinger_.ping(now, sequence, name, endpoint, out);
+}
+
+void Prober::stretch_probes() {
+    for (Probe& probe : probes_)
+        probe.expires = std::max(probe.expires, probe.sent + slowdown_.scale(config_.interval()));
 }
 
 void Prober::abandon_probes(TimePoint until) {
@@ -306,7 +285,7 @@ void Prober::abandon_probes(TimePoint until) {
 
 void Prober::refresh_schedule(TimePoint now) {
     if (in_slots_ && schedule_.stale())
-        next_tick_ = schedule_.next(now, awareness_.score()).value_or(next_tick_);
+        next_tick_ = schedule_.next(now, skipped_slots()).value_or(next_tick_);
 }
 
 void Prober::start_next_probe(TimePoint now, Output& out) {
@@ -314,13 +293,13 @@ void Prober::start_next_probe(TimePoint now, Output& out) {
         awareness_.apply(-1);  // no peer is left whose ack could lower the score
     if (in_slots_) {
         next_target(now);  // keep advancing the list, so that it is still reaped and shuffled
-        begin(now, schedule_.target(now, awareness_.score()), out);
+        begin(now, schedule_.target(now, skipped_slots()), out);
     } else if (!probes_.empty()) {
         tick_deferred_ = true;
     } else {
         begin(now, next_target(now), out);
     }
-    const std::optional<TimePoint> slot = schedule_.next(now, awareness_.score());
+    const std::optional<TimePoint> slot = schedule_.next(now, skipped_slots());
     in_slots_ = slot.has_value();
     if (in_slots_) {
         next_tick_ = *slot;

@@ -17,28 +17,26 @@
 #include "swim/config.h"
 #include "swim/membership.h"
 #include "swim/output.h"
+#include "swim/pinger.h"
 #include "swim/probe_counts.h"
 #include "swim/probe_schedule.h"
 #include "swim/sender.h"
-#include "swim/sequence_numbers.h"
+#include "swim/slowdown.h"
 #include "swim/suspect_notifier.h"
+#include "swim/sweep.h"
 
 namespace muster::swim {
 
 class Prober {
 public:
     Prober(const Config& config, MemberTable& table, Membership& membership, Sender& sender,
-           Awareness& awareness, SuspectNotifier& notifier, Random& random,
-           SequenceNumbers& sequences);
+           Pinger& pinger, Awareness& awareness, const Slowdown& slowdown,
+           SuspectNotifier& notifier, Sweep& sweep, Random& random);
 
     void start(TimePoint now);
     // Sets the offset such that Unix time = our clock + wall_offset. The probe schedule is not used
     // until this is called.
     void set_wall(Duration wall_offset) { schedule_.set_wall(wall_offset); }
-
-    // Returns true if probes of at least two different members have failed since the last success.
-    // The fault may then be local.
-    bool may_be_isolated() const { return unanswered_.size() >= 2; }
 
     // Returns the target of the probe in flight with this sequence number, or an empty view.
     BytesView target_of(std::uint32_t sequence) const;
@@ -60,6 +58,9 @@ public:
     // Returns true if a probe has succeeded or timed out since the last abandon_probes().
     bool has_verdict() const { return has_verdict_; }
 
+    // Gives the probes in flight the time that a raised slowdown allows.
+    void stretch_probes();
+
     // Recomputes the next slot if the set of suspects has changed. Call after every input.
     void refresh_schedule(TimePoint now);
     void tick(TimePoint now, Output& out);
@@ -76,7 +77,7 @@ private:
         Versions versions;
         TimePoint sent{};
         TimePoint relays_at{};  // sent + direct_timeout()
-        TimePoint expires{};    // end of the probe, scaled by awareness
+        TimePoint expires{};    // end of the probe, scaled by awareness or slowdown
         bool relayed = false;
         unsigned expected_nacks = 0;  // relays that support nacks
         unsigned nacks = 0;
@@ -94,26 +95,27 @@ private:
     void start_next_probe(TimePoint now, Output& out);
     void wrap_list(TimePoint now);
     Member* next_target(TimePoint now);
+    unsigned skipped_slots() const;
     Duration direct_timeout(const Member& target) const;
     void begin(TimePoint now, Member* target, Output& out);
     void send_indirect_pings(TimePoint now, Probe& probe, Output& out);
-    void ping_stream(TimePoint now, Probe& probe, Output& out);
-    void note_ack(TimePoint now, const Probe& probe, bool streamed);
+    void note_ack(TimePoint now, const Probe& probe, bool streamed, Output& out);
     Probes::iterator probe_of(StreamId id);
     void succeed(TimePoint now, Probes::iterator probe, Output& out);
     void fail(TimePoint now, Probes::iterator probe, Output& out);
     void suspect(TimePoint now, Member& member, std::uint32_t incarnation, Output& out);
-    void encode_ping(std::uint32_t sequence, BytesView node, BytesView have = {});
     void run_deferred_tick(TimePoint now, Output& out);
 
     const Config& config_;
     MemberTable& table_;
     Membership& membership_;
     Sender& sender_;
+    Pinger& pinger_;
     Awareness& awareness_;
+    const Slowdown& slowdown_;
     SuspectNotifier& notifier_;
+    Sweep& sweep_;
     Random& random_;
-    SequenceNumbers& sequences_;
 
     TimePoint next_tick_ = never;
     bool tick_deferred_ = false;
@@ -121,15 +123,13 @@ private:
     ProbeSchedule schedule_;
     bool in_slots_ = false;  // next_tick_ comes from the probe schedule
     Duration slowest_{};     // slowest recent round trip; zero before the first
+    Duration jitter_{};      // largest recent rise of a member's round trip
     Probes probes_;          // in flight; scheduled probes may overlap
     Bytes spare_name_;       // buffer of a finished probe, reused to avoid an allocation
     std::vector<NamedPing> named_;
     TimePoint grace_until_{};
-    std::vector<Bytes> unanswered_;  // failed targets; see may_be_isolated()
     bool has_verdict_ = true;
     ProbeCounts counts_;
-    Bytes message_;   // encoding buffer
-    Bytes message2_;  // the second message of a compound
     std::vector<Member*> chosen_;
 };
 

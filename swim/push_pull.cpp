@@ -1,10 +1,10 @@
 #include "swim/push_pull.h"
 
 #include <algorithm>
+#include <iterator>
 #include <span>
 #include <utility>
 
-#include "swim/formulas.h"
 #include "swim/wire/codec.h"
 #include "swim/wire/stream.h"
 
@@ -16,61 +16,21 @@ constexpr std::size_t merge_batch_size =
     1'000;  // members per batch; about 10 ms including their events
 constexpr std::size_t max_pending_merges = 4;  // further states are merged at once
 
-// Gossip misses only one member in several thousand per join, so a few joins need no catch-up.
-constexpr std::size_t many_arrivals = 10;
-constexpr Duration max_arrival_gap = std::chrono::seconds(1);
+// A member without sweeps has found a cut by then (docs/internals/detection.md, S24).
+constexpr Duration cut_memory = std::chrono::minutes(10);
 
 }  // namespace
 
 PushPull::PushPull(const Config& config, MemberTable& table, Membership& membership,
-                   const Delegate& delegate, Random& random, SequenceNumbers& sequences)
+                   const Delegate& delegate, PushPullScheduler& scheduler, Random& random,
+                   SequenceNumbers& sequences)
     : config_(config),
       table_(table),
       membership_(membership),
       delegate_(delegate),
+      scheduler_(scheduler),
       random_(random),
-      sequences_(sequences),
-      expedite_window_(config.push_pull_interval / 10),
-      catch_up_spacing_(config.gossip_interval) {}
-
-void PushPull::start(TimePoint now) {
-    if (config_.push_pull_interval > Duration::zero())
-        next_tick_ = now + random_.below(config_.push_pull_interval);
-}
-
-void PushPull::schedule(TimePoint now) {
-    next_tick_ = now + push_pull_scale(config_.push_pull_interval, table_.size());
-    expedited_ = false;
-    expedite_window_ = std::min(expedite_window_ * 2, config_.push_pull_interval);
-}
-
-void PushPull::expedite(TimePoint now) {
-    if (!expedited_ && next_tick_ != never) {
-        expedited_ = true;
-        next_tick_ = std::min(next_tick_, now + random_.below(expedite_window_));
-    }
-}
-
-void PushPull::count_arrivals(TimePoint now) {
-    const std::size_t before = std::exchange(live_, table_.live());
-    if (live_ <= before || config_.push_pull_interval <= Duration::zero())
-        return;
-    if (now - std::max(last_arrival_, last_catch_up_) > max_arrival_gap)
-        arrivals_ = 0;
-    if (now - last_arrival_ > config_.push_pull_interval)
-        catch_up_spacing_ = config_.gossip_interval;
-    arrivals_ += live_ - before;
-    last_arrival_ = now;
-    if (arrivals_ >= many_arrivals && catch_up_at_ == never)
-        schedule_catch_up(now);
-}
-
-// Waits until gossip has delivered most of the joins. The jitter keeps members from all catching up
-// at once.
-void PushPull::schedule_catch_up(TimePoint now) {
-    catch_up_at_ = std::max(now + config_.gossip_interval, last_catch_up_ + catch_up_spacing_) +
-                   random_.below(config_.gossip_interval);
-}
+      sequences_(sequences) {}
 
 StreamId PushPull::open(TimePoint now, const Endpoint& peer, bool join, Output& out) {
     StreamOpen open;
@@ -78,9 +38,32 @@ StreamId PushPull::open(TimePoint now, const Endpoint& peer, bool join, Output& 
     open.to = peer;
     open.deadline = now + config_.tcp_timeout;
     encode_state(join, open.bytes);
-    running_.emplace(open.id, Session{peer, join, /*periodic=*/false});
+    running_.emplace(open.id, Session{peer, join});
     out.opens.push_back(std::move(open));
     return out.opens.back().id;
+}
+
+StreamId PushPull::open(TimePoint now, Task task, Output& out) {
+    const StreamId id = open(now, task.peer, task.join, out);
+    running_.at(id).task = std::move(task);
+    return id;
+}
+
+std::optional<StreamId> PushPull::open_for_repair(TimePoint now, const Endpoint& peer,
+                                                  Output& out) {
+    if (!scheduler_.begin_repair(now))
+        return std::nullopt;
+    return open(now, {PushPullScheduler::Kind::Repair, peer}, out);
+}
+
+void PushPull::catch_up_with(TimePoint now, const Endpoint& peer) {
+    if (config_.push_pull_interval > Duration::zero() && !membership_.leaving())
+        scheduler_.request_direct(now, {PushPullScheduler::Kind::Direct, peer});
+}
+
+void PushPull::note_cut(TimePoint now, std::size_t members) {
+    members_before_cut_ = members;
+    cut_expires_ = now + cut_memory;
 }
 
 void PushPull::encode_state(bool join, Bytes& out) const {
@@ -91,7 +74,7 @@ void PushPull::encode_state(bool join, Bytes& out) const {
     const auto included = [&](const auto& member) {
         return member.get() == &membership_.self()
                    ? !membership_.silent()
-                   : !member->unverified || member->state != State::Alive;
+                   : !member->silent && (!member->unverified || member->state != State::Alive);
     };
     const auto& entries = table_.entries();
     const auto count = std::count_if(entries.begin(), entries.end(), included);
@@ -127,6 +110,7 @@ bool PushPull::handle_reply(TimePoint now, StreamId id, const PushPullMessage& r
         return false;
     const Session session = found->second;
     running_.erase(found);
+    const std::size_t first_event = out.events.size();
     PushPullResult result{id, session.peer, {}, 0};
     const Endpoint own_endpoint = membership_.self().endpoint;
     bool name_taken = false;
@@ -154,13 +138,11 @@ bool PushPull::handle_reply(TimePoint now, StreamId id, const PushPullMessage& r
         }
         result.rest_follows = pending_.size() > before;
     }
-    out.push_pulls.push_back(std::move(result));
-    if (session.periodic)
-        schedule(now);
+    finish(now, session, std::move(result), first_event, out);
     // No gossip reaches this node while the peer has its name at another address. Keep trying, so
     // that the replacement of a dead host is accepted as soon as the name is free.
-    if (name_taken && next_tick_ != never)
-        next_tick_ = std::min(next_tick_, now + config_.push_pull_interval / 10);
+    if (name_taken)
+        scheduler_.request_retry(now);
     return true;
 }
 
@@ -168,11 +150,34 @@ bool PushPull::failed(TimePoint now, StreamId id, const std::string& error, Outp
     const auto found = running_.find(id);
     if (found == running_.end())
         return false;
-    out.push_pulls.push_back({id, found->second.peer, error, 0});
-    if (found->second.periodic)
-        schedule(now);
+    finish(now, found->second, {id, found->second.peer, error, 0}, out.events.size(), out);
     running_.erase(found);
     return true;
+}
+
+// Reports the result. The merge has appended the events from `first_event` on.
+void PushPull::finish(TimePoint now, const Session& session, PushPullResult result,
+                      std::size_t first_event, Output& out) {
+    if (result.error.empty())
+        scheduler_.drop_satisfied(session.join);
+    if (session.task) {
+        Task task = *session.task;
+        result.name = task.name;
+        PushPullScheduler::Changes changes;
+        for (const WireEvent& event : std::span(out.events).subspan(first_event)) {
+            changes.arrivals += event.kind == WireEvent::Kind::Join ? 1U : 0U;
+            changes.updates += event.kind == WireEvent::Kind::Update ? 1U : 0U;
+        }
+        scheduler_.finished(now, task.kind, changes);
+        // If each side of a partition lists the other as dead, the first push/pull only makes both
+        // refute. A second one carries the new incarnations.
+        const Member* member = table_.find(task.name);
+        if (result.error.empty() && member != nullptr && member->is_gone() &&
+            !std::exchange(task.is_repeat, true)) {
+            scheduler_.request_direct(now, std::move(task));
+        }
+    }
+    out.push_pulls.push_back(std::move(result));
 }
 
 Result<void> PushPull::merge(TimePoint now, StreamId id, const PushPullMessage& remote,
@@ -181,40 +186,47 @@ Result<void> PushPull::merge(TimePoint now, StreamId id, const PushPullMessage& 
         return result;
     const Member* const known = table_.find_by_address(peer, config_.name);
     const BytesView name = known != nullptr ? BytesView(known->name) : BytesView();
+    const Origin origin{Origin::Kind::PushPull, name,
+                        known != nullptr && known->is_live() && !known->silent};
     membership_.read_own_entry(remote, name);
     // Merge the reply to our own join in full. Its user state lists the held-out members, and must
     // be delivered before they are reported as alive.
     const bool merge_all = our_join || pending_.size() == max_pending_merges;
     const std::span<const NodeState> nodes = remote.nodes;
     const std::size_t first = merge_all ? nodes.size() : std::min(merge_batch_size, nodes.size());
-    merge_batch(now, nodes.first(first), name, out);
+    merge_batch(now, nodes.first(first), origin, out);
     if (our_join)
-        live_ = table_.live();  // existing members do not count as arrivals
+        scheduler_.ignore_arrivals();
     UserState user_state{Bytes(remote.user_state), remote.join, our_join, id};
     if (first < nodes.size()) {
         next_batch_ = pending_.empty() ? now : next_batch_;
-        pending_.emplace_back(nodes.subspan(first), name, std::move(user_state));
+        pending_.emplace_back(nodes.subspan(first), origin, std::move(user_state));
     } else if (!remote.user_state.empty()) {
         out.user_states.push_back(std::move(user_state));
     }
     return {};
 }
 
-void PushPull::merge_batch(TimePoint now, std::span<const NodeState> nodes, BytesView peer,
+// A peer on this side of a cut may still list the members that this node has failed and reaped.
+// Only the other side can bring them back.
+void PushPull::merge_batch(TimePoint now, std::span<const NodeState> nodes, Origin origin,
                            Output& out) {
-    const std::size_t before = out.events.size();
-    membership_.merge(now, nodes, peer, out);
-    const auto events = std::span(out.events).subspan(before);
-    if (std::any_of(events.begin(), events.end(), [](const WireEvent& event) {
-            return event.kind == WireEvent::Kind::Join || event.kind == WireEvent::Kind::Update;
-        })) {
-        expedite_window_ = config_.push_pull_interval / 10;
+    if (!origin.is_peer_reachable || now >= cut_expires_ ||
+        2 * table_.live() >= members_before_cut_) {
+        return membership_.merge(now, nodes, origin, out);
     }
+    std::vector<NodeState> fresh;
+    std::copy_if(nodes.begin(), nodes.end(), std::back_inserter(fresh), [&](const NodeState& node) {
+        const std::optional<Departure> departure = delegate_.find_departure(node.name);
+        return !departure || departure->incarnation != node.incarnation ||
+               table_.find(node.name) != nullptr;
+    });
+    membership_.merge(now, fresh, origin, out);
 }
 
 void PushPull::merge_next(TimePoint now, Output& out) {
     PendingMerge& first = pending_.front();
-    merge_batch(now, first.next(merge_batch_size), first.peer(), out);
+    merge_batch(now, first.next(merge_batch_size), first.origin(), out);
     if (first.done()) {
         if (!first.user_state().payload.empty())
             out.user_states.push_back(std::move(first.user_state()));
@@ -226,32 +238,23 @@ void PushPull::merge_next(TimePoint now, Output& out) {
 void PushPull::tick(TimePoint now, Output& out) {
     if (!pending_.empty())
         merge_next(now, out);
-    if (now < next_tick_ && now < catch_up_at_)
+    start_due(now, out);
+}
+
+void PushPull::start_due(TimePoint now, Output& out) {
+    std::optional<Task> task = scheduler_.next(now);
+    if (!task)
         return;
-    // Any push/pull also serves as the pending catch-up.
-    if (std::exchange(catch_up_at_, never) != never) {
-        last_catch_up_ = now;
-        catch_up_spacing_ = std::min(2 * catch_up_spacing_, config_.push_pull_interval);
-        // Catch up again if this push/pull brings a new member, or if members are still arriving,
-        // because the peer may not know them either.
-        arrivals_ = many_arrivals - 1;
-        if (now - last_arrival_ < config_.gossip_interval)
-            schedule_catch_up(now);
-    }
-    table_.choose(
-        1, random_,
-        [&](const Member& member) {
+    if (task->kind != PushPullScheduler::Kind::Direct) {
+        const auto is_peer = [&](const Member& member) {
             return member.state == State::Alive && member.name != config_.name;
-        },
-        chosen_);
-    if (chosen_.empty()) {
-        schedule(now);
-        return;
+        };
+        table_.choose(1, random_, is_peer, chosen_);
+        if (chosen_.empty())
+            return scheduler_.finished(now, task->kind, {});
+        task->peer = chosen_.front()->endpoint;
     }
-    const StreamId id = open(now, chosen_.front()->endpoint, /*join=*/false, out);
-    running_.at(id).periodic = true;
-    // The interval restarts when this push/pull ends.
-    next_tick_ = never;
+    open(now, *std::move(task), out);
 }
 
 }  // namespace muster::swim

@@ -1,16 +1,16 @@
 // Push/pull, in which two members exchange their full state over a stream
 // (docs/protocol/memberlist.md sections 4.3, 4.5, 9.4).
 //
-// It runs periodically with a random member, to join at a given address, and on request from the
-// layer above. The versions in both tables are checked before anything is merged. A large state is
-// merged in batches, the first one immediately and then one per tick(). The reply to our own join
-// is always merged in full.
+// A join starts at once, and swim/push_pull_scheduler.h decides when the others do. The versions in
+// both tables are checked before anything is merged. A large state is merged in batches, the first
+// one immediately and then one per tick(). The reply to our own join is always merged in full.
 #pragma once
 
 #include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <optional>
 #include <span>
 
 #include "swim/base/random.h"
@@ -19,6 +19,7 @@
 #include "swim/membership.h"
 #include "swim/output.h"
 #include "swim/pending_merge.h"
+#include "swim/push_pull_scheduler.h"
 #include "swim/sequence_numbers.h"
 
 namespace muster::swim {
@@ -26,13 +27,16 @@ namespace muster::swim {
 class PushPull {
 public:
     PushPull(const Config& config, MemberTable& table, Membership& membership,
-             const Delegate& delegate, Random& random, SequenceNumbers& sequences);
+             const Delegate& delegate, PushPullScheduler& scheduler, Random& random,
+             SequenceNumbers& sequences);
 
-    void start(TimePoint now);
-
-    // Starts a push/pull with `peer`. The outcome is reported as a PushPullResult with the returned
-    // id.
+    // Starts a push/pull with `peer` at once. The outcome is reported as a PushPullResult with the
+    // returned id.
     StreamId open(TimePoint now, const Endpoint& peer, bool join, Output& out);
+    // Like open(), but returns nullopt if it is too soon for another repair.
+    std::optional<StreamId> open_for_repair(TimePoint now, const Endpoint& peer, Output& out);
+    // Requests a push/pull with a member that answers again after this node was cut off.
+    void catch_up_with(TimePoint now, const Endpoint& peer);
     // Replies to a peer's push/pull with our current state, and then merges the peer's state.
     void handle_request(TimePoint now, StreamId id, const Endpoint& from,
                         const PushPullMessage& remote, Output& out);
@@ -41,54 +45,44 @@ public:
     bool handle_reply(TimePoint now, StreamId id, const PushPullMessage& remote, Output& out);
     bool failed(TimePoint now, StreamId id, const std::string& error, Output& out);
 
-    // Brings the next periodic push/pull forward. Call when gossip is overloaded or has missed
-    // updates. The delay doubles with each push/pull, and is reset when one brings a member that
-    // was not known to be alive, or new metadata.
-    void expedite(TimePoint now);
+    // Records that a sweep has found this node cut off from most of `members`.
+    void note_cut(TimePoint now, std::size_t members);
 
-    // Counts members that have become live. After many arrive in quick succession, as in a mass
-    // start or a healed partition, runs catch-up push/pulls to find those that gossip missed. They
-    // stop when one brings no new member. They back off if arrivals keep coming, as in a rolling
-    // restart.
-    void count_arrivals(TimePoint now);
-
+    // Starts the push/pull that the scheduler has due, if any.
+    void start_due(TimePoint now, Output& out);
     void tick(TimePoint now, Output& out);
     TimePoint next_deadline() const {
-        const TimePoint next = std::min(next_tick_, catch_up_at_);
+        const TimePoint next = scheduler_.next_deadline();
         return pending_.empty() ? next : std::min(next, next_batch_);
     }
 
 private:
+    using Task = PushPullScheduler::Task;
     struct Session {
         Endpoint peer;
         bool join = false;
-        bool periodic = false;
+        std::optional<Task> task = {};  // nullopt if the scheduler did not start it
     };
 
+    StreamId open(TimePoint now, Task task, Output& out);
+    void finish(TimePoint now, const Session& session, PushPullResult result,
+                std::size_t first_event, Output& out);
     void encode_state(bool join, Bytes& out) const;
     // Fails, and merges nothing, if the versions are incompatible.
     Result<void> merge(TimePoint now, StreamId id, const PushPullMessage& remote,
                        const Endpoint& peer, bool our_join, Output& out);
-    void merge_batch(TimePoint now, std::span<const NodeState> nodes, BytesView peer, Output& out);
+    void merge_batch(TimePoint now, std::span<const NodeState> nodes, Origin origin, Output& out);
     void merge_next(TimePoint now, Output& out);
-    void schedule(TimePoint now);
-    void schedule_catch_up(TimePoint now);
 
     const Config& config_;
     MemberTable& table_;
     Membership& membership_;
     const Delegate& delegate_;
+    PushPullScheduler& scheduler_;
     Random& random_;
     SequenceNumbers& sequences_;
-    TimePoint next_tick_ = never;
-    bool expedited_ = false;    // next_tick_ was already brought forward
-    Duration expedite_window_;  // an expedited push/pull starts within this time
-    std::size_t live_ = 1;      // live members at the last count, including this node
-    std::size_t arrivals_ = 0;  // in the current burst
-    TimePoint last_arrival_;
-    TimePoint catch_up_at_ = never;  // the next catch-up push/pull
-    TimePoint last_catch_up_;
-    Duration catch_up_spacing_;  // minimum time between catch-ups
+    std::size_t members_before_cut_ = 0;
+    TimePoint cut_expires_{};
     std::map<StreamId, Session> running_;
     std::vector<Member*> chosen_;
     std::deque<PendingMerge> pending_;

@@ -7,9 +7,6 @@ namespace muster::swim {
 namespace {
 
 constexpr unsigned wants_before_fallback = 3;
-// A push/pull's size grows with the cluster, so the pause does too. That bounds the traffic.
-constexpr std::size_t min_probes_between_fallbacks = 5;
-constexpr std::size_t fallback_members_per_probe = 20;
 constexpr std::uint32_t gives_per_second = 8;
 // The compound header, and the Give itself without its IDs.
 constexpr std::size_t give_overhead = compound_header_size + compound_part_overhead + 4;
@@ -17,12 +14,14 @@ constexpr std::size_t give_overhead = compound_header_size + compound_part_overh
 }  // namespace
 
 Repair::Repair(const Config& config, const MemberTable& table, const Membership& membership,
-               Sender& sender, PushPull& push_pull, SequenceNumbers& sequences)
+               Sender& sender, PushPull& push_pull, const Slowdown& slowdown,
+               SequenceNumbers& sequences)
     : config_(config),
       table_(table),
       membership_(membership),
       sender_(sender),
       push_pull_(push_pull),
+      slowdown_(slowdown),
       mtu_check_(config, sender, sequences),
       give_limit_({.rate = gives_per_second, .burst = gives_per_second}) {}
 
@@ -70,7 +69,7 @@ void Repair::tick(TimePoint now, Output& out) {
     } else {
         send_want(*peer, out);
         ++unanswered_wants_;
-        next_want_ = now + config_.probe_timeout / 2;
+        next_want_ = now + slowdown_.scale(config_.probe_timeout) / 2;
     }
 }
 
@@ -155,14 +154,10 @@ void Repair::handle_want(TimePoint now, const Want& want, Output& out) {
 // ---- falling back to push/pull ----
 
 bool Repair::start_fallback(TimePoint now, const Member& peer, const MessageIds& ids, Output& out) {
-    const auto probes = static_cast<Duration::rep>(
-        std::max(min_probes_between_fallbacks, table_.size() / fallback_members_per_probe));
-    if (config_.push_pull_interval <= Duration::zero() ||
-        (fallback_ && now - fallback_->started < config_.interval() * probes)) {
+    const std::optional<StreamId> stream = push_pull_.open_for_repair(now, peer.endpoint, out);
+    if (!stream)
         return false;
-    }
-    const StreamId stream = push_pull_.open(now, peer.endpoint, /*join=*/false, out);
-    fallback_ = Fallback{stream, now, peer.name, ids};
+    fallback_ = Fallback{*stream, peer.name, ids};
     ++counts_.fallbacks;
     return true;
 }

@@ -21,6 +21,7 @@
 #include "swim/push_pull.h"
 #include "swim/repair_status.h"
 #include "swim/sender.h"
+#include "swim/slowdown.h"
 #include "swim/wire/repair_messages.h"
 
 namespace muster::swim {
@@ -28,7 +29,8 @@ namespace muster::swim {
 class Repair {
 public:
     Repair(const Config& config, const MemberTable& table, const Membership& membership,
-           Sender& sender, PushPull& push_pull, SequenceNumbers& sequences);
+           Sender& sender, PushPull& push_pull, const Slowdown& slowdown,
+           SequenceNumbers& sequences);
 
     // How an offer arrived. Probes use a stream only when UDP has failed.
     enum class Path : std::uint8_t { Packet, Stream };
@@ -48,7 +50,6 @@ public:
 private:
     struct Fallback {
         StreamId stream;
-        TimePoint started;
         Bytes peer;
         MessageIds missing;
         bool finished = false;
@@ -67,6 +68,7 @@ private:
     const Membership& membership_;
     Sender& sender_;
     PushPull& push_pull_;
+    const Slowdown& slowdown_;
     MtuCheck mtu_check_;
 
     // The outstanding request.

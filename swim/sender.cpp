@@ -12,18 +12,6 @@ namespace {
 constexpr std::size_t member_queue_capacity = 65536;
 constexpr std::size_t user_queue_capacity = 4096;  // docs/protocol/serf.md section 8.6
 
-// Returns a nonzero FNV-1a hash of the address and port. A collision only makes the broadcast queue
-// treat two members as one recipient.
-std::uint32_t recipient_id(const Endpoint& to) {
-    std::uint32_t hash = 2166136261U;
-    const auto mix = [&](std::uint8_t byte) { hash = (hash ^ byte) * 16777619U; };
-    for (const char byte : to.ip())
-        mix(octet(byte));
-    mix(static_cast<std::uint8_t>(to.port()));
-    mix(static_cast<std::uint8_t>(to.port() >> 8U));
-    return hash != 0 ? hash : 1;
-}
-
 }  // namespace
 
 Sender::Sender(const Config& config)
@@ -44,6 +32,10 @@ void Sender::set_user_population(std::size_t n) {
 void Sender::broadcast(BytesView subject, BytesView message, std::uint64_t ticket, Output& out) {
     recent_.add_update(subject, message);
     push(members_, subject, message, ticket, out);
+}
+
+void Sender::withdraw(BytesView subject, Output& out) {
+    members_.drop(subject, out.finished);
 }
 
 void Sender::broadcast_user(Tier tier, BytesView payload, std::uint64_t ticket, Output& out) {
@@ -111,7 +103,7 @@ bool Sender::gossip(const Endpoint& to, bool crc, BroadcastQueue::Round round,
 }
 
 BroadcastQueue::Recipient Sender::recipient(const Endpoint& to) const {
-    return {.id = recipient_id(to), .others = recipient_count_ > 0 ? recipient_count_ - 1 : 0};
+    return {.id = short_hash(to), .others = recipient_count_ > 0 ? recipient_count_ - 1 : 0};
 }
 
 // Fills the packet with broadcasts. Membership updates go first, except in every fourth packet.

@@ -39,6 +39,8 @@ public:
     // Queues an update about `subject`, replacing any queued update about it. A message that is too
     // large for a gossip packet is never sent and finishes immediately.
     void broadcast(BytesView subject, BytesView message, std::uint64_t ticket, Output& out);
+    // Drops the queued update about `subject`, if there is one.
+    void withdraw(BytesView subject, Output& out);
     // Like broadcast(), but queues a user message and replaces nothing. `payload` excludes the type
     // byte.
     void broadcast_user(Tier tier, BytesView payload, std::uint64_t ticket, Output& out);

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "swim/formulas.h"
 #include "swim/wire/codec.h"
 
 namespace muster::swim {
@@ -12,18 +11,21 @@ namespace {
 // The limit on notifications per probe_timeout for suspicions reported by others. Packet loss alone
 // rarely causes this many suspects. In a mass failure, many other members notify each suspect.
 constexpr std::size_t max_notifications_per_window = 32;
+// Those notifications back off to at most one per four windows. Ten members can each send one per
+// window without flooding the suspect, so a small cluster does not back off.
+constexpr unsigned max_backoff = 4;
+constexpr std::size_t members_per_backoff = 10;
 
 }  // namespace
 
-SuspectNotifier::SuspectNotifier(const Config& config, MemberTable& table,
-                                 const Membership& membership, Sender& sender, Random& random,
-                                 SequenceNumbers& sequences)
+SuspectNotifier::SuspectNotifier(const Config& config, MemberTable& table, Sender& sender,
+                                 Pinger& pinger, const Slowdown& slowdown, Random& random)
     : config_(config),
       table_(table),
-      membership_(membership),
       sender_(sender),
-      random_(random),
-      sequences_(sequences) {}
+      pinger_(pinger),
+      slowdown_(slowdown),
+      random_(random) {}
 
 void SuspectNotifier::start(TimePoint now, const Member& member, Output& out) {
     member.suspicion->is_local = true;
@@ -31,16 +33,24 @@ void SuspectNotifier::start(TimePoint now, const Member& member, Output& out) {
 }
 
 void SuspectNotifier::notify(TimePoint now, const Member& member, Output& out) {
-    const Endpoint& self = membership_.local_endpoint();
-    ping_.clear();
-    encode(Ping{sequences_.next_sequence(), member.name, {self.ip(), self.port(), config_.name}},
-           ping_);
-    suspect_.clear();
-    encode(Suspect{member.incarnation, member.name, config_.name}, suspect_);
-    const BytesView parts[] = {ping_, suspect_};
-    sender_.send(member.endpoint, parts, Sender::Fill::Bare, member.understands_crc(), out);
     Suspicion& suspicion = *member.suspicion;
-    suspicion.notify_at = suspicion.is_local ? now + config_.probe_timeout : window_end_;
+    const Duration window = slowdown_.scale(config_.probe_timeout);
+    if (suspicion.is_local) {
+        // The ack carries the refutation back, also from a Serf agent.
+        pinger_.ping_suspect(now, pinger_.next_sequence(), member, out);
+        suspicion.notify_at = now + window;
+    } else {
+        suspect_.clear();
+        encode(Suspect{member.incarnation, member.name, config_.name}, suspect_);
+        const BytesView parts[] = {suspect_};
+        sender_.send(member.endpoint, parts, Sender::Fill::Bare, member.understands_crc(), out);
+        // Repeats make up for lost packets. Without loss they would only flood a paused member.
+        const bool is_lossy = pinger_.loss_rate().is_high() && !slowdown_.expects_late_acks(now);
+        const auto limit =
+            static_cast<unsigned>(is_lossy ? 1 : table_.size() / members_per_backoff);
+        suspicion.backoff = std::clamp(std::min(2 * suspicion.backoff, limit), 1U, max_backoff);
+        suspicion.notify_at = window_end_ + window * (suspicion.backoff - 1);
+    }
     table_.update_deadlines(member);
     if (!config_.correct_stale || !suspicion.is_overdue(now))
         return;
@@ -53,17 +63,8 @@ void SuspectNotifier::notify(TimePoint now, const Member& member, Output& out) {
 }
 
 void SuspectNotifier::request_verdict(const Member& member, const Endpoint& peer, Output& out) {
-    const Endpoint& self = membership_.local_endpoint();
-    ping_.clear();
-    encode(IndirectPing{sequences_.next_sequence(),
-                        member.endpoint.ip(),
-                        member.endpoint.port(),
-                        member.name,
-                        /*nack=*/false,
-                        {self.ip(), self.port(), config_.name}},
-           ping_);
-    const BytesView parts[] = {ping_};
-    sender_.send(peer, parts, Sender::Fill::Bare, /*crc=*/false, out);
+    pinger_.ping_indirectly(pinger_.next_sequence(), member.name, member.endpoint, peer,
+                            /*nack=*/false, Sender::Fill::Bare, out);
 }
 
 void SuspectNotifier::tick(TimePoint now, Output& out) {
@@ -81,8 +82,8 @@ void SuspectNotifier::tick(TimePoint now, Output& out) {
     if (waiting_.empty())
         return;
     if (now >= window_end_) {
-        window_end_ = now + config_.probe_timeout;
-        window_budget_ = max_notifications_per_window;
+        window_end_ = now + slowdown_.scale(config_.probe_timeout);
+        window_budget_ = max_notifications_per_window / slowdown_.factor();
     }
     const std::size_t count = std::min(window_budget_, waiting_.size());
     const auto end = waiting_.begin() + static_cast<std::ptrdiff_t>(count);

@@ -4,7 +4,7 @@
 // the suspicion expires.
 //
 //     our own probe failed     notify at once, then every probe_timeout
-//     reported by others       the same, but start after hearsay_delay() to let gossip work first
+//     reported by others       start after hearsay_delay() to let gossip work first, and back off
 //
 // When many members fail at once, most suspicions are reported by others. Only a limited number of
 // those suspects are notified per probe_timeout, longest waiting first. Their repeat notifications
@@ -19,17 +19,17 @@
 
 #include "swim/config.h"
 #include "swim/member_table.h"
-#include "swim/membership.h"
 #include "swim/output.h"
+#include "swim/pinger.h"
 #include "swim/sender.h"
-#include "swim/sequence_numbers.h"
+#include "swim/slowdown.h"
 
 namespace muster::swim {
 
 class SuspectNotifier {
 public:
-    SuspectNotifier(const Config& config, MemberTable& table, const Membership& membership,
-                    Sender& sender, Random& random, SequenceNumbers& sequences);
+    SuspectNotifier(const Config& config, MemberTable& table, Sender& sender, Pinger& pinger,
+                    const Slowdown& slowdown, Random& random);
 
     // Sends the first notification after our own probe failed, and schedules the rest.
     // REQUIRES: member.state == State::Suspect
@@ -47,16 +47,16 @@ private:
 
     const Config& config_;
     MemberTable& table_;
-    const Membership& membership_;
     Sender& sender_;
+    Pinger& pinger_;
+    const Slowdown& slowdown_;
     Random& random_;
-    SequenceNumbers& sequences_;
     // The notifications left in the current window for suspicions reported by others.
     std::size_t window_budget_ = 0;
     TimePoint window_end_{};
     std::vector<const Member*> waiting_;
     std::vector<Member*> chosen_;
-    Bytes ping_, suspect_;  // encoding buffers
+    Bytes suspect_;  // encoding buffer
 };
 
 }  // namespace muster::swim

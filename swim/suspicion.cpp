@@ -35,7 +35,7 @@ bool Suspicion::add_verdict(BytesView from, TimePoint deadline) {
     if (verdict_from_)
         return false;
     verdict_from_ = from;
-    expires_ = std::min(expires_, deadline);
+    expires_ = std::min(expires_, start_ + (deadline - start_) / factor_);
     return true;
 }
 

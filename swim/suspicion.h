@@ -38,20 +38,25 @@ public:
     // Returns the member that was passed to add_verdict(), if any.
     const std::optional<Bytes>& verdict_from() const { return verdict_from_; }
 
-    TimePoint deadline() const { return std::max(expires_, not_before_); }
+    // Multiplies all timeouts by `factor` (swim/slowdown.h), counted from the start.
+    void stretch(unsigned factor) { factor_ = factor; }
+
+    TimePoint deadline() const {
+        return std::max(start_ + (expires_ - start_) * factor_, not_before_);
+    }
     // Returns true if confirmations are expected but none has arrived.
     bool unconfirmed() const {
         return limits_.confirmations > 0 && reporters_.size() == 1 && !verdict_from_;
     }
     // Returns true if a member that received all confirmations would have reached a verdict by now.
-    bool is_overdue(TimePoint now) const { return now >= start_ + limits_.min; }
+    bool is_overdue(TimePoint now) const { return now >= start_ + limits_.min * factor_; }
     TimePoint start() const { return start_; }
     // Returns the timeout that applies while the suspicion is unconfirmed.
-    Duration max_timeout() const { return limits_.max; }
+    Duration max_timeout() const { return limits_.max * factor_; }
     // Returns the first reporter, followed by the confirming members in order.
     const std::vector<Bytes>& reporters() const { return reporters_; }
 
-    // Postpones the deadline to at least `earliest` after a local stall or silence, so that a
+    // Postpones the deadline to at least `earliest` after a local stall or a cut, so that a
     // refutation can arrive first. Only the first call has an effect.
     void postpone(TimePoint earliest);
     // Extends an expired suspicion until `next` to wait for a confirmation.
@@ -61,6 +66,10 @@ public:
     // so itself, because its own probe failed or it is verifying a verdict.
     TimePoint notify_at = never;
     bool is_local = false;
+    unsigned backoff = 0;  // the windows between the last two notifications
+    // Only a sweep has raised the suspicion. No other member knows of it, so it needs no
+    // refutation.
+    bool is_tentative = false;
 
 private:
     TimePoint expiry() const;
@@ -71,6 +80,7 @@ private:
     std::optional<Bytes> verdict_from_;
     TimePoint expires_;  // cached, because it takes two logarithms
     TimePoint not_before_{};
+    unsigned factor_ = 1;
     bool postponed_ = false;
 };
 

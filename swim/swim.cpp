@@ -22,16 +22,20 @@ Swim::Swim(const Config& config, const Delegate& delegate, Random random)
       delegate_(delegate),
       random_(random),
       awareness_(config_.awareness_max),
+      slowdown_(config_),
       sender_(config_),
-      membership_(config_, table_, sender_, awareness_, random_),
-      notifier_(config_, table_, membership_, sender_, random_, sequences_),
-      prober_(config_, table_, membership_, sender_, awareness_, notifier_, random_, sequences_),
-      indirect_probes_(config_, membership_, sender_, sequences_),
-      gossip_(config_, table_, sender_, random_),
-      push_pull_(config_, table_, membership_, delegate_, random_, sequences_),
-      repair_(config_, table_, membership_, sender_, push_pull_, sequences_),
+      membership_(config_, table_, sender_, awareness_, slowdown_, random_),
+      pinger_(config_, membership_, sender_, slowdown_, sequences_),
+      scheduler_(config_, table_, slowdown_, random_),
+      push_pull_(config_, table_, membership_, delegate_, scheduler_, random_, sequences_),
+      notifier_(config_, table_, sender_, pinger_, slowdown_, random_),
+      sweep_(config_, table_, membership_, pinger_, push_pull_, awareness_, random_),
+      prober_(config_, table_, membership_, sender_, pinger_, awareness_, slowdown_, notifier_,
+              sweep_, random_),
+      indirect_probes_(config_, sender_, pinger_, slowdown_),
+      gossip_(config_, table_, sender_, slowdown_, random_),
+      repair_(config_, table_, membership_, sender_, push_pull_, slowdown_, sequences_),
       join_forwarder_(config_, table_, sender_),
-      silence_(config_),
       address_change_({config_.probe_timeout / 2, move_timeout}),
       address_change_retries_(config_.probe_timeout) {
     MUSTER_ASSERT(!config_.name.empty());
@@ -54,7 +58,7 @@ void Swim::start(TimePoint now, BytesView meta, Output& out) {
     }
     prober_.start(now);
     gossip_.start(now);
-    push_pull_.start(now);
+    scheduler_.start(now);
     after_input(now, out);
 }
 
@@ -63,7 +67,6 @@ void Swim::receive(TimePoint now, const Endpoint& from, BytesView packet, Output
         return;
     ++packets_in_;
     bytes_in_ += packet.size();
-    catch_up_after_silence(now, from, out);
     reader_.decode(packet);
     for (const PacketError& error : reader_.errors())
         count_rejected(error.reason);
@@ -82,12 +85,7 @@ void Swim::dispatch(TimePoint now, const Endpoint& from, const Message& message,
         handle_ping(now, from, *ping, out);
         check_ping_sender(now, ping->source.node);
     } else if (const auto* ack = std::get_if<Ack>(&message)) {
-        membership_.note_ack(now);
-        repair_.handle_offer(now, prober_.target_of(ack->sequence), ack->have, Repair::Path::Packet,
-                             out);
-        repair_.handle_ack(ack->sequence);
-        if (!prober_.ack(now, *ack, out))
-            indirect_probes_.ack(now, *ack, out);
+        handle_ack(now, from, *ack, out);
     } else if (const auto* nack = std::get_if<Nack>(&message)) {
         prober_.nack(*nack);
     } else if (const auto* request = std::get_if<IndirectPing>(&message)) {
@@ -102,6 +100,30 @@ void Swim::dispatch(TimePoint now, const Endpoint& from, const Message& message,
     } else if (const auto* user = std::get_if<User>(&message)) {
         handle_user(now, from, *user, out);
     }
+}
+
+void Swim::handle_ack(TimePoint now, const Endpoint& from, const Ack& ack, Output& out) {
+    slowdown_.note_ack(now, ack.sequence, from, table_.live() - (self().is_live() ? 1 : 0));
+    apply_slowdown();
+    // TCP pings have kept this node alive, but it has missed gossip for as long as a suspicion
+    // lasts.
+    if (std::exchange(stream_acks_in_a_row_, 0) >= config_.suspicion_mult)
+        scheduler_.request_early(now);
+    if (slowdown_.expects_late_acks(now))
+        sweep_.abandon(now, out);
+    repair_.handle_offer(now, prober_.target_of(ack.sequence), ack.have, Repair::Path::Packet, out);
+    repair_.handle_ack(ack.sequence);
+    if (!prober_.ack(now, ack, out) && !sweep_.ack(now, ack.sequence, out))
+        indirect_probes_.ack(now, ack, out);
+}
+
+// Applies a change of the slowdown to the timers that are already running.
+void Swim::apply_slowdown() {
+    const unsigned before = std::exchange(applied_slowdown_, slowdown_.factor());
+    if (applied_slowdown_ != before)
+        membership_.stretch_suspicions();
+    if (applied_slowdown_ > before)
+        prober_.stretch_probes();
 }
 
 void Swim::handle_suspect(TimePoint now, const Endpoint& from, const Suspect& suspect,
@@ -131,30 +153,6 @@ Bytes Swim::verdict_on(BytesView name, const std::optional<Endpoint>& endpoint) 
     return message;
 }
 
-void Swim::detect_long_silence(TimePoint now) {
-    if (silence_.take_long_silence(now))
-        membership_.mark_all_unverified();
-}
-
-// Starts a push/pull with the first live member that sends a packet after a silence. It brings the
-// updates that this node has missed, including those that it must refute.
-void Swim::catch_up_after_silence(TimePoint now, const Endpoint& from, Output& out) {
-    detect_long_silence(now);
-    if (silence_.note_packet(now)) {
-        // Stale confirmations may arrive before the suspects have had a chance to refute.
-        postpone_suspicions(now + config_.probe_interval);
-    }
-    if (!silence_.is_behind() || config_.push_pull_interval <= Duration::zero() ||
-        membership_.leaving()) {
-        return;
-    }
-    const Member* peer = table_.find_by_address(from, config_.name);
-    if (peer != nullptr && peer != &self() && peer->is_live()) {
-        silence_.caught_up();
-        push_pull_.open(now, peer->endpoint, /*join=*/false, out);
-    }
-}
-
 // A member that is still unverified after a push/pull may have failed and been reaped at the peer.
 void Swim::request_missed_verdicts(const Endpoint& peer, Output& out) {
     constexpr std::size_t max_requests = 16;  // probes find the other members
@@ -164,10 +162,14 @@ void Swim::request_missed_verdicts(const Endpoint& peer, Output& out) {
             notifier_.request_verdict(*member, peer, out);
 }
 
-bool Swim::is_impaired(TimePoint now) const {
-    constexpr int intervals_without_ack = 3;
-    return membership_.is_isolated(now - intervals_without_ack * config_.interval()) ||
-           2 * awareness_.score() >= config_.awareness_max;
+Connectivity Swim::connectivity(std::size_t missing) const {
+    const Connectivity by_count = classify(table_.live(), missing);
+    const Connectivity found = sweep_.finding().value_or(Connectivity::Connected);
+    if (is_cut_off(by_count) || found != Connectivity::Connected)
+        return std::max(by_count, found);
+    const bool is_degraded =
+        slowdown_.factor() > 1 || 2 * awareness_.score() >= config_.awareness_max;
+    return is_degraded ? Connectivity::Degraded : Connectivity::Connected;
 }
 
 void Swim::handle_user(TimePoint now, const Endpoint& from, const User& user, Output& out) {
@@ -182,7 +184,7 @@ void Swim::handle_user(TimePoint now, const Endpoint& from, const User& user, Ou
 void Swim::check_ping_sender(TimePoint now, BytesView name) {
     const Member* member = table_.find(name);
     if (config_.exchange_floods && !name.empty() && (member == nullptr || member->is_gone()))
-        push_pull_.expedite(now);
+        scheduler_.request_early(now);
 }
 
 // See section 8.1. A node that has left still responds.
@@ -221,10 +223,10 @@ void Swim::receive_stream(TimePoint now, StreamId id, const Endpoint& from,
         else
             prober_.stream_failed(id);
     } else if (const auto* ack = std::get_if<Ack>(&message)) {
-        membership_.note_ack(now);
+        ++stream_acks_in_a_row_;
         repair_.handle_offer(now, prober_.target_of(ack->sequence), ack->have, Repair::Path::Stream,
                              out);
-        if (!prober_.stream_ack(now, id, ack->sequence, out))
+        if (!prober_.stream_ack(now, id, ack->sequence, out) && !sweep_.stream_ack(now, id, out))
             push_pull_.failed(now, id, "the peer responded with an unexpected ack", out);
     } else if (const auto* error = std::get_if<RemoteError>(&message)) {
         stream_failed(now, id, "remote error: " + std::string(error->text), out);
@@ -288,7 +290,7 @@ void Swim::stream_rejected(StreamId id, const StreamError& error, Output& out) {
 void Swim::set_wall(TimePoint now, Duration wall_offset) {
     if (wall_offset - wall_offset_.value_or(wall_offset) > config_.gossip_to_the_dead_time) {
         membership_.mark_all_unverified();
-        push_pull_.expedite(now);
+        scheduler_.request_early(now);
     }
     wall_offset_ = wall_offset;
     prober_.set_wall(wall_offset);
@@ -297,21 +299,24 @@ void Swim::set_wall(TimePoint now, Duration wall_offset) {
 // Detects that the process was paused or its event loop lagged (docs/internals/detection.md, "Local
 // stalls"). A new grace period starts only after a probe has completed, so that an agent that
 // stalls constantly still detects failures.
-void Swim::detect_stall(TimePoint now) {
+void Swim::detect_stall(TimePoint now, Output& out) {
     if (!config_.notice_own_stall || expected_tick_ == never ||
         now - expected_tick_ <= config_.probe_timeout / 2) {
         return;
     }
     ++stalls_;
-    if (now - expected_tick_ > config_.gossip_to_the_dead_time) {
+    slowdown_.note_stall(now, now - expected_tick_);
+    if (now - expected_tick_ > config_.gossip_to_the_dead_time)
         membership_.mark_all_unverified();
-        push_pull_.expedite(now);
-    }
+    // This node may have missed verdicts, including its own.
+    if (now - expected_tick_ > config_.interval() * (config_.suspicion_mult - 1))
+        scheduler_.request_early(now);
     if (now < grace_until_ || !prober_.has_verdict())
         return;
     grace_until_ = now + config_.probe_interval;
     awareness_.apply(1);
     prober_.abandon_probes(grace_until_);
+    sweep_.abandon(now, out);
     postpone_suspicions(grace_until_);
 }
 
@@ -323,9 +328,13 @@ void Swim::postpone_suspicions(TimePoint until) {
 }
 
 void Swim::tick(TimePoint now, Output& out) {
-    detect_stall(now);
-    detect_long_silence(now);
+    detect_stall(now, out);
+    slowdown_.tick(now);
+    apply_slowdown();
     prober_.tick(now, out);
+    if (sweep_.is_outage_apparent() && !slowdown_.expects_late_acks(now))
+        sweep_.start(now);
+    sweep_.tick(now, out);
     notifier_.tick(now, out);
     indirect_probes_.tick(now, out);
     membership_.expire_suspicions(now, out);
@@ -343,7 +352,8 @@ TimePoint Swim::next_deadline() const {
                                indirect_probes_.next_deadline(), gossip_.next_deadline(),
                                push_pull_.next_deadline(), membership_.next_suspicion_deadline()});
     return std::min({next, join_forwarder_.next_deadline(), address_change_.next_deadline(),
-                     address_change_retries_.next_deadline(), repair_.next_deadline()});
+                     address_change_retries_.next_deadline(), repair_.next_deadline(),
+                     sweep_.next_deadline()});
 }
 
 void Swim::forget_refutations(BytesView name) {
@@ -351,8 +361,19 @@ void Swim::forget_refutations(BytesView name) {
         member->refutation_rate.reset();
 }
 
+void Swim::share_verdict(BytesView name) {
+    if (Member* member = table_.find(name); member != nullptr && member->is_gone())
+        member->silent = false;
+}
+
 StreamId Swim::push_pull(TimePoint now, const Endpoint& peer, bool join, Output& out) {
     return push_pull_.open(now, peer, join, out);
+}
+
+void Swim::reconnect(TimePoint now, BytesView name, const Endpoint& peer, bool join, Output& out) {
+    scheduler_.request_direct(now, {PushPullScheduler::Kind::Direct, peer, Bytes(name), join});
+    push_pull_.start_due(now, out);
+    after_input(now, out);
 }
 
 void Swim::ping_by_name(TimePoint now, BytesView name, const Endpoint& endpoint, Output& out) {
@@ -413,11 +434,9 @@ void Swim::after_input(TimePoint now, Output& out) {
     prober_.refresh_schedule(now);
     sender_.set_recipient_count(table_.live() > 0 ? table_.live() - 1 : 0);
     gossip_.update_timers(now);
-    if (config_.exchange_floods) {
-        push_pull_.count_arrivals(now);
-        if (sender_.queued() > flood_threshold)
-            push_pull_.expedite(now);
-    }
+    scheduler_.observe_table(now);
+    if (config_.exchange_floods && sender_.queued() > flood_threshold)
+        scheduler_.request_early(now);
     // Keep a missed deadline until tick() has seen it. Clamp a new one to `now`, because a
     // confirmation can move a suspicion's deadline into the past, and that is not a stall.
     if (now < expected_tick_)
@@ -451,7 +470,7 @@ void Swim::advance_address_change(TimePoint now, Output& out) {
         case AddressChange::Action::Repeat:
             membership_.repeat(out);
             out.address_changed = true;
-            push_pull_.expedite(now);  // for the gossip that went to the old address
+            scheduler_.request_early(now);  // for the gossip that went to the old address
             break;
     }
     membership_.send_to_all(out);

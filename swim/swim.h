@@ -3,6 +3,8 @@
 //
 //     Membership       applies updates to the member table
 //     Prober           detects failures
+//     Sweep            finds out whether this node is cut off
+//     Slowdown         stretches the timers while the network is congested
 //     IndirectProbes   relays probes for other members
 //     SuspectNotifier  notifies suspects, so that they can refute
 //     Sender           builds packets and owns the broadcast queues
@@ -24,6 +26,7 @@
 #include "swim/address_change.h"
 #include "swim/address_change_retries.h"
 #include "swim/awareness.h"
+#include "swim/base/connectivity.h"
 #include "swim/base/random.h"
 #include "swim/base/result.h"
 #include "swim/config.h"
@@ -34,13 +37,16 @@
 #include "swim/member_table.h"
 #include "swim/membership.h"
 #include "swim/output.h"
+#include "swim/pinger.h"
 #include "swim/prober.h"
 #include "swim/push_pull.h"
+#include "swim/push_pull_scheduler.h"
 #include "swim/repair.h"
 #include "swim/sender.h"
 #include "swim/sequence_numbers.h"
-#include "swim/silence_detector.h"
+#include "swim/slowdown.h"
 #include "swim/suspect_notifier.h"
+#include "swim/sweep.h"
 #include "swim/wire/packet.h"
 #include "swim/wire/stream.h"
 
@@ -75,6 +81,9 @@ public:
     // Starts a push/pull with `peer`, optionally as a join. The outcome is reported as a
     // PushPullResult.
     StreamId push_pull(TimePoint now, const Endpoint& peer, bool join, Output& out);
+    // Requests a push/pull that brings back the absent member `name`, which has just answered a
+    // ping. It waits for its turn, and is dropped without a result if an earlier one does that.
+    void reconnect(TimePoint now, BytesView name, const Endpoint& peer, bool join, Output& out);
     void ping_by_name(TimePoint now, BytesView name, const Endpoint& endpoint, Output& out);
     void leave(TimePoint now, std::uint64_t ticket, Output& out);
     // Sends the leave once more, directly to each member. Call after leave(), just before exiting.
@@ -103,6 +112,9 @@ public:
     void set_user_population(std::size_t n) { sender_.set_user_population(n); }
     // Resets a member's refutation rate. SWIM itself cannot tell a restart from a refutation.
     void forget_refutations(BytesView name);
+    // Makes the verdict on a silent member an ordinary one, which the member must refute. Call when
+    // an operator has forced it to leave.
+    void share_verdict(BytesView name);
 
     const MemberTable& table() const { return table_; }
     const Member& self() const { return membership_.self(); }
@@ -115,9 +127,10 @@ public:
     RepairStatus repair_status(TimePoint now) const { return repair_.status(now); }
     std::uint64_t refutations() const { return membership_.refutations(); }
     std::uint64_t stalls() const { return stalls_; }
-    // Returns true if this node cannot tell another member's bad link from its own: it has no
-    // recent ack, or many of its probes have failed.
-    bool is_impaired(TimePoint now) const;
+    std::uint64_t sweeps() const { return sweep_.count(); }
+    unsigned slowdown() const { return slowdown_.factor(); }
+    // `missing` is the number of failed members that may be running on the other side of a cut.
+    Connectivity connectivity(std::size_t missing) const;
     std::uint64_t rejected(RejectReason reason) const {
         return rejected_[static_cast<std::size_t>(reason)];
     }
@@ -129,6 +142,7 @@ public:
 private:
     void dispatch(TimePoint now, const Endpoint& from, const Message& message, Output& out);
     void check_ping_sender(TimePoint now, BytesView name);
+    void handle_ack(TimePoint now, const Endpoint& from, const Ack& ack, Output& out);
     void handle_ping(TimePoint now, const Endpoint& from, const Ping& ping, Output& out);
     void handle_user(TimePoint now, const Endpoint& from, const User& user, Output& out);
     void handle_push_pull(TimePoint now, StreamId id, const Endpoint& from,
@@ -136,10 +150,9 @@ private:
     void handle_stream_ping(TimePoint now, StreamId id, const Ping& ping, Output& out);
     void handle_suspect(TimePoint now, const Endpoint& from, const Suspect& suspect, Output& out);
     Bytes verdict_on(BytesView name, const std::optional<Endpoint>& endpoint) const;
-    void detect_long_silence(TimePoint now);
-    void catch_up_after_silence(TimePoint now, const Endpoint& from, Output& out);
     void request_missed_verdicts(const Endpoint& peer, Output& out);
-    void detect_stall(TimePoint now);
+    void detect_stall(TimePoint now, Output& out);
+    void apply_slowdown();
     void postpone_suspicions(TimePoint until);
     void after_input(TimePoint now, Output& out);
     void advance_address_change(TimePoint now, Output& out);
@@ -150,17 +163,20 @@ private:
     Random random_;
     SequenceNumbers sequences_;
     Awareness awareness_;
+    Slowdown slowdown_;
     MemberTable table_;
     Sender sender_;
     Membership membership_;
+    Pinger pinger_;
+    PushPullScheduler scheduler_;
+    PushPull push_pull_;
     SuspectNotifier notifier_;
+    Sweep sweep_;
     Prober prober_;
     IndirectProbes indirect_probes_;
     Gossip gossip_;
-    PushPull push_pull_;
     Repair repair_;
     JoinForwarder join_forwarder_;
-    SilenceDetector silence_;
     PacketReader reader_;
 
     AddressChange address_change_;
@@ -169,6 +185,8 @@ private:
     std::optional<Duration> wall_offset_;  // Unix time minus our clock
     TimePoint expected_tick_ = never;      // when the next tick is due, as of the last input
     TimePoint grace_until_{};              // end of the grace period after the last stall
+    unsigned applied_slowdown_ = 1;
+    unsigned stream_acks_in_a_row_ = 0;  // without an ack by UDP between them
 
     std::uint64_t rejected_[reject_reason_count] = {};
     std::uint64_t stalls_ = 0;

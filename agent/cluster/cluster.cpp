@@ -292,10 +292,7 @@ void Cluster::transmitted(TimePoint now, BroadcastId id, Output& out) {
 bool Cluster::ping_acked(BytesView name) {
     if (name == name_)
         queries_.conflict_ping_acked();
-    if (!reconnect_list_.contains(name) || !running())
-        return false;
-    reconnect_list_.note_ack();
-    return true;
+    return reconnect_list_.contains(name) && running();
 }
 
 void Cluster::wire_left(TimePoint now, Output& out) {

@@ -29,8 +29,8 @@ public:
 
     explicit StableView(TimePoint started_at) : started_at_(started_at) {}
 
-    // Returns false if update() does not read `contact.acked_probes` for this list.
-    bool needs_acks(const api::ServicesReply& all) const {
+    // Returns false if update() does not read `contact.connectivity` for this list.
+    bool needs_connectivity(const api::ServicesReply& all) const {
         return guard_.needs_contact(all.instances);
     }
     // Takes the agent's unfiltered list. Returns why it cannot be shown yet. After the first

@@ -111,6 +111,9 @@ Section event_handlers(std::span<const hooks::Spec> specs) {
 Section probing(const NodeStats& node) {
     const swim::ProbeCounts& probes = node.probes;
     return {{"score", std::to_string(node.health)},
+            {"connectivity", std::string(to_string(node.connectivity))},
+            {"slowdown", std::to_string(node.slowdown)},
+            {"sweeps", std::to_string(node.sweeps)},
             {"stalls", std::to_string(node.stalls)},
             {"probes", std::to_string(probes.begun)},
             {"probes_direct", std::to_string(probes.direct)},

@@ -268,7 +268,10 @@ diagnostics::Facts StatusController::shared_facts() const {
         facts.rpc_without_token = agent_.api_config.rpc;
     facts.recent = agent_.health.recent_counters();
     facts.socket = socket_facts(agent_.transport, agent_.driver.reachability().alive);
-    facts.health = agent_.driver.node().health();
+    const NodeStats stats = agent_.driver.node().stats();
+    facts.health = stats.health;
+    facts.connectivity = stats.connectivity;
+    facts.slowdown = stats.slowdown;
     facts.missing_since = partition_warning();
     if (const auto& hold = agent_.driver.node().own_hold())
         facts.held_out = {hold->reason, hold->watchers, hold->until - now()};

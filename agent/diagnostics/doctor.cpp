@@ -49,13 +49,36 @@ std::string rounded(Duration time) {
     return format::duration_to_string(std::chrono::floor<std::chrono::milliseconds>(time));
 }
 
-void check_missing_members(const Facts& facts, Report& out) {
-    if (!facts.missing_since)
+void check_connectivity(const Facts& facts, Report& out) {
+    const std::string advice =
+        "check for a network partition (run muster reachability here and on another host); "
+        "run muster force-leave NAME for members that are gone permanently";
+    if (facts.missing_since) {
+        out.warn(Rank::Partition, *facts.missing_since);
+        out.add(
+            {"fewer than half of the known members are reachable", *facts.missing_since, advice});
+    } else if (is_cut_off(facts.connectivity)) {
+        const bool is_isolated = facts.connectivity == swim::Connectivity::Isolated;
+        const std::string problem =
+            is_isolated ? "this agent is isolated" : "this agent is in a minority";
+        const std::string evidence = is_isolated ? "no other member answers its pings"
+                                                 : "most members do not answer its pings";
+        out.warn(Rank::Partition, problem + ": " + evidence);
+        out.add({problem, evidence + ", so either they are down or it is cut off", advice});
+    }
+}
+
+void check_congestion(const Facts& facts, Report& out) {
+    if (facts.slowdown == 1)
         return;
-    out.warn(Rank::Partition, *facts.missing_since);
-    out.add({"fewer than half of the known members are reachable", *facts.missing_since,
-             "check for a network partition (run muster reachability here and on another host); "
-             "run muster force-leave NAME for members that are gone permanently"});
+    const std::string problem = "this agent has slowed down";
+    out.warn(Rank::Health, problem + ": the network may be congested, or this host overloaded");
+    out.add({problem,
+             "the acks of several members were late, or the agent stalled; it probes, gossips and "
+             "detects failures " +
+                 std::to_string(facts.slowdown) + " times more slowly for now",
+             "check the network for congestion and this host for CPU starvation; if the round "
+             "trips are always this long, set profile = \"wan\" on all hosts"});
 }
 
 void check_held_out(const Facts& facts, Report& out) {
@@ -676,9 +699,10 @@ Report apply_rules(const Facts& facts) {
                             check_tcp,
                             check_refutations,
                             check_probe_failures,
+                            check_congestion,
                             check_health_score,
                             check_held_out,
-                            check_missing_members,
+                            check_connectivity,
                             check_keys,
                             check_rpc_token,
                             check_leader,

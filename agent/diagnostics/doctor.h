@@ -53,6 +53,8 @@ struct Facts {
     };
     Socket socket;
     unsigned health = 0;
+    swim::Connectivity connectivity = swim::Connectivity::Connected;
+    unsigned slowdown = 1;
     // Set if fewer than half of the members are reachable. Describes how many are, and since when.
     std::optional<std::string> missing_since;
     // The other members hold this agent out.

@@ -16,7 +16,6 @@ add_library(muster_node STATIC
     node.cpp
     node_rename.cpp
     node_stats.cpp
-    reconnects.cpp
     rejoin.cpp
     repaired_events.cpp
     ring_updater.cpp

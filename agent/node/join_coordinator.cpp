@@ -7,6 +7,12 @@
 
 namespace muster {
 
+namespace {
+
+constexpr Duration max_seed_delay = std::chrono::milliseconds(250);
+
+}  // namespace
+
 JoinCoordinator::JoinCoordinator(bool has_seeds, swim::Swim& swim, cluster::Cluster& cluster,
                                  SnapshotTracker& snapshot_tracker)
     : has_seeds_(has_seeds),
@@ -15,17 +21,18 @@ JoinCoordinator::JoinCoordinator(bool has_seeds, swim::Swim& swim, cluster::Clus
       snapshot_tracker_(snapshot_tracker),
       joins_(swim, cluster),
       rejoin_(swim),
-      reconnects_(swim, cluster),
       rename_(swim, cluster) {}
 
 void JoinCoordinator::tick(TimePoint now, Effects& effects) {
     joins_.tick(now, effects);
     rejoin_.tick(now, effects.wire);
+    join_waiting_seeds(now, effects);
     has_waited_ = has_waited_ || now >= wait_ends_;
 }
 
 TimePoint JoinCoordinator::next_deadline() const {
     return std::min({joins_.next_deadline(), rejoin_.next_deadline(),
+                     waiting_seeds_ ? seeds_wait_until_ : never,
                      has_waited_ || has_joined() ? never : wait_ends_});
 }
 
@@ -43,6 +50,8 @@ void JoinCoordinator::rejoin(TimePoint now, const std::vector<cluster::SavedMemb
         if (was_present(member.status))
             targets.push_back({member.name, member.endpoint});
     random.shuffle(targets);
+    if (!targets.empty())
+        seeds_wait_until_ = now + max_seed_delay;
     rejoin_.start(now, std::move(targets), wire);
 }
 
@@ -64,21 +73,26 @@ void JoinCoordinator::join(TimePoint now, RequestId request, std::span<const End
 
 void JoinCoordinator::join_seeds(TimePoint now, std::span<const Endpoint> seeds, bool unresolved,
                                  Effects& effects) {
-    joins_.start(now, {std::nullopt, /*replay=*/has_met_peer_, unresolved}, seeds, effects);
+    waiting_seeds_ = Seeds{{seeds.begin(), seeds.end()}, unresolved};
+    join_waiting_seeds(now, effects);
+}
+
+void JoinCoordinator::join_waiting_seeds(TimePoint now, Effects& effects) {
+    if (!waiting_seeds_ || (now < seeds_wait_until_ && !rejoin_.has_succeeded()))
+        return;
+    const Seeds seeds = *std::exchange(waiting_seeds_, std::nullopt);
+    joins_.start(now, {std::nullopt, /*replay=*/has_met_peer_, seeds.unresolved}, seeds.addresses,
+                 effects);
 }
 
 void JoinCoordinator::merge_user_states(TimePoint now, const std::vector<swim::UserState>& states,
                                         cluster::Output& cluster_out) {
     for (const swim::UserState& state : states) {
         const bool is_our_join = state.join && state.our_join;
-        const bool skip_old_events = is_our_join && !joins_.replays(state.id);
+        const bool skip_old_events = is_our_join && joins_.skips_old_events(state.id);
         if (!has_met_peer_ && !is_our_join)
             cluster_.skip_past_events(state.payload);
         cluster_.merge_user_state(now, state.payload, skip_old_events, cluster_out);
-        if (announce_after_ == state.id) {
-            announce_after_.reset();
-            cluster_.joined(now, /*announce=*/true, cluster_out);
-        }
     }
     // If the node is still alone, it has exchanged state with itself.
     if (states.empty() || swim_.table().live() <= 1)
@@ -93,15 +107,13 @@ void JoinCoordinator::merge_user_states(TimePoint now, const std::vector<swim::U
 void JoinCoordinator::on_push_pull_result(TimePoint now, const swim::PushPullResult& result,
                                           cluster::Output& cluster_out, Effects& effects) {
     const bool had_rejoined = rejoin_.has_succeeded();
-    const bool handled = joins_.on_push_pull_result(now, result, cluster_out, effects) ||
-                         rejoin_.on_push_pull_result(now, result, effects.wire) ||
-                         reconnects_.on_push_pull_result(now, result, effects.wire);
+    const bool handled =
+        joins_.on_push_pull_result(now, result, cluster_out, effects) || !result.name.empty();
+    rejoin_.on_push_pull_result(result);
     if (!had_rejoined && rejoin_.has_succeeded()) {
-        // The join intent needs a later Lamport time than any intent that the peer has for this
-        // node, so it must wait for the peer's user state.
-        if (result.rest_follows)
-            announce_after_ = result.id;
-        cluster_.joined(now, /*announce=*/!result.rest_follows, cluster_out);
+        cluster_.joined(now, /*announce=*/true, cluster_out);
+        joins_.note_rejoined();
+        join_waiting_seeds(now, effects);
     }
     state_follows_ = state_follows_ || result.rest_follows;
     first_join_done_ = first_join_done_ || joins_.has_ended() || rejoin_.has_succeeded();
@@ -137,8 +149,9 @@ bool JoinCoordinator::serves_view() const {
 void JoinCoordinator::on_ping_result(TimePoint now, const swim::PingResult& ping,
                                      Effects& effects) {
     if (!rename_.on_ping_result(now, ping, effects) &&
-        !rejoin_.on_ping_result(now, ping, effects.wire)) {
-        reconnects_.on_ping_result(now, ping, effects.wire);
+        !rejoin_.on_ping_result(now, ping, effects.wire) && ping.answered &&
+        cluster_.ping_acked(ping.name)) {
+        swim_.reconnect(now, ping.name, ping.peer, /*join=*/false, effects.wire);
     }
 }
 

@@ -3,10 +3,10 @@
 //
 //     Joins         joins of the configured seeds, or of addresses that a client specified
 //     Rejoin        finding the members of the previous run after a restart
-//     Reconnects    push/pulls with failed members that respond again
 //     NodeRename    the leave of the previous name after a rename
 //
-// It routes the result of each ping and push/pull to the one that started it. Pure.
+// It also reconnects to the failed members that answer a ping again, and routes the result of each
+// ping and push/pull to the one that started it. Pure.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,6 @@
 #include "agent/node/effects.h"
 #include "agent/node/joins.h"
 #include "agent/node/node_rename.h"
-#include "agent/node/reconnects.h"
 #include "agent/node/rejoin.h"
 #include "agent/node/snapshot.h"
 #include "agent/node/snapshot_tracker.h"
@@ -82,7 +81,7 @@ public:
     // Returns true once the node has met another member, or a join had no address to contact.
     bool first_join_done() const { return first_join_done_; }
     // Like first_join_done(), but stays false until the peer's Lamport clocks have been merged. In
-    // a large cluster, they are merged after the rejoin has completed.
+    // a large cluster, they are merged after a push/pull other than a join has completed.
     bool has_peer_clocks() const {
         return has_merged_state_ || (first_join_done_ && !state_follows_);
     }
@@ -106,7 +105,13 @@ public:
     std::uint64_t push_pulls_failed() const { return push_pulls_failed_; }
 
 private:
+    struct Seeds {
+        std::vector<Endpoint> addresses;
+        bool unresolved = false;
+    };
+
     bool remembers_peers() const;
+    void join_waiting_seeds(TimePoint now, Effects& effects);
 
     const bool has_seeds_;
     swim::Swim& swim_;
@@ -114,9 +119,12 @@ private:
     SnapshotTracker& snapshot_tracker_;
     Joins joins_;
     Rejoin rejoin_;
-    Reconnects reconnects_;
     NodeRename rename_;
     std::vector<cluster::SavedMember> left_behind_;
+    // After a restart the seeds wait briefly for the rejoin, which usually makes them unnecessary.
+    // Otherwise every restart in the cluster would load the same few hosts.
+    std::optional<Seeds> waiting_seeds_;
+    TimePoint seeds_wait_until_{};
     TimePoint wait_ends_ = never;
     bool has_waited_ = false;
     bool rejoin_skipped_ = false;
@@ -124,8 +132,6 @@ private:
     bool first_join_done_ = false;
     bool state_follows_ = false;     // a push/pull has completed before its user state was merged
     bool has_merged_state_ = false;  // this run has merged another member's user state
-    // The rejoin's push/pull, while its user state is outstanding. The join intent waits for it.
-    std::optional<swim::StreamId> announce_after_;
     std::uint64_t push_pulls_ = 0;
     std::uint64_t push_pulls_failed_ = 0;
 };

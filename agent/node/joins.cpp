@@ -13,6 +13,12 @@ constexpr Duration join_batch_interval = std::chrono::milliseconds(100);
 // No batch is added beyond this many streams in all joins, because each needs a descriptor.
 constexpr std::size_t max_join_streams = 256;
 
+bool is_alive(const swim::Swim& swim, const Endpoint& address) {
+    const swim::Member* member = swim.table().find_by_address(address, swim.self().name);
+    return member != nullptr && member->state == swim::State::Alive &&
+           member->endpoint.plain() == address.plain();
+}
+
 }  // namespace
 
 void Joins::start(TimePoint now, Options options, std::span<const Endpoint> peers,
@@ -34,6 +40,8 @@ void Joins::start(TimePoint now, Options options, std::span<const Endpoint> peer
     }
     if (!options.request)
         seeds_.assign(join.waiting.begin(), join.waiting.end());
+    if (!options.request && has_joined_)
+        std::erase_if(join.waiting, [&](const Endpoint& seed) { return is_alive(swim_, seed); });
     join.next_batch = now + join_batch_interval;
     advance(now, running_.emplace(++last_key_, std::move(join)).first, join_batch_size, effects);
 }
@@ -69,9 +77,9 @@ void Joins::on_member_left(TimePoint now, const Endpoint& endpoint) {
         cluster_.seeds_tried(now, /*any_unreachable=*/true);
 }
 
-bool Joins::replays(swim::StreamId id) const {
+bool Joins::skips_old_events(swim::StreamId id) const {
     const auto stream = streams_.find(id);
-    return stream != streams_.end() && running_.at(stream->second).options.replay;
+    return stream != streams_.end() && !running_.at(stream->second).options.replay;
 }
 
 void Joins::advance(TimePoint now, Running::iterator position, std::size_t limit,

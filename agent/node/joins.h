@@ -30,13 +30,16 @@ public:
         bool replay = false;
         bool unresolved = false;  // some seed did not resolve
     };
-    // Starts a join. Skips this node's own address and duplicates.
+    // Starts a join. Skips this node's own address and duplicates. Once the node has joined, it
+    // also skips the seeds that are live members.
     void start(TimePoint now, Options options, std::span<const Endpoint> peers, Effects& effects);
     // Starts the batches that are due.
     void tick(TimePoint now, Effects& effects);
     TimePoint next_deadline() const;
-    // Returns true if the push/pull belongs to a join with `replay`. REQUIRES: it has not ended.
-    bool replays(swim::StreamId id) const;
+    // Records that the node has found the members of its previous run.
+    void note_rejoined() { has_joined_ = true; }
+    // Returns true if the push/pull belongs to a join without `replay`. REQUIRES: it has not ended.
+    bool skips_old_events(swim::StreamId id) const;
     // Returns true once any join has ended that reached a member or had no address to contact.
     bool has_ended() const { return has_ended_; }
     // Returns the seeds that could not be joined on the last attempt, with their errors.

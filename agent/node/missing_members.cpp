@@ -29,16 +29,19 @@ bool MissingMembers::tick(TimePoint now) {
     if (!confirmed || failures_since(confirmed) >= unsettled)
         return false;
     settled_before_ = confirmed;
+    invalidate();
     return true;
 }
 
-std::size_t MissingMembers::count() const {
+std::size_t MissingMembers::count_failed() const {
     const std::size_t listed = cluster_.reconnect_list().size();
-    const std::size_t settled = listed - failures_since(settled_before_);
+    if (!settled_)
+        settled_ = settled_before_ ? listed - failures_since(settled_before_) : 0;
+    const std::size_t settled = std::min(*settled_, listed);
     const cluster::Members& members = cluster_.members();
     // The member table and the reconnect list each keep failed members for a time of their own.
     const std::size_t failed = std::max(listed, members.count(cluster::Status::Failed));
-    return failed - settled + std::min<std::size_t>(settled, 1) + members.count_held();
+    return failed - settled + std::min<std::size_t>(settled, 1);
 }
 
 std::size_t MissingMembers::failures_since(std::optional<TimePoint> time) const {

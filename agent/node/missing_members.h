@@ -27,7 +27,11 @@ public:
     bool tick(TimePoint now);
 
     // Returns the number of missing members, including those that are held out.
-    std::size_t count() const;
+    std::size_t count() const { return count_failed() + cluster_.members().count_held(); }
+    // Like count(), without the members that are held out.
+    std::size_t count_failed() const;
+    // Call when a member has changed.
+    void invalidate() { settled_.reset(); }
     // Returns the time before which all failures are settled, or nullopt if none is.
     std::optional<TimePoint> settled_before() const { return settled_before_; }
 
@@ -40,6 +44,7 @@ private:
     const cluster::Cluster& cluster_;
     const Duration probe_interval_;
     std::optional<TimePoint> settled_before_;
+    mutable std::optional<std::size_t> settled_;  // cached, because it takes a scan of the list
     TimePoint next_check_ = TimePoint::min();
 };
 

@@ -138,6 +138,7 @@ struct Node::Impl final : swim::Delegate {
 
     Result<void> check_event_backlog() const;
     std::size_t count_absent(std::size_t failed) const;
+    swim::Connectivity connectivity() const;
 
     NodeConfig config;  // `config.tags` is not updated by a reload; use `metadata`
     // `swim`, `cluster`, `coordinates` and `election` are seeded from `random` in this order.
@@ -248,7 +249,9 @@ void Node::Impl::run_to_quiescence(TimePoint now, Effects& effects) {
         rings.update_member(now, name, name == config.swim.name && cluster.own_hold());
         documents.update_member(now, name);
         failure_peak.reset();
+        missing.invalidate();
     }
+    cluster.set_cut_off(swim::is_cut_off(connectivity()));
     documents.poll(now, effects);
     directory.poll(now, joins.serves_view(), touched, effects);
     rings.tick(now, joins.first_join_done(), joins.has_join_targets(), effects.ring_changes);
@@ -301,6 +304,8 @@ void Node::Impl::deliver_wire_events(TimePoint now, swim::Output& wire) {
     for (const swim::UserState& state : wire.user_states)
         if (state.join && state.our_join)
             cluster.import_holds(now, state.payload);
+    const bool is_connected =
+        wire.events.empty() || connectivity() == swim::Connectivity::Connected;
     for (const swim::WireEvent& event : wire.events) {
         cluster::WireRecord record;
         if (const swim::Member* member = swim.table().find(event.name)) {
@@ -311,7 +316,7 @@ void Node::Impl::deliver_wire_events(TimePoint now, swim::Output& wire) {
                       member->refutation_rate.is_degraded(now, config.swim.probe_interval)};
             // Without a third member, nothing shows which end of a link is at fault.
             const bool has_third = swim.table().live() > (member->is_live() ? 2U : 1U);
-            record.observer_impaired = !has_third || swim.is_impaired(now);
+            record.observer_impaired = !has_third || !is_connected;
         }
         if (event.kind == swim::WireEvent::Kind::Leave)
             record.suspects = count_suspects_since(now - config.swim.probe_timeout, swim.table());
@@ -461,12 +466,14 @@ void Node::Impl::observe_events(TimePoint now, Effects& effects) {
     responder.intercept(now, cluster_out.queries);
     for (const MemberEvent& event : cluster_out.events) {
         churn.count(last_input, event);
-        if (event.kind == MemberEvent::Kind::Reap)
+        if (event.kind == MemberEvent::Kind::Reap) {
             coordinates.forget(event.name);
-        else if (event.kind == MemberEvent::Kind::Leave && event.name != config.swim.name)
+        } else if (event.kind == MemberEvent::Kind::Leave && event.name != config.swim.name) {
             joins.on_member_left(now, event.endpoint);
-        else if (event.kind == MemberEvent::Kind::Join && event.name != config.swim.name)
+            swim.share_verdict(event.name);
+        } else if (event.kind == MemberEvent::Kind::Join && event.name != config.swim.name) {
             metadata.quiet_period().on_peer_joined(now, event);
+        }
     }
 }
 
@@ -559,6 +566,13 @@ std::size_t Node::Impl::count_absent(std::size_t failed) const {
     if (!failure_peak || failure_peak->list_size != list.size())
         failure_peak = FailurePeak{list.size(), list.max_failures_per_day()};
     return std::max(failed, failure_peak->count);
+}
+
+swim::Connectivity Node::Impl::connectivity() const {
+    // Counting takes a scan of the reconnect list. A shorter list cannot outnumber the live
+    // members.
+    const std::size_t listed = cluster.reconnect_list().size();
+    return swim.connectivity(listed < swim.table().live() ? listed : missing.count_failed());
 }
 
 // ---- Node ----
@@ -996,6 +1010,7 @@ NodeStats Node::stats() const {
     for (std::size_t i = 0; i < swim::reject_reason_count; ++i)
         stats.rejected[i] += impl_->rejected_messages[i];
     std::copy(impl_->churn.changes().begin(), impl_->churn.changes().end(), stats.changes);
+    stats.connectivity = impl_->connectivity();
     stats.returned = impl_->churn.returned();
     stats.flapped = impl_->churn.flapped();
     stats.push_pulls = impl_->joins.push_pulls();

@@ -41,7 +41,8 @@ NodeStats membership_stats(TimePoint now, const swim::Swim& swim, const cluster:
     stats.bytes_out = sender.bytes();
     stats.probes = swim.prober().counts();
     stats.repair = swim.repair_status(now);
-    stats.may_be_isolated = swim.prober().may_be_isolated();
+    stats.slowdown = swim.slowdown();
+    stats.sweeps = swim.sweeps();
     stats.messages_in = swim.messages_in();
     stats.messages_out = sender.counts();
     stats.failures_refuted = cluster.flap_damper().recoveries();

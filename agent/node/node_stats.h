@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "agent/cluster/membership/events.h"
+#include "swim/base/connectivity.h"
 #include "swim/probe_counts.h"
 #include "swim/repair_status.h"
 #include "swim/wire/message_counts.h"
@@ -28,7 +29,9 @@ struct NodeStats {
     std::uint64_t stalls = 0, packets_in = 0, packets_out = 0, bytes_in = 0, bytes_out = 0;
     swim::ProbeCounts probes;
     swim::RepairStatus repair;
-    bool may_be_isolated = false;  // see swim::Prober::may_be_isolated()
+    swim::Connectivity connectivity = swim::Connectivity::Connected;
+    unsigned slowdown = 1;  // see swim::Slowdown
+    std::uint64_t sweeps = 0;
     swim::MessageCounts messages_in, messages_out;
     // The push/pull counts exclude joins, rejoins and reconnects.
     std::uint64_t refutations = 0, push_pulls = 0, push_pulls_failed = 0;

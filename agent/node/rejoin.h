@@ -1,5 +1,5 @@
 // Rejoin finds the cluster again after a restart. It contacts the members that were present at
-// shutdown, a few at a time and in random order, until one push/pull succeeds
+// shutdown, in random order, until one push/pull succeeds
 // (docs/protocol/serf.md section 12). Its owner then broadcasts a join intent to announce the new
 // run. While members stay silent, it pings further batches, so that they do not delay a live one.
 //
@@ -28,8 +28,7 @@ public:
     TimePoint next_deadline() const;
     // Handles the result of a ping by name. Returns false if this class did not send it.
     bool on_ping_result(TimePoint now, const swim::PingResult& ping, swim::Output& wire);
-    // Handles the result of a push/pull. Returns false if this class did not start it.
-    bool on_push_pull_result(TimePoint now, const swim::PushPullResult& result, swim::Output& wire);
+    void on_push_pull_result(const swim::PushPullResult& result);
 
     // Returns true once a push/pull has succeeded.
     bool has_succeeded() const { return has_succeeded_; }
@@ -37,13 +36,12 @@ public:
     bool had_targets() const { return had_targets_; }
 
 private:
-    // Pings members until `limit` pings and push/pulls are in flight.
-    void advance(TimePoint now, std::size_t limit, swim::Output& wire);
+    void ping_batch(TimePoint now, std::size_t count, swim::Output& wire);
 
     swim::Swim& swim_;
     std::vector<cluster::ReconnectAttempt> waiting_;
     std::set<Bytes, std::less<>> pings_;
-    std::set<swim::StreamId> push_pulls_;
+    std::set<Bytes, std::less<>> answered_;
     TimePoint next_batch_;
     bool had_targets_ = false;
     bool has_succeeded_ = false;

@@ -52,7 +52,7 @@ hooks::Conditions hook_conditions(const NodeDriver& driver, bool is_candidate) {
     const NodeStats stats = driver.node().stats();
     events::Reachability reachability = driver.reachability();
     reachability.alive -= std::min(reachability.alive, stats.suspect);
-    conditions.isolated = stats.may_be_isolated;
+    conditions.isolated = stats.connectivity == swim::Connectivity::Checking;
     conditions.majority = !reachability.fewer_than_half();
     return conditions;
 }

@@ -12,12 +12,12 @@ Duration suspicion_max(const swim::Config& config, std::size_t n) {
            static_cast<Duration::rep>(std::max(1U, config.suspicion_max_timeout_mult));
 }
 
-Duration completeness_bound(const swim::Config& config, std::size_t n) {
+Duration completeness_bound(const swim::Config& config, std::size_t n, unsigned slowdown) {
     if (config.probe_interval <= Duration::zero())
         return Duration::max();
     const auto periods = static_cast<Duration::rep>(2 * std::max<std::size_t>(n, 1) - 1);
     return config.probe_interval * periods * static_cast<Duration::rep>(config.awareness_max) +
-           suspicion_max(config, n) + 2 * config.probe_interval;
+           slowdown * suspicion_max(config, n) + 2 * config.probe_interval;
 }
 
 Duration convergence_bound(const swim::Config& config, const cluster::Config& cluster,

@@ -23,11 +23,11 @@ Duration suspicion_max(const swim::Config& config, std::size_t n);
 // each period scaled by that score, and then the suspicion
 // (docs/internals/detection.md, "Invariants"):
 //
-//     (2 n - 1) * probe_interval * awareness_max + suspicion_max(n) + 2 * probe_interval
+//     (2 n - 1) * probe_interval * awareness_max + slowdown * suspicion_max(n) + 2 * probe_interval
 //
 // The bound holds under any network fault as long as the member runs. Returns Duration::max() if
 // probing is disabled.
-Duration completeness_bound(const swim::Config& config, std::size_t n);
+Duration completeness_bound(const swim::Config& config, std::size_t n, unsigned slowdown = 1);
 
 // Returns how long all members may take to agree after the end of faults that lasted for `outage`.
 // The bound is the sum of these terms:

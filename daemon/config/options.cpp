@@ -953,11 +953,10 @@ std::vector<Option> all_options() {
         {"swim", "accuse_first", bool_field<&SwimConfig::accuse_first>(),
          "Notify a suspected member directly, so that it can refute sooner."},
         {"swim", "second_opinion", bool_field<&SwimConfig::second_opinion>(),
-         "Extend an unconfirmed suspicion while other members still respond. Also verify an "
-         "unexpected verdict, and broadcast none that was reached in isolation."},
+         "Extend a suspicion that no other member confirms. Also verify an unexpected verdict."},
         {"swim", "notice_own_stall", bool_field<&SwimConfig::notice_own_stall>(),
          "Suspect no member for one probe interval after this agent has stalled. Also catch up by "
-         "push/pull after a period without packets."},
+         "push/pull after a long stall."},
         {"swim", "correct_stale", bool_field<&SwimConfig::correct_stale>(),
          "Send corrections directly to members that act on outdated state."},
         {"swim", "probe_slots", bool_field<&SwimConfig::probe_slots>(),
@@ -966,6 +965,12 @@ std::vector<Option> all_options() {
          "Shorten the probe timeout according to the measured round-trip time."},
         {"swim", "repair", bool_field<&SwimConfig::repair>(),
          "List recent broadcasts in probes, and request those that gossip did not deliver."},
+        {"swim", "slow_down", bool_field<&SwimConfig::slow_down>(),
+         "Stretch the timers up to eightfold while the acks of several members arrive late, and "
+         "after a stall."},
+        {"swim", "sweep", bool_field<&SwimConfig::sweep>(),
+         "Ping all members when a probe suggests that this agent is cut off. If most are silent, "
+         "report them as failed together, and tell no other member."},
         {"swim", "verify_incoming", bool_field<&swim::Verify::incoming>(),
          "If keys are configured, reject unencrypted messages."},
         {"swim", "verify_outgoing", bool_field<&swim::Verify::outgoing>(),

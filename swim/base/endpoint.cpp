@@ -159,4 +159,14 @@ std::string Endpoint::to_string() const {
     return host + ":" + std::to_string(port_);
 }
 
+std::uint32_t short_hash(const Endpoint& endpoint) {
+    std::uint32_t hash = 2166136261U;
+    const auto mix = [&](std::uint8_t byte) { hash = (hash ^ byte) * 16777619U; };
+    for (const char byte : endpoint.ip())
+        mix(octet(byte));
+    mix(static_cast<std::uint8_t>(endpoint.port()));
+    mix(static_cast<std::uint8_t>(endpoint.port() >> 8U));
+    return hash != 0 ? hash : 1;
+}
+
 }  // namespace muster

@@ -61,4 +61,7 @@ private:
     std::uint16_t port_ = 0;
 };
 
+// Returns a nonzero FNV-1a hash of the address and port, for uses that tolerate a collision.
+std::uint32_t short_hash(const Endpoint& endpoint);
+
 }  // namespace muster

@@ -28,6 +28,8 @@ NodeConfig swim_alone() {
     config.probe_slots = false;
     config.measured_timeout = false;
     config.repair = false;
+    config.slow_down = false;
+    config.sweep = false;
     return node;
 }
 

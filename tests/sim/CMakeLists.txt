@@ -14,6 +14,7 @@ set_target_properties(muster_storm PROPERTIES UNITY_BUILD ${MUSTER_UNITY})
 add_library(muster_sim_vocabulary STATIC sim.cpp)
 target_link_libraries(muster_sim_vocabulary PUBLIC muster_storm muster_test_main PRIVATE muster_test_options)
 muster_test(sim_tests
+    congestion_test.cpp
     coordinates_test.cpp
     detection_test.cpp
     event_loss_test.cpp
@@ -27,6 +28,8 @@ muster_test(sim_tests
     leave_test.cpp
     machine_test.cpp
     majority_test.cpp
+    minority_test.cpp
+    push_pull_schedule_test.cpp
     snapshot_test.cpp
     guarantees_test.cpp
     queries_test.cpp

@@ -1,5 +1,7 @@
 #include "tests/sim/guarantees.h"
 
+#include <algorithm>
+
 #include "agent/sim/bounds.h"
 
 namespace muster::sim {
@@ -75,7 +77,8 @@ void Guarantees::check_completeness(HostId observer, HostId subject) {
                  .since = world_.now(),
                  .reported = false};
     }
-    const Duration bound = completeness_bound(config_, world_.size());
+    entry.slowdown = std::max(entry.slowdown, world_.node(observer).stats().slowdown);
+    const Duration bound = completeness_bound(config_, world_.size(), entry.slowdown);
     if (world_.now() - entry.since > bound && !entry.reported) {
         entry.reported = true;
         add_violation(observer, "holds " + world_.name(subject) + " for " +

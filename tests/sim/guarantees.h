@@ -52,6 +52,7 @@ private:
         RunId observer = 0, subject = 0;
         std::uint32_t incarnation = 0;
         TimePoint since;
+        unsigned slowdown = 1;  // the observer's highest since then
         bool reported = false;
     };
 

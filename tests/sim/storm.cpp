@@ -18,6 +18,7 @@ Storm::Storm(World& world, StormOptions storm_options)
     choose(3, &Storm::block);
     choose(2, &Storm::clog);
     choose(4, &Storm::change_link);
+    choose(2, &Storm::congest);
     choose(4, &Storm::change_tags);
     choose(1, &Storm::slow_down);
     choose(2, &Storm::sleep_or_wake);
@@ -83,6 +84,7 @@ void Storm::stop_faults() {
         world_.run_for(flips_until_ - world_.now());
     heal();
     world_.network().link() = Link{};
+    world_.network().bottleneck().set_limits({});
     for (const auto& [from, to] : clogged_)
         world_.network().link(from, to) = Link{};
     for (HostId host = 0; host < world_.size(); ++host) {
@@ -273,6 +275,16 @@ void Storm::change_link() {
     link.mtu = random_.chance(0.1) ? 576 : Link{}.mtu;
     link.delay_min = random_.below(Duration(30ms));
     link.delay_mean = link.delay_min + random_.below(Duration(70ms));
+}
+
+// All hosts share a link of about one to ten times their idle traffic, or it is fast again.
+void Storm::congest() {
+    Bottleneck::Limits limits;
+    if (random_.chance(0.5)) {
+        limits.bits_per_second = world_.size() * (3'000 + random_.below(std::uint64_t{27'000}));
+        limits.queue = 100ms + random_.below(Duration(2s));
+    }
+    world_.network().bottleneck().set_limits(limits);
 }
 
 void Storm::change_tags() {

@@ -9,8 +9,8 @@
 // three shapes of symmetric or one-way partition, process and machine crashes, restarts and pauses.
 // The storm adds clock drift of up to 1%, clock jumps of up to a minute, suspended machines,
 // running processes that neither send nor receive, flapping links and hosts, stalled streams,
-// dropped large packets, and slow, full, failing or stuck disks. Each seed has its own mix and
-// disables some faults, because a fault that is always present can mask bugs.
+// dropped large packets, congestion, and slow, full, failing or stuck disks. Each seed has its own
+// mix and disables some faults, because a fault that is always present can mask bugs.
 #pragma once
 
 #include <functional>
@@ -72,6 +72,7 @@ private:
     void clog();
     void heal();
     void change_link();
+    void congest();
     void change_tags();
     void slow_down();
     void sleep_or_wake();

@@ -15,20 +15,16 @@ bool is_on_failed_member(const InstanceInfo& instance) {
 
 }  // namespace
 
-std::optional<std::uint64_t> count_acked_probes(const StatsReply& stats) {
-    const auto count = [&](const char* key) {
-        return stat_number(stats, "probing", key).value_or(0);
-    };
-    if (count("probes") == 0)
-        return std::nullopt;
-    return count("probes_direct") + count("probes_relayed") + count("probes_tcp");
+swim::Connectivity connectivity_of(const StatsReply& stats) {
+    return swim::parse_connectivity(stat(stats, "probing", "connectivity"))
+        .value_or(swim::Connectivity::Connected);
 }
 
 void IsolationGuard::assume_healthy(InstanceInfo instance) {
     instance.healthy = true;
     instance.reason.clear();
-    Backend& backend = backends_[instance.member];
-    backend.instances.push_back(std::move(instance));
+    Instances& instances = backends_[instance.member];
+    instances.push_back(std::move(instance));
 }
 
 bool IsolationGuard::needs_contact(const Instances& listed) const {
@@ -45,13 +41,11 @@ bool IsolationGuard::needs_contact(const Instances& listed) const {
 }
 
 void IsolationGuard::track_isolation(TimePoint now, const PeerContact& contact) {
-    if (std::exchange(acks_, contact.acked_probes) != contact.acked_probes || !acks_)
-        acks_changed_at_ = now;
     const bool has_peer =
         std::any_of(contact.members.begin(), contact.members.end(), [](const auto& member) {
             return !member.self.value_or(false) && member.shown_status() == "alive";
         });
-    if (!has_peer || now - acks_changed_at_ >= silence_time)
+    if (!has_peer || contact.connectivity == swim::Connectivity::Isolated)
         keep_until_ = never;
     else if (keep_until_ == never)
         keep_until_ = now + return_time;
@@ -76,19 +70,11 @@ IsolationGuard::Backends IsolationGuard::lost_backends(const Instances& listed,
     return lost;
 }
 
-IsolationGuard::Backends IsolationGuard::healthy_backends(const Instances& listed) const {
+IsolationGuard::Backends IsolationGuard::healthy_backends(const Instances& listed) {
     Backends healthy;
-    for (const InstanceInfo& instance : listed) {
-        if (!instance.healthy)
-            continue;
-        Backend& backend = healthy[instance.member];
-        backend.instances.push_back(instance);
-        if (!instance.suspect)
-            continue;
-        const auto before = backends_.find(instance.member);
-        const bool was_suspect = before != backends_.end() && before->second.acks_at_suspicion;
-        backend.acks_at_suspicion = was_suspect ? before->second.acks_at_suspicion : acks_;
-    }
+    for (const InstanceInfo& instance : listed)
+        if (instance.healthy)
+            healthy[instance.member].push_back(instance);
     return healthy;
 }
 
@@ -97,16 +83,13 @@ IsolationGuard::Instances IsolationGuard::apply(TimePoint now, Instances listed,
     Backends kept;
     if (needs_contact(listed)) {
         track_isolation(now, contact);
-        kept = lost_backends(listed, contact);
+        if (keep_until_ || contact.connectivity == swim::Connectivity::Checking)
+            kept = lost_backends(listed, contact);
     }
-    // A failure without a suspicion is another member's verdict, so it also shows contact.
-    std::erase_if(kept, [this](const auto& each) {
-        return !keep_until_ && (!acks_ || each.second.acks_at_suspicion != acks_);
-    });
     kept_members_ = kept.size();
     backends_ = healthy_backends(listed);
-    for (const auto& [member, backend] : kept)
-        listed.insert(listed.end(), backend.instances.begin(), backend.instances.end());
+    for (const auto& [member, instances] : kept)
+        listed.insert(listed.end(), instances.begin(), instances.end());
     backends_.merge(kept);
     return listed;
 }

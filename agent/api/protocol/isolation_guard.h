@@ -1,13 +1,12 @@
 // IsolationGuard keeps a proxy's servers enabled while the local agent is cut off from its peers.
 // Such an agent reports them as failed one after another, although the proxy may still reach them.
 //
-// The guard accepts a member's failure only if some peer has acked a probe since the suspicion
-// began. Until then, the member's instances stay as they last were. After an isolation, they stay
-// for a further `return_time`, because the peers also return one after another. Pure.
+// While the agent reports that it is isolated, or is still checking, the instances of failed
+// members stay as they last were. After an isolation, they stay for a further `return_time`,
+// because the peers also return one after another. Pure.
 #pragma once
 
 #include <chrono>
-#include <cstdint>
 #include <map>
 #include <optional>
 #include <vector>
@@ -15,6 +14,7 @@
 #include "agent/api/protocol/members.h"
 #include "agent/api/protocol/services.h"
 #include "agent/api/protocol/status.h"
+#include "swim/base/connectivity.h"
 #include "swim/base/time.h"
 
 namespace muster::api {
@@ -22,18 +22,17 @@ namespace muster::api {
 // What the agent knows about its peers.
 struct PeerContact {
     std::vector<MemberInfo> members = {};
-    std::optional<std::uint64_t> acked_probes = {};  // nullopt if the agent has sent no probe
+    swim::Connectivity connectivity = swim::Connectivity::Connected;
 };
 
-// Returns the value for PeerContact::acked_probes.
-std::optional<std::uint64_t> count_acked_probes(const StatsReply& stats);
+// Returns the agent's connectivity. An agent older than 0.3.0 reports none, and counts as
+// connected.
+swim::Connectivity connectivity_of(const StatsReply& stats);
 
 class IsolationGuard {
 public:
     using Instances = std::vector<InstanceInfo>;
 
-    // The agent also counts as isolated if it lists live peers but gets no ack for this long.
-    static constexpr Duration silence_time = std::chrono::seconds(10);
     static constexpr Duration return_time = std::chrono::seconds(10);
 
     // Records that the proxy already uses `instance`. Call before the first apply().
@@ -50,21 +49,15 @@ public:
     std::size_t kept_members() const { return kept_members_; }
 
 private:
-    struct Backend {
-        Instances instances;
-        std::optional<std::uint64_t> acks_at_suspicion;
-    };
-    using Backends = std::map<Bytes, Backend>;  // by member
+    using Backends = std::map<Bytes, Instances>;  // by member
 
     void track_isolation(TimePoint now, const PeerContact& contact);
     // Returns the backends whose members have failed or are unknown.
     Backends lost_backends(const Instances& listed, const PeerContact& contact) const;
-    Backends healthy_backends(const Instances& listed) const;
+    static Backends healthy_backends(const Instances& listed);
 
     Backends backends_;  // the members that had a healthy instance in the last result
     std::size_t kept_members_ = 0;
-    std::optional<std::uint64_t> acks_;
-    TimePoint acks_changed_at_;
     std::optional<TimePoint> keep_until_;  // `never` during an isolation
 };
 

@@ -21,7 +21,7 @@ constexpr std::size_t outage_size(std::size_t members) {
 struct Circumstances {
     std::size_t members = 0;         // known members that have not left
     std::size_t suspects = 0;        // members that SWIM suspects
-    bool observer_impaired = false;  // see swim::Swim::is_impaired()
+    bool observer_impaired = false;  // its own link may be at fault
 };
 
 class OutageDetector {

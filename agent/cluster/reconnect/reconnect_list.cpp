@@ -12,6 +12,10 @@ ReconnectList::ReconnectList(const Config& config, Random random)
 
 void ReconnectList::add(TimePoint now, BytesView name, const Endpoint& endpoint) {
     restore(now, name, endpoint, now);
+    std::erase(recent_, name);
+    recent_.emplace_front(name);
+    if (recent_.size() > max_eager_members)
+        recent_.pop_back();
 }
 
 void ReconnectList::restore(TimePoint now, BytesView name, const Endpoint& endpoint,
@@ -57,7 +61,8 @@ void ReconnectList::evict(Entries::iterator position) {
 }
 
 bool ReconnectList::is_eager(const Entry& entry) const {
-    return alive_ <= max_eager_members && entry.last - entry.failed < eager_retry_period;
+    return (alive_ <= max_eager_members || is_cut_off_) &&
+           entry.last - entry.failed < eager_retry_period;
 }
 
 void ReconnectList::schedule(Entries::value_type& item) {
@@ -86,9 +91,28 @@ void ReconnectList::set_alive_count(TimePoint now, std::size_t alive) {
         schedule(item);
 }
 
+void ReconnectList::set_cut_off(bool is_cut_off) {
+    if (std::exchange(is_cut_off_, is_cut_off) != is_cut_off && is_cut_off)
+        for (auto& item : entries_)
+            schedule(item);
+}
+
+// Returns the entry that has been due for longest. Every second call prefers the newest failure
+// that is due, so that a long list of hosts that are gone does not delay a repair.
+// REQUIRES: an entry is due
+ReconnectList::Entries::iterator ReconnectList::choose(TimePoint now) {
+    prefers_recent_ = !prefers_recent_;
+    for (const Bytes& name : recent_) {
+        const auto position = entries_.find(name);
+        if (prefers_recent_ && position != entries_.end() && position->second.due <= now)
+            return position;
+    }
+    return entries_.find(queue_.begin()->second);
+}
+
 std::optional<ReconnectAttempt> ReconnectList::next(TimePoint now) {
     while (next_deadline() <= now) {
-        const auto position = entries_.find(queue_.begin()->second);
+        const auto position = choose(now);
         Entry& entry = position->second;
         if (now >= entry.failed + config_.forget_after) {
             evict(position);
@@ -99,17 +123,10 @@ std::optional<ReconnectAttempt> ReconnectList::next(TimePoint now) {
         entry.tries += is_eager(entry) ? 0U : 1U;
         entry.jitter = draw_full_jitter(random_);
         schedule(*position);
-        last_attempt_ = now;
         not_before_ = now + reconnect_spacing;
         return ReconnectAttempt{position->first, entry.endpoint};
     }
     return std::nullopt;
-}
-
-void ReconnectList::note_ack() {
-    constexpr Duration pause_per_member = std::chrono::milliseconds(2);
-    const auto members = static_cast<Duration::rep>(alive_ + entries_.size());
-    not_before_ = std::max(not_before_, last_attempt_ + pause_per_member * members);
 }
 
 TimePoint ReconnectList::next_deadline() const {

@@ -1,7 +1,7 @@
 // ReconnectList schedules reconnect attempts to members that failed without leaving. A small
-// cluster tries every retry_first for ten minutes. Otherwise attempts back off, but they continue
-// until forget_after, so that even a long partition heals by itself (docs/internals/detection.md,
-// "Reconnecting").
+// cluster, or a node that is cut off, tries every retry_first for ten minutes. Otherwise attempts
+// back off, but they continue until forget_after, so that even a long partition heals by itself
+// (docs/internals/detection.md, "Reconnecting").
 //
 // The list is separate from the wire table, which forgets a dead member within seconds. A dead
 // entry kept there would make peers suspect the member after it restarts. An attempt is a ping that
@@ -13,6 +13,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <set>
@@ -55,13 +56,11 @@ public:
     void forget(BytesView name);
     // Sets the number of live members, including the local node. Retry intervals scale with it.
     void set_alive_count(TimePoint now, std::size_t alive);
+    void set_cut_off(bool is_cut_off);
 
     // Returns the attempt that is due, or nullopt if none is due. The member stays listed until
     // SWIM reports it alive.
     std::optional<ReconnectAttempt> next(TimePoint now);
-    // Reports that the last attempt got an ack. The push/pull that follows carries the whole
-    // cluster, so the next attempt waits longer in a large one.
-    void note_ack();
     // Returns when to call next().
     TimePoint next_deadline() const;
 
@@ -95,6 +94,7 @@ private:
     using Entries = std::map<Bytes, Entry, std::less<>>;
 
     bool is_eager(const Entry& entry) const;
+    Entries::iterator choose(TimePoint now);
     void schedule(Entries::value_type& item);
     void drop(Entries::iterator position);
     void evict(Entries::iterator position);
@@ -103,7 +103,9 @@ private:
     Random random_;
     Entries entries_;
     std::set<std::pair<TimePoint, BytesView>> queue_;  // by due time; views into the keys
-    TimePoint last_attempt_ = TimePoint::min();
+    std::deque<Bytes> recent_;                         // the members that failed last, newest first
+    bool prefers_recent_ = false;
+    bool is_cut_off_ = false;
     TimePoint not_before_ = TimePoint::min();  // the earliest time of the next attempt
     std::vector<Bytes> evicted_;
     std::size_t alive_ = 1;  // the live count used to compute the due times

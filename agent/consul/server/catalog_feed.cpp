@@ -62,11 +62,11 @@ void CatalogFeed::on_members(Result<api::MembersReply> reply) {
             self_ = member;
     if (!services_)
         return finish(services_.error());
-    if (!view_.needs_acks(*services_))
+    if (!view_.needs_connectivity(*services_))
         return update({.members = std::move(reply->members)});
     client_.call(api::commands::stats, {},
                  [this, members = std::move(reply->members)](const Result<api::StatsReply>& stats) {
-                     stats ? update({members, api::count_acked_probes(*stats)})
+                     stats ? update({members, api::connectivity_of(*stats)})
                            : finish(stats.error());
                  });
 }

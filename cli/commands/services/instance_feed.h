@@ -58,7 +58,7 @@ public:
             reset(stats.error());
             return stats.error();
         }
-        return PeerContact{std::move(view->members), api::count_acked_probes(*stats)};
+        return PeerContact{std::move(view->members), api::connectivity_of(*stats)};
     }
 
     // REQUIRES: the last call of next() succeeded.

@@ -4,6 +4,7 @@
 
 #include "agent/ring/rings.h"
 #include "agent/services/announcer.h"
+#include "agent/sim/bounds.h"
 
 namespace muster::sim {
 
@@ -26,6 +27,7 @@ void AvailabilityChecker::poll() {
 }
 
 void AvailabilityChecker::check_path(HostId observer, HostId subject) {
+    check_staleness(observer, subject);
     if (!is_reachable(observer, subject)) {
         paths_.erase({observer, subject});
         return;
@@ -39,7 +41,23 @@ void AvailabilityChecker::check_path(HostId observer, HostId subject) {
     }
     longest_exclusion_ = std::max(longest_exclusion_, now - path.last_included);
     if (now - path.last_included >= max_exclusion)
-        report(observer, subject, problem);
+        report(observer, subject, std::string("is healthy, but ") + problem);
+}
+
+void AvailabilityChecker::check_staleness(HostId observer, HostId subject) {
+    if (!is_reachable(observer, observer) || is_reachable(observer, subject) ||
+        !world_.sees(observer, subject, cluster::Status::Alive)) {
+        stale_since_.erase({observer, subject});
+        return;
+    }
+    const TimePoint since =
+        stale_since_.try_emplace({observer, subject}, world_.now()).first->second;
+    bool is_isolated = true;
+    for (HostId other = 0; other < world_.size(); ++other)
+        is_isolated = is_isolated && (other == observer || !is_reachable(observer, other));
+    const Duration patience = suspicion_max(world_.config(observer).swim, world_.size());
+    if (world_.now() - since > max_staleness + (is_isolated ? patience : 0s))
+        report(observer, subject, "is unreachable, but still listed as alive");
 }
 
 void AvailabilityChecker::check_failure(HostId observer, const MemberEvent& event) {
@@ -48,7 +66,7 @@ void AvailabilityChecker::check_failure(HostId observer, const MemberEvent& even
         if (world_.name(subject) == event.name && path != paths_.end() &&
             is_reachable(observer, subject) &&
             world_.now() - path->second.reachable_since >= max_exclusion) {
-            report(observer, subject, "was reported as failed");
+            report(observer, subject, "is healthy, but was reported as failed");
         }
     }
 }
@@ -96,7 +114,7 @@ const char* AvailabilityChecker::exclusion(HostId observer, HostId subject) cons
 void AvailabilityChecker::report(HostId observer, HostId subject, const std::string& problem) {
     if (violation_.empty()) {
         violation_ = std::to_string(world_.elapsed() / 1ms) + " ms, at " + world_.name(observer) +
-                     ": the healthy member " + world_.name(subject) + " " + problem;
+                     ": the member " + world_.name(subject) + " " + problem;
     }
 }
 

@@ -4,8 +4,10 @@
 //   its status, its instances, its document and the rings, unless a ring is settling or it is a
 //   repeat offender.
 // - A member that has been reachable for that long is never reported as failed.
+// - A member that is unreachable is not listed as alive for longer than max_staleness. An observer
+//   that reaches no member at all may take the maximum suspicion timeout in addition.
 //
-// Both hold for outages of up to ten minutes in which a link either works or does not.
+// All hold for outages of up to ten minutes in which a link either works or does not.
 #pragma once
 
 #include <map>
@@ -18,6 +20,7 @@
 namespace muster::sim {
 
 inline constexpr Duration max_exclusion = std::chrono::seconds(5);
+inline constexpr Duration max_staleness = std::chrono::seconds(25);
 
 class AvailabilityChecker {
 public:
@@ -42,6 +45,7 @@ private:
 
     void poll();
     void check_path(HostId observer, HostId subject);
+    void check_staleness(HostId observer, HostId subject);
     void check_failure(HostId observer, const MemberEvent& event);
     bool is_reachable(HostId observer, HostId subject) const;
     bool is_repeat_offender(HostId host) const;
@@ -50,6 +54,8 @@ private:
 
     World& world_;
     std::map<std::pair<HostId, HostId>, Path> paths_;
+    // Since when each observer has listed an unreachable member as alive.
+    std::map<std::pair<HostId, HostId>, TimePoint> stale_since_;
     std::map<HostId, std::vector<TimePoint>> offences_;
     Duration longest_exclusion_{};
     std::string violation_;

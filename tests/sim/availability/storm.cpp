@@ -147,7 +147,8 @@ StormReport run_availability_storm(std::uint64_t seed, std::string* text) {
         options.node.services.front().description.tags = {"primary"};
     World world(options);
     Invariants invariants(world);
-    SmallCluster cluster(world, 2 + random.below(9));
+    // Every tenth cluster is larger, so that sweeps must sample it.
+    SmallCluster cluster(world, (seed % 10 == 0 ? 11 : 2) + random.below(9));
     Leaders leaders(world, cluster.voters());
     AvailabilityChecker checker(world);
     OrdinaryEvents events(world, cluster, checker, random.split());

@@ -23,7 +23,7 @@ struct GuardedProxy {
     // 'm' is a failed peer whose instance is missing from the list.
     std::string see(std::string_view peers) {
         api::PeerContact contact{.members = {{.name = "proxy", .status = "alive", .self = true}},
-                                 .acked_probes = acks};
+                                 .connectivity = connectivity};
         api::IsolationGuard::Instances listed;
         for (std::size_t i = 0; i < peers.size(); ++i) {
             const char state = peers[i];
@@ -53,20 +53,21 @@ struct GuardedProxy {
         std::sort(enabled.begin(), enabled.end());
         return enabled;
     }
-    std::string see_after_ack(std::string_view peers) {
-        acks = acks.value_or(0) + 1;
+    std::string see_connected(std::string_view peers) {
+        connectivity = swim::Connectivity::Connected;
         return see(peers);
     }
 
     api::IsolationGuard guard;
     TimePoint now{1h};
-    std::optional<std::uint64_t> acks = 5;
+    swim::Connectivity connectivity = swim::Connectivity::Connected;
 };
 
 }  // namespace
 
 TEST_CASE_METHOD(GuardedProxy,
                  "IsolationGuard: keeps the list while peers fail and return in turn") {
+    connectivity = swim::Connectivity::Isolated;
     for (const char* view : {"aaad", "saad", "faad", "fsad", "ffsd", "ffff", "uuuu", "ffff"}) {
         CAPTURE(view);
         CHECK(see(view) == "123");
@@ -74,28 +75,26 @@ TEST_CASE_METHOD(GuardedProxy,
     now += 1h;
     for (const char* view : {"faff", "haff", "aafd", "fasd", "aaad"}) {
         CAPTURE(view);
-        CHECK(see_after_ack(view) == "123");
+        CHECK(see_connected(view) == "123");
     }
     CHECK(guard.kept_members() == 0);
 }
 
 TEST_CASE_METHOD(GuardedProxy, "IsolationGuard: drops a crashed member and never restores it") {
     see("aaa");
-    SECTION("with an ack during the suspicion") {
-        see("saa");
-        CHECK(see_after_ack("saa") == "123");
+    SECTION("if the agent is not isolated") {
+        using enum swim::Connectivity;
+        connectivity = GENERATE(Connected, Degraded, Minority);
+        CHECK(see("saa") == "123");
     }
-    SECTION("with an ack just after the failure") {
+    SECTION("once the agent has checked that it is not isolated") {
+        connectivity = swim::Connectivity::Checking;
         see("saa");
         CHECK(see("faa") == "123");
-        acks = 6;
+        connectivity = swim::Connectivity::Connected;
     }
     SECTION("without a suspicion") {
         CHECK(see("aaa") == "123");
-    }
-    SECTION("if the agent does not probe") {
-        acks.reset();
-        CHECK(see("saa") == "123");
     }
     CHECK(see("faa") == "23");
     CHECK(see("fff") == "23");
@@ -104,18 +103,18 @@ TEST_CASE_METHOD(GuardedProxy, "IsolationGuard: drops a crashed member and never
 TEST_CASE_METHOD(GuardedProxy,
                  "IsolationGuard: drops a member that does not return with the rest") {
     see("saa");
-    now += api::IsolationGuard::silence_time;
+    connectivity = swim::Connectivity::Isolated;
     CHECK(see(GENERATE("fff", "faa")) == "123");
-    CHECK(see_after_ack("faa") == "123");
+    CHECK(see_connected("faa") == "123");
     now += api::IsolationGuard::return_time;
-    CHECK(see_after_ack("faa") == "23");
+    CHECK(see_connected("faa") == "23");
 }
 
 TEST_CASE_METHOD(GuardedProxy, "IsolationGuard: follows leaves and failed checks at once") {
     see("aaa");
     CHECK(see("fff") == "123");
     CHECK(see("lff") == "23");
-    CHECK(see_after_ack("ldf") == "3");
+    CHECK(see_connected("ldf") == "3");
     CHECK(see("lll").empty());
 }
 
@@ -129,9 +128,9 @@ TEST_CASE_METHOD(GuardedProxy,
                  "IsolationGuard: keeps instances whose documents a restart has lost") {
     see("aaa");
     CHECK(see("fmm") == "123");
-    CHECK(see_after_ack("aam") == "123");
+    CHECK(see_connected("aam") == "123");
     now += api::IsolationGuard::return_time;
-    CHECK(see_after_ack("aam") == "12");
+    CHECK(see_connected("aam") == "12");
 }
 
 TEST_CASE("enabled_servers: reads both proxy formats") {

@@ -126,26 +126,27 @@ TEST_CASE("ClusterView: filters select members and instances, but never this mem
 
 struct GuardedFile {
     bool may_write(Change change = Change::Shrinks) {
-        view = *make_cluster_view(guard.apply(now, {members, acks}), {},
+        view = *make_cluster_view(guard.apply(now, {members, connectivity}), {},
                                   {.members = {.status = "alive"}});
         return guard.wait_reason(now, view, uses, change).empty();
     }
 
     RenderGuard guard;
     Members members = three_members();
-    std::uint64_t acks = 1;
+    swim::Connectivity connectivity = swim::Connectivity::Connected;
     TimePoint now;
     TemplateUses uses;
     ClusterView view;
 };
 
-TEST_CASE("RenderGuard: a failure counts only if a peer has responded since the suspicion") {
+TEST_CASE("RenderGuard: a failure counts only if the agent is not isolated") {
     const bool has_contact = GENERATE(true, false);
     GuardedFile file;
     file.members[1].suspect = true;
     CHECK(file.may_write());
     file.members[1].status = "failed";
-    file.acks += has_contact ? 1U : 0U;
+    if (!has_contact)
+        file.connectivity = swim::Connectivity::Isolated;
     CHECK(file.may_write());
     CHECK(file.view.members.size() == (has_contact ? 2U : 3U));
     CHECK(file.view.instances.front().healthy != has_contact);
@@ -158,7 +159,6 @@ TEST_CASE("RenderGuard: a watch that starts during an isolation waits for the pe
     file.members[1].status = "alive";
     CHECK_FALSE(file.may_write(Change::Other));
     file.now += IsolationGuard::return_time;
-    ++file.acks;
     CHECK(file.may_write());
 }
 
@@ -227,7 +227,7 @@ TEST_CASE("Published: adds descriptions and extra instances, and keeps them duri
 TEST_CASE("RenderGuard: missing data holds a file beyond 30 s only if no peer's data is known") {
     RenderGuard guard;
     const TimePoint start{};
-    ClusterView view = *make_cluster_view(guard.apply(start, {three_members(), 1}), {}, {});
+    ClusterView view = *make_cluster_view(guard.apply(start, {three_members()}), {}, {});
     view.lacks_any_data = true;
     CHECK_FALSE(guard.wait_reason(start, view, {}, Change::Shrinks).empty());
     view.lacks_data_of = "b";

@@ -185,14 +185,22 @@ TEST_CASE("ReconnectList: max_failures_per_day counts only failures within one d
     CHECK(fixture.list.max_failures_per_day() == 8);
 }
 
-TEST_CASE("ReconnectList: an ack delays the next attempt only in a large cluster") {
-    const auto [alive, pause] = GENERATE(table<std::size_t, Duration>({{8, 100ms}, {998, 2s}}));
-    ReconnectList list(Config{}, Random(1));
-    list.set_alive_count(at(0s), alive);
-    list.add(at(0s), "a", endpoint(1));
-    list.add(at(0s), "b", endpoint(2));
-    list.expedite(at(0s));
-    REQUIRE(list.next(at(2s)));
-    list.note_ack();
-    CHECK(list.next_deadline() == at(2s) + pause);
+TEST_CASE("ReconnectList: a node that is cut off does not back off, even among many members") {
+    const bool is_cut_off = GENERATE(false, true);
+    ReconnectFixture fixture;
+    fixture.list.set_alive_count(at(0s), 50);
+    fixture.list.add(at(0s), "n", endpoint(9));
+    fixture.list.set_cut_off(is_cut_off);
+    fixture.run_for(5min);
+    CHECK((fixture.tries["n"].size() >= 150) == is_cut_off);
+}
+
+TEST_CASE("ReconnectList: a long list does not delay the newest failure, and is still retried") {
+    ReconnectFixture fixture;
+    for (int i = 0; i < 100; ++i)
+        fixture.list.add(at(0s), "worker" + std::to_string(i), endpoint(9));
+    fixture.list.add(at(0s), "newest", endpoint(8));
+    fixture.run_for(1min);
+    CHECK(fixture.tries["newest"].size() >= 30);
+    CHECK(fixture.tries.size() == 101);
 }

@@ -11,7 +11,7 @@ struct ProxyAgent : SampleView {
     // Returns the healthy instances after `delay`, or "not ready".
     std::string shown(Duration delay = StableView::settle_time) {
         now += delay;
-        if (!view.update(now, {.instances = instances}, {members, ++acks}))
+        if (!view.update(now, {.instances = instances}, {members}))
             return "not ready";
         std::string text;
         for (const api::InstanceInfo& each : view.instances())
@@ -26,7 +26,6 @@ struct ProxyAgent : SampleView {
 
     const std::string all = "db@b web@a web@b";
     TimePoint now{};
-    std::uint64_t acks = 0;
     StableView view{now};
 };
 

@@ -27,8 +27,8 @@ TEST_CASE("all_options: covers every SWIM, cluster and encryption tunable") {
            gossip_interval, gossip_to_the_dead_time, compression, packet_budget, packet_overhead,
            dead_node_reclaim_time, max_members, buddy_system, confirm_suspicions, broadcast_at_once,
            exchange_floods, accuse_first, second_opinion, notice_own_stall, correct_stale,
-           probe_slots, measured_timeout, repair] = swim;
-    constexpr std::size_t swim_fields = 34;
+           probe_slots, measured_timeout, repair, slow_down, sweep] = swim;
+    constexpr std::size_t swim_fields = 36;
     // name, advertise, bind_port, former, versions and packet_overhead follow from other settings.
     const swim::Verify verify;
     auto& [incoming, outgoing] = verify;

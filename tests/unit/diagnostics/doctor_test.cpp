@@ -226,6 +226,20 @@ TEST_CASE("diagnose: reports that most members are unreachable") {
     CHECK_THAT(only(facts).remedy, Contains("muster force-leave"));
 }
 
+TEST_CASE("diagnose: explains the connectivity before any member has failed") {
+    diagnostics::Facts facts = healthy();
+    facts.connectivity = swim::Connectivity::Checking;
+    CHECK(diagnostics::diagnose(facts).empty());
+    facts.connectivity = swim::Connectivity::Isolated;
+    CHECK(only(facts).finding == "this agent is isolated");
+    facts.connectivity = swim::Connectivity::Minority;
+    CHECK(only(facts).finding == "this agent is in a minority");
+    CHECK_THAT(only(facts).remedy, Contains("muster reachability"));
+    facts.connectivity = swim::Connectivity::Degraded;
+    facts.slowdown = 4;
+    CHECK_THAT(only(facts).evidence, Contains("4 times more slowly"));
+}
+
 TEST_CASE("diagnose: reports decryption failures for each sender") {
     diagnostics::Facts facts = healthy();
     facts.decrypt_failures = {{"10.0.0.7 (n3)", 5}};

@@ -460,7 +460,7 @@ TEST_CASE("Node: contacts no member when started without seeds after a leave") {
     CHECK(fixture.node.take_snapshot(fixture.at, false).forgotten.empty());
 }
 
-TEST_CASE("Node: announces its restart after merging the last batch of a large state") {
+TEST_CASE("Node: announces its restart after merging a large state") {
     SnapshotFixture other(config());
     swim::PushPullMessage request;
     request.join = true;
@@ -503,7 +503,7 @@ TEST_CASE("Node: announces its restart after merging the last batch of a large s
     CHECK(has_announced());
 }
 
-TEST_CASE("Node: a user event waits for the peer's clock when a large state is merged in parts") {
+TEST_CASE("Node: a user event waits for the peer's clock in a large cluster") {
     cluster::PushPull peer;
     peer.event_ltime = 9000;
     Bytes user_state;

@@ -34,6 +34,7 @@ muster_test(swim_state_tests
     address_change_test.cpp
     probe_schedule_test.cpp
     suspicion_test.cpp
+    sweep_test.cpp
     swim_test.cpp
     token_bucket_test.cpp
     LIBS muster_swim muster_json)

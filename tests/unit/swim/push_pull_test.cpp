@@ -133,21 +133,45 @@ TEST_CASE("PushPull: reports a stream failure, a remote error or an unexpected r
     }
 }
 
-TEST_CASE("PushPull: the periodic timer restarts only after the previous push/pull ends") {
+TEST_CASE("PushPull: the periodic ones keep their phase through early ones and failures") {
     Config config = quiet();
     config.push_pull_interval = 30s;
     Script s(config);
     s.alive(2);
-    s.pass(31s);
-    REQUIRE(s.out.opens.size() == 1);
+    while (s.out.opens.empty())
+        s.pass(100ms);
     CHECK(s.out.opens[0].to == endpoint(2));
-    s.pass(300s);
-    CHECK(s.out.opens.size() == 1);
+    s.pass(10s);
     s.swim().stream_failed(s.now, s.out.opens[0].id, "timed out", s.out);
-    s.pass(29s);
-    CHECK(s.out.opens.size() == 1);
-    s.pass(2s);
+    s.add_members(12);
+    s.pass(19800ms);
     CHECK(s.out.opens.size() == 2);
+    s.pass(400ms);
+    CHECK(s.out.opens.size() == 3);
+}
+
+TEST_CASE("PushPull: reconnects run one at a time, and end once their members are back") {
+    Script s(quiet());
+    for (unsigned i = 2; i <= 5; ++i)
+        s.swim().reconnect(s.now, name(i), endpoint(i), /*join=*/false, s.out);
+    s.pass(100ms);
+    REQUIRE(s.out.opens.size() == 1);
+    SECTION("a peer that does not respond delays the next only briefly") {
+        s.pass(500ms);
+        REQUIRE(s.out.opens.size() == 2);
+        CHECK(s.out.opens[1].to == endpoint(3));
+    }
+    SECTION("only the member that the reply lacks needs another") {
+        PushPullMessage state;
+        state.nodes = {{"n2", endpoint(2).ip(), 7946, "meta", 1, 0, vsn},
+                       {"n3", endpoint(3).ip(), 7946, "meta", 1, 0, vsn},
+                       {"n5", endpoint(5).ip(), 7946, "meta", 1, 0, vsn}};
+        s.swim().receive_stream(s.now, s.out.opens[0].id, endpoint(2), state, s.out);
+        CHECK(s.out.push_pulls.at(0).name == "n2");
+        s.pass(10s);
+        REQUIRE(s.out.opens.size() == 2);
+        CHECK(s.out.opens[1].to == endpoint(4));
+    }
 }
 
 TEST_CASE("PushPull: a burst of joins triggers an extra push/pull") {
@@ -249,17 +273,19 @@ TEST_CASE("PushPull: repeats while there are more updates than gossip can carry"
     Script s(config);
     s.add_members(200);
     std::size_t exchanges = 0;
-    for (unsigned i = 201; i < 211; ++i) {
-        s.pass(120s);
+    for (int second = 0; second < 600; ++second) {
+        s.pass(1s);
         for (const StreamOpen& open : std::exchange(s.out.opens, {})) {
-            const Bytes who = name(i);
+            // Only the first ten bring new tags. The others back off.
+            const auto incarnation = static_cast<std::uint32_t>(2 + exchanges);
+            const Bytes meta = std::to_string(incarnation);
             PushPullMessage state;
-            state.nodes.push_back(
-                {who, endpoint(i).ip(), endpoint(i).port(), "meta", 1, /*state=*/0, vsn});
+            if (++exchanges <= 10)
+                state.nodes.push_back({"n2", endpoint(2).ip(), 7946, meta, incarnation, 0, vsn});
             s.swim().receive_stream(s.now, open.id, open.to, state, s.out);
-            CHECK(s.state(i) == State::Alive);
-            ++exchanges;
         }
+        if (second == 30 && config.exchange_floods)
+            CHECK(exchanges > 10);
     }
-    CHECK(exchanges == (config.exchange_floods ? 10 : 1));
+    CHECK(exchanges <= (config.exchange_floods ? 22 : 1));
 }

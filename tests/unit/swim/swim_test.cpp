@@ -158,8 +158,10 @@ TEST_CASE("Swim: a suspicion from a peer is not sent to the suspect at once") {
 }
 
 TEST_CASE("Swim: notifies a peer's suspect as late as still allows nine attempts") {
-    Script s(quiet());
-    s.add_members(100);  // a suspicion lasts 8 s at least
+    Config config = quiet();
+    config.suspicion_mult = 8;
+    Script s(config);
+    s.add_members(10);  // a suspicion lasts 8 s at least
     s.suspect(2, 1, 3);
     s.sent();
     s.pass(3499ms);
@@ -168,9 +170,37 @@ TEST_CASE("Swim: notifies a peer's suspect as late as still allows nine attempts
     CHECK(s.sent_of<Suspect>().size() == 9);
 }
 
+TEST_CASE("Swim: notifications of a peer's suspect back off in a large cluster without loss") {
+    Script s(quiet());
+    s.add_members(100);  // a suspicion lasts 8 s at least
+    s.suspect(2, 1, 3);
+    s.sent();
+    s.pass(3499ms);
+    for (const Duration gap : {1ms, 500ms, 1000ms, 2000ms}) {
+        s.pass(gap - 1ms);
+        CHECK(s.sent_of<Suspect>().empty());
+        s.pass(1ms);
+        CHECK(s.sent_of<Suspect>().size() == 1);
+    }
+}
+
+TEST_CASE("Swim: answers a burst of stale suspicions from one member once") {
+    Script s(quiet());
+    s.add_members(3);
+    s.suspect(1, 1, 2);
+    s.sent();
+    for (const unsigned from : {2U, 3U, 2U, 3U, 2U})
+        s.suspect(1, 1, from);
+    CHECK(s.sent_of<Alive>().size() == 2);
+    s.pass(500ms);
+    s.suspect(1, 1, 2);
+    CHECK(s.sent_of<Alive>().size() == 1);
+}
+
 TEST_CASE("Swim: notifies many suspects reported by peers in batches") {
     Config config = only_probes();
     config.buddy_system = false;
+    config.sweep = false;  // no peer acks in this script, so a sweep would take over
     Script s(config);
     s.add_members(200);
     for (unsigned i = 2; i <= 200; ++i)
