@@ -52,6 +52,16 @@ bool is_stop_signal(int signal) {
     return signal == SIGTERM || signal == SIGINT || signal == SIGQUIT;
 }
 
+bool contains(const std::vector<pid_t>& pids, pid_t pid) {
+    return std::find(pids.begin(), pids.end(), pid) != pids.end();
+}
+
+void add_stop_recipients(std::vector<pid_t>& recipients, pid_t job) {
+    for (const pid_t pid : stop_recipients(job))
+        if (!contains(recipients, pid))
+            recipients.push_back(pid);
+}
+
 int shell_status(int wait_status) {
     return WIFEXITED(wait_status) ? WEXITSTATUS(wait_status)
                                   : signalled_status + WTERMSIG(wait_status);
@@ -206,6 +216,7 @@ private:
 
     void forward(int signal) {
         const TimePoint now = clock_.now();
+        const bool repeated = now < stopping_until_ || !left_to_trap_.empty();
         // An interactive program outlives SIGINT and SIGQUIT, so they count only for a while.
         if (is_stop_request(signal)) {
             stopping_until_ =
@@ -220,7 +231,12 @@ private:
             const pid_t group = getpgid(pid);
             return to_group && (group == guard_.group || (relay && group == main_group));
         };
-        const std::vector<pid_t> recipients = recipients_of(signal);
+        StopPlan plan = plan_for(signal, repeated);
+        for (const pid_t job : plan.left_to_trap)
+            if (has_it_from_group(job))
+                add_stop_recipients(plan.immediate, job);
+            else
+                leave_to_trap(job, signal, now);
         if (to_group)
             note_group_signal(guard_.group, signal);
         if (relay) {
@@ -228,17 +244,49 @@ private:
             kill(-main_group, signal);
             take_pending(signal);
         }
-        for (const pid_t pid : recipients)
+        for (const pid_t pid : plan.immediate)
             if (!has_it_from_group(pid) && kill(pid, signal) == 0)
                 note_signal(pid, signal);
     }
 
-    std::vector<pid_t> recipients_of(int signal) const {
+    // A repeated request to stop leaves nothing to a trap.
+    StopPlan plan_for(int signal, bool repeated) {
         if (children_.signal_all)
-            return descendants_of(getpid(), {witness_.pid()});
-        if (main_exited())
-            return {};
-        return is_stop_signal(signal) ? stop_recipients(main_) : std::vector{main_};
+            return {descendants_of(getpid(), {witness_.pid()}), {}};
+        if (!is_stop_signal(signal))
+            return main_exited() ? StopPlan{} : StopPlan{{main_}, {}};
+        if (!repeated && !main_exited())
+            return plan_stop(main_, signal);
+        StopPlan plan;
+        if (!main_exited())
+            plan.immediate = stop_recipients(main_);
+        take_back_from_trap(plan.immediate);
+        return plan;
+    }
+
+    void leave_to_trap(pid_t job, int signal, TimePoint now) {
+        left_to_trap_.push_back(job);
+        trap_signal_ = signal;
+        trap_deadline_ = now + child_wait_;
+    }
+
+    // Adds the jobs that no trap has stopped to `recipients`, and stops tracking them.
+    void take_back_from_trap(std::vector<pid_t>& recipients) {
+        trap_deadline_ = never;
+        if (left_to_trap_.empty())
+            return;
+        const std::vector<pid_t> running = descendants_of(getpid());
+        for (const pid_t job : std::exchange(left_to_trap_, {}))
+            if (contains(running, job))
+                add_stop_recipients(recipients, job);
+    }
+
+    void signal_jobs_left_to_trap(int signal) {
+        std::vector<pid_t> recipients;
+        take_back_from_trap(recipients);
+        for (const pid_t pid : recipients)
+            if (kill(pid, signal) == 0)
+                note_signal(pid, signal);
     }
 
     void note_signal(pid_t pid, int signal) {
@@ -308,8 +356,9 @@ private:
 
     // Returns the timeout for a wait that ends by `until`, and before the next signal is due.
     int wait_ms(TimePoint now, TimePoint until) const {
-        const TimePoint due =
-            terminating_ ? kill_at_ : std::min(terminate_at_, children_deadline());
+        const TimePoint due = terminating_
+                                  ? kill_at_
+                                  : std::min({terminate_at_, children_deadline(), trap_deadline_});
         const auto left = std::chrono::ceil<std::chrono::milliseconds>(std::min(due, until) - now);
         return static_cast<int>(std::clamp<std::int64_t>(left.count(), 0, max_wait_ms));
     }
@@ -321,6 +370,14 @@ private:
             describe_processes(pids).copy(exit_.leftovers, sizeof exit_.leftovers - 1);
     }
 
+    // Records the processes that outlast the grace period, unless they are reported already.
+    void note_killed() {
+        if (exit_.lost || exit_.leftovers[0] != 0 || !killed_.empty())
+            return;
+        if (const std::vector<pid_t> pids = own_descendants(); !pids.empty())
+            killed_ = describe_processes(pids);
+    }
+
     void begin_termination(TimePoint now) {
         terminating_ = true;
         exit_.lost = now < children_deadline();
@@ -329,10 +386,12 @@ private:
         // After a request to stop, only SIGKILL is worth a report.
         if (!exited_on_request())
             note_leftovers();
-        if (stops_in_order())
+        if (stops_in_order()) {
+            signal_jobs_left_to_trap(SIGTERM);
             terminate_unattended();
-        else
+        } else {
             signal_descendants(getpid(), SIGTERM);
+        }
         signal_descendants(getpid(), SIGCONT);
     }
 
@@ -383,9 +442,11 @@ private:
             begin_termination(now);
         else if (stops_in_order())
             terminate_unattended();
+        if (!terminating_ && now >= trap_deadline_)
+            signal_jobs_left_to_trap(trap_signal_);
         const bool killing = terminating_ && now >= kill_at_;
         if (killing) {
-            note_leftovers();
+            note_killed();
             cgroup_.kill();
             signal_descendants(getpid(), SIGKILL);
         }
@@ -417,7 +478,15 @@ private:
         }
     }
 
-    [[noreturn]] void finish() const { report_and_exit(report_, exit_); }
+    [[noreturn]] void finish() const {
+        if (!killed_.empty()) {
+            // Only the commands that hold a lease have --grace.
+            print_warning("killed " + killed_ +
+                          ", which did not stop within the grace period; output may be incomplete" +
+                          (terminate_at_ == never ? "" : " (see --grace)"));
+        }
+        report_and_exit(report_, exit_);
+    }
 
     Program& program_;
     const Duration grace_;
@@ -437,6 +506,10 @@ private:
     pid_t main_ = -1;
     pid_t session_ = -1;                   // in which the command started
     std::map<pid_t, bool> asked_to_stop_;  // true if the process has had SIGTERM
+    std::vector<pid_t> left_to_trap_;      // background jobs that have not had the request to stop
+    int trap_signal_ = 0;                  // that request
+    TimePoint trap_deadline_ = never;      // when they get it
+    std::string killed_;                   // names the processes that outlasted the grace period
     TimePoint terminate_at_;
     TimePoint kill_at_;
     TimePoint main_exited_at_ = never;

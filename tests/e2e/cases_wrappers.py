@@ -57,6 +57,8 @@ else:
     os.wait()
 """
 TRAP = 'trap \'echo "<trap>"; exit 3\' TERM INT QUIT\n'
+# The trap is slow, so that a request from the wrapper would reach the server first.
+GRACEFUL = 'trap \'sleep 0.3; kill -QUIT $(cat job.pid); wait; exit 3\' TERM\neval "$*"; wait'
 SHEBANGS = {"sh": "/bin/sh", "dash": "/bin/dash", "bash": "/bin/bash", "env": "/usr/bin/env bash"}
 # A detached process that prints <waited> unless it is terminated well before the default of --wait-children.
 HELPER = "setsid sh -c 'sleep 5; echo \"<waited>\"' &"
@@ -69,6 +71,8 @@ FILES = {"server": f"exec {sys.executable} -S server.py", "server.py": SERVER,
          "pid": 'echo $$ >pid.txt; exec "$@"',
          "orderly": f"#!{sys.executable} -S{ORDERLY}",
          "helper": HELPER, "sorter": f"{HELPER}\nprintf '<b>\\n<a>\\n' | tee >(sleep 0.5; sort >out) >/dev/null",
+         "graceful": GRACEFUL, "job": 'echo $$ >job.pid; exec "$@"',
+         "patient": 'trap \'trap "" TERM; echo "<trap>"; wait; exit 3\' TERM; ./orderly & wait',
          "sleeper": "#!/bin/sh\necho ready >&2; exec sleep 100",
          **{f"{name}-job": f'#!{shell}\n{TRAP}eval "$*"; echo "<next>"' for name, shell in SHEBANGS.items()}}
 
@@ -182,6 +186,21 @@ STOPS = {
     "the group, and a child outside it": (stopped("./sh-job setsid ./orderly", kill=os.killpg),
                                           ["main TERM", "trap", "3"]),
 }
+BACKGROUND = {f"{name} in {shell}": row for shell in ("bash", "dash") for name, row in {
+    "a trap that stops its job": (stopped(f"{shell} graceful 'sh job ./orderly &'"), ["main QUIT", "3"]),
+    "a trap in a script without input": (stopped(f"{shell} graceful 'sh job ./orderly &' </dev/null"),
+                                         ["main QUIT", "3"]),
+    "a background pipeline": (stopped(f"{shell} graceful 'sh job ./orderly 2>&1 | cat &'"), ["main QUIT", "3"]),
+    "a background and a foreground job": ([f"sh pid $W {shell} graceful 'sh job ./orderly & read -r _; ./sleeper'\n",
+                                           READY, "\n", READY, send("TERM")], ["main QUIT", "3"]),
+    "a foreground job without input": (stopped(f"./{shell}-job './sleeper </dev/null'"), ["trap", "3"]),
+    "a foreground job that ignores SIGINT and SIGQUIT": (
+        stopped(f"./{shell}-job env --ignore-signal=INT,QUIT ./sleeper </dev/null"), ["trap", "3"]),
+    "a trap that leaves its job behind": (stopped(f"./{shell}-job './orderly & wait'"), ["trap", "main TERM", "3"]),
+    "only an EXIT trap": (stopped(f"{shell} -c 'trap : EXIT; ./orderly & wait'"), ["main TERM", "143"]),
+    "a second request": ([*stopped(f"{shell} patient"), see("<trap>"), send("TERM")],
+                         ["trap", "main TERM", "3"]),
+}.items()}
 LEFTOVERS = {
     "a detached helper": (["$W bash helper\n", see("terminated process")], ["0"]),
     "a detached helper without a terminal": ([f"{NO_TERMINAL} $W bash helper\n", see("terminated process")], ["0"]),
@@ -222,6 +241,17 @@ def a_request_to_stop_reaches_the_children_of_a_shell_once(run):
             check_behaviour(run, agent, wrapper, name, steps, expected)
 
 
+@case(needs="muster", budget=240)
+def a_request_to_stop_leaves_background_jobs_to_a_trap(run):
+    agent = sole_voter(run)
+    for wrapper in SUPERVISORS:
+        # The wait is long, so that a row cannot pass because it has expired.
+        for name, (steps, expected) in BACKGROUND.items():
+            check_behaviour(run, agent, f"{wrapper}wait-children 1h --", name, steps, expected)
+        check_behaviour(run, agent, f"{wrapper}wait-children 300ms --", "a trap that only waits",
+                        stopped("bash patient"), ["trap", "main TERM", "3"])
+
+
 @case(needs="muster", budget=120)
 def a_wrapper_waits_only_for_processes_in_the_session_of_its_command(run):
     agent = sole_voter(run)
@@ -243,6 +273,9 @@ def a_wrapper_signals_and_terminates_the_remaining_processes(run):
         check_behaviour(run, agent, f"{wrapper}wait-children 1h --", "a request to stop",
                         ["sh pid $W sh -c 'trap \"exit 3\" TERM; sleep 100 & echo ready; wait'\n", READY, send("TERM")],
                         ["3"])
+    for wrapper in (LOCK, RUN):
+        check_behaviour(run, agent, f"{wrapper}grace 100ms --", "a child that outlasts the grace period",
+                        [*stopped("sh -c 'env --ignore-signal=TERM ./sleeper; :'"), see("(see --grace)")], ["143"])
     check_behaviour(run, agent, f"{LOCK} {LOCK}", "Ctrl-C while waiting",
                     ["bash script $W true\n", see("waiting for lock"), CTRL_C], ["130"])
 
