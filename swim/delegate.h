@@ -13,6 +13,7 @@ namespace muster::swim {
 struct Departure {
     Endpoint endpoint;
     std::uint32_t incarnation = 0;
+    bool has_left = false;  // also if an operator forced it to
 };
 
 class Delegate {

@@ -207,14 +207,22 @@ Result<void> PushPull::merge(TimePoint now, StreamId id, const PushPullMessage& 
     return {};
 }
 
-// A peer on this side of a cut may still list the members that this node has failed and reaped.
-// Only the other side can bring them back.
+// Only a peer on the other side of a cut can take back a local verdict. One on this side may still
+// list the members that this node has failed and reaped.
 void PushPull::merge_batch(TimePoint now, std::span<const NodeState> nodes, Origin origin,
                            Output& out) {
-    if (!origin.is_peer_reachable || now >= cut_expires_ ||
-        2 * table_.live() >= members_before_cut_) {
+    if (!origin.is_peer_reachable) {
+        // A member that was forced to leave must refute that like any other.
+        for (const NodeState& node : nodes) {
+            if (Member* member = table_.find(node.name); member != nullptr && member->silent) {
+                const std::optional<Departure> departure = delegate_.find_departure(node.name);
+                member->silent = !departure || !departure->has_left;
+            }
+        }
         return membership_.merge(now, nodes, origin, out);
     }
+    if (now >= cut_expires_ || 2 * table_.live() >= members_before_cut_)
+        return membership_.merge(now, nodes, origin, out);
     std::vector<NodeState> fresh;
     std::copy_if(nodes.begin(), nodes.end(), std::back_inserter(fresh), [&](const NodeState& node) {
         const std::optional<Departure> departure = delegate_.find_departure(node.name);

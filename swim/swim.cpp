@@ -361,11 +361,6 @@ void Swim::forget_refutations(BytesView name) {
         member->refutation_rate.reset();
 }
 
-void Swim::share_verdict(BytesView name) {
-    if (Member* member = table_.find(name); member != nullptr && member->is_gone())
-        member->silent = false;
-}
-
 StreamId Swim::push_pull(TimePoint now, const Endpoint& peer, bool join, Output& out) {
     return push_pull_.open(now, peer, join, out);
 }

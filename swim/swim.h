@@ -112,9 +112,6 @@ public:
     void set_user_population(std::size_t n) { sender_.set_user_population(n); }
     // Resets a member's refutation rate. SWIM itself cannot tell a restart from a refutation.
     void forget_refutations(BytesView name);
-    // Makes the verdict on a silent member an ordinary one, which the member must refute. Call when
-    // an operator has forced it to leave.
-    void share_verdict(BytesView name);
 
     const MemberTable& table() const { return table_; }
     const Member& self() const { return membership_.self(); }

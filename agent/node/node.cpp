@@ -278,7 +278,8 @@ std::optional<swim::Departure> Node::Impl::find_departure(BytesView name) const 
     const cluster::Member* member = cluster.members().find(name);
     if (member == nullptr || is_present(member->status) || member->restored)
         return std::nullopt;
-    return swim::Departure{member->endpoint, member->incarnation};
+    return swim::Departure{member->endpoint, member->incarnation,
+                           member->status == cluster::Status::Left};
 }
 
 // ---- output of SWIM ----
@@ -466,14 +467,12 @@ void Node::Impl::observe_events(TimePoint now, Effects& effects) {
     responder.intercept(now, cluster_out.queries);
     for (const MemberEvent& event : cluster_out.events) {
         churn.count(last_input, event);
-        if (event.kind == MemberEvent::Kind::Reap) {
+        if (event.kind == MemberEvent::Kind::Reap)
             coordinates.forget(event.name);
-        } else if (event.kind == MemberEvent::Kind::Leave && event.name != config.swim.name) {
+        else if (event.kind == MemberEvent::Kind::Leave && event.name != config.swim.name)
             joins.on_member_left(now, event.endpoint);
-            swim.share_verdict(event.name);
-        } else if (event.kind == MemberEvent::Kind::Join && event.name != config.swim.name) {
+        else if (event.kind == MemberEvent::Kind::Join && event.name != config.swim.name)
             metadata.quiet_period().on_peer_joined(now, event);
-        }
     }
 }
 
