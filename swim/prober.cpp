@@ -225,8 +225,14 @@ void Prober::fail(TimePoint now, Probes::iterator probe, Output& out) {
     const Probe failed = std::move(*probe);
     probes_.erase(probe);
     has_verdict_ = true;
+    Member* const member = table_.find(failed.name);
+    // A member that returns from a cut keeps its incarnation, so the suspicion would count (S23).
+    const bool has_returned =
+        member != nullptr && member->state == State::Alive && member->state_change > failed.sent;
     if (now < grace_until_) {
         ++counts_.forgiven;
+    } else if (has_returned) {
+        ++counts_.failed;
     } else {
         ++counts_.failed;
         // Relays are chosen at random, so if most of them are silent, most members may be.
@@ -234,7 +240,7 @@ void Prober::fail(TimePoint now, Probes::iterator probe, Output& out) {
             sweep_.start(now);
         awareness_.apply(
             failed.expected_nacks > 0 ? static_cast<int>(failed.expected_nacks - failed.nacks) : 1);
-        if (Member* member = table_.find(failed.name)) {
+        if (member != nullptr) {
             member->missed_direct_ack = true;
             suspect(now, *member, failed.incarnation, out);
         }

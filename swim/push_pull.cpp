@@ -33,20 +33,25 @@ PushPull::PushPull(const Config& config, MemberTable& table, Membership& members
       sequences_(sequences) {}
 
 StreamId PushPull::open(TimePoint now, const Endpoint& peer, bool join, Output& out) {
-    StreamOpen open;
-    open.id = sequences_.next_stream();
-    open.to = peer;
-    open.deadline = now + config_.tcp_timeout;
-    encode_state(join, open.bytes);
-    running_.emplace(open.id, Session{peer, join});
-    out.opens.push_back(std::move(open));
-    return out.opens.back().id;
+    return start(now, {peer, join}, out);
 }
 
 StreamId PushPull::open(TimePoint now, Task task, Output& out) {
-    const StreamId id = open(now, task.peer, task.join, out);
-    running_.at(id).task = std::move(task);
-    return id;
+    return start(now, {task.peer, task.join, std::move(task)}, out);
+}
+
+// A request to a peer that has not just answered may wait out a cut in TCP's retransmissions. It
+// omits the suspect and dead members, because the repair would outdate those entries (S23).
+StreamId PushPull::start(TimePoint now, Session session, Output& out) {
+    StreamOpen open;
+    open.id = sequences_.next_stream();
+    open.to = session.peer;
+    open.deadline = now + config_.tcp_timeout;
+    const bool may_be_late = session.task && session.task->kind != PushPullScheduler::Kind::Direct;
+    encode_state(session.join, /*accuses=*/!may_be_late, open.bytes);
+    running_.emplace(open.id, std::move(session));
+    out.opens.push_back(std::move(open));
+    return out.opens.back().id;
 }
 
 std::optional<StreamId> PushPull::open_for_repair(TimePoint now, const Endpoint& peer,
@@ -66,15 +71,17 @@ void PushPull::note_cut(TimePoint now, std::size_t members) {
     cut_expires_ = now + cut_memory;
 }
 
-void PushPull::encode_state(bool join, Bytes& out) const {
+void PushPull::encode_state(bool join, bool accuses, Bytes& out) const {
     Bytes user_state;
     delegate_.append_user_state(join, user_state);
     Bytes plain;
     Bytes& message = config_.compression ? plain : out;
     const auto included = [&](const auto& member) {
-        return member.get() == &membership_.self()
-                   ? !membership_.silent()
-                   : !member->silent && (!member->unverified || member->state != State::Alive);
+        if (member.get() == &membership_.self())
+            return !membership_.silent();
+        if (member->state == State::Alive)
+            return !member->unverified;
+        return !member->silent && (accuses || member->state == State::Left);
     };
     const auto& entries = table_.entries();
     const auto count = std::count_if(entries.begin(), entries.end(), included);
@@ -97,7 +104,7 @@ void PushPull::handle_request(TimePoint now, StreamId id, const Endpoint& from,
                               const PushPullMessage& remote, Output& out) {
     StreamReply reply;
     reply.id = id;
-    encode_state(remote.join, reply.bytes);
+    encode_state(remote.join, /*accuses=*/true, reply.bytes);
     out.replies.push_back(std::move(reply));
     if (auto merged = merge(now, id, remote, from, /*our_join=*/false, out); !merged)
         out.rejected_states.push_back({from, merged.error().text});

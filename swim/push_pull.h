@@ -65,9 +65,10 @@ private:
     };
 
     StreamId open(TimePoint now, Task task, Output& out);
+    StreamId start(TimePoint now, Session session, Output& out);
     void finish(TimePoint now, const Session& session, PushPullResult result,
                 std::size_t first_event, Output& out);
-    void encode_state(bool join, Bytes& out) const;
+    void encode_state(bool join, bool accuses, Bytes& out) const;
     // Fails, and merges nothing, if the versions are incompatible.
     Result<void> merge(TimePoint now, StreamId id, const PushPullMessage& remote,
                        const Endpoint& peer, bool our_join, Output& out);

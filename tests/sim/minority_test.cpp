@@ -79,6 +79,25 @@ TEST_CASE("Sweep: a returning minority makes no member of the majority suspect a
         CHECK(sim.node(host).stats().refutations == 0);
 }
 
+TEST_CASE("Sweep: probes and push/pulls from before a quick repair accuse no member (S23)") {
+    const auto seed = GENERATE(from_range(seeds(40)));
+    SplitCluster sim(seed, 2, 8);
+    for (const HostId host : sim.minority) {
+        sim.config(host).swim.push_pull_interval = 2s;
+        sim.stop_for_restart(host);
+        sim.boot(host);
+        sim.join(host, sim.majority);
+    }
+    sim.run_for(15s);
+    sim.cut();
+    REQUIRE(sim.run_until([&] { return sim.alive_at(0) == 2 && sim.alive_at(1) == 2; }, 20s));
+    sim.heal();
+    sim.run_for(20s);
+    CHECK(sim.alive_at(0) == 8);
+    for (const HostId host : sim.majority)
+        CHECK(sim.node(host).stats().refutations == 0);
+}
+
 TEST_CASE("Sweep: an isolated member waits for the maximum suspicion timeout") {
     const auto seed = GENERATE(from_range(seeds(3)));
     SplitCluster sim(seed, 1, 10);
