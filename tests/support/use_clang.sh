@@ -8,6 +8,11 @@ shift 2
 
 command=()
 for word in "$@"; do
+    if [[ $word == *.gch && ${command[-1]} == -o ]]; then
+        # clang's precompiled header names the files of this checkout, so another cannot share it.
+        export CCACHE_DISABLE=1
+        rm -f -- "$word"  # or clang builds the new one on top of it
+    fi
     case $word in
         "$gxx") command+=("$clang") ;;
         -Wno-maybe-uninitialized | -Wno-subobject-linkage | --param=*) ;;  # only g++ knows these
