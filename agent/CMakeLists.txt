@@ -58,6 +58,7 @@ add_library(muster_agent STATIC
     runtime/node_driver.cpp
     runtime/notice_log.cpp
     runtime/reply_barrier.cpp
+    runtime/route_monitor.cpp
     runtime/saved_checks.cpp
     runtime/service_monitor.cpp
     runtime/shutdown.cpp)

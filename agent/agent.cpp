@@ -33,6 +33,7 @@
 #include "agent/runtime/node_driver.h"
 #include "agent/runtime/notice_log.h"
 #include "agent/runtime/reply_barrier.h"
+#include "agent/runtime/route_monitor.h"
 #include "agent/runtime/saved_checks.h"
 #include "agent/runtime/service_monitor.h"
 #include "agent/runtime/shutdown.h"
@@ -97,6 +98,7 @@ struct Agent::Impl {
     DataWriter data_writer{loop, driver};
     HealthMonitor health{loop, driver, recorder, log, journal, transport};
     ServiceMonitor checks{loop, driver, snapshotter, notices.writer(), os::random_number()};
+    RouteMonitor routes{loop, driver};
     Shutdown shutdown{loop, driver, dispatcher, log, config.node.cluster, [this] { stop(0); }};
 
     MemberController members{loop, driver, discovery, shutdown, snapshotter, barrier};
@@ -108,7 +110,7 @@ struct Agent::Impl {
     HistoryController history{loop.clock(), driver, journal, transport.decrypt_failures(),
                               config.node.cluster.forget_after};
     HookController hooks{dispatcher, journal};
-    ServiceController instances{loop, driver, checks, barrier, os::random_number()};
+    ServiceController instances{loop, driver, checks, routes, barrier, os::random_number()};
     RegistrationController registrations{
         {loop, driver, checks, instances, snapshotter, barrier, notices.writer()},
         config.registration};
@@ -142,7 +144,7 @@ struct Agent::Impl {
                          lock_relay, member_data, registrations};
 
     std::optional<api::Server> server;
-    HttpFrontend http{config, loop, log, notices};
+    HttpFrontend http{config, loop, log, notices, routes};
 };
 
 Agent::Impl::Impl(AgentConfig agent_config, Log& agent_log)
@@ -256,6 +258,8 @@ Result<void> Agent::Impl::create_node() {
                      "`muster voters remove`)"};
     }
     driver.create_node(node);
+    config.routing.lists_members = config.dns.enabled() || config.consul.enabled();
+    routes.start(config.routing);
     return {};
 }
 
@@ -328,6 +332,7 @@ void Agent::Impl::tick() {
     journal.tick(now);
     dispatcher.tick(now);
     checks.tick(now);
+    routes.tick(now);
     registrations.tick(now);
     barrier.tick(now);
     if (!shutdown.exit_if_overdue(now))
@@ -340,7 +345,7 @@ TimePoint Agent::Impl::next_deadline() const {
          shutdown.next_deadline(), heap.next_deadline(), snapshotter.next_deadline(),
          journal.next_deadline(), dispatcher.next_deadline(), checks.next_deadline(),
          registrations.next_deadline(), lock_relay.next_deadline(), barrier.next_deadline(),
-         data_writer.next_deadline(), member_data.next_deadline()});
+         data_writer.next_deadline(), member_data.next_deadline(), routes.next_deadline()});
 }
 
 // ---- Effects ----

@@ -23,6 +23,7 @@
 #include "agent/log/log.h"
 #include "agent/node/node.h"
 #include "agent/registry/config.h"
+#include "agent/services/routing_config.h"
 #include "agent/services/spec.h"
 #include "swim/base/endpoint.h"
 #include "swim/base/result.h"
@@ -56,6 +57,7 @@ struct AgentConfig {
     dns::Config dns;
     consul::Config consul;
     registry::Config registration;
+    services::RoutingConfig routing;
     std::string data_dir;  // must exist; empty: no state is stored
     std::string version;
     TokenBucket::Limits event_limits;  // for user events from local clients

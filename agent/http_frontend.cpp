@@ -42,7 +42,7 @@ Result<void> HttpFrontend::start(api::Server& api_server) {
         return {};
     http::Server::Descriptors descriptors{};
     descriptors.fill(-1);
-    for (int& descriptor : std::span(descriptors).first(has_reads ? descriptors.size() : 1)) {
+    for (int& descriptor : std::span(descriptors).first(has_reads ? descriptors.size() : 0)) {
         Result<os::Descriptor> connection = api_server.connect(read_only_access());
         if (!connection)
             return connection.error();
@@ -115,6 +115,7 @@ http::Config HttpFrontend::settings() {
     if (config_.http)
         result.max_connections = reserve_clients(result.max_connections);
     result.post = loop_.poster();
+    result.routing_table = [this] { return routes_.table(); };
     result.warn = [this](const std::string& text) {
         loop_.post([this, text] { notices_.write({Notice::Level::Warning, text}); });
     };

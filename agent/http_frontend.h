@@ -1,5 +1,5 @@
 // HttpFrontend opens the configured HTTP and DNS listeners, which share a thread. That thread is a
-// client of the local API, connected through socket pairs.
+// client of the local API, connected through socket pairs, and shares the routing table.
 //
 // Thread safety: call all methods on the event loop's thread.
 #pragma once
@@ -12,14 +12,15 @@
 #include "agent/http/server.h"
 #include "agent/runtime/event_loop.h"
 #include "agent/runtime/notice_log.h"
+#include "agent/runtime/route_monitor.h"
 
 namespace muster {
 
 class HttpFrontend {
 public:
     // REQUIRES: the arguments outlive this object.
-    HttpFrontend(const AgentConfig& config, EventLoop& loop, Log& log, NoticeLog& notices)
-        : config_(config), loop_(loop), log_(log), notices_(notices) {}
+    HttpFrontend(const AgentConfig& config, EventLoop& loop, Log& log, NoticeLog& notices, RouteMonitor& routes)
+        : config_(config), loop_(loop), log_(log), notices_(notices), routes_(routes) {}
 
     // Does nothing if no listener is configured. REQUIRES: `api_server` outlives this object.
     Result<void> start(api::Server& api_server);
@@ -37,6 +38,7 @@ private:
     EventLoop& loop_;
     Log& log_;
     NoticeLog& notices_;
+    RouteMonitor& routes_;
     std::size_t client_descriptors_ = 0;
     bool has_sites_ = false;
     CommandSocket command_socket_;

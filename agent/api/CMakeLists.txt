@@ -3,7 +3,6 @@ add_library(muster_api_protocol STATIC
     protocol/command.cpp
     protocol/history.cpp
     protocol/history_range.cpp
-    protocol/isolation_guard.cpp
     protocol/local_services.cpp
     protocol/locks.cpp
     protocol/member_filter.cpp

@@ -4,7 +4,6 @@ add_library(muster_consul STATIC
     query.cpp
     render.cpp
     request.cpp
-    stable_view.cpp
     write_request.cpp)
 target_link_libraries(muster_consul PUBLIC muster_api_protocol muster_registry)
 

@@ -4,61 +4,20 @@
 #include <utility>
 
 #include "agent/cluster/tags/muster_tag.h"
-#include "agent/format/input.h"
+#include "agent/services/foreign_name.h"
+#include "swim/base/hash.h"
 
 namespace muster::consul {
 
-namespace {
+using Ref = services::Catalog::Ref;
 
-// Sets the indexes in `after`, given its previous state. Returns true if the two differ.
-template <class Map>
-bool assign_indexes(const Map& before, Map& after, std::uint64_t next) {
-    bool changed = before.size() != after.size();
-    for (auto& [key, entry] : after) {
-        const auto old = before.find(key);
-        entry.indexes = old == before.end() ? Indexes{next, next} : old->second.indexes;
-        if (old == before.end() || old->second.value != entry.value) {
-            entry.indexes.modified = next;
-            changed = true;
-        }
-    }
-    return changed;
-}
-
-Catalog::Nodes nodes_of(const std::vector<api::MemberInfo>& members,
-                        const std::vector<api::InstanceInfo>& instances) {
-    Catalog::Nodes nodes;
-    for (const api::MemberInfo& member : members)
-        if (member.status != "left")
-            nodes[member.name].value = Node::of(member);
-    for (const api::InstanceInfo& instance : instances) {
-        const auto [position, is_new] = nodes.try_emplace(instance.member);
-        Node& node = position->second.value;
-        if (is_new) {
-            node = Node::of({.name = instance.member,
-                             .endpoint = instance.endpoint(),
-                             .status = "left",
-                             .tags = instance.tags.value_or(format::TextMap())});
-        }
-        // Clients combine the checks of an instance and its node. A healthy instance can be on a
-        // member that is held out, or that StableView keeps.
-        if (instance.healthy) {
-            node.failure.clear();
-            node.drained = false;
-        }
-    }
-    return nodes;
-}
-
-}  // namespace
-
-Node Node::of(const api::MemberInfo& member) {
+Node Node::of(const services::RoutingTable::Member& member) {
     Node node{.name = member.name,
               .address = member.endpoint.ip_text(),
-              .meta = member.tags,
-              .drained = cluster::is_drained(member.tags)};
-    if (member.status != "alive")
-        node.failure = member.held_until_ns ? "held-out" : member.status;
+              .meta = cluster::decode_tags(member.tags)};
+    node.drained = cluster::is_drained(node.meta);
+    if (member.status != cluster::Status::Alive)
+        node.failure = member.held_out ? "held-out" : cluster::to_string(member.status);
     // These tags change with any service, and would wake the watchers of all the others.
     std::erase_if(node.meta, [](const auto& tag) {
         return tag.first == cluster::muster_tag_name || tag.first.starts_with("muster.") ||
@@ -77,63 +36,151 @@ Instance Instance::of(const api::InstanceInfo& info) {
             .address = info.host.empty() ? info.addr : info.host,
             .port = info.port,
             .weight = info.weight,
-            .failure = info.reason};
+            .failure = info.backup ? "backup" : info.reason,
+            .tier = info.tier()};
 }
 
-void Catalog::update(std::uint64_t view_index, const std::vector<api::MemberInfo>& members,
-                     const std::vector<api::InstanceInfo>& instances) {
-    const std::uint64_t next = std::max(index_ + 1, view_index);
+// Consul has no backups, so they count as critical while they are not needed.
+void Instance::apply_tier(services::Tier best) {
+    if (services::is_healthy(tier, best) && !services::is_backup(tier, best))
+        failure.clear();
+}
+
+const Catalog::Entry* Catalog::Service::find(std::uint64_t key) const {
+    const auto found = std::partition_point(entries.begin(), entries.end(),
+                                            [key](const Entry& each) { return each.key < key; });
+    return found != entries.end() && found->key == key ? &*found : nullptr;
+}
+
+std::uint64_t Catalog::key_of(Ref ref) const {
+    return xxh3_64((table_->catalog->member(ref) + "/").append(table_->catalog->id(ref)));
+}
+
+void Catalog::update(std::shared_ptr<const services::RoutingTable> table) {
+    const std::uint64_t next = std::max(index_ + 1, table->index);
     if (index_ == 0)
-        index_ = unknown_.index = next;
-    const Nodes before = std::exchange(nodes_, nodes_of(members, instances));
-    const bool nodes_changed = assign_indexes(before, nodes_, next);
-    if (update_services(next, instances) || nodes_changed)
+        index_ = unknown_index_ = next;
+    const auto before = std::exchange(table_, std::move(table));
+    bool has_changed = false;
+    for (const Bytes& name : table_->catalog->changed_services(*before->catalog))
+        has_changed = update_service(name, next) || has_changed;
+    if (update_nodes(next) || has_changed)
         index_ = next;
+    if (has_changed)
+        forget_vanished_services(next);
 }
 
-bool Catalog::update_services(std::uint64_t next, const std::vector<api::InstanceInfo>& instances) {
-    Services after;
-    for (const api::InstanceInfo& info : instances) {
-        Instance instance = Instance::of(info);
-        auto& entry =
-            after[format::keyword(instance.service)].instances[{instance.node, instance.id}];
-        entry.value = std::move(instance);
+bool Catalog::update_service(const Bytes& name, std::uint64_t next) {
+    const services::Catalog& catalog = *table_->catalog;
+    const auto found = services_.find(name);
+    const Service before = found != services_.end() ? found->second : Service();
+    Service after{.index = before.index};
+    bool has_changed = false;
+    for (const Ref ref : catalog.refs(name)) {
+        if (!catalog.is_described(ref))
+            continue;
+        Entry entry{key_of(ref), catalog.fingerprint(ref), {next, next}};
+        const Entry* const old = before.find(entry.key);
+        if (old != nullptr)
+            entry.indexes = old->indexes;
+        if (old == nullptr || old->fingerprint != entry.fingerprint) {
+            entry.indexes.modified = next;
+            has_changed = true;
+        }
+        after.entries.push_back(entry);
+        if (ref.healthy() && !catalog.is_alive(ref))
+            after.kept_members.push_back(catalog.member(ref));
     }
-    const std::size_t present = after.size();
-    for (const auto& known : services_)
-        after.try_emplace(known.first);
-
-    const auto has_changed_node = [&](const auto& entry) {
-        return nodes_.at(entry.second.value.node).indexes.modified == next;
-    };
-    bool any_changed = false;
-    for (auto& [name, each] : after) {
-        const Service& before = service(name);
-        const bool changed =
-            assign_indexes(before.instances, each.instances, next) ||
-            std::any_of(each.instances.begin(), each.instances.end(), has_changed_node);
-        each.index = changed ? next : before.index;
-        any_changed = any_changed || changed;
-    }
-    if (after.size() - present > max_vanished_services) {
-        std::erase_if(after, [](const auto& each) { return each.second.instances.empty(); });
-        unknown_.index = next;
-    }
-    services_ = std::move(after);
-    return any_changed;
+    has_changed = has_changed || after.entries.size() != before.entries.size();
+    if (!has_changed && after.entries.empty())
+        return false;
+    std::sort(after.entries.begin(), after.entries.end(),
+              [](const Entry& a, const Entry& b) { return a.key < b.key; });
+    after.index = has_changed ? next : after.index;
+    services_[name] = std::move(after);
+    return has_changed;
 }
 
-const Catalog::Service& Catalog::service(BytesView name) const {
-    const auto found = services_.find(format::keyword(name));
-    return found == services_.end() ? unknown_ : found->second;
+bool Catalog::update_nodes(std::uint64_t next) {
+    std::set<BytesView> kept;
+    for (const auto& [name, service] : services_)
+        kept.insert(service.kept_members.begin(), service.kept_members.end());
+    std::set<BytesView> listed;
+    bool has_changed = false;
+    for (const services::RoutingTable::Member& member : table_->members) {
+        const bool is_kept = kept.contains(member.name);
+        if (member.status == cluster::Status::Left && !is_kept)
+            continue;
+        listed.insert(member.name);
+        const auto old = sources_.find(member.name);
+        if (old == sources_.end() || old->second.first != member || old->second.second != is_kept)
+            has_changed = update_node({member, is_kept}, next) || has_changed;
+    }
+    if (listed.size() == nodes_.size())
+        return has_changed;
+    const auto is_gone = [&listed](const auto& each) { return !listed.contains(each.first); };
+    std::erase_if(nodes_, is_gone);
+    std::erase_if(sources_, is_gone);
+    return true;
+}
+
+bool Catalog::update_node(const NodeSource& source, std::uint64_t next) {
+    const auto& [member, is_kept] = source;
+    sources_[member.name] = source;
+    Node node = Node::of(member);
+    if (is_kept)  // clients combine the checks of an instance and its node
+        node.failure.clear();
+    const auto [position, is_new] = nodes_.try_emplace(member.name, Indexed<Node>{{}, {next, next}});
+    if (!is_new && position->second.value == node)
+        return false;
+    position->second.value = std::move(node);
+    position->second.indexes.modified = next;
+    for (const Bytes& name : table_->catalog->services_of(member.name))
+        if (const auto service = services_.find(name); service != services_.end())
+            service->second.index = next;
+    return true;
+}
+
+void Catalog::forget_vanished_services(std::uint64_t next) {
+    const auto has_vanished = [](const auto& each) { return each.second.entries.empty(); };
+    if (std::cmp_greater(std::count_if(services_.begin(), services_.end(), has_vanished),
+                         max_vanished_services)) {
+        std::erase_if(services_, has_vanished);
+        unknown_index_ = next;
+    }
+}
+
+std::vector<BytesView> Catalog::services() const {
+    std::vector<BytesView> names;
+    for (const auto& [name, service] : services_)
+        if (!service.entries.empty())
+            names.emplace_back(name);
+    return names;
+}
+
+std::vector<Indexed<Instance>> Catalog::instances(BytesView service,
+                                                  const NodeFilter& filter) const {
+    std::vector<Indexed<Instance>> all;
+    const auto found = services_.find(service);
+    if (found == services_.end())
+        return all;
+    const services::Catalog& catalog = *table_->catalog;
+    for (const Ref ref : catalog.refs(service)) {
+        const Entry* const entry = found->second.find(key_of(ref));
+        if (entry != nullptr && filter(nodes_.at(catalog.member(ref)).value))
+            all.push_back({Instance::of(api::InstanceInfo::of(catalog.instance(ref))), entry->indexes});
+    }
+    return all;
 }
 
 std::uint64_t Catalog::index(const Selection& selection) const {
     switch (selection.route) {
         case Route::CatalogService:
         case Route::HealthService:
-        case Route::HealthChecks:
-            return service(selection.name).index;
+        case Route::HealthChecks: {
+            const auto found = services_.find(services::service_name_for(selection.name));
+            return found != services_.end() ? found->second.index : unknown_index_;
+        }
         case Route::KeyValue:
             return 1;  // the store is always empty
         default:

@@ -1,10 +1,14 @@
 #include "agent/consul/render.h"
 
 #include <algorithm>
+#include <functional>
+#include <optional>
 #include <set>
+#include <utility>
 
 #include "agent/format/encoder.h"
 #include "agent/format/input.h"
+#include "agent/services/foreign_name.h"
 #include "swim/base/hash.h"
 
 namespace muster::consul {
@@ -60,22 +64,22 @@ void write_instance_fields(JsonEncoder& json, const Instance& instance, const st
 
 struct CatalogRow {
     const Indexed<Node>* node = nullptr;
-    const Indexed<Instance>* instance = nullptr;  // null in a list of nodes
+    std::optional<Indexed<Instance>> instance = {};  // nullopt in a list of nodes
 };
-using CatalogRows = std::vector<CatalogRow>;
 
-// Finds the nodes and instances that match a selection.
+// Finds the nodes and instances that match a selection. It holds only one service at a time.
 class RowFinder {
 public:
-    RowFinder(const Catalog& catalog, const Selection& selection)
-        : catalog_(catalog), selection_(selection) {}
+    RowFinder(const Catalog& catalog, const Selection& selection,
+              std::function<void(CatalogRow)> on_row)
+        : catalog_(catalog), selection_(selection), on_row_(std::move(on_row)) {}
 
-    CatalogRows find() && {
+    void find() const {
         switch (selection_.route) {
             case Route::CatalogService:
             case Route::HealthService:
             case Route::HealthChecks:
-                add_instances(catalog_.service(selection_.name));
+                add_named_service();
                 break;
             case Route::CatalogServices:
                 add_all_instances();
@@ -87,7 +91,6 @@ public:
                 add_nodes();
                 add_all_instances();
         }
-        return std::move(rows_);
     }
 
 private:
@@ -102,55 +105,82 @@ private:
     }
 
     bool matches(const Instance& instance) const {
-        const bool is_health = selection_.route == Route::HealthService;
-        if (!is_health && selection_.route != Route::CatalogService)
-            return true;
-        if (is_health && selection_.passing && !instance.failure.empty())
+        if (format::keyword(instance.service) != format::keyword(selection_.name))
             return false;
+        if (selection_.route == Route::HealthChecks)
+            return true;
         return std::all_of(selection_.tags.begin(), selection_.tags.end(), [&](const auto& wanted) {
             return std::any_of(instance.tags.begin(), instance.tags.end(),
                                [&](const Bytes& tag) { return format::keyword(tag) == wanted; });
         });
     }
 
-    void add_nodes() {
+    void add_nodes() const {
         for (const auto& [name, node] : catalog_.nodes())
             if (matches(node.value))
-                rows_.push_back({&node, nullptr});
+                on_row_({&node});
     }
 
-    void add_instances(const Catalog::Service& service) {
-        for (const auto& [key, instance] : service.instances) {
-            const Indexed<Node>& node = catalog_.nodes().at(instance.value.node);
-            if (matches(node.value) && matches(instance.value))
-                rows_.push_back({&node, &instance});
-        }
+    std::vector<Indexed<Instance>> instances_of(BytesView service) const {
+        return catalog_.instances(service, [this](const Node& node) { return matches(node); });
     }
 
-    void add_all_instances() {
-        for (const auto& [name, service] : catalog_.services())
-            add_instances(service);
+    void add(Indexed<Instance> instance) const {
+        const Indexed<Node>& node = catalog_.nodes().at(instance.value.node);
+        on_row_({&node, std::move(instance)});
+    }
+
+    void add_named_service() const {
+        auto instances = instances_of(services::service_name_for(selection_.name));
+        std::erase_if(instances, [this](const auto& each) { return !matches(each.value); });
+        const bool only_passing = selection_.route == Route::HealthService && selection_.passing;
+        services::for_each_with_best_tier(
+            instances, [](const auto& /*each*/) { return 0; },
+            [](const auto& each) { return each.value.tier; },
+            [&](Indexed<Instance>& each, services::Tier best) {
+                each.value.apply_tier(best);
+                if (!only_passing || each.value.failure.empty())
+                    add(std::move(each));
+            });
+    }
+
+    void add_all_instances() const {
+        for (const BytesView service : catalog_.services())
+            for (Indexed<Instance>& instance : instances_of(service))
+                add(std::move(instance));
     }
 
     const Catalog& catalog_;
     const Selection& selection_;
-    CatalogRows rows_;
+    std::function<void(CatalogRow)> on_row_;
 };
 
 class RowWriter {
 public:
     RowWriter(std::string& out, const Selection& selection, std::string_view datacenter)
-        : json_(out), selection_(selection), datacenter_(datacenter) {}
+        : json_(out), selection_(selection), datacenter_(datacenter) {
+        if (selection_.route != Route::CatalogServices && selection_.route != Route::CatalogNode)
+            json_.begin_list(0);
+    }
 
-    void write(const CatalogRows& rows) {
-        if (selection_.route == Route::CatalogServices)
-            return write_names(rows);
-        if (selection_.route == Route::CatalogNode)
-            return write_node_services(rows);
-        json_.begin_list(0);
-        for (const CatalogRow& row : rows)
+    void add(CatalogRow row) {
+        if (selection_.route == Route::CatalogServices) {
+            const Instance& instance = row.instance->value;
+            tags_by_service_[instance.service].insert(instance.tags.begin(), instance.tags.end());
+        } else if (selection_.route == Route::CatalogNode) {
+            node_rows_.push_back(std::move(row));
+        } else {
             write_element(row);
-        json_.end_list();
+        }
+    }
+
+    void finish() {
+        if (selection_.route == Route::CatalogServices)
+            write_names();
+        else if (selection_.route == Route::CatalogNode)
+            write_node_services(node_rows_);
+        else
+            json_.end_list();
     }
 
 private:
@@ -163,19 +193,14 @@ private:
             case Route::HealthService:
                 return write_health(row);
             default:
-                return row.instance != nullptr ? write_instance_check(row)
+                return row.instance ? write_instance_check(row)
                                                : write_node_checks(*row.node);
         }
     }
 
-    void write_names(const CatalogRows& rows) {
-        std::map<BytesView, std::set<Bytes>> names;
-        for (const CatalogRow& row : rows) {
-            const Instance& instance = row.instance->value;
-            names[instance.service].insert(instance.tags.begin(), instance.tags.end());
-        }
+    void write_names() {
         write_object(json_, [&] {
-            for (const auto& [name, tags] : names)
+            for (const auto& [name, tags] : tags_by_service_)
                 json_.text_list_field(name, std::vector(tags.begin(), tags.end()));
         });
     }
@@ -210,7 +235,8 @@ private:
             write_instance("Service", *row.instance);
             json_.key("Checks");
             json_.begin_list(0);
-            write_node_checks(*row.node);
+            // A filter can make a reserve pass, and clients combine its checks with its node's.
+            write_node_checks(*row.node, row.instance->value.failure.empty());
             write_instance_check(row);
             json_.end_list();
         });
@@ -245,10 +271,10 @@ private:
         });
     }
 
-    void write_node_checks(const Indexed<Node>& node) {
+    void write_node_checks(const Indexed<Node>& node, bool is_serving = false) {
         const Bytes& name = node.value.name;
         write_check("serfHealth", "Serf Health Status",
-                    {.node = name, .failure = node.value.failure}, node.indexes);
+                    {.node = name, .failure = is_serving ? "" : node.value.failure}, node.indexes);
         if (node.value.drained) {
             write_check("_node_maintenance", "Node Maintenance Mode",
                         {.node = name, .failure = "drained"}, node.indexes);
@@ -288,9 +314,11 @@ private:
     JsonEncoder json_;
     const Selection& selection_;
     std::string_view datacenter_;
+    std::map<Bytes, std::set<Bytes>> tags_by_service_;
+    std::vector<CatalogRow> node_rows_;
 };
 
-void write_agent_self(JsonEncoder& json, const api::MemberInfo& self, std::string_view datacenter) {
+void write_agent_self(JsonEncoder& json, const services::RoutingTable::Member& self, std::string_view datacenter) {
     const Node node = Node::of(self);
     write_object(json, "Config", [&] {
         json.text_field("Datacenter", datacenter);
@@ -325,18 +353,24 @@ std::string render_catalog(const Catalog& catalog, const Selection& selection,
     std::string body;
     if (selection.route == Route::KeyValue)
         return body;
-    CatalogRows rows = RowFinder(catalog, selection).find();
+    RowWriter writer(body, selection, datacenter);
+    std::vector<CatalogRow> rows;  // only those that must be sorted
+    RowFinder(catalog, selection, [&](CatalogRow row) {
+        distances.empty() ? writer.add(std::move(row)) : rows.push_back(std::move(row));
+    }).find();
     const auto distance_to = [&distances](const CatalogRow& row) {
         const auto found = distances.find(row.node->value.name);
         return found == distances.end() ? Duration::max() : found->second;
     };
     std::stable_sort(rows.begin(), rows.end(),
                      [&](const auto& a, const auto& b) { return distance_to(a) < distance_to(b); });
-    RowWriter(body, selection, datacenter).write(rows);
+    for (CatalogRow& row : rows)
+        writer.add(std::move(row));
+    writer.finish();
     return body;
 }
 
-std::string render_agent(Route route, const api::MemberInfo& self, std::string_view datacenter) {
+std::string render_agent(Route route, const services::RoutingTable::Member& self, std::string_view datacenter) {
     std::string body;
     JsonEncoder json(body);
     if (route == Route::AgentSelf) {

@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "agent/api/protocol/members.h"
 #include "agent/consul/catalog.h"
 
 namespace muster::consul {
@@ -18,7 +19,7 @@ Distances distances_from(BytesView near, const api::CoordinatesReply& coordinate
 std::string render_catalog(const Catalog& catalog, const Selection& selection,
                            std::string_view datacenter, const Distances& distances = {});
 // REQUIRES: `route` is AgentSelf, Datacenters, Leader or Peers.
-std::string render_agent(Route route, const api::MemberInfo& self, std::string_view datacenter);
+std::string render_agent(Route route, const services::RoutingTable::Member& self, std::string_view datacenter);
 std::string render_agent_services(const std::vector<api::InstanceInfo>& local);
 
 }  // namespace muster::consul

@@ -1,9 +1,10 @@
-// ServiceController serves the API's requests about this agent's own instances.
+// ServiceController serves the API's requests about this agent's instances and its routing table.
 #pragma once
 
 #include "agent/api/backend/services.h"
 #include "agent/api/backend/status.h"
 #include "agent/runtime/reply_barrier.h"
+#include "agent/runtime/route_monitor.h"
 #include "agent/runtime/service_monitor.h"
 
 namespace muster {
@@ -11,11 +12,10 @@ namespace muster {
 class ServiceController final : public api::ServiceBackend {
 public:
     ServiceController(const EventLoop& loop, const NodeDriver& driver, ServiceMonitor& monitor,
-                      ReplyBarrier& barrier, std::uint64_t seed)
-        : loop_(loop), driver_(driver), monitor_(monitor), barrier_(barrier), seed_(seed) {}
+                      RouteMonitor& routes, ReplyBarrier& barrier, std::uint64_t seed)
+        : loop_(loop), driver_(driver), monitor_(monitor), routes_(routes), barrier_(barrier), seed_(seed) {}
 
-    bool has_joined() const override { return driver_.node().has_joined(); }
-    bool is_loading() const override { return driver_.node().is_loading_services(); }
+    std::shared_ptr<const services::RoutingTable> routing_table() const override { return routes_.table(); }
     std::vector<api::InstanceInfo> local_instances() const override;
     std::optional<std::uint32_t> instance_user(const services::InstanceName& name) const override;
     std::uint64_t pick_seed() const override { return seed_; }
@@ -37,6 +37,7 @@ private:
     const EventLoop& loop_;
     const NodeDriver& driver_;
     ServiceMonitor& monitor_;
+    RouteMonitor& routes_;
     ReplyBarrier& barrier_;
     const std::uint64_t seed_;
 };

@@ -1,13 +1,15 @@
 #include "agent/dns/zone.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "agent/dns/message.h"
-#include "agent/services/instance.h"
 
 namespace muster::dns {
 
 namespace {
+
+using services::Catalog;
 
 Bytes backwards(BytesView name) {
     return Bytes(name.rbegin(), name.rend());
@@ -26,17 +28,26 @@ void append_address(const Endpoint& endpoint, Zone::Records& records) {
         addresses.push_back(endpoint.with_port(0));
 }
 
-Zone::Records make_records(const std::vector<const Zone::Instance*>& healthy) {
-    const auto suspects = std::count_if(healthy.begin(), healthy.end(),
-                                        [](const Zone::Instance* each) { return each->suspect; });
-    const bool skip = services::skips_suspects(healthy.size(), static_cast<std::size_t>(suspects));
+// Returns the instance's tags that have a name, in lower case.
+std::set<Bytes> nameable_tags(const Catalog& catalog, Catalog::Ref ref) {
+    const services::Description description =
+        catalog.instance(ref).description.value_or(services::Description());
+    std::set<Bytes> tags;
+    for (const Bytes& each : description.tags)
+        if (Bytes tag = lower_case(each); is_nameable_tag(tag))
+            tags.insert(std::move(tag));
+    return tags;
+}
+
+Zone::Records make_records(const Catalog& catalog, std::vector<Catalog::Ref> refs) {
+    services::keep_targets(
+        refs, [](Catalog::Ref ref) { return ref.tier; },
+        [&](Catalog::Ref ref) { return catalog.is_suspect(ref); });
     // Several members may announce the same address and port.
     std::map<Endpoint, std::uint16_t> weights;
-    for (const Zone::Instance* instance : healthy) {
-        if (skip && instance->suspect)
-            continue;
-        std::uint16_t& weight = weights[instance->endpoint.plain()];
-        weight = std::max(weight, instance->weight);
+    for (const Catalog::Ref ref : refs) {
+        std::uint16_t& weight = weights[catalog.endpoint(ref)];
+        weight = std::max<std::uint16_t>(weight, ref.weight);
     }
     Zone::Records records;
     for (const auto& [endpoint, weight] : weights) {
@@ -48,39 +59,57 @@ Zone::Records make_records(const std::vector<const Zone::Instance*>& healthy) {
 
 }  // namespace
 
-Zone::Zone(std::span<const Instance> instances, std::span<const Member> members,
-           bool awaits_instances)
-    : awaits_instances_(awaits_instances) {
-    std::map<Bytes, std::vector<const Instance*>> healthy;  // by the name below "service"
-    healthy.try_emplace("_tcp");
-    const auto add = [&healthy](const Bytes& name, const Instance& instance) {
-        std::vector<const Instance*>& named = healthy[name];
-        // An instance may repeat a tag.
-        if (instance.healthy && (named.empty() || named.back() != &instance))
-            named.push_back(&instance);
-    };
-    for (const Instance& instance : instances) {
-        add(Bytes(instance.service), instance);
-        if (instance.awaits_tags)
-            awaiting_tags_.emplace(instance.service);
-        for (const Bytes& each : instance.tags) {
-            Bytes tag = lower_case(each);
-            if (!is_nameable_tag(tag))
-                continue;
-            if (tag.find('.') == Bytes::npos)
-                healthy.try_emplace("_" + tag);  // the parent of _NAME._TAG
-            add(tag.append(".").append(instance.service), instance);
-        }
+void Zone::add_service(BytesView service) const {
+    if (service.empty() || services_.contains(service))
+        return;
+    const Catalog& catalog = *table_->catalog;
+    const Bytes name = Bytes(service) + ".service";
+    std::map<Bytes, std::vector<Catalog::Ref>> by_name;
+    for (const Catalog::Ref ref : catalog.candidates(service)) {
+        by_name[name].push_back(ref);
+        if (ref.tier != services::Tier::Unusable && !catalog.is_described(ref))
+            awaiting_tags_.emplace(service);
+        for (const Bytes& tag : nameable_tags(catalog, ref))
+            by_name[(tag + ".").append(name)].push_back(ref);
     }
-    for (const auto& [name, named] : healthy)
-        names_.emplace(backwards(name + ".service"), make_records(named));
-    for (const Member& member : members) {
-        append_address(member.address.plain(),
-                       names_[backwards(lower_case(member.name) + ".node")]);
+    if (!by_name.empty())  // clients choose the names, so unknown ones are not remembered
+        services_.emplace(service);
+    for (auto& [each, refs] : by_name)
+        names_.emplace(backwards(each), make_records(catalog, std::move(refs)));
+}
+
+// Adds "_TAG.service", the parent of "_NAME._TAG.service".
+void Zone::add_tag_parents() const {
+    if (std::exchange(has_tag_parents_, true))
+        return;
+    for (const Catalog::Ref ref : table_->catalog->candidates({}))
+        for (const Bytes& tag : nameable_tags(*table_->catalog, ref))
+            if (tag.find('.') == Bytes::npos)
+                names_.try_emplace(backwards("_" + tag + ".service"));
+}
+
+void Zone::add_members() const {
+    if (std::exchange(has_members_, true))
+        return;
+    for (const services::RoutingTable::Member& member : table_->members) {
+        if (member.status != cluster::Status::Left) {
+            append_address(member.endpoint.plain(),
+                           names_[backwards(lower_case(member.name) + ".node")]);
+        }
     }
 }
 
 const Zone::Records* Zone::find(BytesView name) const {
+    constexpr BytesView suffix = ".service";
+    if (name == "_tcp.service")
+        return &no_records_;
+    if (name.ends_with(suffix)) {
+        const BytesView labels = name.substr(0, name.size() - suffix.size());
+        const BytesView last = labels.substr(labels.rfind('.') + 1);
+        last.starts_with('_') ? add_tag_parents() : add_service(last);
+    } else {
+        add_members();
+    }
     Bytes key = backwards(name);
     if (const auto found = names_.find(key); found != names_.end())
         return &found->second;
@@ -90,7 +119,10 @@ const Zone::Records* Zone::find(BytesView name) const {
 }
 
 bool Zone::is_loading(BytesView service, bool by_tag) const {
-    return awaits_instances_ || (by_tag && awaiting_tags_.contains(service));
+    if (!table_->is_loading)
+        return false;
+    add_service(service);
+    return !table_->catalog->incomplete().empty() || (by_tag && awaiting_tags_.contains(service));
 }
 
 }  // namespace muster::dns

@@ -1,33 +1,22 @@
-// Zone holds the records of all services and members, prepared once per view so that a query only
-// has to shuffle and copy them. It is immutable. Pure.
+// Zone formats a routing table as DNS records. It prepares the records of a service at the first
+// query for it, so that further queries only have to shuffle and copy them. Pure.
+//
+// Thread safety: none, even for the const methods.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <memory>
+#include <optional>
 #include <set>
-#include <span>
 #include <vector>
 
-#include "swim/base/bytes.h"
-#include "swim/base/endpoint.h"
+#include "agent/services/routing_table.h"
 
 namespace muster::dns {
 
 class Zone {
 public:
-    struct Instance {
-        BytesView service;
-        Endpoint endpoint;
-        std::uint16_t weight = 1;
-        bool healthy = true;
-        bool suspect = false;
-        std::span<const Bytes> tags = {};
-        bool awaits_tags = false;  // the agent has just started, and has yet to fetch them
-    };
-    struct Member {
-        BytesView name;
-        Endpoint address;
-    };
     struct Target {
         Endpoint endpoint;  // in its shortest form
         std::uint16_t weight = 1;
@@ -39,10 +28,7 @@ public:
         std::vector<Endpoint> ipv6;
     };
 
-    // The lists may be in any order, and the zone keeps no reference to them. `awaits_instances`
-    // means that the agent has just started, and has yet to fetch some member's extra instances.
-    explicit Zone(std::span<const Instance> instances, std::span<const Member> members = {},
-                  bool awaits_instances = false);
+    explicit Zone(std::shared_ptr<const services::RoutingTable> table) : table_(std::move(table)) {}
 
     // Returns the records of "[TAG.]NAME.service" or "MEMBER.node" in lower case, or null if the
     // name does not exist. A name that is only the parent of others exists too, because NXDOMAIN
@@ -52,11 +38,19 @@ public:
     bool is_loading(BytesView service, bool by_tag) const;
 
 private:
-    // Names are spelled backwards, so that the names below a parent share a prefix.
-    std::map<Bytes, Records> names_;
+    void add_service(BytesView service) const;
+    void add_tag_parents() const;
+    void add_members() const;
+
+    std::shared_ptr<const services::RoutingTable> table_;
     Records no_records_;
-    std::set<Bytes, std::less<>> awaiting_tags_;  // services
-    bool awaits_instances_;
+
+    // Names are spelled backwards, so that the names below a parent share a prefix.
+    mutable std::map<Bytes, Records> names_;
+    mutable std::set<Bytes, std::less<>> services_;       // those in `names_`
+    mutable std::set<Bytes, std::less<>> awaiting_tags_;  // services
+    mutable bool has_tag_parents_ = false;
+    mutable bool has_members_ = false;
 };
 
 }  // namespace muster::dns

@@ -20,6 +20,7 @@ add_library(muster_http STATIC
     request.cpp
     server.cpp
     routes.cpp
+    routing_client.cpp
     sse.cpp
     api_client.cpp
     embedded_page.cpp

@@ -63,6 +63,8 @@ struct Server::Impl {
     void open_reads();
     Result<void> open_site(Site site);
     Result<void> listen(os::Descriptor socket, ListenerOptions options, Handler& handler);
+    void post(std::function<void()> task);
+    TableSource table_source();
     void run();
 };
 
@@ -84,8 +86,20 @@ bool Server::Impl::open(OwnedDescriptors descriptors) {
                base.get(), nullptr) == 0;
 }
 
+void Server::Impl::post(std::function<void()> task) {
+    const std::lock_guard lock(mutex);
+    if (config.post)
+        config.post(std::move(task));
+}
+
+TableSource Server::Impl::table_source() {
+    return [this](std::function<void(SharedTable)> deliver) {
+        post([table = config.routing_table, done = std::move(deliver)] { done(table()); });
+    };
+}
+
 Result<void> Server::Impl::open_dns(const dns::Config& dns_config) {
-    zone = std::make_unique<ZoneCache>(clock, *api_clients.front());
+    zone = std::make_unique<ZoneCache>(base.get(), clock, table_source());
     dns_server =
         std::make_unique<dns::Server>(dns_config, std::bind_front(&ZoneCache::get, zone.get()));
     return dns_server->start(base.get());
@@ -101,11 +115,8 @@ void Server::Impl::open_reads() {
 
 Result<void> Server::Impl::open_site(Site site) {
     SiteContext context{.base = base.get(), .clock = clock, .clients = {}, .reads = reads.get()};
-    context.post = [this](std::function<void()> task) {
-        const std::lock_guard lock(mutex);
-        if (config.post)
-            config.post(std::move(task));
-    };
+    context.post = std::bind_front(&Impl::post, this);
+    context.tables = table_source();
     for (os::Descriptor& each : site.connections) {
         site_clients.push_back(std::make_unique<ApiClient>(base.get(), clock, each.release()));
         context.clients.push_back(site_clients.back().get());

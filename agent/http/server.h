@@ -21,6 +21,10 @@
 #include "swim/base/endpoint.h"
 #include "swim/base/result.h"
 
+namespace muster::services {
+struct RoutingTable;
+}
+
 namespace muster::http {
 
 struct Config {
@@ -32,6 +36,8 @@ struct Config {
     std::function<void(const std::string& text)> warn = {};
     // Runs a task on the agent's thread. It is called under the same conditions as `warn`.
     std::function<void(std::function<void()> task)> post = {};
+    // Returns the agent's routing table. It is called through `post`.
+    std::function<std::shared_ptr<const services::RoutingTable>()> routing_table = {};
 };
 
 struct Site;
@@ -47,7 +53,7 @@ public:
     void add(Site site);
 
     // Connections to the local API. The server closes them, even if start() fails. Without HTTP
-    // only the first is used, and the others may be -1.
+    // they are all -1.
     using Descriptors = std::array<int, 7>;
     // Starts listening and starts the HTTP thread. Call at most once.
     Result<void> start(const Config& config, const Descriptors& descriptors,

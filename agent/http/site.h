@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "agent/http/listener.h"
+#include "agent/http/routing_client.h"
 #include "agent/os/clock.h"
 
 namespace muster::http {
@@ -20,6 +21,7 @@ struct SiteContext {
     Handler* reads;                   // serves the read-only routes; null if they are off
     // Runs a task on the agent's thread, or discards it if the agent is stopping.
     std::function<void(std::function<void()> task)> post = {};
+    TableSource tables = {};
 };
 
 struct Site {

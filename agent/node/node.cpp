@@ -22,6 +22,7 @@
 #include "agent/node/snapshot_builder.h"
 #include "agent/node/snapshot_tracker.h"
 #include "agent/node/start_roster.h"
+#include "agent/services/routing_view.h"
 #include "swim/base/assert.h"
 #include "swim/swim.h"
 
@@ -83,6 +84,7 @@ MemberView make_member_view(const Bytes& name, const cluster::Member& member,
                     name == self};
     view.data = documents.find(name);
     view.published = directory.find(name);
+    view.gone_at = member.departed == member.since ? member.departed : never;
     if (member.held) {
         view.suspect = false;
         view.since = member.reported_since;
@@ -812,6 +814,10 @@ Effects Node::drain(TimePoint now, RequestId request, std::optional<TimePoint> u
     });
 }
 
+Effects Node::raise_index(TimePoint now) {
+    return impl_->run(now, [&](Effects&) { impl_->cluster.raise_index(); });
+}
+
 Effects Node::set_advertise(TimePoint now, const Endpoint& advertise) {
     return impl_->run(now, [&](Effects& effects) {
         impl_->swim.move(now, advertise, impl_->cluster.reconnect_list().size() > 0, effects.wire);
@@ -939,8 +945,20 @@ const services::Announcer& Node::announcer() const {
     return impl_->metadata.announcer();
 }
 
-bool Node::is_loading_services() const {
-    return impl_->directory.is_loading();
+std::vector<services::Host> Node::hosts() const {
+    std::vector<MemberView> views;
+    members(views);
+    std::vector<services::Host> all(views.size());
+    std::transform(views.begin(), views.end(), all.begin(), host_of);
+    return all;
+}
+
+services::MembershipState Node::membership_state() const {
+    return {.index = index(),
+            .connectivity = impl_->connectivity(),
+            .settled_before = impl_->missing.settled_before(),
+            .has_joined = has_joined(),
+            .is_loading = impl_->directory.is_loading()};
 }
 
 bool Node::has_joined() const {

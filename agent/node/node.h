@@ -53,6 +53,7 @@ class Rings;
 }
 namespace services {
 class Announcer;
+struct MembershipState;
 }
 
 struct NodeConfig {
@@ -90,12 +91,14 @@ struct MemberView {
     // The document that the member announces, or null. It stays while the member is listed.
     const data::Document* data = nullptr;
     std::shared_ptr<const services::Published> published = {};  // null without a service section
+    // When it failed or left. It is `never` if it is present, or was forced to leave after failing.
+    TimePoint gone_at = never;
 };
 
 inline services::Host host_of(const MemberView& view) {
     return {view.name,     view.endpoint, view.tags,
             view.status,   view.suspect,  view.held_until.has_value(),
-            view.published};
+            view.published, view.gone_at, view.self};
 }
 
 // Makes a member leave on all agents. With `prune`, they also forget it.
@@ -207,6 +210,8 @@ public:
     Effects drain(TimePoint now, RequestId request, std::optional<TimePoint> until);
     // Announces a new address for this node, with a higher incarnation.
     Effects set_advertise(TimePoint now, const Endpoint& advertise);
+    // Raises index(), because something that clients read together with the members has changed.
+    Effects raise_index(TimePoint now);
 
     // ---- member data ----
 
@@ -254,14 +259,14 @@ public:
     // Appends member_count() entries to `out`, in no particular order.
     void members(std::vector<MemberView>& out) const;
     std::optional<MemberView> member(BytesView name) const;
+    std::vector<services::Host> hosts() const;  // host_of() each member
     // Returns the endpoint of the only member on `host`, or nullopt if there are none or several.
     std::optional<Endpoint> only_member_at(const Endpoint& host) const;
     const Bytes& name() const;
     // Returns this node's tags, without the muster tag and those of its services.
     const cluster::Tags& tags() const;
     const services::Announcer& announcer() const;
-    // Returns true during the first seconds after joining, while answers wait for service sections.
-    bool is_loading_services() const;
+    services::MembershipState membership_state() const;
     // Returns false while this node waits for its cluster (see JoinCoordinator::serves_view()).
     bool has_joined() const;
     // Returns the rings that this node uses. REQUIRES: started.

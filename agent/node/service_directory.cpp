@@ -9,20 +9,9 @@ using services::Published;
 
 void ServiceDirectory::poll(TimePoint now, bool has_joined, const std::vector<Bytes>& touched,
                             const Effects& effects) {
-    for (const MemberEvent& event : effects.events) {
-        if (event.kind != MemberEvent::Kind::Update || members_.contains(event.name) ||
-            !has_section(event.name) ||
-            data::find_tag_in_meta(event.name, event.tags_before).value_or(data::Tag()).services !=
-                0) {
-            continue;
-        }
-        const auto first = std::make_shared<Published>();
-        for (cluster::ServiceTag& tag :
-             cluster::service_tags(cluster::decode_tags(event.tags_before))) {
-            first->bare.push_back(std::move(tag.name));
-        }
-        members_.emplace(event.name, first);
-    }
+    for (const MemberEvent& event : effects.events)
+        if (event.kind == MemberEvent::Kind::Update && has_section(event.name))
+            remember_instances(event);
     for (const Bytes& member : touched)
         update(member);
     for (const data::Change& change : effects.data_changes)
@@ -47,6 +36,19 @@ TimePoint ServiceDirectory::next_deadline() const {
 std::shared_ptr<const Published> ServiceDirectory::find(BytesView member) const {
     const auto found = members_.find(member);
     return found != members_.end() ? found->second : nullptr;
+}
+
+// The update may announce a new section. If all descriptions were known before it, they stay so.
+void ServiceDirectory::remember_instances(const MemberEvent& update) {
+    const std::shared_ptr<const Published> known = find(update.name);
+    const data::Tag before =
+        data::find_tag_in_meta(update.name, update.tags_before).value_or(data::Tag());
+    if (known ? !known->is_current : before.services != 0)
+        return;
+    const auto next = std::make_shared<Published>(known ? *known : Published());
+    for (cluster::ServiceTag& tag : cluster::service_tags(cluster::decode_tags(update.tags_before)))
+        next->bare.push_back(std::move(tag.name));
+    members_[update.name] = next;
 }
 
 bool ServiceDirectory::has_section(BytesView member) const {

@@ -30,6 +30,7 @@ public:
     bool is_loading() const { return is_loading_; }
 
 private:
+    void remember_instances(const MemberEvent& update);
     bool has_section(BytesView member) const;
     void update(const Bytes& member);
 

@@ -3,6 +3,7 @@ add_library(muster_services STATIC
     announcer.cpp
     catalog.cpp
     check.cpp
+    connection_tests.cpp
     damper.cpp
     description.cpp
     foreign_name.cpp
@@ -13,6 +14,7 @@ add_library(muster_services STATIC
     picker.cpp
     published.cpp
     roster.cpp
+    routing_view.cpp
     saved_state.cpp
     section.cpp
     spec.cpp

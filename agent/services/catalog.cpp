@@ -1,7 +1,8 @@
 #include "agent/services/catalog.h"
 
 #include <algorithm>
-#include <map>
+#include <iterator>
+#include <tuple>
 #include <utility>
 
 #include "agent/services/published.h"
@@ -34,10 +35,12 @@ struct Catalog::ParsedTags {
 struct Catalog::Found {
     std::pair<BytesView, BytesView> name;
     Ref ref;
-    bool is_reserve = false;
+    Endpoint endpoint;
+    bool is_offered = false;  // it would be healthy on a live member
 };
 
-Catalog::Catalog(std::span<const Host> hosts, const Catalog* previous) {
+Catalog::Catalog(std::span<const Host> hosts, const Catalog* previous, TierInputs inputs)
+    : tests_(std::move(inputs.tests)) {
     std::vector<const Host*> sorted;
     for (const Host& host : hosts)
         if (may_have_instances(host))
@@ -51,23 +54,55 @@ Catalog::Catalog(std::span<const Host> hosts, const Catalog* previous) {
         if (!added.parsed)
             added.parsed = std::make_shared<const ParsedTags>(*host);
         added.host.name = added.host.tags = {};
-        if (host->published && (host->status == cluster::Status::Alive || host->held_out)) {
+        added.is_preferred = has_tags(*added.parsed->others, inputs.preferred);
+        members_.push_back(std::move(added));
+        if (host->published && is_live(static_cast<std::uint32_t>(members_.size() - 1))) {
             lacks_sections_ = lacks_sections_ || !host->published->section.body();
             if (host->published->hides_extras)
-                incomplete_.push_back(added.name);
+                incomplete_.emplace_back(host->name);
         }
-        members_.push_back(std::move(added));
     }
+}
+
+std::optional<std::uint32_t> Catalog::index_of(BytesView member) const {
+    const auto found =
+        std::partition_point(members_.begin(), members_.end(),
+                             [member](const Member& each) { return each.name < member; });
+    if (found == members_.end() || found->name != member)
+        return std::nullopt;
+    return static_cast<std::uint32_t>(found - members_.begin());
 }
 
 // Returns null unless this catalog has the member with the same tags.
 std::shared_ptr<const Catalog::ParsedTags> Catalog::parsed_tags(const Host& host) const {
-    const auto found =
-        std::partition_point(members_.begin(), members_.end(),
-                             [&host](const Member& each) { return each.name < host.name; });
-    const bool is_same = found != members_.end() && found->name == host.name &&
-                         found->parsed->hash == xxh3_64(host.tags);
-    return is_same ? found->parsed : nullptr;
+    const std::optional<std::uint32_t> index = index_of(host.name);
+    const bool is_same = index && members_[*index].parsed->hash == xxh3_64(host.tags);
+    return is_same ? members_[*index].parsed : nullptr;
+}
+
+bool Catalog::is_live(std::uint32_t index) const {
+    const Host& host = members_[index].host;
+    if (!host.doubted)
+        return host.status == cluster::Status::Alive || host.held_out;
+    std::vector<Found> found;
+    collect(index, {}, /*extra=*/false, found);
+    return std::any_of(found.begin(), found.end(),
+                       [](const Found& each) { return each.ref.healthy(); });
+}
+
+// Sets the health and the tier of an instance. `own` is its health on a live member.
+void Catalog::judge(const Member& member, Health own, const Endpoint& endpoint, Ref& ref) const {
+    const Host& host = member.host;
+    ref.health = host.departing ? Health::Leaving : health_on(host, own);
+    bool may_work = own == Health::Healthy && (host.held_out || host.departing || host.doubted);
+    if (const auto test = tests_.find(endpoint); may_work && host.doubted && test != tests_.end()) {
+        may_work = test->second;
+        ref.health = may_work ? Health::Healthy : Health::Failed;
+    }
+    if (ref.healthy())
+        ref.tier = member.is_preferred ? Tier::Preferred : Tier::Backup;
+    else
+        ref.tier = may_work ? Tier::Reserve : Tier::Unusable;
 }
 
 // Appends one member's instances with a tag, or its extra ones.
@@ -79,54 +114,134 @@ void Catalog::collect(std::uint32_t index, BytesView service, bool extra,
     const SlotBits& up = extra ? host.published->up : parsed.up;
     for (auto [i, end] = section.range(service); i < end; ++i) {
         const SectionEntry each = section.at(i);
-        if (!each.slot ||
-            !is_reachable(each.address.is_unspecified() ? host.endpoint : each.address)) {
+        const Endpoint& address = each.address.is_unspecified() ? host.endpoint : each.address;
+        if (!each.slot || !is_reachable(address))
             continue;
-        }
         const Health own = own_health(parsed.drained, up[*each.slot], each.weight);
-        out.push_back(
-            {{each.service, each.id},
-             {index, static_cast<std::uint8_t>(i), extra, each.weight, health_on(host, own)},
-             host.held_out && own == Health::Healthy});
+        Found found{.name = {each.service, each.id},
+                    .ref = {.member = index,
+                            .entry = static_cast<std::uint8_t>(i),
+                            .extra = extra,
+                            .weight = each.weight},
+                    .endpoint = address.plain().with_port(each.port),
+                    .is_offered = own == Health::Healthy};
+        judge(members_[index], own, found.endpoint, found.ref);
+        out.push_back(found);
     }
 }
 
-std::vector<Catalog::Ref> Catalog::refs(BytesView service, Scope scope) const {
-    struct Group {
-        std::vector<Ref> refs;
-        std::vector<std::size_t> reserves;
-    };
-    std::map<BytesView, Group> groups;
+// Replaces `out` with one member's instances, sorted by name.
+void Catalog::collect_all(std::uint32_t index, BytesView service, Scope scope,
+                          std::vector<Found>& out) const {
+    out.clear();
+    collect(index, service, /*extra=*/false, out);
+    const auto tagged = std::ssize(out);
+    if (scope == Scope::All && members_[index].host.published)
+        collect(index, service, /*extra=*/true, out);
+    // A stale section may still have a slot for an instance that has a tag. The tag wins.
+    std::inplace_merge(out.begin(), out.begin() + tagged, out.end(),
+                       [](const Found& a, const Found& b) { return a.name < b.name; });
+    out.erase(std::unique(out.begin(), out.end(),
+                          [](const Found& a, const Found& b) { return a.name == b.name; }),
+              out.end());
+}
+
+std::vector<Catalog::Ref> Catalog::candidates(BytesView service, Scope scope) const {
+    std::map<BytesView, std::vector<Ref>> by_service;
     std::vector<Found> found;
     for (std::uint32_t index = 0; index < members_.size(); ++index) {
-        found.clear();
-        collect(index, service, /*extra=*/false, found);
-        const auto tagged = std::ssize(found);
-        if (scope == Scope::All && members_[index].host.published)
-            collect(index, service, /*extra=*/true, found);
-        // A stale section may still have a slot for an instance that has a tag. The tag wins.
-        std::inplace_merge(found.begin(), found.begin() + tagged, found.end(),
-                           [](const Found& a, const Found& b) { return a.name < b.name; });
-        found.erase(std::unique(found.begin(), found.end(),
-                                [](const Found& a, const Found& b) { return a.name == b.name; }),
-                    found.end());
-        for (const Found& each : found) {
-            Group& group = groups[each.name.first];
-            if (each.is_reserve)
-                group.reserves.push_back(group.refs.size());
-            group.refs.push_back(each.ref);
-        }
+        collect_all(index, service, scope, found);
+        for (const Found& each : found)
+            by_service[each.name.first].push_back(each.ref);
     }
     std::vector<Ref> sorted;
-    for (auto& [name, group] : groups) {
-        if (std::none_of(group.refs.begin(), group.refs.end(),
-                         [](Ref ref) { return ref.healthy(); })) {
-            for (const std::size_t reserve : group.reserves)
-                group.refs[reserve].health = Health::Healthy;
-        }
-        sorted.insert(sorted.end(), group.refs.begin(), group.refs.end());
+    std::uint32_t number = 0;
+    for (const auto& [name, group] : by_service) {
+        for (const Ref ref : group)
+            sorted.emplace_back(ref).service = number;
+        ++number;
     }
     return sorted;
+}
+
+void Catalog::apply_tiers(std::vector<Ref>& refs) const {
+    for_each_with_best_tier(
+        refs, [](Ref ref) { return ref.service; }, [](Ref ref) { return ref.tier; },
+        [](Ref& ref, Tier best) {
+            ref.health = is_healthy(ref.tier, best) ? Health::Healthy : ref.health;
+            ref.backup = is_backup(ref.tier, best);
+        });
+    std::erase_if(refs, [this](Ref ref) {
+        return !ref.healthy() && members_[ref.member].host.status == cluster::Status::Left;
+    });
+}
+
+std::vector<Catalog::Ref> Catalog::refs(BytesView service) const {
+    std::vector<Ref> all = candidates(service);
+    apply_tiers(all);
+    return all;
+}
+
+std::map<BytesView, std::set<Endpoint>> Catalog::doubted_endpoints() const {
+    std::map<BytesView, std::set<Endpoint>> endpoints;
+    std::vector<Found> found;
+    for (std::uint32_t index = 0; index < members_.size(); ++index) {
+        if (!members_[index].host.doubted)
+            continue;
+        collect_all(index, {}, Scope::All, found);
+        for (const Found& each : found)
+            if (each.is_offered)
+                endpoints[each.name.first].insert(each.endpoint);
+    }
+    return endpoints;
+}
+
+// Returns the service and the fingerprint of each of the member's candidates.
+std::set<std::pair<BytesView, std::uint64_t>> Catalog::fingerprints_of(BytesView member) const {
+    std::vector<Found> found;
+    if (const std::optional<std::uint32_t> index = index_of(member))
+        collect_all(*index, {}, Scope::All, found);
+    std::set<std::pair<BytesView, std::uint64_t>> fingerprints;
+    for (const Found& each : found)
+        fingerprints.emplace(each.name.first, fingerprint(each.ref));
+    return fingerprints;
+}
+
+std::set<Bytes> Catalog::services_of(BytesView member) const {
+    std::set<Bytes> services;
+    for (const auto& each : fingerprints_of(member))
+        services.emplace(each.first);
+    return services;
+}
+
+std::set<Bytes> Catalog::changed_services(const Catalog& before) const {
+    const auto inputs_of = [](const Member& member) {
+        const Host& host = member.host;
+        return std::tie(member.parsed, member.is_preferred, host.endpoint, host.status,
+                        host.held_out, host.published, host.doubted, host.departing);
+    };
+    const bool has_same_tests = tests_ == before.tests_;
+    std::set<Bytes> changed;
+    const auto compare = [&](BytesView member) {
+        const auto then = before.fingerprints_of(member);
+        const auto now = fingerprints_of(member);
+        std::vector<std::pair<BytesView, std::uint64_t>> different;
+        std::set_symmetric_difference(then.begin(), then.end(), now.begin(), now.end(),
+                                      std::back_inserter(different));
+        for (const auto& each : different)
+            changed.emplace(each.first);
+    };
+    for (const Member& member : members_) {
+        const std::optional<std::uint32_t> old = before.index_of(member.name);
+        if (!old || inputs_of(before.members_[*old]) != inputs_of(member) ||
+            (member.host.doubted && !has_same_tests)) {
+            compare(member.name);
+        }
+    }
+    for (const Member& member : before.members_)
+        if (!index_of(member.name))
+            compare(member.name);
+    return changed;
 }
 
 std::vector<Instance> Catalog::find(BytesView service) const {
@@ -143,6 +258,27 @@ SectionEntry Catalog::entry(Ref ref) const {
 
 BytesView Catalog::id(Ref ref) const {
     return entry(ref).id;
+}
+
+Endpoint Catalog::endpoint(Ref ref) const {
+    const SectionEntry own = entry(ref);
+    const Endpoint& member = members_[ref.member].host.endpoint;
+    return (own.address.is_unspecified() ? member : own.address).plain().with_port(own.port);
+}
+
+std::uint64_t Catalog::fingerprint(Ref ref) const {
+    const Endpoint where = endpoint(ref);
+    const std::optional<BytesView> encoded = description(ref);
+    Bytes text(id(ref));
+    text += {'/',
+             static_cast<char>(where.port() >> 8U),
+             static_cast<char>(where.port()),
+             static_cast<char>(ref.weight),
+             static_cast<char>(ref.health),
+             static_cast<char>(ref.tier),
+             static_cast<char>(ref.backup),
+             static_cast<char>(encoded.has_value())};
+    return xxh3_64(text.append(where.ip()).append(encoded.value_or(BytesView())));
 }
 
 // Returns the encoded description, or nullopt if it has not arrived.
@@ -168,7 +304,8 @@ Instance Catalog::instance(Ref ref) const {
             .suspect = owner.host.suspect,
             .tags = owner.parsed->others,
             .extra = ref.extra,
-            .description = encoded ? decode_description(*encoded) : std::nullopt};
+            .description = encoded ? decode_description(*encoded) : std::nullopt,
+ .tier = ref.tier, .backup = ref.backup};
 }
 
 Catalog::Match Catalog::match(Ref ref, const Filter& filter) const {

@@ -10,7 +10,7 @@
 namespace muster::services {
 
 bool may_have_instances(const Host& host) {
-    return host.status != cluster::Status::Left &&
+    return (host.status != cluster::Status::Left || host.departing) &&
            (host.published || cluster::may_have_service_tags(host.tags));
 }
 

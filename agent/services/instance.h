@@ -9,6 +9,8 @@
 
 #include "agent/cluster/membership/status.h"
 #include "agent/services/description.h"
+#include "agent/services/tier.h"
+#include "swim/base/time.h"
 
 namespace muster::services {
 
@@ -32,9 +34,14 @@ struct Host {
     bool suspect = false;
     bool held_out = false;
     std::shared_ptr<const Published> published = {};  // null if it has no service section
+    TimePoint gone_at = never;                        // see MemberView
+    bool self = false;
+    // RoutingView sets these two.
+    bool doubted = false;    // it is suspected or has failed, but this agent may be cut off
+    bool departing = false;  // it is leaving, or has just left
 };
 
-// Returns false if the member has left, or announces neither service tags nor a section.
+// Returns false if the member left a while ago, or announces neither service tags nor a section.
 bool may_have_instances(const Host& host);
 // Returns false if no client could connect to this address.
 bool is_reachable(const Endpoint& address);
@@ -61,6 +68,8 @@ struct Instance {
     bool extra = false;  // it has no `svc.*` tag
     // Set by Catalog. It is nullopt if the description has not arrived.
     std::optional<Description> description = Description();
+    Tier tier = Tier::Preferred;  // set by Catalog, like `backup`
+    bool backup = false;          // see is_backup()
 
     bool healthy() const { return health == Health::Healthy; }
     bool has_tags(const cluster::Tags& required) const {
@@ -76,12 +85,5 @@ std::vector<Instance> instances_of(const Host& host);
 std::vector<Instance> instances_of(const Host& host, const std::vector<ServiceTag>& extras);
 // Returns true if the member has a healthy instance of `service`, and the `required` tags.
 bool serves(const Host& host, BytesView service, const cluster::Tags& required);
-
-// Returns true if picks without a key, and DNS answers, should omit the instances on suspected
-// members. `suspects` counts those among the `healthy` instances. If most are suspected, the fault
-// is more likely with this agent.
-constexpr bool skips_suspects(std::size_t healthy, std::size_t suspects) {
-    return 2 * suspects <= healthy;
-}
 
 }  // namespace muster::services

@@ -22,8 +22,8 @@ bool admits(Catalog::Ref ref, Catalog::Match match, Picked& picked) {
 Picker::Picker(Bytes self, Distance distance, std::uint64_t seed)
     : self_(std::move(self)), distance_(std::move(distance)), random_(seed) {}
 
-void Picker::set_catalog(Catalog catalog) {
-    catalog_ = std::make_shared<const Catalog>(std::move(catalog));
+void Picker::set_catalog(std::shared_ptr<const Catalog> catalog) {
+    catalog_ = std::move(catalog);
     // Services come and go. Dropping the pool of one that still exists only resets its credits.
     constexpr std::size_t max_pools = 4096;
     if (pools_.size() > max_pools) {
@@ -50,7 +50,7 @@ void Picker::rebuild(Pool& pool, const std::vector<Catalog::Ref>& refs) const {
     pool.candidates.reserve(refs.size());
     pool.extras = 0;
     for (const Catalog::Ref ref : refs) {
-        if (!ref.healthy())
+        if (ref.tier == Tier::Unusable)
             continue;
         pool.candidates.push_back({ref, xxh3_64(self_ + '\0' + name_of(ref))});
         pool.extras += ref.extra ? 1 : 0;
@@ -78,7 +78,7 @@ Picker::Pool* Picker::current_pool(BytesView service) {
     const auto found = pools_.find(service);
     if (found != pools_.end() && found->second.is_current)
         return &found->second;
-    const std::vector<Catalog::Ref> refs = catalog_->refs(service);
+    const std::vector<Catalog::Ref> refs = catalog_->candidates(service);
     if (refs.empty()) {
         if (found != pools_.end())
             pools_.erase(found);
@@ -95,8 +95,11 @@ Picked Picker::pick(const Pick& request) {
         return {.is_offered = false};
     pool->last_pick = ++picks_;
     apply_filter(*pool, request.filter);
-    return request.strategy == Strategy::Key ? pick_by_key(*pool, request)
-                                             : pick_by_score(*pool, request);
+    Picked picked = request.strategy == Strategy::Key ? pick_by_key(*pool, request)
+                                                      : pick_by_score(*pool, request);
+    for (Catalog::Ref& ref : picked.instances)
+        ref.health = Health::Healthy;  // it may be a reserve
+    return picked;
 }
 
 void Picker::apply_filter(Pool& pool, const Filter& filter) const {
@@ -117,19 +120,14 @@ Picked Picker::pick_by_score(Pool& pool, const Pick& request) {
     std::vector<Scored> eligible;
     eligible.reserve(pool.candidates.size());
     const bool admits_all = request.filter.empty();
-    std::size_t suspects = 0;
     for (std::size_t i = 0; i < pool.candidates.size(); ++i) {
         Candidate& candidate = pool.candidates[i];
-        if (admits_all || admits(candidate.ref, pool.matches[i], picked)) {
+        if (admits_all || admits(candidate.ref, pool.matches[i], picked))
             eligible.push_back({&candidate});
-            suspects += catalog_->is_suspect(candidate.ref) ? 1U : 0U;
-        }
     }
-    if (suspects > 0 && skips_suspects(eligible.size(), suspects)) {
-        std::erase_if(eligible, [this](const Scored& each) {
-            return catalog_->is_suspect(each.candidate->ref);
-        });
-    }
+    keep_targets(
+        eligible, [](const Scored& each) { return each.candidate->ref.tier; },
+        [this](const Scored& each) { return catalog_->is_suspect(each.candidate->ref); });
     if (eligible.empty())
         return picked;
 
@@ -171,11 +169,12 @@ double Picker::score_of(Candidate& candidate, Strategy strategy) {
                       : std::numeric_limits<double>::lowest();
 }
 
-// All agents must agree on a key's instance, including those that lack some document.
+// All agents must agree on a key's instance, including those that lack some document or prefer
+// other members.
 Picker::KeyPool Picker::make_key_pool(BytesView service) const {
     std::map<Bytes, Catalog::Ref> by_name;
-    for (const Catalog::Ref ref : catalog_->refs(service, Catalog::Scope::Tagged))
-        if (ref.healthy())
+    for (const Catalog::Ref ref : catalog_->candidates(service, Catalog::Scope::Tagged))
+        if (ref.tier != Tier::Unusable)
             by_name.emplace(name_of(ref), ref);
     std::vector<Catalog::Ref> refs;
     std::vector<ring::Member> members;
@@ -183,8 +182,11 @@ Picker::KeyPool Picker::make_key_pool(BytesView service) const {
         refs.push_back(ref);
         members.push_back({name, ref.weight, {}});
     }
+    const bool has_reserves =
+        std::any_of(refs.begin(), refs.end(), [](auto ref) { return ref.tier == Tier::Reserve; });
     return {std::move(refs),
-            ring::MemberSet(ring::Placement{ring::Algorithm::Rendezvous, 0}, std::move(members))};
+            ring::MemberSet(ring::Placement{ring::Algorithm::Rendezvous, 0}, std::move(members)),
+            has_reserves};
 }
 
 Picked Picker::pick_by_key(Pool& pool, const Pick& request) const {
@@ -200,17 +202,19 @@ Picked Picker::pick_by_key(Pool& pool, const Pick& request) const {
     if (tagged.refs.empty())
         return picked;
     const std::uint64_t hash = xxh3_64(request.key);
-    if (request.count == 1 && request.filter.empty()) {
+    if (request.count == 1 && request.filter.empty() && !tagged.has_reserves) {
         picked.instances.push_back(tagged.refs[ring::rendezvous_owner(tagged.members, hash)]);
         return picked;
     }
+    std::vector<Catalog::Ref> reserves;
     for (const std::uint32_t rank : ring::rendezvous_order(tagged.members, hash)) {
         const Catalog::Ref ref = tagged.refs[rank];
-        if (picked.instances.size() < request.count &&
-            admits(ref, catalog_->match(ref, request.filter), picked)) {
-            picked.instances.push_back(ref);
-        }
+        std::vector<Catalog::Ref>& list = ref.tier == Tier::Reserve ? reserves : picked.instances;
+        if (list.size() < request.count && admits(ref, catalog_->match(ref, request.filter), picked))
+            list.push_back(ref);
     }
+    if (picked.instances.empty())
+        picked.instances = std::move(reserves);
     return picked;
 }
 

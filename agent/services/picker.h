@@ -40,9 +40,8 @@ public:
     // `self` is this agent's name.
     Picker(Bytes self, Distance distance, std::uint64_t seed);
 
-    void set_catalog(Catalog catalog);
+    void set_catalog(std::shared_ptr<const Catalog> catalog);
     const Catalog& catalog() const { return *catalog_; }
-    const std::shared_ptr<const Catalog>& shared_catalog() const { return catalog_; }
 
     // Returns up to `request.count` instances of catalog().
     Picked pick(const Pick& request);
@@ -55,12 +54,13 @@ private:
         std::uint64_t tie_break = 0;
         std::int64_t credit = 0;
     };
-    // The healthy instances with a tag, sorted by MEMBER/ID.
+    // The usable instances with a tag, sorted by MEMBER/ID.
     struct KeyPool {
         std::vector<Catalog::Ref> refs;
         ring::MemberSet members;
+        bool has_reserves = false;
     };
-    // The healthy instances of one service. It is built by the first pick after each new catalog.
+    // The usable instances of one service. It is built by the first pick after each new catalog.
     struct Pool {
         bool is_current = false;
         std::vector<Candidate> candidates;  // the greatest tie_break first

@@ -33,7 +33,7 @@ Published Published::updated(const data::Document& document) const {
     next.is_current = next.section.body() && document.services.state == data::State::Current;
     next.hides_extras =
         !next.is_current && (is_same_layout ? next.up != health.up : health.up.any());
-    if (!body)
+    if (!next.is_current)
         next.bare = bare;
     return next;
 }

@@ -16,8 +16,8 @@ struct Published {
     SlotBits up = {};           // by the slots of `section`
     bool is_current = false;    // `section` is the one that the member announces
     bool hides_extras = false;  // an instance that `section` lacks may be up
-    // Until the member's first section arrives, the instances that it offered before it had one.
-    // They keep their empty descriptions.
+    // While a section is being fetched, the instances that the member offered before it. Those that
+    // `section` lacks keep their empty descriptions.
     std::vector<cluster::InstanceName> bare = {};
 
     // Returns the successor of this value after a change of the member's document.

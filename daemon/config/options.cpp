@@ -118,6 +118,27 @@ Result<void> parse_networks(const Values& values, std::vector<services::IpNetwor
     return {};
 }
 
+Result<void> parse_ports(const Values& values, std::vector<std::uint16_t>& out) {
+    constexpr std::size_t max_ports = 256;
+    if (values.size() > max_ports)
+        return Error{"must have at most 256 ports (to test none, set connection_tests = false)"};
+    std::vector<std::uint16_t> ports;
+    for (const std::string& value : values) {
+        const std::optional<std::uint64_t> port = format::parse_uint(value);
+        if (!port || *port == 0 || *port > 65535)
+            return Error{"must be ports from 1 to 65535, got '" + value + "'"};
+        ports.push_back(static_cast<std::uint16_t>(*port));
+    }
+    out = std::move(ports);
+    return {};
+}
+
+Result<void> parse_prefer_tag(const std::string& text, std::string& out) {
+    if (text.find('=') != std::string::npos)
+        return Error{"must be the name of a tag, such as zone, without a value, got '" + text + "'"};
+    return parse_short_string<swim::max_meta>(text, out);
+}
+
 Result<void> parse_discover(const std::string& text, std::string& out) {
     if (auto result = dns::check_mdns_cluster(text); !result && !text.empty())
         return result;
@@ -238,6 +259,13 @@ std::string show_value(const std::vector<services::IpNetwork>& networks) {
     return quote_list(texts);
 }
 
+std::string show_value(const std::vector<std::uint16_t>& ports) {
+    Values texts;
+    for (const std::uint16_t port : ports)
+        texts.push_back(std::to_string(port));
+    return quote_list(texts);
+}
+
 std::string show_value(Duration value) {
     return format::duration_to_string(value);
 }
@@ -328,6 +356,8 @@ auto& field_in(S& s, T Owner::* member) {
         return s.agent.dns.*member;
     else if constexpr (std::is_same_v<Owner, registry::Config>)
         return s.agent.registration.*member;
+    else if constexpr (std::is_same_v<Owner, services::RoutingConfig>)
+        return s.agent.routing.*member;
     else if constexpr (std::is_same_v<Owner, LogConfig>)
         return s.log.*member;
     else if constexpr (std::is_same_v<Owner, ServiceSettings>)
@@ -770,6 +800,15 @@ std::vector<Option> all_options() {
          "Allow up to 256 instances of services, even if their tags do not fit. Rings, picks by "
          "key "
          "and older agents ignore the instances without a tag."},
+        {"", "prefer_tag", text_field<&services::RoutingConfig::prefer_tag, parse_prefer_tag>(),
+         "The name of a tag, such as `zone`. Instances on members that share this host's value get "
+         "its traffic while any of them is healthy. The others are backups."},
+        {"", "connection_tests", bool_field<&services::RoutingConfig::connection_tests>(),
+         "While this agent is cut off from most members, keep routing to those of their instances "
+         "that accept a TCP connection."},
+        {"", "untested_ports", list_field<&services::RoutingConfig::untested_ports, parse_ports>(),
+         "Ports that `connection_tests` must not connect to, such as those of MariaDB and of UDP "
+         "services. While this agent is cut off, their instances are used only if no other can be."},
         {"", "consul_addr", consul_addr_value(),
          "Serve Consul's discovery API on this address. The default port is 8500. Any client that "
          "reaches it can read members, services and their tags. `http_names` applies to it too.",

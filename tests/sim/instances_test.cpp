@@ -5,6 +5,7 @@
 #include "agent/ring/rings.h"
 #include "agent/services/announcer.h"
 #include "agent/services/picker.h"
+#include "agent/services/routing_view.h"
 #include "tests/sim/sim.h"
 
 namespace muster::sim {
@@ -53,11 +54,7 @@ struct InstanceCluster {
     }
 
     services::Catalog catalog(HostId host = reader) const {
-        std::vector<MemberView> views;
-        sim.node(host).members(views);
-        std::vector<services::Host> owners(views.size());
-        std::transform(views.begin(), views.end(), owners.begin(), host_of);
-        return services::Catalog(owners);
+        return services::Catalog(sim.node(host).hosts());
     }
     // Returns the healthy instances at the reader, by port.
     std::map<unsigned, services::Instance> healthy() const {
@@ -74,7 +71,7 @@ struct InstanceCluster {
     }
     services::Picked pick(const services::Pick& request, HostId host = reader) const {
         services::Picker picker(sim.name(host), {}, 1);
-        picker.set_catalog(catalog(host));
+        picker.set_catalog(std::make_shared<const services::Catalog>(catalog(host)));
         return picker.pick(request);
     }
 
@@ -259,10 +256,10 @@ TEST_CASE("Instances: a restarted reader serves tags while a member's TCP port i
         c.sim.run_until([&] { return node.has_joined() && c.sim.sees(0, 1, Status::Alive); }, 10s));
     CHECK(c.healthy().size() == c.tagged().size());
     c.sim.run_for(ServiceDirectory::loading_time / 2);
-    CHECK(node.is_loading_services());
+    CHECK(node.membership_state().is_loading);
     const std::uint64_t index = node.index();
     c.sim.run_for(ServiceDirectory::loading_time / 2 + 1ms);
-    CHECK_FALSE(node.is_loading_services());
+    CHECK_FALSE(node.membership_state().is_loading);
     CHECK(node.index() > index);
     CHECK(c.catalog().incomplete() == std::vector{c.sim.name(1)});
     c.allow_fetches();

@@ -1,14 +1,15 @@
-// What the local API needs to serve this agent's instances. The instances of other members come
-// from the member list.
+// What the local API needs to serve this agent's instances and those of the whole cluster.
 #pragma once
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <vector>
 
 #include "agent/api/protocol/local_services.h"
 #include "agent/api/protocol/services.h"
+#include "agent/services/routing_table.h"
 
 namespace muster::api {
 
@@ -19,10 +20,8 @@ public:
 
     virtual ~ServiceBackend() = default;
 
-    // Returns false while the member list may lack the cluster's other members.
-    virtual bool has_joined() const = 0;
-    // See Node::is_loading_services().
-    virtual bool is_loading() const = 0;
+    // Returns the same object until something changes.
+    virtual std::shared_ptr<const services::RoutingTable> routing_table() const = 0;
     // Returns the instances that this agent checks, with their checks, sorted by name.
     virtual std::vector<InstanceInfo> local_instances() const = 0;
     // Returns the instance's declared `user`, or nullopt if it has none.

@@ -1,23 +1,13 @@
 #include "agent/api/handlers/catalog_cache.h"
 
 #include <algorithm>
-#include <vector>
+#include <utility>
 
 namespace muster::api {
 
 namespace {
 
 constexpr std::size_t max_cached_picks = 1024;
-
-services::Catalog catalog_of(const MemberBackend& members, const services::Catalog& previous) {
-    std::vector<MemberView> views;
-    members.list(views);
-    std::vector<services::Host> hosts;
-    hosts.reserve(views.size());
-    for (const MemberView& view : views)
-        hosts.push_back(host_of(view));
-    return services::Catalog(hosts, &previous);
-}
 
 std::optional<Duration> round_trip_to(const MemberBackend& members, const Bytes& member) {
     const std::optional<cluster::Coordinate> here = members.coordinate(members.self());
@@ -63,7 +53,8 @@ Error no_instance_error(const PickRequest& request, const services::Picked& pick
 
 services::Picker& CatalogCache::current() {
     const MemberBackend& members = backend_->members;
-    if (picker_ && index_ == members.index())
+    const auto before = std::exchange(table_, backend_->services.routing_table());
+    if (table_ == before)
         return *picker_;
     if (!picker_) {
         picker_.emplace(
@@ -71,28 +62,24 @@ services::Picker& CatalogCache::current() {
             [&members](const Bytes& member) { return round_trip_to(members, member); },
             backend_->services.pick_seed());
     }
-    index_ = members.index();
     lists_.clear();
     single_picks_.clear();
-    picker_->set_catalog(catalog_of(members, picker_->catalog()));
+    picker_->set_catalog(table_->catalog);
     return *picker_;
-}
-
-// The index rises whenever this changes. REQUIRES: current() has been called.
-bool CatalogCache::is_loading() const {
-    return picker_->catalog().lacks_sections() && backend_->services.is_loading();
 }
 
 std::shared_ptr<InstanceList> CatalogCache::list(const ServicesRequest& request,
                                                  format::Encoding encoding) {
-    const services::Picker& picker = current();
+    current();
     const bool is_common =
         request.tags.empty() && request.instance_tags.empty() && request.meta.empty();
     const std::tuple key(request.name, request.healthy, request.described, encoding);
     if (const auto found = lists_.find(key); is_common && found != lists_.end())
         return found->second;
     auto made = std::make_shared<InstanceList>(
-        picker.shared_catalog(), request, ServicesReply{.index = index_, .loading = is_loading()},
+        table_->catalog, request,
+        ServicesReply{
+            .index = table_->index, .loading = table_->is_loading, .doubted = table_->doubted},
         encoding);
     if (is_common && !made->empty())
         lists_.emplace(key, made);
@@ -109,7 +96,7 @@ Result<SharedBytes> CatalogCache::pick(const PickRequest& request, format::Encod
                      .filter = {request.tags, request.instance_tags, request.meta}});
     const Bytes* const awaited = awaited_member(picker.catalog(), request, picked);
     // Without a key, any instance is better than a wait.
-    if (awaited != nullptr && (picked.instances.empty() || request.key) && is_loading())
+    if (awaited != nullptr && (picked.instances.empty() || request.key) && table_->is_loading)
         return still_loading_error(*awaited);
     if (picked.instances.empty())
         return no_instance_error(request, picked, awaited);

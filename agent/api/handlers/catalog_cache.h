@@ -1,5 +1,5 @@
-// CatalogCache answers `services` and `pick` from the member list. It builds the catalog once for
-// each index, and encodes the common replies once for all clients.
+// CatalogCache answers `services` and `pick` from the routing table. It encodes the common replies
+// once for all clients.
 //
 // Thread safety: call all methods on the event loop's thread.
 #pragma once
@@ -26,11 +26,10 @@ public:
 
 private:
     services::Picker& current();
-    bool is_loading() const;
 
     const Backend* backend_;
-    std::optional<services::Picker> picker_;  // holds the catalog
-    std::uint64_t index_ = 0;                 // of the catalog and the bodies
+    std::optional<services::Picker> picker_;
+    std::shared_ptr<const services::RoutingTable> table_;  // of the picker and the bodies
     // By the request's Name, Healthy and Described. Only for names that are in the catalog.
     std::map<std::tuple<Bytes, bool, bool, format::Encoding>, std::shared_ptr<InstanceList>> lists_;
     // By the member, entry and `extra` of the picked instance.

@@ -21,7 +21,7 @@ InstanceList::InstanceList(std::shared_ptr<const services::Catalog> catalog,
       encoding_(encoding),
       head_(std::move(head)),
       incomplete_(catalog_->incomplete().begin(), catalog_->incomplete().end()),
-      candidates_(catalog_->refs(request.name)) {}
+      candidates_(catalog_->candidates(request.name)) {}
 
 const std::optional<Result<SharedBytes>>& InstanceList::advance() {
     if (result_)
@@ -49,8 +49,8 @@ const std::optional<Result<SharedBytes>>& InstanceList::advance() {
 
 void InstanceList::select(services::Catalog::Ref ref) {
     using Match = services::Catalog::Match;
-    const Match match =
-        request_.healthy && !ref.healthy() ? Match::No : catalog_->match(ref, filter_);
+    const bool is_excluded = request_.healthy && ref.tier == services::Tier::Unusable;
+    const Match match = is_excluded ? Match::No : catalog_->match(ref, filter_);
     if (match == Match::Yes)
         selected_.push_back(ref);
     else if (match == Match::Undescribed && ref.health != services::Health::Failed)
@@ -59,13 +59,19 @@ void InstanceList::select(services::Catalog::Ref ref) {
 
 // This and end_reply() write what encode() would write for a ServicesReply.
 Result<void> InstanceList::begin_reply() {
+    catalog_->apply_tiers(selected_);
+    if (request_.healthy)
+        std::erase_if(selected_, [](auto ref) { return !ref.healthy(); });
     head_.incomplete.assign(incomplete_.begin(), incomplete_.end());
     const bool has_healthy =
         std::any_of(selected_.begin(), selected_.end(), [](auto ref) { return ref.healthy(); });
     if (auto ready = check_list_ready(request_, head_, has_healthy); !ready)
         return ready;
     encoder_ = format::make_encoder(encoding_, *body_);
-    encoder_->begin_body((incomplete_.empty() ? 2U : 3U) + (head_.loading ? 1U : 0U));
+    encoder_->begin_body((incomplete_.empty() ? 2U : 3U) + (head_.loading ? 1U : 0U) +
+                         (head_.doubted.empty() ? 0U : 1U));
+    if (!head_.doubted.empty())
+        encoder_->text_list_field("Doubted", head_.doubted);
     if (!incomplete_.empty())
         encoder_->text_list_field("Incomplete", head_.incomplete);
     encoder_->uint_field("Index", head_.index);

@@ -16,7 +16,7 @@ namespace muster::api {
 
 class InstanceList {
 public:
-    // `head` has the reply's `index` and `loading`.
+    // `head` has the reply's `index`, `loading` and `doubted`.
     InstanceList(std::shared_ptr<const services::Catalog> catalog, const ServicesRequest& request,
                  ServicesReply head, format::Encoding encoding);
 

@@ -28,7 +28,7 @@ public:
     void list(const ServicesRequest& request, const Call<ServicesReply>& call) {
         if (request.local)
             return call.reply({backend_.members.index(), local_instances(request)});
-        if (!backend_.services.has_joined())
+        if (!backend_.services.routing_table()->has_joined)
             return call.fail(not_joined_error());
         if (!request.tags.empty() || !request.instance_tags.empty() || !request.meta.empty())
             call.caller().yield();  // the reply is not cached
@@ -36,7 +36,7 @@ public:
     }
 
     void pick(const PickRequest& request, const Call<PickReply>& call) {
-        if (!backend_.services.has_joined())
+        if (!backend_.services.routing_table()->has_joined)
             return call.fail(not_joined_error());
         if (request.count > 1)
             call.caller().yield();

@@ -34,7 +34,7 @@ bool matches_description(const InstanceInfo& instance, const std::vector<Bytes>&
 
 bool matches_without_description(const InstanceInfo& instance, const ServicesRequest& request) {
     return (request.name.empty() || instance.service == request.name) &&
-           (instance.healthy || !request.healthy) &&
+           (instance.healthy || instance.reserve || !request.healthy) &&
            (instance.tags ? services::has_tags(*instance.tags, request.tags)
                           : services::has_tags({}, request.tags));
 }
@@ -60,7 +60,9 @@ InstanceInfo InstanceInfo::of(const services::Instance& instance) {
                       .reason = services::reason_name(instance.health),
                       .suspect = instance.suspect,
                       .extra = instance.extra,
-                      .undescribed = !instance.description};
+                      .undescribed = !instance.description,
+.backup = instance.backup,
+.reserve = instance.tier == services::Tier::Reserve};
     if (instance.description)
         info.set_description(*instance.description);
     return info;
@@ -74,6 +76,28 @@ void InstanceInfo::set_description(services::Description description) {
     host = std::move(description.host);
 }
 
+services::Tier InstanceInfo::tier() const {
+    using enum services::Tier;
+    if (reserve)
+        return Reserve;
+    if (!healthy)
+        return Unusable;
+    return backup ? Backup : Preferred;
+}
+
+void apply_tiers(std::vector<InstanceInfo>& instances) {
+    services::for_each_with_best_tier(
+        instances, [](const InstanceInfo& each) { return BytesView(each.service); },
+        [](const InstanceInfo& each) { return each.tier(); },
+        [](InstanceInfo& each, services::Tier best) {
+            const services::Tier tier = each.tier();
+            each.healthy = services::is_healthy(tier, best);
+            each.backup = services::is_backup(tier, best);
+            if (each.healthy)
+                each.reason.clear();
+        });
+}
+
 Result<void> ServicesRequest::validate() const {
     if (auto result = name.empty() ? Result<void>() : check_instance_name(name, {}); !result)
         return result;
@@ -81,9 +105,8 @@ Result<void> ServicesRequest::validate() const {
 }
 
 Result<ServicesReply> select_instances(const ServicesReply& all, const ServicesRequest& request) {
-    ServicesReply reply{.index = all.index, .loading = all.loading};
+    ServicesReply reply{.index = all.index, .loading = all.loading, .doubted = all.doubted};
     std::set<Bytes> incomplete(all.incomplete.begin(), all.incomplete.end());
-    bool has_healthy = false;
     for (const InstanceInfo& each : all.instances) {
         if (!matches_without_description(each, request))
             continue;
@@ -92,9 +115,13 @@ Result<ServicesReply> select_instances(const ServicesReply& all, const ServicesR
                 incomplete.insert(each.member);
         } else if (matches_description(each, request.instance_tags, request.meta)) {
             reply.instances.push_back(each);
-            has_healthy = has_healthy || each.healthy;
         }
     }
+    apply_tiers(reply.instances);
+    if (request.healthy)
+        std::erase_if(reply.instances, [](const InstanceInfo& each) { return !each.healthy; });
+    const bool has_healthy = std::any_of(reply.instances.begin(), reply.instances.end(),
+                                         [](const InstanceInfo& each) { return each.healthy; });
     reply.incomplete.assign(incomplete.begin(), incomplete.end());
     if (auto ready = check_list_ready(request, reply, has_healthy); !ready)
         return ready.error();

@@ -22,7 +22,7 @@ struct InstanceInfo {
     std::uint64_t weight = 0;
     bool healthy = false;
     Bytes reason = {};     // see services::reason_name(); empty if healthy
-    bool suspect = false;  // see services::skips_suspects()
+    bool suspect = false;  // see services::keep_targets()
     // The member's tags, without those of its services. The reply to `pick` has none.
     std::optional<format::TextMap> tags = {};
     std::optional<CheckInfo> check = {};  // only in the Local form
@@ -34,6 +34,8 @@ struct InstanceInfo {
     Bytes host = {};
     bool extra = false;        // it has no `svc.*` tag, so rings and picks by key ignore it
     bool undescribed = false;  // its description has not arrived, so those fields are empty
+    bool backup = false;       // it is healthy, but `prefer_tag` selects other instances
+    bool reserve = false;      // it counts as healthy only if no other instance matches
 
     Fields fields() {
         return {{"Service", "service", service},
@@ -53,7 +55,9 @@ struct InstanceInfo {
                 {"RegisteredID", registered_id, Field::OmitIfEmpty},
                 {"Host", host, Field::OmitIfEmpty},
                 {"Extra", "extra", extra, Field::OmitIfEmpty},
-                {"Undescribed", "undescribed", undescribed, Field::OmitIfEmpty}};
+                {"Undescribed", "undescribed", undescribed, Field::OmitIfEmpty},
+                {"Backup", "backup", backup, Field::OmitIfEmpty},
+                {"Reserve", "reserve", reserve, Field::OmitIfEmpty}};
     }
     // Checks the names, the address and the numbers. In a decoded reply they are therefore safe to
     // write into a configuration file. The member's name, its tags and the description are not.
@@ -61,12 +65,16 @@ struct InstanceInfo {
     // Returns the record of an instance, without `tags` and `check`.
     static InstanceInfo of(const services::Instance& instance);
     void set_description(services::Description description);
+    services::Tier tier() const;
     // REQUIRES: validate() returns no error.
     Endpoint endpoint() const {
         const Endpoint address = cluster::parse_service_address(addr).value_or(Endpoint());
         return address.with_port(static_cast<std::uint16_t>(port));
     }
 };
+
+// Updates `healthy`, `reason` and `backup` after a client has filtered the agent's list.
+void apply_tiers(std::vector<InstanceInfo>& instances);
 
 inline constexpr std::size_t max_tag_filters = 32;
 
@@ -98,12 +106,15 @@ struct ServicesReply {
     // The live members, sorted, whose instances may be absent because their data has not arrived.
     std::vector<Bytes> incomplete = {};
     bool loading = false;  // the agent has just started, and still expects some member's data
+    // The suspected and failed members, sorted, that may only be cut off from this agent.
+    std::vector<Bytes> doubted = {};
 
     Fields fields() {
         return {{"Index", "index", index},
                 {"Instances", "instances", instances},
                 {"Incomplete", "incomplete", incomplete, Field::OmitIfEmpty},
-                {"Loading", loading, Field::OmitIfEmpty}};
+                {"Loading", loading, Field::OmitIfEmpty},
+{"Doubted", "doubted", doubted, Field::OmitIfEmpty}};
     }
 };
 

@@ -23,7 +23,7 @@ Reads::Reads(const http::SiteContext& context, std::string datacenter)
     : clock_(context.clock),
       client_(*context.clients.at(0)),
       datacenter_(std::move(datacenter)),
-      feed_(context.base, context.clock, *context.clients.at(1), [this] { tick(); }),
+      feed_(context, *context.clients.at(1), [this] { tick(); }),
       coordinates_([this](const auto& done) { client_.call(api::commands::coordinates, {}, done); },
                    coordinates_ttl) {}
 

@@ -258,6 +258,8 @@ components:
         meta: {$ref: "#/components/schemas/Tags"}
         extra: {type: boolean, description: "Rings and picks by key ignore it"}
         undescribed: {type: boolean, description: "Its tags and meta have not arrived"}
+        backup: {type: boolean, description: "It is healthy, but prefer_tag selects other instances"}
+        reserve: {type: boolean, description: "It counts as healthy only if no other instance matches"}
       additionalProperties: false
     Services:
       type: object
@@ -266,6 +268,7 @@ components:
         index: {type: integer}
         instances: {type: array, items: {$ref: "#/components/schemas/Instance"}}
         incomplete: {type: array, items: {type: string}, description: "Members whose instances may be missing"}
+        doubted: {type: array, items: {type: string}, description: "Lost members that may only be cut off from this agent"}
       additionalProperties: false
     Picks:
       type: object

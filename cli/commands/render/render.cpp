@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <filesystem>
 #include <fstream>
+#include <utility>
 
 #include "agent/api/protocol/leader.h"
 #include "cli/commands/data.h"
@@ -59,6 +60,36 @@ Result<api::DataReply> read_used_data(InstanceFeed& feed, const TemplateUses& us
     return reply;
 }
 
+struct AgentState {
+    api::ServicesReply services;
+    api::DataReply keys;
+    api::LeaderReply leader;
+    api::MembersReply members;
+};
+
+// If the view changes between the requests, it tries again a few times. A member could otherwise
+// appear as failed although the agent doubts that.
+Result<AgentState> read_state(InstanceFeed& feed, const TemplateUses& uses, bool waits_for_data,
+                              Clock::duration max_wait) {
+    for (int retries = 3;; --retries) {
+        Result<api::ServicesReply> services = feed.next(std::exchange(max_wait, {}));
+        Result<api::DataReply> keys =
+            services ? read_used_data(feed, uses, waits_for_data) : services.error();
+        if (!keys)
+            return keys.error();
+        // The leader is read first, so that the member list shows whether the agent was leaving.
+        Result<api::LeaderReply> leader =
+            uses.leader ? feed.call(commands::leader) : api::LeaderReply{};
+        Result<api::MembersReply> members = leader ? feed.call(commands::members) : leader.error();
+        if (!members)
+            return members.error();
+        if (members->index == services->index || retries == 0) {
+            return AgentState{*std::move(services), *std::move(keys), *std::move(leader),
+                              *std::move(members)};
+        }
+    }
+}
+
 class RenderTemplate final : public Command {
 public:
     void declare(FlagSet& flags) override {
@@ -75,7 +106,7 @@ public:
     std::string validate(bool json) override {
         if (std::error_code ignored; std::filesystem::equivalent(path_, output_.file, ignored))
             return "--write would overwrite the template";
-        if (const auto view = make_cluster_view({}, {}, filter_); !view)
+        if (const auto view = make_cluster_view({}, {}, {}, filter_); !view)
             return view.error().text;
         return json ? "the template determines the format; for JSON, use --escape json" : "";
     }
@@ -112,43 +143,39 @@ private:
         TemplateUses uses = template_.uses();
         if (uses.leader)  // an election does not change the view's index
             max_wait = std::min<Clock::duration>(max_wait, std::chrono::seconds(1));
-        const Result<api::ServicesReply> instances = feed.next(max_wait);
-        const Result<api::DataReply> keys =
-            instances ? read_used_data(feed, uses, !output_.watch) : instances.error();
-        if (!keys)
-            return keys.error();
-        // The leader is read first, so that the member list shows whether the agent was leaving.
-        const Result<api::LeaderReply> leader =
-            uses.leader ? feed.call(commands::leader) : api::LeaderReply{};
-        const Result<PeerContact> contact = leader ? feed.peer_contact() : leader.error();
-        if (!contact)
-            return contact.error();
-        uses.leader = uses.leader && leader->mode != "off";
+        const Result<AgentState> state = read_state(feed, uses, !output_.watch, max_wait);
+        if (!state)
+            return state.error();
+        uses.leader = uses.leader && state->leader.mode != "off";
 
         const TimePoint now(Clock::now().time_since_epoch());
-        const std::vector<api::MemberInfo> members = guard_.apply(now, *contact);
-        published_.update(contact->members, members,
-                          uses.services.empty() ? api::ServicesReply() : *instances, *keys);
-        const Result<ClusterView> view = view_of(members, leader->leader);
+        const std::vector<api::MemberInfo> members =
+            with_doubted_alive(state->members.members, state->services);
+        guard_.note_members(now, members);
+        published_.update(state->keys);
+        const Result<ClusterView> view = view_of(members, *state);
         const Escaping escaping = escape_ == "json" ? Escaping::Json : Escaping::Percent;
         const Result<std::string> text = view ? template_.render(*view, escaping) : view.error();
         if (!text)
             return text.error();
         if (!std::exchange(has_rendered_, true)) {
-            warn_of_likely_mistakes(context, contact->members, *view);
-            warn_of_stale_data(context, *keys);
+            warn_of_likely_mistakes(context, members, *view);
+            warn_of_stale_data(context, state->keys);
         }
         return WatchedOutput{
             *text, guard_.wait_reason(now, *view, uses, change_to_file(output_.file, *text)),
-            guard_.keeps_members()};
+            !state->services.doubted.empty()};
     }
 
     Result<ClusterView> view_of(const std::vector<api::MemberInfo>& members,
-                                const std::optional<Bytes>& leader) const {
-        Result<ClusterView> view = make_cluster_view(members, leader, filter_);
+const AgentState& state) const {
+        const api::ServicesReply none;
+        Result<ClusterView> view =
+            make_cluster_view(members, template_.uses().services.empty() ? none : state.services,
+                              state.leader.leader, filter_);
         if (!view)
             return view;
-        published_.add_to(*view, filter_, template_.uses().descriptions);
+        published_.add_to(*view);
         if (!output_.watch && !view->lacks_data_of.empty()) {
             return Error{"the data of " + view->lacks_data_of +
                          " has not arrived (see `muster doctor`, or select other members)"};
@@ -209,7 +236,7 @@ void add_render_command(CommandTable& table) {
          "instances services and services.NAME. For example: {{#members}}{{addr}} {{name}} "
          "{{/members}}\n\n"
          "A member has name, status, alive and drained. An instance has service, id, member, "
-         "weight and healthy. Both have addr, host (addr, with brackets around IPv6), port, "
+         "weight, healthy and backup. Both have addr, host (addr, with brackets around IPv6), port, "
          "is_self, "
          "is_leader, tags.KEY and the list tags, with key and value. A member's data, and an "
          "instance's meta and instance_tags, work like tags. Every entry of a list has "

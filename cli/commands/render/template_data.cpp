@@ -151,6 +151,7 @@ private:
         data["member"] = of_text(instance.member);
         data["weight"] = std::to_string(instance.weight);
         data["healthy"] = instance.healthy;
+        data["backup"] = instance.backup;
         std::vector<std::pair<Bytes, Bytes>> tags;
         tags.reserve(instance.instance_tags.size());
         for (const Bytes& tag : instance.instance_tags)

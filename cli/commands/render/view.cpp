@@ -1,40 +1,26 @@
 #include "cli/commands/render/view.h"
 
-#include <deque>
+#include <algorithm>
+#include <set>
 
 #include "agent/api/protocol/member_filter.h"
 #include "agent/cluster/tags/muster_tag.h"
-#include "agent/services/catalog.h"
 
 namespace muster::cli {
 
-namespace {
-
-cluster::Status member_status_of(const api::MemberInfo& member) {
-    using cluster::Status;
-    for (const Status status : {Status::Alive, Status::Leaving, Status::Left})
-        if (member.status == cluster::to_string(status))
-            return status;
-    return Status::Failed;
-}
-
-services::Catalog catalog_of_members(const std::vector<api::MemberInfo>& members) {
-    std::deque<Bytes> encoded;
-    std::vector<services::Host> hosts;
-    for (const api::MemberInfo& member : members) {
-        if (const Result<Bytes> tags = cluster::encode_tags(member.tags)) {
-            hosts.push_back({member.name, member.endpoint, encoded.emplace_back(*tags),
-                             member_status_of(member), member.suspect.value_or(false),
-                             member.held_until_ns.has_value()});
+std::vector<api::MemberInfo> with_doubted_alive(std::vector<api::MemberInfo> members,
+                                                const api::ServicesReply& services) {
+    for (api::MemberInfo& member : members) {
+        if (member.status == "failed" &&
+            std::binary_search(services.doubted.begin(), services.doubted.end(), member.name)) {
+            member.status = "alive";
         }
     }
-    return services::Catalog(hosts);
+    return members;
 }
 
-}  // namespace
-
 Result<ClusterView> make_cluster_view(const std::vector<api::MemberInfo>& members,
-                                      const std::optional<Bytes>& leader,
+const api::ServicesReply& services, const std::optional<Bytes>& leader,
                                       const ViewFilter& filter) {
     constexpr auto full = api::MemberFilter::Matching::Full;
     const api::FilterRequest& request = filter.members;
@@ -45,7 +31,8 @@ Result<ClusterView> make_cluster_view(const std::vector<api::MemberInfo>& member
     if (!by_host || !by_status)
         return (by_host ? by_status : by_host).error();
 
-    ClusterView view;
+    ClusterView view{.is_loading = services.loading};
+    std::set<BytesView> hosts;  // the members whose instances the filter selects
     for (const api::MemberInfo* member : api::by_name(members)) {
         if (member->self.value_or(false))
             view.self = *member;
@@ -55,16 +42,21 @@ Result<ClusterView> make_cluster_view(const std::vector<api::MemberInfo>& member
             (filter.exclude_drained && cluster::is_drained(member->tags))) {
             continue;
         }
-        view.hosts.insert(member->name);
+        hosts.insert(member->name);
         if (by_status->matches({}, member->status, {}) ||
             by_status->matches({}, member->shown_status(), {})) {
             view.members.push_back(*member);
         }
     }
-    const services::Catalog catalog = catalog_of_members(members);
-    for (const services::Instance& instance : catalog.all())
-        if (view.hosts.contains(instance.member) && (instance.healthy() || !filter.healthy))
-            view.instances.emplace_back(api::InstanceInfo::of(instance)).tags = *instance.tags;
+    for (const Bytes& name : services.incomplete)
+        if (hosts.contains(name))
+            view.lacks_instances_of = name;
+    for (const api::InstanceInfo& instance : services.instances)
+        if (hosts.contains(instance.member))
+            view.instances.push_back(instance);
+    api::apply_tiers(view.instances);
+    if (filter.healthy)
+        std::erase_if(view.instances, [](const auto& each) { return !each.healthy; });
     return view;
 }
 

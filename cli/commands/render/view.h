@@ -3,7 +3,6 @@
 
 #include <map>
 #include <optional>
-#include <set>
 #include <vector>
 
 #include "agent/api/protocol/members.h"
@@ -16,12 +15,12 @@ struct ClusterView {
     std::optional<api::MemberInfo> leader = {};
     std::vector<api::MemberInfo> members = {};      // sorted by name
     std::vector<api::InstanceInfo> instances = {};  // sorted by service, member and ID
-    std::set<Bytes> hosts = {};  // the members whose instances the filter selects
+    // Names a live member whose instances have not all reached the agent, or is empty.
+    Bytes lacks_instances_of = {};
+    bool is_loading = false;  // see ServicesReply
     // Published::add_to() sets the remaining fields.
     std::map<Bytes, format::TextMap> data = {};  // by member
-    // Each names a live member whose data has not reached the agent, or is empty.
-    Bytes lacks_data_of = {};
-    Bytes lacks_instances_of = {};
+    Bytes lacks_data_of = {};                    // like `lacks_instances_of`
     bool lacks_any_data = false;  // also counts failed members, whose data a peer may have
 };
 
@@ -34,9 +33,13 @@ struct ViewFilter {
     bool healthy = false;  // only healthy instances
 };
 
-// The instances are derived from the members' tags, as the agent derives them, so the two lists
-// always agree. Returns an error if a regex is invalid.
+// Shows the members in `services.doubted` as alive, so that a fault of this agent removes none.
+std::vector<api::MemberInfo> with_doubted_alive(std::vector<api::MemberInfo> members,
+                                                const api::ServicesReply& services);
+
+// Returns an error if a regex is invalid.
 Result<ClusterView> make_cluster_view(const std::vector<api::MemberInfo>& members,
+                                      const api::ServicesReply& services,
                                       const std::optional<Bytes>& leader, const ViewFilter& filter);
 
 }  // namespace muster::cli

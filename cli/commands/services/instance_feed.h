@@ -6,15 +6,10 @@
 #include <utility>
 
 #include "agent/api/client/reconnecting_client.h"
-#include "agent/api/protocol/isolation_guard.h"
-#include "agent/api/protocol/leader.h"
-#include "agent/api/protocol/status.h"
-#include "cli/commands/services/own_member.h"
+#include "agent/api/protocol/services.h"
+#include "cli/context.h"
 
 namespace muster::cli {
-
-using api::IsolationGuard;
-using api::PeerContact;
 
 class InstanceFeed {
 public:
@@ -37,29 +32,14 @@ public:
         }
         // Loading can end by a timeout, which does not change the view.
         next_index_ = reply->loading && !reply->incomplete.empty() ? 0 : reply->index + 1;
-        const bool has_healthy = std::any_of(reply->instances.begin(), reply->instances.end(),
-                                             [](const auto& each) { return each.healthy; });
-        if (has_healthy != std::exchange(had_healthy_, has_healthy))
-            is_trusted_ = has_healthy || !is_agent_leaving();
+        is_trusted_ = is_trusted_ || std::any_of(reply->instances.begin(), reply->instances.end(),
+                                                 [](const auto& each) { return each.healthy; });
         return reply;
     }
 
-    // Returns false if the last list may lack healthy instances only because the agent is starting
-    // or stopping. One without seeds counts as joined before any member has reached it, and one
-    // that is leaving takes its own instances with it.
+    // Returns false until the agent has listed a healthy instance on this connection. One that has
+    // restarted without seeds counts as joined before any member has reached it.
     bool is_trusted() const { return is_trusted_; }
-
-    // REQUIRES: the last call of next() succeeded.
-    Result<PeerContact> peer_contact() {
-        Result<api::MembersReply> view = link_.connected()->members();
-        const Result<api::StatsReply> stats =
-            view ? link_.connected()->call(commands::stats) : view.error();
-        if (!stats) {
-            reset(stats.error());
-            return stats.error();
-        }
-        return PeerContact{std::move(view->members), api::connectivity_of(*stats)};
-    }
 
     // REQUIRES: the last call of next() succeeded.
     template <class Request, class Reply>
@@ -75,14 +55,9 @@ private:
 
     void reset(const Error& error) {
         next_index_ = 0;
-        had_healthy_ = is_trusted_ = false;
+        is_trusted_ = false;
         if (error.code != ErrorCode::NotJoined)
             link_.disconnect();
-    }
-
-    bool is_agent_leaving() {
-        const Result<api::MemberInfo> self = fetch_own_member(*link_.connected());
-        return !self || self->shown_status() == "leaving" || self->shown_status() == "left";
     }
 
     Result<api::ServicesReply> read(Clock::duration max_wait) {
@@ -106,7 +81,6 @@ private:
     api::ReconnectingClient link_;
     const api::ServicesRequest request_;
     std::uint64_t next_index_ = 0;  // 0 if the next request must not wait
-    bool had_healthy_ = false;      // the last list on this connection had a healthy instance
     bool is_trusted_ = false;
 };
 

@@ -69,7 +69,7 @@ public:
           reload_(context, runner_, options.command),
           agent_log_(context),
           file_log_(context),
-          isolation_log_(context) {}
+          doubt_log_(context) {}
 
     ExitStatus run(const NextOutput& next);
 
@@ -78,10 +78,8 @@ private:
     static constexpr auto min_read_interval = std::chrono::milliseconds(100);
     // An unchanged list is read this often, which repairs the file and detects a hung agent.
     static constexpr auto max_read_interval = std::chrono::seconds(10);
-    // An ack does not change the view, so the agent is polled while servers are being kept.
-    static constexpr auto isolated_read_interval = std::chrono::seconds(1);
 
-    void note_isolation(bool is_isolated);
+    void note_doubt(bool is_in_doubt);
     bool print(const std::string& content);
     void write(const WatchedOutput& output);
 
@@ -92,9 +90,8 @@ private:
     ReloadCommand reload_;
     RetryLog agent_log_;
     RetryLog file_log_;
-    RetryLog isolation_log_;
+    RetryLog doubt_log_;
     std::optional<std::string> printed_;
-    bool is_isolated_ = false;
     bool unloaded_ = false;  // the file may have changed since the command was requested
 };
 
@@ -102,7 +99,7 @@ ExitStatus OutputWatch::run(const NextOutput& next) {
     for (bool has_read = false; !runner_.stop_requested();) {
         const Clock::time_point start = Clock::now();
         const Deadline due = reload_.due();
-        const Clock::duration interval = is_isolated_ ? isolated_read_interval : max_read_interval;
+        const Clock::duration interval = max_read_interval;
         const Result<WatchedOutput> reply =
             next(feed_, due ? std::min(*due - start, interval) : interval);
         runner_.wait(-1, Clock::now());  // a signal cancels the request, which is not an error
@@ -114,7 +111,7 @@ ExitStatus OutputWatch::run(const NextOutput& next) {
             agent_log_.failed(service_error_text(reply.error()) + "; retrying");
         } else {
             agent_log_.succeeded("the agent is available");
-            note_isolation(reply->is_isolated);
+            note_doubt(reply->is_in_doubt);
             if (!options_.file.empty())
                 write(*reply);
             else if (!print(reply->content))
@@ -129,13 +126,12 @@ ExitStatus OutputWatch::run(const NextOutput& next) {
     return ExitStatus::Done;
 }
 
-void OutputWatch::note_isolation(bool is_isolated) {
-    is_isolated_ = is_isolated;
-    if (is_isolated) {
-        isolation_log_.failed(
-            "the agent has lost contact with all other members; keeping their servers enabled");
+void OutputWatch::note_doubt(bool is_in_doubt) {
+    if (is_in_doubt) {
+        doubt_log_.failed(
+            "the agent has lost contact with most members; keeping the servers that it can reach");
     } else {
-        isolation_log_.succeeded("following the agent's list again");
+        doubt_log_.succeeded("the agent is in contact with the members again");
     }
 }
 

@@ -27,7 +27,7 @@ struct OutputOptions {
 struct WatchedOutput {
     std::string content;
     std::string keep_until;    // if not empty, what an existing file must wait for
-    bool is_isolated = false;  // the content includes members that IsolationGuard keeps
+    bool is_in_doubt = false;  // the agent may be cut off; see ServicesReply::doubted
 };
 
 // Waits up to `max_wait` for a change, and returns the current output in any case.

@@ -1,8 +1,6 @@
 #include "cli/commands/services/proxy_config.h"
 
 #include <algorithm>
-#include <iomanip>
-#include <istream>
 #include <map>
 #include <tuple>
 
@@ -17,27 +15,38 @@ struct NumericOrder {
                std::tuple(b.ip().size(), b.ip(), b.port());
     }
 };
-using ServerWeights = std::map<Endpoint, std::uint64_t, NumericOrder>;
 
-// Returns the weight of each endpoint, which is 0 if it must get no traffic. Several members may
-// announce one endpoint. The greatest weight among its healthy instances then applies.
-ServerWeights server_weights(std::span<const api::InstanceInfo> instances) {
-    ServerWeights weights;
+struct Server {
+    std::uint64_t weight = 0;  // 0 if it must get no traffic
+    bool backup = true;
+};
+using Servers = std::map<Endpoint, Server, NumericOrder>;
+
+// Several members may announce one endpoint. The greatest weight among its healthy instances then
+// applies, and it is a backup only if all of them are.
+Servers servers_of(std::span<const api::InstanceInfo> instances) {
+    Servers servers;
     for (const api::InstanceInfo& instance : instances) {
-        std::uint64_t& weight = weights[instance.endpoint().plain()];
-        if (instance.healthy)
-            weight = std::max(weight, instance.weight);
+        Server& server = servers[instance.endpoint().plain()];
+        if (instance.healthy) {
+            server.weight = std::max(server.weight, instance.weight);
+            server.backup = server.backup && instance.backup;
+        }
     }
-    return weights;
+    return servers;
+}
+
+std::string weight_and_role(const Server& server) {
+    return std::to_string(server.weight) + (server.backup ? " backup" : "");
 }
 
 }  // namespace
 
 std::string nginx_servers(std::span<const api::InstanceInfo> instances) {
     std::string text;
-    for (const auto& [endpoint, weight] : server_weights(instances)) {
+    for (const auto& [endpoint, server] : servers_of(instances)) {
         text += "    server " + endpoint.to_string();
-        text += weight == 0 ? " down;\n" : " weight=" + std::to_string(weight) + ";\n";
+        text += server.weight == 0 ? " down;\n" : " weight=" + weight_and_role(server) + ";\n";
     }
     if (instances.empty())
         text += "    server 127.0.0.1:1 down;  # placeholder: the service has no instances\n";
@@ -51,25 +60,18 @@ std::string nginx_upstream(std::string_view service, std::span<const api::Instan
 std::string haproxy_backend(std::string_view service,
                             std::span<const api::InstanceInfo> instances) {
     std::string text = "backend " + std::string(service) + "\n";
-    for (const auto& [endpoint, weight] : server_weights(instances)) {
+    // By default, HAProxy would send all traffic to the first backup.
+    if (std::any_of(instances.begin(), instances.end(), [](const auto& each) { return each.backup; }))
+        text += "    option allbackups\n";
+    for (const auto& [endpoint, server] : servers_of(instances)) {
         // A server's name may not contain brackets.
         text += "    server " + endpoint.ip_text() + "_" + std::to_string(endpoint.port());
         text += " " + endpoint.to_string();
-        text += weight == 0 ? " disabled\n" : " weight " + std::to_string(weight) + "\n";
+        text += server.weight == 0 ? " disabled\n" : " weight " + weight_and_role(server) + "\n";
     }
     if (instances.empty())
         text += "    server placeholder 127.0.0.1:1 disabled  # the service has no instances\n";
     return text;
-}
-
-std::set<std::string> enabled_servers(std::istream& config) {
-    constexpr int max_word_size = 256;
-    std::set<std::string> servers;
-    std::string previous;
-    for (std::string word; config >> std::setw(max_word_size) >> word; previous = word)
-        if (word == "weight" || word.starts_with("weight="))
-            servers.insert(previous);
-    return servers;
 }
 
 }  // namespace muster::cli

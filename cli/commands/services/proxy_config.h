@@ -4,12 +4,10 @@
 // and numbers are formatted from their parsed values, and member names and tags are left out.
 //
 // Servers are sorted by address and port, and each endpoint appears once. Unhealthy instances are
-// listed but disabled. A service without instances gets a disabled placeholder, because nginx
+// listed but disabled, and backups are marked. A service without instances gets a disabled placeholder, because nginx
 // rejects an empty block.
 #pragma once
 
-#include <iosfwd>
-#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -24,8 +22,5 @@ std::string nginx_upstream(std::string_view service, std::span<const api::Instan
 std::string haproxy_backend(std::string_view service, std::span<const api::InstanceInfo> instances);
 // Returns only the `server` lines, for an `include` inside the user's own `upstream` block.
 std::string nginx_servers(std::span<const api::InstanceInfo> instances);
-
-// Returns the enabled servers, as "ADDRESS:PORT", in the output of these functions.
-std::set<std::string> enabled_servers(std::istream& config);
 
 }  // namespace muster::cli

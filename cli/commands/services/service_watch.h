@@ -13,7 +13,6 @@ struct ServiceWatchOptions {
     api::ServicesRequest request;
     std::function<std::string(const api::ServicesReply&)> render;
     OutputOptions output;
-    bool is_for_proxy = false;  // `render` is a proxy format; see IsolationGuard
 };
 
 // Runs until a termination signal arrives, or until an error occurs that retrying cannot fix.

@@ -93,10 +93,17 @@ Row description_cells(const api::InstanceInfo& instance) {
     return {short_list_cell(tags), short_list_cell(meta)};
 }
 
-std::string instance_status(const api::InstanceInfo& instance) {
+std::string instance_status(const api::InstanceInfo& instance, const api::ServicesReply& reply) {
     std::string text = instance.healthy ? "healthy" : format::printable(instance.reason);
-    if (instance.healthy && instance.suspect)
+    if (instance.healthy && instance.reserve)
+        text += " (reserve)";
+    else if (instance.healthy && instance.suspect)
         text += " (suspect)";
+    else if (instance.healthy &&
+             std::binary_search(reply.doubted.begin(), reply.doubted.end(), instance.member))
+        text += " (by connection test)";
+    if (instance.backup)
+        text += " (backup)";
     if (instance.extra)
         text += " (extra)";
     if (instance.check && instance.check->up_in) {
@@ -119,7 +126,7 @@ std::string instances_text(const api::ServicesReply& reply, bool local) {
     for (const api::InstanceInfo& instance : reply.instances) {
         rows.push_back({cluster::InstanceName{instance.service, instance.id}.to_string(),
                         format::printable(instance.member), instance.endpoint().to_string(),
-                        std::to_string(instance.weight), instance_status(instance)});
+                        std::to_string(instance.weight), instance_status(instance, reply)});
         const Row cells = has_descriptions ? description_cells(instance) : Row();
         rows.back().insert(rows.back().end(), cells.begin(), cells.end());
         if (!instance.check)
@@ -174,7 +181,7 @@ struct ListServices final : Command {
             // A blank line separates the lists on standard output.
             const char* const end = output.file.empty() && output_format != "json" ? "\n" : "";
             const auto render_list = [&](const auto& reply) { return render(reply) + end; };
-            return watch_services(context, {request, render_list, output, is_for_proxy()});
+            return watch_services(context, {request, render_list, output});
         }
         const Result<api::ServicesReply> reply =
             request_instances(context, commands::services, request);
@@ -269,8 +276,8 @@ void add_service_commands(CommandTable& table) {
          "JSON has all `instance_tags` and `meta`, and `incomplete` names the members whose "
          "instances may be missing.\n\n"
          "With --watch, the command waits for an agent that is down or has not joined, and"
-         " FILE stays as it is meanwhile. The proxy formats also keep their servers while "
-         "the agent is cut off from all other members. CMD runs at most once a second, and"
+         " FILE stays as it is meanwhile. "
+         "CMD runs at most once a second, and"
          " is retried until it succeeds.\n\n"
          "CMD needs --write and --watch. After an error, FILE is unchanged. --local works "
          "before the agent has joined, and cannot be combined with --write or --watch.\n\n"

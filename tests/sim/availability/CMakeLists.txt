@@ -1,5 +1,5 @@
 # Small clusters with default settings, through restarts and network outages.
-add_library(muster_availability_sim STATIC checker.cpp small_cluster.cpp storm.cpp)
+add_library(muster_availability_sim STATIC checker.cpp routing_checker.cpp small_cluster.cpp storm.cpp)
 target_link_libraries(muster_availability_sim PUBLIC muster_storm)
 set_target_properties(muster_availability_sim PROPERTIES UNITY_BUILD ${MUSTER_UNITY})
 target_link_libraries(storms PRIVATE muster_availability_sim)

@@ -4,6 +4,7 @@
 
 #include "agent/sim/invariants.h"
 #include "tests/sim/availability/checker.h"
+#include "tests/sim/availability/routing_checker.h"
 #include "tests/sim/availability/small_cluster.h"
 #include "tests/sim/data_writer.h"
 #include "tests/sim/leaders.h"
@@ -16,15 +17,15 @@ namespace {
 
 class OrdinaryEvents {
 public:
-    OrdinaryEvents(World& world, SmallCluster& cluster, AvailabilityChecker& checker, Random random)
-        : world_(world), cluster_(cluster), checker_(checker), random_(random) {}
+    OrdinaryEvents(World& world, SmallCluster& cluster, AvailabilityChecker& checker, RoutingChecker& routing, Random random)
+        : world_(world), cluster_(cluster), checker_(checker), routing_(routing), random_(random) {}
 
     // Runs one event and the calm period after it.
     void run_one() {
         constexpr std::array events{&OrdinaryEvents::pull_cable, &OrdinaryEvents::reboot_switch,
                                     &OrdinaryEvents::partition,  &OrdinaryEvents::pause,
                                     &OrdinaryEvents::crash,      &OrdinaryEvents::restart_agents,
-                                    &OrdinaryEvents::deploy,     &OrdinaryEvents::cut_power};
+                                    &OrdinaryEvents::deploy,     &OrdinaryEvents::cut_power, &OrdinaryEvents::block_gossip};
         (this->*events[random_.below(events.size())])();
         wait(6s, 60s);
     }
@@ -58,6 +59,17 @@ private:
         cluster_.partition({host}, any_fault());
         checker_.note_offence(host);
         repair_later();
+    }
+
+    // The first host has no primary, because a majority drops the instances of a failed member.
+    void block_gossip() {
+        world_.note(0, "loses only gossip");
+        cluster_.partition({0}, SmallCluster::Fault::Firewall);
+        checker_.note_offence(0);
+        routing_.set_only_gossip_blocked(true);
+        wait_out_outage();
+        cluster_.repair();
+        routing_.set_only_gossip_blocked(false);
     }
 
     void reboot_switch() {
@@ -131,6 +143,7 @@ private:
     World& world_;
     SmallCluster& cluster_;
     AvailabilityChecker& checker_;
+    RoutingChecker& routing_;
     Random random_;
 };
 
@@ -144,14 +157,19 @@ StormReport run_availability_storm(std::uint64_t seed, std::string* text) {
     options.keep_text = text != nullptr;
     options.keep_events = false;
     if (seed % 2 == 0)
-        options.node.services.front().description.tags = {"primary"};
+        options.node.services.front().description.tags = {"replica"};
     World world(options);
     Invariants invariants(world);
     // Every tenth cluster is larger, so that sweeps must sample it.
     SmallCluster cluster(world, (seed % 10 == 0 ? 11 : 2) + random.below(9));
     Leaders leaders(world, cluster.voters());
+    if (seed % 2 == 0) {
+        world.config(1).services.front().description.tags = {"primary"};
+        world.set_services(1, world.config(1).services);
+    }
     AvailabilityChecker checker(world);
-    OrdinaryEvents events(world, cluster, checker, random.split());
+    RoutingChecker routing(world);
+    OrdinaryEvents events(world, cluster, checker, routing, random.split());
     DataWriter writer(world);
     for (int i = 0; i < events_per_storm && checker.violation().empty(); ++i)
         events.run_one();
@@ -162,8 +180,9 @@ StormReport run_availability_storm(std::uint64_t seed, std::string* text) {
     report.seed = seed;
     report.broken = invariants.broken();
     report.broken.insert(report.broken.end(), leaders.broken().begin(), leaders.broken().end());
-    if (!checker.violation().empty())
-        report.broken.push_back(checker.violation());
+    for (const std::string& violation : {checker.violation(), routing.violation()})
+        if (!violation.empty())
+            report.broken.push_back(violation);
     report.agreement = checker.longest_exclusion();
     report.steps = invariants.steps();
     report.hash = world.transcript().hash();

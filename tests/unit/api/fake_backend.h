@@ -85,7 +85,7 @@ public:
     std::function<Result<history::PastSnapshot>(const history::PointInTime&)> on_members_at;
 
     FakeHooks fake_hooks;
-    FakeServices fake_services;
+    FakeServices fake_services{*this};
     FakeLocks fake_locks;
     FakeRegistrations fake_registrations;
     FakeData fake_data;

@@ -1,6 +1,7 @@
 // A ServiceBackend whose answers a test sets, and that records the calls.
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <memory>
@@ -8,22 +9,26 @@
 #include <utility>
 #include <vector>
 
+#include "agent/api/backend/members.h"
 #include "agent/api/backend/services.h"
+#include "agent/services/routing_view.h"
 
 namespace muster::api {
 
 class FakeServices final : public ServiceBackend {
 public:
+    explicit FakeServices(const MemberBackend& members) : members_(members) {}
+
     bool joined = true;
-    bool loading = false;
     std::vector<InstanceInfo> local;
     std::map<std::string, std::uint32_t> users;  // by NAME or NAME.ID
     // "attach web", "detach web", "pass web" or "fail web". A detach may outlive this object.
     std::shared_ptr<std::vector<std::string>> calls = std::make_shared<std::vector<std::string>>();
     std::function<void()> revoke;  // of the last attachment
 
-    bool has_joined() const override { return joined; }
-    bool is_loading() const override { return loading; }
+    std::shared_ptr<const services::RoutingTable> routing_table() const override {
+        return view_.table({}, {.index = members_.index(), .has_joined = joined});
+    }
     std::vector<InstanceInfo> local_instances() const override { return local; }
     std::optional<std::uint32_t> instance_user(const services::InstanceName& name) const override {
         const auto found = users.find(name.to_string());
@@ -49,6 +54,18 @@ public:
         done({});
     }
     void when_announced(std::function<void()> done) override { done(); }
+
+private:
+    std::vector<services::Host> hosts() const {
+        std::vector<MemberView> views;
+        members_.list(views);
+        std::vector<services::Host> all(views.size());
+        std::transform(views.begin(), views.end(), all.begin(), host_of);
+        return all;
+    }
+
+    const MemberBackend& members_;
+    mutable services::RoutingView view_{{}, [this] { return hosts(); }, {}};
 };
 
 }  // namespace muster::api

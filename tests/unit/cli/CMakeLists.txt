@@ -13,7 +13,6 @@ muster_test(cli_tests
     history_text_test.cpp
     hooks_test.cpp
     hooks_text_test.cpp
-    isolation_guard_test.cpp
     keygen_test.cpp
     keys_test.cpp
     leader_test.cpp

@@ -43,6 +43,18 @@ TEST_CASE("proxy config: an endpoint that several members announce appears once"
           "backend web\n    server 10.0.0.1_80 10.0.0.1:80 weight 3\n");
 }
 
+TEST_CASE("proxy config: backups are marked") {
+    std::vector instances{server_at("10.0.0.1", 80), server_at("10.0.0.2", 80)};
+    instances[1].backup = true;
+    CHECK(nginx_servers(instances) ==
+          "    server 10.0.0.1:80 weight=1;\n    server 10.0.0.2:80 weight=1 backup;\n");
+    CHECK(haproxy_backend("web", instances) ==
+          "backend web\n"
+          "    option allbackups\n"
+          "    server 10.0.0.1_80 10.0.0.1:80 weight 1\n"
+          "    server 10.0.0.2_80 10.0.0.2:80 weight 1 backup\n");
+}
+
 TEST_CASE("proxy config: a service without instances gets a disabled placeholder") {
     CHECK_THAT(nginx_upstream("web", {}), Catch::Contains("\n    server 127.0.0.1:1 down;"));
     CHECK_THAT(haproxy_backend("web", {}), Catch::Contains(" 127.0.0.1:1 disabled"));

@@ -27,12 +27,23 @@ Members three_members() {
              .tags = {{"svc.web", "81/down"}}}};
 }
 
+// Returns the instances in the members' tags, as if all members were alive.
+api::ServicesReply services_of(const Members& members) {
+    api::ServicesReply reply;
+    for (const api::MemberInfo& member : members) {
+        const Bytes tags = cluster::encode_tags(member.tags).value_or(Bytes());
+        for (const services::Instance& each : services::instances_of({member.name, member.endpoint, tags}))
+            reply.instances.emplace_back(api::InstanceInfo::of(each)).tags = *each.tags;
+    }
+    return reply;
+}
+
 // Returns the output or the error.
 std::string rendered(const std::string& source, const Members& members = three_members(),
                      const ViewFilter& filter = {}, Escaping escaping = Escaping::Percent) {
     const Result<Template> compiled = Template::compile(source);
     const Result<std::string> text =
-        compiled ? compiled->render(*make_cluster_view(members, "b", filter), escaping)
+        compiled ? compiled->render(*make_cluster_view(members, services_of(members), "b", filter), escaping)
                  : compiled.error();
     return text ? *text : text.error().text;
 }
@@ -118,47 +129,54 @@ TEST_CASE("ClusterView: filters select members and instances, but never this mem
     CHECK(rendered(source, members, working) == "a:abc:b");
     members[1].status = "failed";
     members[2].status = "left";
-    CHECK(rendered(source, members) == "a:ab:b");
-    CHECK(rendered(source, members, working) == "a:a:");
-    members[1].held_until_ns = 1;  // its instance is the last one
-    CHECK(rendered(source, members, working) == "a:a:b");
+    CHECK(rendered("{{#members}}{{name}}{{/members}}", members) == "ab");
+    CHECK(rendered("{{#members}}{{name}}{{/members}}", members, working) == "a");
+}
+
+TEST_CASE("ClusterView: a reserve is healthy if the filter leaves no other instance") {
+    const api::ServicesReply reply{
+        .instances = {{.service = "web", .member = "b", .healthy = true},
+                      {.service = "web", .member = "c", .reason = "held-out", .reserve = true}}};
+    const auto healthy_on = [&](const char* pattern) {
+        const ViewFilter filter{.members = {.name = pattern}, .healthy = true};
+        const ClusterView view = *make_cluster_view(three_members(), reply, {}, filter);
+        REQUIRE(view.instances.size() == 1);
+        return view.instances.front().member;
+    };
+    CHECK(healthy_on("b|c") == "b");
+    CHECK(healthy_on("c") == "c");
+}
+
+TEST_CASE("with_doubted_alive: keeps only the failed members that the agent doubts") {
+    Members members = three_members();
+    members[1].status = members[2].status = "failed";
+    members = with_doubted_alive(members, {.doubted = {"c"}});
+    CHECK(members[1].status == "failed");
+    CHECK(members[2].status == "alive");
 }
 
 struct GuardedFile {
     bool may_write(Change change = Change::Shrinks) {
-        view = *make_cluster_view(guard.apply(now, {members, connectivity}), {},
-                                  {.members = {.status = "alive"}});
+        guard.note_members(now, members);
+        const ClusterView view = *make_cluster_view(members, reply, {}, {});
         return guard.wait_reason(now, view, uses, change).empty();
     }
 
     RenderGuard guard;
     Members members = three_members();
-    swim::Connectivity connectivity = swim::Connectivity::Connected;
+    api::ServicesReply reply = services_of(members);
     TimePoint now;
     TemplateUses uses;
-    ClusterView view;
 };
 
-TEST_CASE("RenderGuard: a failure counts only if the agent is not isolated") {
-    const bool has_contact = GENERATE(true, false);
+TEST_CASE("RenderGuard: waits for as long as a restarted agent expects a member's instances") {
     GuardedFile file;
-    file.members[1].suspect = true;
-    CHECK(file.may_write());
-    file.members[1].status = "failed";
-    if (!has_contact)
-        file.connectivity = swim::Connectivity::Isolated;
-    CHECK(file.may_write());
-    CHECK(file.view.members.size() == (has_contact ? 2U : 3U));
-    CHECK(file.view.instances.front().healthy != has_contact);
-}
-
-TEST_CASE("RenderGuard: a watch that starts during an isolation waits for the peers") {
-    GuardedFile file;
-    file.members[1].status = file.members[2].status = "failed";
-    CHECK_FALSE(file.may_write(Change::Other));
-    file.members[1].status = "alive";
-    CHECK_FALSE(file.may_write(Change::Other));
-    file.now += IsolationGuard::return_time;
+    file.reply.incomplete = {"b"};
+    file.reply.loading = true;
+    CHECK_FALSE(file.may_write());
+    file.now += 1h;
+    CHECK_FALSE(file.may_write());
+    file.reply.loading = false;
     CHECK(file.may_write());
 }
 
@@ -188,46 +206,26 @@ TEST_CASE("RenderGuard: after a restart, waits a limited time for services and t
 
 std::string rendered_with(const Published& published, const std::string& source) {
     const Template compiled = *Template::compile(source);
-    ClusterView view = *make_cluster_view(three_members(), {}, {});
-    published.add_to(view, {}, compiled.uses().descriptions);
+    ClusterView view = *make_cluster_view(three_members(), {}, {}, {});
+    published.add_to(view);
     return *compiled.render(view, Escaping::Percent);
 }
 
 TEST_CASE("Published: keeps a member's keys while the agent lacks them, but not once deleted") {
-    const Members members = three_members();
     const std::string source = "{{#members}}[{{data.tags.k}}]{{/members}}";
     Published published;
-    published.update(members, members, {},
-                     {.members = {{.member = "b", .data = {{"tags.k", "x y"}}}}});
-    published.update(members, members, {}, {.members = {{.member = "b", .stale = true}}});
+    published.update({.members = {{.member = "b", .data = {{"tags.k", "x y"}}}}});
+    published.update({.members = {{.member = "b", .stale = true}}});
     CHECK(rendered_with(published, source) == "[][x%20y][]");
-    published.update(members, members, {}, {});
+    published.update({});
     CHECK(rendered_with(published, source) == "[][][]");
-}
-
-TEST_CASE("Published: adds descriptions and extra instances, and keeps them during an isolation") {
-    const Members members = three_members();
-    const api::InstanceInfo tagged{.service = "web", .member = "b", .instance_tags = {"blue"}};
-    const api::InstanceInfo extra{.service = "web",
-                                  .id = "x",
-                                  .member = "b",
-                                  .addr = "10.0.0.2",
-                                  .port = 90,
-                                  .meta = {{"v", "2"}},
-                                  .extra = true};
-    Published published;
-    published.update(members, members, {.instances = {tagged, extra}}, {});
-    published.update({members[0]}, members, {}, {});
-    CHECK(rendered_with(published, "{{#services}}{{port}} {{/services}}") == "80 90 81 ");
-    CHECK(rendered_with(published,
-                        "{{#services}}{{port}}:{{instance_tags.blue}}{{meta.v}} {{/services}}") ==
-          "80:blue 90:2 ");
 }
 
 TEST_CASE("RenderGuard: missing data holds a file beyond 30 s only if no peer's data is known") {
     RenderGuard guard;
     const TimePoint start{};
-    ClusterView view = *make_cluster_view(guard.apply(start, {three_members()}), {}, {});
+    guard.note_members(start, three_members());
+    ClusterView view = *make_cluster_view(three_members(), {}, {}, {});
     view.lacks_any_data = true;
     CHECK_FALSE(guard.wait_reason(start, view, {}, Change::Shrinks).empty());
     view.lacks_data_of = "b";

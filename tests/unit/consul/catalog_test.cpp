@@ -3,16 +3,30 @@
 #include <catch2/catch.hpp>
 
 #include "agent/consul/render.h"
-#include "tests/unit/consul/sample_view.h"
+#include "tests/support/sample_cluster.h"
 
 namespace muster::consul {
 namespace {
 
 using Catch::Contains;
 
-struct SampleCatalog : SampleView {
-    SampleCatalog() { update(); }
-    void update() { catalog.update(1000, members, instances); }
+using cluster::Status;
+using services::sample_offer;
+
+// The members a, b and c, of which a is this agent. a and b offer web, and b also offers db.
+struct SampleCatalog : services::SampleCluster {
+    SampleCatalog() {
+        const Endpoint address = *Endpoint::parse("10.0.0.1", 7946);
+        members = {{"a", address, {sample_offer("web")}},
+                   {"b", address, {sample_offer("db"), sample_offer("web")}},
+                   {"c", address}};
+        update();
+    }
+    void update() {
+        services::RoutingTable next = *table();
+        next.index = 1000;
+        catalog.update(std::make_shared<const services::RoutingTable>(std::move(next)));
+    }
     std::uint64_t index(const char* service) const {
         return catalog.index({Route::HealthService, service});
     }
@@ -24,15 +38,15 @@ struct SampleCatalog : SampleView {
 };
 
 TEST_CASE_METHOD(SampleCatalog, "Consul catalog: a change raises only its own service's index") {
-    instances[2].port = 81;
-    members[1].tags = {{"svc.web", "81/up"}, {"muster.svc", "01"}, {"muster.data", "x"}};
+    members[1].offers[1].tag.port = 81;
+    members[1].tags = {{"muster.svc", "01"}, {"muster.data", "x"}};
     update();
     CHECK(index("WEB") == 1001);
     CHECK(index("db") == 1000);
     CHECK(index("unknown") == 1000);
     CHECK_THAT(body({Route::HealthState, "any"}),
                Contains(R"("CreateIndex":1000,"ModifyIndex":1001)"));
-    instances[2].suspect = true;
+    members[1].suspect = true;
     update();
     CHECK(catalog.index() == 1001);
 }
@@ -45,7 +59,7 @@ TEST_CASE_METHOD(SampleCatalog, "Consul catalog: a node's change raises its serv
 }
 
 TEST_CASE_METHOD(SampleCatalog, "Consul catalog: a vanished service's index never falls") {
-    instances.erase(instances.begin());
+    members[1].offers.erase(members[1].offers.begin());
     update();
     update();
     CHECK(index("db") == 1001);
@@ -54,9 +68,9 @@ TEST_CASE_METHOD(SampleCatalog, "Consul catalog: a vanished service's index neve
     CHECK(body({Route::CatalogServices}) == R"({"web":[]})");
 
     for (std::size_t i = 0; i < Catalog::max_vanished_services; ++i)
-        instances.push_back(instance("job" + std::to_string(i), "c"));
+        members.push_back({"n" + std::to_string(i), members[0].endpoint, {sample_offer("job" + std::to_string(i))}});
     update();
-    instances.resize(2);
+    members.resize(3);
     update();
     CHECK(catalog.services().size() == 1);
     CHECK(index("db") == 1003);
@@ -65,25 +79,48 @@ TEST_CASE_METHOD(SampleCatalog, "Consul catalog: a vanished service's index neve
 }
 
 TEST_CASE_METHOD(SampleCatalog, "Consul catalog: a healthy instance has no critical check") {
-    set_status("b", "failed");
+    set_status("b", Status::Failed);
     update();
     CHECK_THAT(body({Route::HealthState, "critical"}),
                Contains("serfHealth") && Contains("service:db"));
     CHECK(body({.route = Route::HealthService, .name = "db", .passing = true}) == "[]");
 
-    instances[0] = instance("db", "b");
     if (GENERATE(false, true))
-        members.resize(1);  // the agent has forgotten the member
+        member("b").held_out = true;
+    else
+        set_status("b", Status::Left);
     update();
     CHECK_THAT(body({Route::HealthService, "db"}), Contains("passing") && !Contains("critical"));
-    CHECK_THAT(body({Route::HealthService, "web"}), Contains("critical"));
+    CHECK_THAT(body({Route::HealthState, "critical"}), !Contains("serfHealth"));
+    CHECK_THAT(body({.route = Route::HealthService, .name = "web", .passing = true}),
+               !Contains(R"("Node":"b")"));
+}
+
+TEST_CASE_METHOD(SampleCatalog, "Consul catalog: a reserve passes if no other has its tag") {
+    member("b").offers[1].description.tags = {"primary"};
+    set_status("b", Status::Failed);
+    member("b").held_out = true;
+    member("b").offers[0].tag.up = false;
+    update();
+    CHECK_THAT(body({Route::HealthService, "web", {"primary"}, {}, true}),
+               Contains(R"("Node":"b")") && !Contains("critical"));
+}
+
+TEST_CASE_METHOD(SampleCatalog, "Consul catalog: hides an instance until its description arrives") {
+    members[2].offers = {sample_offer("wiki", 80, {"traefik.enable=false"})};
+    members[2].lacks_section = true;
+    update();
+    CHECK(body({Route::CatalogServices}) == R"({"db":[],"web":[]})");
+    members[2].lacks_section = false;
+    update();
+    CHECK_THAT(body({Route::CatalogServices}), Contains(R"("wiki":["traefik.enable=false"])"));
 }
 
 TEST_CASE_METHOD(SampleCatalog, "Consul catalog: shows registered names, drains and leaves") {
-    instances[0].set_description(
-        {.tags = {"a\"b"}, .name = "My_DB", .id = "DB:1", .host = "db.example"});
+    members[1].offers[0] = sample_offer("my-db");
+    members[1].offers[0].description = {.tags = {"a\"b"}, .name = "My_DB", .id = "DB:1", .host = "db.example"};
     members[2].tags["muster"] = "1d";
-    set_status("a", "left");
+    set_status("a", Status::Left);
     update();
     CHECK_THAT(body({Route::CatalogService, "my_db"}),
                Contains(R"("ServiceName":"My_DB","ServiceID":"DB:1","ServiceTags":["a\"b"])") &&

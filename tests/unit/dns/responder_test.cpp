@@ -4,6 +4,7 @@
 #include <set>
 
 #include "tests/unit/dns/messages.h"
+#include "tests/unit/dns/sample_zone.h"
 
 using namespace muster;
 using namespace muster::dns;
@@ -29,7 +30,7 @@ struct ResponderFixture {
         }
     }
     ParsedResponse send(const Bytes& query, Transport transport = Transport::Udp) {
-        const Zone zone(instances, members, awaits_instances);
+        const Zone zone = sample_zone(instances, members, awaits_instances);
         const std::optional<Response> response =
             responder.respond(query, transport, joined ? &zone : nullptr);
         REQUIRE(response);
@@ -59,8 +60,8 @@ struct ResponderFixture {
     }
 
     Responder responder{dns::Config{.seed = 1}};
-    std::vector<Zone::Instance> instances;
-    std::vector<Zone::Member> members;
+    std::vector<SampleInstance> instances;
+    std::vector<services::SampleMember> members;
     bool awaits_instances = false;
     bool joined = true;
     std::size_t size = 0;  // of the last response

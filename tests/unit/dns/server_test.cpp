@@ -9,6 +9,7 @@
 #include <chrono>
 
 #include "tests/unit/dns/messages.h"
+#include "tests/unit/dns/sample_zone.h"
 
 using namespace muster;
 using namespace muster::dns;
@@ -77,7 +78,7 @@ public:
 
 private:
     std::unique_ptr<event_base, void (*)(event_base*)> base_{event_base_new(), &event_base_free};
-    Zone zone_{std::vector<Zone::Instance>{{"web", *Endpoint::parse("10.0.0.1", 80)}}};
+    Zone zone_ = sample_zone(std::vector<SampleInstance>{{"web", *Endpoint::parse("10.0.0.1", 80)}});
 
 public:
     std::optional<Server> server;

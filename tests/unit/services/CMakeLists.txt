@@ -5,6 +5,7 @@ muster_test(services_tests
     damping_test.cpp
     local_instances_test.cpp
     picker_test.cpp
+    routing_view_test.cpp
     saved_state_test.cpp
     section_test.cpp
     service_changes_test.cpp

@@ -22,7 +22,7 @@ struct Backend {
     const char* zone = "";
 };
 
-Catalog catalog_with(const std::vector<Backend>& backends) {
+std::shared_ptr<const Catalog> catalog_with(const std::vector<Backend>& backends) {
     std::deque<Bytes> tags;
     std::vector<Host> hosts;
     for (const Backend& each : backends) {
@@ -30,7 +30,7 @@ Catalog catalog_with(const std::vector<Backend>& backends) {
         hosts.push_back({each.member, *Endpoint::parse("10.0.0.1", 1), tags.back(),
                          cluster::Status::Alive, each.suspect});
     }
-    return Catalog(hosts);
+    return std::make_shared<const Catalog>(hosts);
 }
 
 Picker picker_with(const std::vector<Backend>& backends, const Bytes& self = "self") {

@@ -1,0 +1,37 @@
+#include "agent/runtime/route_monitor.h"
+
+#include <algorithm>
+
+namespace muster {
+
+void RouteMonitor::start(const services::RoutingConfig& config) {
+    view_.emplace(config, [this] { return driver_.node().hosts(); }, loop_.now());
+}
+
+std::shared_ptr<const services::RoutingTable> RouteMonitor::table() {
+    return view_->table(loop_.now(), driver_.node().membership_state());
+}
+
+void RouteMonitor::tick(TimePoint now) {
+    if (now < next_deadline())
+        return;
+    connections_.poll(now);  // a result that is waiting takes precedence over its timeout
+    connections_.tick(now);
+    const services::RoutingView::Output out = view_->tick(now, driver_.node().membership_state());
+    for (const Endpoint& endpoint : out.tests) {
+        connections_.start({.kind = services::CheckKind::Tcp}, {endpoint},
+                           now + services::ConnectionTests::timeout,
+                           [this, endpoint](const std::optional<services::CheckResult>& result) {
+                               view_->on_test(loop_.now(), endpoint, result && result->passed);
+                           });
+    }
+    if (out.has_changed)
+        driver_.input(now, &Node::raise_index);
+}
+
+TimePoint RouteMonitor::next_deadline() const {
+    return std::min(view_->next_deadline(driver_.node().membership_state()),
+                    connections_.next_deadline());
+}
+
+}  // namespace muster

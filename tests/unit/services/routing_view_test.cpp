@@ -1,0 +1,260 @@
+#include "agent/services/routing_view.h"
+
+#include <catch2/catch.hpp>
+
+#include "agent/services/picker.h"
+#include "tests/support/sample_cluster.h"
+
+namespace muster::services {
+namespace {
+
+using namespace std::chrono_literals;
+using cluster::Status;
+using swim::Connectivity;
+
+// This agent, a, and the members b and c each offer web. b also offers db.
+struct RoutedCluster : SampleCluster {
+    RoutedCluster() {
+        for (const char* name : {"a", "b", "c"})
+            add_member(name);
+        member("b").offers.push_back(sample_offer("db", 5432));
+    }
+
+    void add_member(const Bytes& name) {
+        const std::size_t number = members.size() + 1;
+        const std::string ip = "10.0." + std::to_string(number / 256) + "." + std::to_string(number % 256);
+        members.push_back({name, *Endpoint::parse(ip, 7946), {sample_offer("web")}});
+    }
+    void lose_peers() {
+        state.connectivity = Connectivity::Isolated;
+        for (std::size_t i = 1; i < members.size(); ++i)
+            set_status(members[i].name, Status::Failed);
+    }
+
+    // Ticks the view only when it asks for that. Connections end at once.
+    void run_for(Duration time) {
+        ++state.index;
+        const TimePoint end = now + time;
+        for (TimePoint due = view().next_deadline(state); due <= end; due = view().next_deadline(state)) {
+            now = std::max(now, due);
+            const RoutingView::Output out = view().tick(now, state);
+            changes += out.has_changed ? 1U : 0U;
+            connections += out.tests.size();
+            for (const Endpoint& endpoint : out.tests)
+                view().on_test(now, endpoint, !dead.contains(endpoint.ip_text()));
+        }
+        now = end;
+    }
+
+    std::string healthy() {
+        std::string text;
+        for (const Instance& each : table()->catalog->all()) {
+            if (each.healthy()) {
+                text += (text.empty() ? "" : " ") + each.name.service + "@" + each.member +
+                        (each.backup ? "*" : "");
+            }
+        }
+        return text;
+    }
+    // Returns the members of all the instances that a pick chooses from.
+    std::string picks(Filter filter = {}, Strategy strategy = Strategy::RoundRobin) {
+        Picker picker("a", {}, 1);
+        picker.set_catalog(table()->catalog);
+        std::string names;
+        for (const Catalog::Ref ref : picker.pick({"web", strategy, "key", 9, std::move(filter)}).instances)
+            names += picker.catalog().member(ref);
+        std::sort(names.begin(), names.end());
+        return names;
+    }
+
+    const std::string all = "db@b web@a web@b web@c";
+    std::set<std::string> dead;  // addresses that accept no connection
+    std::size_t connections = 0;
+    std::size_t changes = 0;
+};
+
+TEST_CASE_METHOD(RoutedCluster, "RoutingView: a connected agent follows the members and tests none") {
+    set_status("b", Status::Failed);
+    member("c").suspect = true;
+    run_for(1min);
+    CHECK(healthy() == "web@a web@c");
+    CHECK(connections == 0);
+    CHECK(view().next_deadline(state) == never);
+}
+
+TEST_CASE_METHOD(RoutedCluster, "RoutingView: a cut-off agent keeps the instances that answer") {
+    lose_peers();
+    run_for(1h);
+    CHECK(healthy() == all);
+    CHECK(table()->doubted == std::vector<Bytes>{"b", "c"});
+    CHECK(connections < 3 * 370);
+
+    const std::size_t before = changes;
+    dead = {"10.0.0.2"};
+    run_for(11s);
+    CHECK(healthy() == "web@a web@c");
+    CHECK(changes > before);
+    dead.clear();
+    run_for(4s);
+    CHECK(healthy() == all);
+}
+
+TEST_CASE_METHOD(RoutedCluster, "RoutingView: tests of a dead host back off to one a minute") {
+    dead = {"10.0.0.2", "10.0.0.3"};
+    lose_peers();
+    run_for(11min);
+    connections = 0;
+    run_for(10min);
+    CHECK(connections == 3 * 10);
+}
+
+TEST_CASE_METHOD(RoutedCluster, "RoutingView: suspects are tested only once the cut is certain") {
+    dead = {"10.0.0.2"};
+    member("b").suspect = member("c").suspect = true;
+    state.connectivity = Connectivity::Checking;
+    run_for(3s);
+    CHECK(healthy() == all);
+    CHECK(connections == 0);
+    state.connectivity = Connectivity::Isolated;
+    run_for(1s);
+    CHECK(healthy() == "web@a web@c");
+}
+
+TEST_CASE_METHOD(RoutedCluster, "RoutingView: a failure that a majority confirmed is not tested") {
+    set_status("b", Status::Failed);
+    run_for(1s);
+    state.settled_before = now;
+    run_for(1min);
+    set_status("c", Status::Failed);
+    state.connectivity = Connectivity::Isolated;
+    run_for(1min);
+    CHECK(healthy() == "web@a web@c");
+}
+
+TEST_CASE_METHOD(RoutedCluster, "RoutingView: the doubt outlasts the repair, and then tests stop") {
+    lose_peers();
+    run_for(1min);
+    set_status("c", Status::Alive);
+    state.connectivity = Connectivity::Connected;
+    state.settled_before = now;
+    run_for(RoutingView::return_time - 1s);
+    CHECK(healthy() == all);
+    const std::size_t before = changes;
+    run_for(2s);
+    CHECK(changes > before);
+    CHECK(healthy() == "web@a web@c");
+    CHECK(view().next_deadline(state) == never);
+}
+
+TEST_CASE_METHOD(RoutedCluster, "RoutingView: an instance that was down is never used") {
+    member("b").offers[1].tag.up = false;
+    SECTION("in doubt") { lose_peers(); }
+    SECTION("held out") { set_status("b", Status::Failed); member("b").held_out = true; }
+    SECTION("after a leave") { set_status("b", Status::Left); }
+    run_for(5s);
+    CHECK(healthy().find("db") == std::string::npos);
+}
+
+TEST_CASE_METHOD(RoutedCluster, "RoutingView: an untested instance is only a reserve") {
+    SECTION("because of its port") { config.untested_ports = {80, 5432}; }
+    SECTION("because tests are off") { config.connection_tests = false; }
+    lose_peers();
+    run_for(1min);
+    CHECK(healthy() == "db@b web@a");
+    CHECK(connections == 0);
+}
+
+TEST_CASE_METHOD(RoutedCluster, "RoutingView: connections are bounded, by whole services") {
+    const std::size_t peers = GENERATE(std::size_t{200}, RoutingView::max_tested);
+    while (members.size() <= peers)
+        add_member("n" + std::to_string(members.size()));
+    lose_peers();
+    const bool fits = peers < RoutingView::max_tested;
+    CHECK(view().tick(now, state).tests.size() == (fits ? ConnectionTests::max_running : 1));
+    CHECK(view().tick(now + 1s, state).tests.empty());
+}
+
+TEST_CASE_METHOD(RoutedCluster, "RoutingView: a service's last instance outlasts a leave briefly") {
+    for (const Status status : {Status::Leaving, Status::Left}) {
+        set_status("b", status);
+        CHECK(healthy() == "db@b web@a web@c");
+    }
+    CHECK(table()->catalog->find("web").size() == 2);
+    run_for(RoutingView::leave_time);
+    CHECK(changes == 1);
+    CHECK(healthy() == "web@a web@c");
+}
+
+TEST_CASE_METHOD(RoutedCluster, "RoutingView: the last capacity is judged after filtering") {
+    member("b").offers[0].description.tags = {"primary"};
+    set_status("b", Status::Failed);
+    member("b").held_out = true;
+    const Strategy strategy = GENERATE(Strategy::RoundRobin, Strategy::Key);
+    CHECK(picks({}, strategy) == "ac");
+    CHECK(picks({.instance_tags = {"primary"}}, strategy) == "b");
+}
+
+TEST_CASE_METHOD(RoutedCluster, "RoutingView: prefer_tag makes the other members backups") {
+    config.prefer_tag = "zone";
+    member("a").tags = member("c").tags = {{"zone", "east"}};
+    CHECK(healthy() == "db@b web@a web@b* web@c");
+    CHECK(picks() == "ac");
+    CHECK(picks({}, Strategy::Key) == "abc");
+    member("a").offers[0].tag.up = false;
+    member("c").suspect = true;
+    CHECK(picks() == "b");
+    set_status("c", Status::Failed);
+    CHECK(healthy() == "db@b web@b");
+
+    set_status("c", Status::Alive);
+    member("a").tags.clear();
+    CHECK(healthy() == "db@b web@b web@c");
+}
+
+TEST_CASE_METHOD(RoutedCluster, "RoutingView: an agent that restarts cut off serves what answers") {
+    lose_peers();
+    state.has_joined = false;
+    restart();
+    run_for(900ms);
+    CHECK(connections == 0);
+    CHECK_FALSE(table()->has_joined);
+    run_for(RoutingView::settle_time);
+    CHECK(table()->has_joined);
+    CHECK(table()->wait_reason.empty());
+    CHECK(healthy() == all);
+}
+
+TEST_CASE_METHOD(RoutedCluster, "RoutingView: waits for a lost member's section while it answers") {
+    lose_peers();
+    member("b").lacks_section = true;
+    run_for(1h);
+    CHECK(table()->is_loading);
+    CHECK_FALSE(table()->wait_reason.empty());
+    dead = {"10.0.0.2"};
+    run_for(11s);
+    CHECK(table()->wait_reason.empty());
+}
+
+TEST_CASE_METHOD(RoutedCluster, "RoutingView: a whole list waits for first checks and for peers") {
+    const bool is_alone = GENERATE(false, true);
+    if (is_alone)
+        members = {{"a", members[0].endpoint}};
+    restart();
+    CHECK_FALSE(table()->wait_reason.empty());
+    now += RoutingView::settle_time;
+    CHECK(view().table(now, state)->wait_reason.empty() == !is_alone);
+    now += RoutingView::peer_time;
+    CHECK(view().table(now, state)->wait_reason.empty());
+}
+
+TEST_CASE_METHOD(RoutedCluster, "Catalog: reports only the services that have changed") {
+    const auto before = table();
+    member("b").offers[1].tag.up = false;
+    member("c").tags = {{"role", "x"}};
+    CHECK(table()->catalog->changed_services(*before->catalog) == std::set<Bytes>{"db"});
+    members.pop_back();
+    CHECK(table()->catalog->changed_services(*before->catalog) == std::set<Bytes>{"db", "web"});
+}
+
+}  // namespace
+}  // namespace muster::services
