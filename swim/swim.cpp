@@ -191,15 +191,16 @@ void Swim::check_ping_sender(TimePoint now, BytesView name) {
 void Swim::handle_ping(TimePoint now, const Endpoint& from, const Ping& ping, Output& out) {
     if (!ping.node.empty() && ping.node != config_.name)
         return;
-    if (!address_change_.settled() && reply_address(ping.source, from) == local_endpoint())
+    // The address may have changed since the ping was sent.
+    const Endpoint source = reply_address(ping.source, from);
+    if (!address_change_.settled() && (source == local_endpoint() || source == config_.advertise))
         pinged_self_ = true;
     payload_.clear();
     delegate_.append_ack_payload(payload_);
     message_.clear();
     encode(Ack{ping.sequence, payload_, sender_.recent().offer(now)}, message_);
     const BytesView parts[] = {message_};
-    sender_.send(reply_address(ping.source, from), parts, Sender::Fill::Piggyback, /*crc=*/false,
-                 out);
+    sender_.send(source, parts, Sender::Fill::Piggyback, /*crc=*/false, out);
     repair_.handle_offer(now, ping.source.node, ping.have, Repair::Path::Packet, out);
 }
 
@@ -405,9 +406,14 @@ void Swim::move(TimePoint now, const Endpoint& endpoint, bool has_failed_peers, 
     if (address_change_.settled()) {
         if (membership_.leaving() || endpoint.plain() == local_endpoint().plain())
             return;
-        // No peer has learned the old address, so there is nothing to retract.
-        if (!config_.previous_run && packets_in_ == 0 && table_.size() == 1) {
-            membership_.announce(now, endpoint, Bytes(self().meta), 0, out);
+        // No peer has learned this run's address. There is nothing to retract, unless they know
+        // another one from the previous run.
+        const std::optional<PreviousRun>& previous = config_.previous_run;
+        const bool is_back = previous && previous->endpoint.plain() == endpoint.plain();
+        if ((!previous || is_back) && packets_in_ == 0 && table_.size() == 1) {
+            membership_.set_old_endpoint(std::nullopt);
+            membership_.announce(now, is_back ? previous->endpoint : endpoint, Bytes(self().meta),
+                                 0, out);
             return after_input(now, out);
         }
         membership_.set_old_endpoint(self().endpoint);

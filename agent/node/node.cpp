@@ -168,6 +168,8 @@ struct Node::Impl final : swim::Delegate {
     cluster::Output cluster_out;  // empty between inputs
     std::vector<Effects> spare_effects;
     TimePoint last_input;
+    // The previous run's address, until this run has reached a member.
+    std::optional<Endpoint> address_at_peers;
     bool has_left = false;                   // set as soon as leave() is called
     std::optional<RequestId> leave_request;  // waits here until election.may_leave()
     std::uint64_t rejected_messages[swim::reject_reason_count] = {};  // by the layers above SWIM
@@ -211,6 +213,8 @@ Effects Node::Impl::run(TimePoint now, const Step& step) {
         spare_effects.pop_back();
     step(effects);
     run_to_quiescence(now, effects);
+    if (address_at_peers && swim.table().size() > 1)
+        address_at_peers.reset();
     return effects;
 }
 
@@ -520,6 +524,8 @@ void Node::Impl::restore_snapshot(TimePoint now, Effects& effects) {
                         /*reconnect=*/true);
         for (const cluster::SavedMember& member : restored.members)
             documents.update_member(now, member.name);
+        if (snapshot.name == config.swim.name && cluster.reconnect_list().size() > 0)
+            address_at_peers = snapshot.advertise;
         joins.rejoin(now, restored.members, !snapshot.members.empty(), random, effects.wire);
     } else {
         cluster.restore(now, snapshot.clocks, snapshot.events, snapshot.delivered_events, {},
@@ -878,9 +884,14 @@ locks::Stats Node::lock_stats(TimePoint now) const {
 
 SnapshotDelta Node::take_snapshot(TimePoint /*now*/, bool full) {
     const auto changed = impl_->snapshot_tracker.take(impl_->snapshot_counters());
-    return build_snapshot({impl_->swim.self(), impl_->cluster, impl_->coordinates, impl_->metadata,
-                           impl_->missing, impl_->joins.left_behind(), impl_->has_left},
-                          changed, full);
+    SnapshotDelta delta =
+        build_snapshot({impl_->swim.self(), impl_->cluster, impl_->coordinates, impl_->metadata,
+                        impl_->missing, impl_->joins.left_behind(), impl_->has_left},
+                       changed, full);
+    // A host that boots before its tunnel advertises another address, which no member has learned.
+    if (impl_->address_at_peers)
+        delta.state.advertise = *impl_->address_at_peers;
+    return delta;
 }
 
 Effects Node::stored(TimePoint now, std::uint64_t ticket) {

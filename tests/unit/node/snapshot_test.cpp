@@ -236,6 +236,20 @@ Bytes user_event(cluster::LamportTime ltime) {
 
 }  // namespace
 
+TEST_CASE("Node: saves the previous run's address until it has reached a member") {
+    Snapshot snapshot = snapshot_of("n1", 7);
+    const bool has_members = GENERATE(true, false);
+    if (has_members)
+        snapshot.members = {one("n2", Status::Alive)};
+    SnapshotFixture fixture(config(snapshot));
+    fixture.pass(10s);
+    CHECK(fixture.node.take_snapshot(fixture.at, /*full=*/false).state.advertise ==
+          endpoint(has_members ? 7 : 1));
+    fixture.receive_alive("n3", 3);
+    CHECK(fixture.dirty);
+    CHECK(fixture.node.take_snapshot(fixture.at, /*full=*/false).state.advertise == endpoint(1));
+}
+
 TEST_CASE("Node: marks the snapshot dirty at startup and after each relevant change") {
     SnapshotFixture fixture(config());
     CHECK(fixture.dirty);

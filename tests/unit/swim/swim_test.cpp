@@ -512,6 +512,41 @@ TEST_CASE("Swim: a move announces a leave at the old address before the new addr
     CHECK(s.swim().self().incarnation == 4);
 }
 
+TEST_CASE("Swim: a return to the previous run's address before any contact announces only that") {
+    Config config = only_gossip();
+    config.previous_run = PreviousRun{endpoint(77), 5, /*left=*/GENERATE(false, true)};
+    Script s(config);
+    s.pass(20s);
+    s.swim().move(s.now, endpoint(77), /*has_failed_peers=*/true, s.out);
+    s.add_members(2);
+    s.pass(10s);
+    CHECK(s.swim().self().endpoint == endpoint(77));
+    for (const Sent& one : s.sent()) {
+        CHECK_FALSE(std::holds_alternative<Dead>(one.message));
+        const auto* alive = std::get_if<Alive>(&one.message);
+        if (alive != nullptr && alive->node == "n1")
+            CHECK(Endpoint::from_bytes(alive->ip, alive->port) == endpoint(77));
+    }
+}
+
+TEST_CASE("Swim: a node that regains its previous address does not take itself for a clone") {
+    Config config = only_gossip();
+    config.previous_run = PreviousRun{endpoint(77), 5, /*left=*/false};
+    Script s(config);
+    const auto pings = s.sent_of<Ping>();
+    REQUIRE(pings.size() == 1);
+    const std::uint32_t sequence = pings.front().second.sequence;
+    s.swim().move(s.now, endpoint(77), /*has_failed_peers=*/true, s.out);
+    const Endpoint first_address = endpoint(1);
+    Bytes packet;
+    encode(Ping{sequence, "n1", {first_address.ip(), first_address.port(), "n1"}}, packet);
+    s.swim().receive(s.now, endpoint(77), packet, s.out);
+    packet.clear();
+    encode(Ack{sequence, {}}, packet);
+    s.swim().receive(s.now, first_address, packet, s.out);
+    CHECK_FALSE(s.out.name_in_use_at);
+}
+
 TEST_CASE("Swim: a node that left stays left when a peer reports its previous address") {
     Config config = only_gossip();
     config.previous_run = PreviousRun{endpoint(77), 5, /*left=*/false};
