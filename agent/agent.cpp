@@ -225,7 +225,7 @@ Result<void> Agent::Impl::create_node() {
     if (!snapshot->empty() && snapshot->name != config.node.swim.name)
         journal.assign_new_id();
     else
-        discovery.restore_address(snapshot->advertise);
+        discovery.restore_address(*snapshot);
 
     NodeConfig node = config.node;
     node.seed = os::random_number();
@@ -322,7 +322,8 @@ void Agent::Impl::tick() {
     const TimePoint now = loop.now();
     transport.expire_streams(now);
     driver.tick(now);
-    discovery.tick(now);
+    for (const Discovery::Ping& member : discovery.tick(now))
+        transport.ping(now, member);
     snapshotter.tick(now, driver.node_for_snapshot());
     health.tick(now);
     heap.tick(now);

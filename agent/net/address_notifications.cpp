@@ -8,14 +8,12 @@
 
 namespace muster::net {
 
-os::Descriptor open_address_notifications(bool with_links) {
+os::Descriptor open_address_notifications() {
     os::Descriptor notifications(
         ::socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, NETLINK_ROUTE));
     sockaddr_nl groups{};
     groups.nl_family = AF_NETLINK;
-    groups.nl_groups = RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR;
-    if (with_links)
-        groups.nl_groups |= RTMGRP_LINK;
+    groups.nl_groups = RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR | RTMGRP_LINK;
     if (!notifications || ::bind(notifications.get(), reinterpret_cast<const sockaddr*>(&groups),
                                  sizeof groups) != 0) {
         return {};

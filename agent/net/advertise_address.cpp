@@ -12,6 +12,7 @@ namespace {
 
 // Each route lookup costs a few system calls on every refresh.
 constexpr std::size_t max_seed_routes = 8;
+constexpr std::size_t max_member_routes = 16;
 
 bool same_address(const Endpoint& a, const Endpoint& b) {
     return a.plain().ip() == b.plain().ip();
@@ -22,6 +23,14 @@ std::vector<Endpoint> ips_of(const std::vector<HostAddress>& addresses) {
     std::transform(addresses.begin(), addresses.end(), ips.begin(),
                    [](const HostAddress& address) { return address.ip; });
     return ips;
+}
+
+std::vector<Route> routes_to(const std::vector<Endpoint>& peers) {
+    std::vector<Route> routes;
+    for (const Endpoint& peer : peers)
+        if (const std::optional<Endpoint> source = source_toward(peer))
+            routes.push_back({peer, *source});
+    return routes;
 }
 
 }  // namespace
@@ -45,75 +54,64 @@ AdvertiseFacts AdvertiseAddress::facts() const {
     facts.own = host_addresses();
     const std::vector<Endpoint> own = ips_of(facts.own);
     std::vector<Endpoint> targets = seeds_;
-    if (first_responder_)
-        targets.insert(targets.begin(), *first_responder_);
     // The route to this agent itself does not show how peers reach it.
     std::erase_if(targets, [&](const Endpoint& target) { return is_bound(target, own); });
     if (targets.size() > max_seed_routes)
         targets.resize(max_seed_routes);
-    for (const Endpoint& target : targets)
-        if (const std::optional<Endpoint> source = source_toward(target))
-            facts.toward_seeds.push_back(*source);
-    if (!first_responder_)
-        facts.current = choice().endpoint;
+    facts.seed_routes = routes_to(targets);
+    facts.member_routes = routes_to(members_);
+    facts.has_members = !members_.empty();
+    facts.has_contact = has_contact_;
+    facts.current = choice().endpoint;
     facts.default_route_ipv4 = default_source_ipv4();
     facts.default_route_ipv6 = default_source_ipv6();
     return facts;
 }
 
 Result<AdvertiseChoice> AdvertiseAddress::choose() {
-    Result<AdvertiseChoice> choice = choose_advertise(facts());
+    const AdvertiseFacts current = facts();
+    Result<AdvertiseChoice> choice = choose_advertise(current);
     if (choice)
-        tracker_.adopt(*choice);
+        tracker_.reset(current, *choice);
     return choice;
 }
 
 const AdvertiseChoice& AdvertiseAddress::restore(const Endpoint& previous, bool seeds_pending) {
     remembered_ = previous;
     seeds_pending_ = seeds_pending;
-    if (const Result<AdvertiseChoice> restored = choose_advertise(facts()))
-        tracker_.adopt(*restored);
+    (void)choose();  // only the configuration can make it fail
     return choice();
 }
 
-void AdvertiseAddress::on_seeds_resolved() {
-    if (std::exchange(seeds_pending_, false) && choice().reason == AdvertiseReason::Restored)
-        settled_ = false;
-}
-
-std::optional<AdvertiseChoice> AdvertiseAddress::refresh() {
-    const AdvertiseFacts current_facts = facts();
-    const Result<AdvertiseChoice> next = choose_advertise(current_facts);
-    const bool settled = std::exchange(settled_, true);
-    if (!next)
+std::optional<AdvertiseChoice> AdvertiseAddress::refresh(
+    const std::optional<Endpoint>& answered_at) {
+    if (!is_automatic())
         return std::nullopt;
-    // Peers may listen only on IPv4, so only a seed can justify replacing a lost address with IPv6.
-    if (prefer_ipv4_ && choice().endpoint.is_ipv4() && !next->endpoint.is_ipv4() &&
-        next->reason > AdvertiseReason::Joined &&
-        find_address(current_facts.own, choice().endpoint) == nullptr) {
-        return std::nullopt;
-    }
-    if (settled) {
-        return tracker_.poll(*next, ips_of(current_facts.own)) ? std::optional(choice())
-                                                               : std::nullopt;
-    }
-    const bool changed = next->endpoint != choice().endpoint;
-    tracker_.adopt(*next);
-    return changed ? std::optional(choice()) : std::nullopt;
+    AdvertiseFacts current = facts();
+    current.answered_at = answered_at;
+    const bool has_changed = tracker_.update(current);
+    members_to_ask_ = tracker_.members_to_ask(current);
+    return has_changed ? std::optional(choice()) : std::nullopt;
 }
 
 void AdvertiseAddress::set_seeds(std::vector<Endpoint> seeds) {
     seeds_ = std::move(seeds);
 }
 
-bool AdvertiseAddress::record_response(const Endpoint& peer) {
-    if (first_responder_ || !is_automatic() ||
-        std::find(seeds_.begin(), seeds_.end(), peer.plain()) == seeds_.end()) {
-        return false;
+void AdvertiseAddress::set_members(const std::vector<KnownMember>& members) {
+    members_.clear();
+    const std::vector<Endpoint> own = own_addresses();
+    bool has_live = false;
+    for (const KnownMember& member : members) {
+        if (members_.size() == max_member_routes || (has_live && !member.is_live))
+            break;
+        // A member on this host says nothing about the network.
+        const auto is_local = [&](const Endpoint& ip) { return same_address(ip, member.endpoint); };
+        if (member.endpoint.is_loopback() || std::any_of(own.begin(), own.end(), is_local))
+            continue;
+        members_.push_back(member.endpoint.plain());
+        has_live = member.is_live;
     }
-    first_responder_ = peer.plain();
-    settled_ = false;
-    return true;
 }
 
 bool AdvertiseAddress::record_join(const Endpoint& peer, const Endpoint& local) {
@@ -124,7 +122,6 @@ bool AdvertiseAddress::record_join(const Endpoint& peer, const Endpoint& local) 
     if (!source || peer.is_loopback() || find_address(host_addresses(), peer) != nullptr)
         return false;
     joined_at_ = {local, *source};
-    settled_ = false;
     return true;
 }
 

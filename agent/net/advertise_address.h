@@ -1,7 +1,7 @@
 // AdvertiseAddress chooses the address that this agent advertises, and keeps it up to date.
 //
-// It collects the host's routes and interfaces and the first seed to respond, and applies the rules
-// of route.h to them. It queries the kernel but sends no packets.
+// It collects the host's interfaces and its routes to seeds and members, and applies the rules of
+// route.h to them. It queries the kernel but sends no packets.
 //
 // Thread safety: call all methods on one thread.
 #pragma once
@@ -12,6 +12,12 @@
 #include "agent/net/route.h"
 
 namespace muster::net {
+
+// A member other than this agent that has not left.
+struct KnownMember {
+    Endpoint endpoint;
+    bool is_live = false;
+};
 
 class AdvertiseAddress {
 public:
@@ -25,18 +31,23 @@ public:
     // true if some seed is a name. REQUIRES: choose() succeeded.
     const AdvertiseChoice& restore(const Endpoint& previous, bool seeds_pending = false);
     // Call when all seeds are resolved. The next refresh() reconsiders a restored address.
-    void on_seeds_resolved();
-    // Chooses again. Returns the new choice, or nullopt if the address stays the same. REQUIRES:
-    // choose() succeeded.
-    std::optional<AdvertiseChoice> refresh();
+    void on_seeds_resolved() { seeds_pending_ = false; }
+    // Chooses again. Returns the new choice, or nullopt if the address stays the same.
+    // `answered_at` is the local address of a connection on which a peer has just answered or
+    // joined. REQUIRES: choose() succeeded.
+    std::optional<AdvertiseChoice> refresh(const std::optional<Endpoint>& answered_at = {});
+    // See AdvertiseTracker::members_to_ask(). The result is as of the last refresh().
+    const std::vector<Endpoint>& members_to_ask() const { return members_to_ask_; }
     // Returns true if the address is chosen automatically, so that refresh() can change it.
     bool is_automatic() const { return net::is_automatic(bind_, configured_); }
 
     // Sets the seed addresses that are known so far.
     void set_seeds(std::vector<Endpoint> seeds);
-    // Records a response from `peer`. Returns true if it is the first seed to respond and the
-    // address is automatic. The caller should then call refresh().
-    bool record_response(const Endpoint& peer);
+    // Sets the known members, live ones first. Only the routes to the first few are looked up.
+    void set_members(const std::vector<KnownMember>& members);
+    // Records that a peer has sent a message, and so may know the advertised address.
+    void record_contact() { has_contact_ = true; }
+    bool has_contact() const { return has_contact_; }
     // Records a join between `peer` and this agent while it has no peers. `local` is the address
     // that the peer connected to, or unspecified if this agent connects. Returns true if the join
     // shows how other hosts reach this one. The caller should then call refresh().
@@ -65,12 +76,13 @@ private:
     std::optional<Endpoint> configured_;
     bool prefer_ipv4_;
     std::vector<Endpoint> seeds_;
+    std::vector<Endpoint> members_;
     bool seeds_pending_ = false;
+    bool has_contact_ = false;
     std::optional<Endpoint> remembered_;
     std::vector<Endpoint> joined_at_;
-    std::optional<Endpoint> first_responder_;
     AdvertiseTracker tracker_;
-    bool settled_ = true;  // false: the next refresh() adopts its choice unconditionally
+    std::vector<Endpoint> members_to_ask_;
 };
 
 }  // namespace muster::net

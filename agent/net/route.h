@@ -14,16 +14,21 @@
 
 namespace muster::net {
 
-// The input of choose_advertise(). Source addresses are local addresses in order of preference.
-// Their ports are ignored.
+// The host's route to a seed or a member.
+struct Route {
+    Endpoint peer;
+    Endpoint source;  // the local address that the route uses
+};
+
+// The input of the rules. The ports of local addresses are ignored.
 struct AdvertiseFacts {
     Endpoint bind;                       // with the port that was actually bound
     std::optional<Endpoint> configured;  // --advertise; port 0 means the bind port
-    bool prefer_ipv4 = false;  // applies to a dual-stack bind, which otherwise prefers IPv6
-    std::vector<Endpoint> toward_seeds;  // source addresses of the routes to the seeds
-    // The address that is advertised now. It is kept if it appears in `toward_seeds`. Unset once a
-    // seed has responded, because the route to that seed then comes first in `toward_seeds`.
-    std::optional<Endpoint> current;
+    bool prefer_ipv4 = false;        // applies to a dual-stack bind, which otherwise prefers IPv6
+    std::vector<Route> seed_routes;  // in order of preference
+    // The routes to live members on other hosts, or to the failed ones if none is live.
+    std::vector<Route> member_routes;
+    std::optional<Endpoint> current;  // the address that is advertised now
     // The local addresses of the first join: the one that the peer connected to, if it did, and the
     // source address of the route to the peer.
     std::vector<Endpoint> joined_at;
@@ -33,6 +38,10 @@ struct AdvertiseFacts {
     std::optional<Endpoint> default_route_ipv6;
     std::vector<HostAddress> own;   // all addresses of this host
     bool has_remote_seeds = false;  // some known seed is not a loopback address
+    bool has_members = false;       // a member on another host is known, with or without a route
+    bool has_contact = false;       // this run has received a message from a peer
+    // The local address of a connection on which a peer has just answered or joined.
+    std::optional<Endpoint> answered_at;
 };
 
 // Why an address was chosen, from the strongest reason to the weakest.
@@ -40,8 +49,11 @@ enum class AdvertiseReason : std::uint8_t {
     Configured,
     Bound,
     SeedRoute,
+    MemberRoute,
     Joined,
+    Answered,
     Restored,
+    SameInterface,
     DefaultRoute,
     Interface,
     OnlyLoopback,
@@ -62,32 +74,37 @@ bool is_automatic(const Endpoint& bind, const std::optional<Endpoint>& configure
 // Chooses the address. Fails if --advertise is a wildcard. REQUIRES: facts.bind has a port.
 Result<AdvertiseChoice> choose_advertise(const AdvertiseFacts& facts);
 
-// AdvertiseTracker decides when a running agent changes its advertised address. Peers distrust a
-// known name at a new address, so changes are kept rare:
-// - An address that the host still has is kept, unless the new one has a stronger reason.
-// - A substitute for a lost address is dropped once the lost address, or an equally good successor,
-//   has been available for three polls. (A VPN may assign a new address when it reconnects.) A
-//   brief outage of one interface thus does not move the agent to another network permanently.
-// - The agent never falls back to loopback, because it has no peers to notify without a network.
-// - The agent waits a minute before it falls back to an arbitrary interface, because missing routes
-//   may come back.
+// AdvertiseTracker decides when a running agent changes its advertised address:
+// - It returns to an address that it lost as soon as the host has that address again.
+// - It replaces a lost address with another one on the same interface or in the same subnet.
+// - It moves to another interface once a member has answered there, unless a route to a member
+//   still uses the current one. A host whose tunnel is down thus keeps its private address.
+//
+// The last rule protects an address that other members know. Until they know it, the agent follows
+// choose_advertise() when that has a stronger reason, or when the address is lost.
 class AdvertiseTracker {
 public:
-    // Considers `next`, the current result of choose_advertise(), and returns true if it was
-    // adopted. `own` lists the host's addresses. Call about every 10 seconds.
-    bool poll(const AdvertiseChoice& next, const std::vector<Endpoint>& own);
-    // Adopts `next` unconditionally.
-    void adopt(const AdvertiseChoice& next);
+    // Starts over with `choice`, which is the result of choose_advertise(facts).
+    void reset(const AdvertiseFacts& facts, const AdvertiseChoice& choice);
+    // Applies the rules, and returns true if the address has changed. REQUIRES: reset() was called,
+    // and the address is automatic.
+    bool update(const AdvertiseFacts& facts);
+    // Returns the members whose answer would move the agent. The caller must contact them over TCP,
+    // because they send UDP responses to the advertised address.
+    std::vector<Endpoint> members_to_ask(const AdvertiseFacts& facts) const;
 
     const AdvertiseChoice& choice() const { return choice_; }
 
 private:
-    unsigned polls_needed(const AdvertiseChoice& next, bool lost) const;
+    bool is_known_to_members(const AdvertiseFacts& facts) const;
+    void replace_lost_address(const AdvertiseFacts& facts);
+    void follow_answer(const AdvertiseFacts& facts);
+    void follow_routes(const AdvertiseFacts& facts);
+    void move(const AdvertiseFacts& facts, AdvertiseChoice next);
 
     AdvertiseChoice choice_;
-    std::optional<Endpoint> lost_address_;  // set while a substitute is advertised
-    std::optional<Endpoint> candidate_;
-    unsigned polls_ = 0;  // consecutive polls that proposed candidate_
+    HostAddress link_;                   // the address's interface and subnet when it was last seen
+    std::vector<AdvertiseChoice> lost_;  // the addresses to return to, oldest first
 };
 
 // Returns a human-readable reason, such as "configured" or "the bind address".

@@ -81,6 +81,7 @@ struct Streams::Impl final : ConnectionOwner, std::enable_shared_from_this<Impl>
     bool ipv6 = false;
     std::unique_ptr<char[]> buffer;  // not zeroed, so unused pages are not resident
     Connections connections;
+    const Connection* delivering = nullptr;  // set while the handler has its message
     std::uint64_t last_inbound = 0;
     TimePoint resume_accepting = never;
     StreamCounters counters;
@@ -189,7 +190,9 @@ void Streams::Impl::on_read(Connection& connection, swim::StreamReader::Progress
                                  connection.bytes_read());
         if (!id.inbound)
             drop(connection);
+        delivering = keep_alive.get();
         handler.stream_message(now, id, peer, keep_alive->reader().message());
+        delivering = nullptr;
         return;
     }
     const swim::StreamError& error = keep_alive->reader().error();
@@ -338,6 +341,8 @@ void Streams::reply(const swim::StreamReply& response) {
 }
 
 Endpoint Streams::local_address(swim::StreamId id) const {
+    if (impl_->delivering != nullptr && impl_->delivering->id() == id)
+        return from_socket(impl_->delivering->local());
     const auto found = impl_->connections.find(id);
     return found == impl_->connections.end() ? Endpoint() : from_socket(found->second->local());
 }

@@ -83,8 +83,8 @@ public:
     // Sends the reply, if it has any bytes, and closes the stream. Ignores a closed stream.
     void reply(const swim::StreamReply& response);
 
-    // Returns the address that the peer of an inbound stream connected to. The result is
-    // unspecified if the stream is closed.
+    // Returns this host's address on a stream that is open, or whose reply is being handled. The
+    // result is unspecified otherwise.
     Endpoint local_address(swim::StreamId id) const;
 
     // Returns the time at which expire() should be called next.

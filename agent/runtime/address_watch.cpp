@@ -13,8 +13,8 @@ constexpr unsigned looks_per_address_change = 5;
 
 }  // namespace
 
-void AddressWatch::start(bool with_links) {
-    notifications_ = net::open_address_notifications(with_links);
+void AddressWatch::start() {
+    notifications_ = net::open_address_notifications();
     if (notifications_)
         loop_.watch(notifications_.get(), [this] { on_notification(); });
 }

@@ -14,9 +14,8 @@ class AddressWatch {
 public:
     explicit AddressWatch(EventLoop& loop) : loop_(loop) {}
 
-    // Subscribes to the kernel's notifications. Without them, no look is ever due. If `with_links`
-    // is true, plugging or pulling a cable also counts as a change.
-    void start(bool with_links);
+    // Subscribes to the kernel's notifications. Without them, no look is ever due.
+    void start();
     // Returns true if a look is due, and schedules the next one.
     bool take_due(TimePoint now);
     TimePoint next_deadline() const { return next_look_; }

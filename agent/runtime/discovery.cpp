@@ -1,6 +1,7 @@
 #include "agent/runtime/discovery.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "agent/net/seed.h"
@@ -12,10 +13,32 @@ namespace {
 constexpr Duration address_check_interval = std::chrono::seconds(10);
 // How long a resolved seed waits for the others, so that all of them usually share one join.
 constexpr Duration slow_lookup = std::chrono::milliseconds(100);
+// A host with several networks gets answers at all of its addresses, and each check reads the whole
+// member list.
+constexpr Duration answer_check_interval = std::chrono::seconds(1);
+constexpr std::size_t pings_per_check = 3;
 
 bool is_ip_address(const std::string& seed) {
     const Result<net::Seed> parsed = net::parse_seed(seed, /*default_port=*/1);
     return parsed && parsed->literal;
+}
+
+// Returns the members that have not left: the live ones, and then the most recent failures.
+template <class Member>
+std::vector<net::KnownMember> known_members(const std::vector<Member>& members, BytesView self) {
+    std::vector<const Member*> sorted;
+    for (const Member& member : members)
+        if (member.name != self && member.status != cluster::Status::Left)
+            sorted.push_back(&member);
+    std::sort(sorted.begin(), sorted.end(), [](const Member* a, const Member* b) {
+        return std::tuple(cluster::is_present(a->status), a->since) >
+               std::tuple(cluster::is_present(b->status), b->since);
+    });
+    std::vector<net::KnownMember> known;
+    known.reserve(sorted.size());
+    for (const Member* member : sorted)
+        known.push_back({member->endpoint, cluster::is_present(member->status)});
+    return known;
 }
 
 }  // namespace
@@ -48,8 +71,12 @@ Result<void> Discovery::open(const Endpoint& bound, const std::optional<Endpoint
     return {};
 }
 
-void Discovery::restore_address(const Endpoint& previous) {
-    address_->restore(previous, !std::all_of(seeds_.begin(), seeds_.end(), is_ip_address));
+void Discovery::restore_address(const Snapshot& snapshot) {
+    if (!address_->is_automatic())
+        return;
+    address_->set_members(known_members(snapshot.members, snapshot.name));
+    address_->restore(snapshot.advertise,
+                      !std::all_of(seeds_.begin(), seeds_.end(), is_ip_address));
 }
 
 void Discovery::start(TimePoint now, const std::string& mdns_name) {
@@ -61,26 +88,42 @@ void Discovery::start(TimePoint now, const std::string& mdns_name) {
     if (address_->is_automatic())
         next_address_check_ = now + address_check_interval;
     if (address_->is_automatic() || mdns_)
-        watch_.start(/*with_links=*/mdns_.has_value());
+        watch_.start();
 }
 
-void Discovery::tick(TimePoint now) {
+std::vector<Discovery::Ping> Discovery::tick(TimePoint now) {
     if (now >= partial_join_at_)
         join_seeds();
     const bool has_changed = watch_.take_due(now);
-    if ((has_changed && address_would_change()) || now >= next_address_check_)
+    std::vector<Ping> pings;
+    if (address_->is_automatic() && (has_changed || now >= next_address_check_)) {
+        next_address_check_ = now + address_check_interval;
         check_address();
+        pings = next_pings();
+    }
     if (!mdns_)
-        return;
+        return pings;
     if (has_changed)
         mdns_->update_links(now);
     if (std::optional<std::vector<Endpoint>> peers = mdns_->tick(now))
         on_discovered(*std::move(peers));
+    return pings;
 }
 
-// Refreshes a copy, because AdvertiseAddress measures its waiting times in refreshes.
-bool Discovery::address_would_change() const {
-    return net::AdvertiseAddress(*address_).refresh().has_value();
+// The members take turns, so that those that are down do not hide a live one.
+std::vector<Discovery::Ping> Discovery::next_pings() {
+    const std::vector<Endpoint>& candidates = address_->members_to_ask();
+    std::vector<Ping> pings;
+    if (candidates.empty())
+        return pings;
+    const std::vector<MemberView> members = driver_.members();
+    for (std::size_t i = 0; i < std::min(pings_per_check, candidates.size()); ++i) {
+        const Endpoint& endpoint = candidates[pings_sent_++ % candidates.size()];
+        for (const MemberView& member : members)
+            if (member.status != cluster::Status::Left && member.endpoint.plain() == endpoint)
+                pings.push_back({Bytes(member.name), endpoint});
+    }
+    return pings;
 }
 
 void Discovery::resolve_seeds() {
@@ -181,17 +224,32 @@ void Discovery::on_joined_by(const Endpoint& peer, const Endpoint& local) {
         check_address();
 }
 
-void Discovery::on_peer_reached(const Endpoint& peer) {
-    if (address_->record_response(peer))
-        check_address();
+// The first message may arrive on an interface that has just come up. The address can still be
+// corrected without a trace, because no peer knows it yet.
+void Discovery::on_message() {
+    if (address_->has_contact())
+        return;
+    check_address();
+    address_->record_contact();
 }
 
-void Discovery::check_address() {
+void Discovery::on_answer(const Endpoint& local) {
+    address_->record_contact();
+    const bool is_repeated = local.same_host(last_answered_at_) &&
+                             loop_.now() < last_answer_check_ + answer_check_interval;
+    if (is_repeated || local.same_host(address_->choice().endpoint))
+        return;
+    last_answered_at_ = local;
+    last_answer_check_ = loop_.now();
+    check_address(local);
+}
+
+void Discovery::check_address(const std::optional<Endpoint>& answered_at) {
     if (!address_->is_automatic())
         return;
-    next_address_check_ = loop_.now() + address_check_interval;
     const Endpoint before = address_->choice().endpoint;
-    const std::optional<net::AdvertiseChoice> choice = address_->refresh();
+    address_->set_members(known_members(driver_.members(), driver_.node().name()));
+    const std::optional<net::AdvertiseChoice> choice = address_->refresh(answered_at);
     if (!choice)
         return;
     log_.warn("advertised address changed from " + before.plain().to_string() + " to " +

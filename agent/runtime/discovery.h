@@ -1,6 +1,6 @@
 // Discovery resolves the configured seeds and keeps the advertised address current. The two belong
-// together because the route to the seeds decides which address is advertised. Agents that
-// mDNS finds are joined like seeds.
+// together because the routes to seeds and members decide which address is advertised. Agents
+// that mDNS finds are joined like seeds.
 //
 // Thread safety: call all methods on the event loop's thread.
 #pragma once
@@ -31,13 +31,18 @@ public:
     // Checks the seeds and chooses the address to advertise. Call once, before any other method.
     Result<void> open(const Endpoint& bound, const std::optional<Endpoint>& advertise,
                       bool prefer_ipv4);
-    // Prefers the previous run's address from now on.
-    void restore_address(const Endpoint& previous);
+    // Chooses the address again, from the previous run's address and members.
+    void restore_address(const Snapshot& snapshot);
     // Starts checking the host's addresses periodically, if the advertised one can change. Starts
     // mDNS unless `mdns_name` is empty.
     void start(TimePoint now, const std::string& mdns_name);
 
-    void tick(TimePoint now);
+    struct Ping {
+        Bytes name;
+        Endpoint endpoint;
+    };
+    // Returns the members to ping over TCP, to find out whether they answer on another interface.
+    std::vector<Ping> tick(TimePoint now);
     TimePoint next_deadline() const {
         return std::min({next_address_check_, partial_join_at_, watch_.next_deadline(),
                          mdns_ ? mdns_->next_deadline() : never});
@@ -49,8 +54,11 @@ public:
     // Resolves the seeds of a join request.
     void resolve(const std::vector<std::string>& seeds,
                  std::function<void(std::vector<net::Resolved>)> done);
-    // Call when a peer responds on a stream that this agent opened.
-    void on_peer_reached(const Endpoint& peer);
+    // Call when a datagram or a request arrives from a peer, before the node handles it.
+    void on_message();
+    // Call when a peer has responded or joined on a stream, after the node has handled the message.
+    // `local` is this host's address on that stream.
+    void on_answer(const Endpoint& local);
     // Call when a peer's join arrives at the address `local`, before the node handles it.
     void on_joined_by(const Endpoint& peer, const Endpoint& local);
 
@@ -72,8 +80,8 @@ private:
     // Returns true if this agent knows no other member that has not left, so that a change of its
     // address disturbs nobody.
     bool is_unknown_to_others() const;
-    void check_address();
-    bool address_would_change() const;
+    void check_address(const std::optional<Endpoint>& answered_at = {});
+    std::vector<Ping> next_pings();
 
     EventLoop& loop_;
     NodeDriver& driver_;
@@ -85,6 +93,9 @@ private:
     std::optional<net::AdvertiseAddress> address_;
     TimePoint next_address_check_ = never;
     AddressWatch watch_{loop_};
+    Endpoint last_answered_at_;
+    TimePoint last_answer_check_;
+    std::size_t pings_sent_ = 0;
     std::set<std::size_t> resolving_;  // the positions of the seeds that are being looked up
     bool join_due_ = false;            // the node is waiting for the seeds, or some are new to it
     TimePoint partial_join_at_ = never;

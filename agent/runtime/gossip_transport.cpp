@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "agent/net/nonces.h"
+#include "swim/wire/codec.h"
 
 namespace muster {
 
@@ -13,6 +14,12 @@ namespace {
 constexpr std::size_t max_waiting_datagrams = 8192;
 // A port that is free for UDP may be taken for TCP.
 constexpr int max_bind_attempts = 16;
+// The streams of ping() are numbered from here. The node counts its own from zero.
+constexpr std::uint64_t first_ping_stream = std::uint64_t{1} << 63U;
+
+bool is_ping_stream(swim::StreamId id) {
+    return !id.inbound && id.number >= first_ping_stream;
+}
 
 // Returns true if some member in `state` advertises an address in the family of `peer`. A
 // dual-stack peer may connect over IPv6 although its cluster uses only IPv4.
@@ -31,6 +38,7 @@ GossipTransport::GossipTransport(EventLoop& loop, NodeDriver& driver, NoticeLog&
       notices_(notices),
       seal_(seal),
       discovery_(discovery),
+      tcp_timeout_(tcp_timeout),
       udp_(loop.io(), loop.clock(),
            [this](TimePoint now, const Endpoint& from, BytesView datagram) {
                on_datagram(now, from, datagram);
@@ -74,6 +82,17 @@ void GossipTransport::send(const swim::Output& output) {
         streams_.reply(reply);
 }
 
+// Only the member of that name acks, even if another cluster has taken over its address.
+void GossipTransport::ping(TimePoint now, const Discovery::Ping& member) {
+    swim::StreamOpen open;
+    open.id = {first_ping_stream + pings_sent_++, /*inbound=*/false};
+    open.to = member.endpoint;
+    open.deadline = now + tcp_timeout_;
+    open.kind = swim::MessageType::Ping;
+    swim::encode(swim::Ping{0, member.name, {}, {}}, open.bytes);
+    streams_.open(open);
+}
+
 void GossipTransport::receive_waiting() {
     udp_.drain(max_waiting_datagrams);
 }
@@ -84,6 +103,7 @@ void GossipTransport::on_datagram(TimePoint now, const Endpoint& from, BytesView
         return reject_datagram(now, from, *opened.reject_reason);
     if (!decrypt_failures_.empty())
         decrypt_failures_.record_success(from);
+    discovery_.on_message();
     driver_.input(now, &Node::receive, from, opened.content);
 }
 
@@ -103,16 +123,24 @@ void GossipTransport::reject_datagram(TimePoint now, const Endpoint& from,
 void GossipTransport::stream_message(TimePoint now, swim::StreamId id, const Endpoint& from,
                                      const swim::StreamMessage& message) {
     const auto* const state = std::get_if<swim::PushPullMessage>(&message);
-    if (!id.inbound)
-        discovery_.on_peer_reached(from);
-    else if (state != nullptr && state->join && lists_family_of(*state, from))
-        discovery_.on_joined_by(from, streams_.local_address(id));
-    driver_.input(now, &Node::receive_stream, id, from, message);
+    const bool is_join =
+        id.inbound && state != nullptr && state->join && lists_family_of(*state, from);
+    const bool is_response = !id.inbound && !std::holds_alternative<swim::RemoteError>(message);
+    const Endpoint local = streams_.local_address(id);
+    if (is_join)
+        discovery_.on_joined_by(from, local);
+    if (id.inbound)
+        discovery_.on_message();
+    if (!is_ping_stream(id))
+        driver_.input(now, &Node::receive_stream, id, from, message);
+    if (is_join || is_response)
+        discovery_.on_answer(local);
 }
 
 void GossipTransport::stream_failed(TimePoint now, swim::StreamId id, const Endpoint& /*to*/,
                                     const std::string& error) {
-    driver_.input(now, &Node::stream_failed, id, error);
+    if (!is_ping_stream(id))
+        driver_.input(now, &Node::stream_failed, id, error);
 }
 
 void GossipTransport::stream_rejected(TimePoint now, swim::StreamId id, const Endpoint& from,

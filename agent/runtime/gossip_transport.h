@@ -31,6 +31,8 @@ public:
     void close();
 
     void send(const swim::Output& output);
+    // Pings a member over TCP for Discovery. The node does not see the result.
+    void ping(TimePoint now, const Discovery::Ping& member);
     // Passes the datagrams that are waiting in the socket to the node.
     void receive_waiting();
     void expire_streams(TimePoint now) { streams_.expire(now); }
@@ -58,11 +60,13 @@ private:
     NoticeLog& notices_;
     swim::Seal& seal_;
     Discovery& discovery_;
+    const Duration tcp_timeout_;
     diagnostics::DecryptFailures decrypt_failures_;
     net::Udp udp_;
     net::Streams streams_;
     Endpoint bound_;
     Bytes send_buffer_;
+    std::uint64_t pings_sent_ = 0;
 };
 
 }  // namespace muster

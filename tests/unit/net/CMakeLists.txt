@@ -1,6 +1,7 @@
 muster_test(net_tests
     address_choice_test.cpp
     advertise_address_test.cpp
+    advertise_tracker_test.cpp
     error_text_test.cpp
     host_port_test.cpp
     mdns_link_test.cpp

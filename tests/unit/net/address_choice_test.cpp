@@ -27,6 +27,11 @@ std::string chosen(const net::AdvertiseFacts& facts) {
     return net::choose_advertise(facts)->endpoint.ip_text();
 }
 
+// Returns a route with this source address to a neighbour.
+net::Route from(const char* source) {
+    return {ip(source), ip(source)};
+}
+
 }  // namespace
 
 TEST_CASE("classify: recognises addresses that other hosts should not be given") {
@@ -67,7 +72,7 @@ TEST_CASE("choose_advertise: replaces a route's temporary source with the stable
         {{ip("fd00::abcd"), "eth0", 64, true, Kind::Temporary}, {ip("fd00::1"), "eth0", 64}});
     facts.default_route_ipv6 = ip("fd00::abcd");
     CHECK(chosen(facts) == "fd00::1");
-    facts.toward_seeds = {ip("fd00::abcd")};
+    facts.seed_routes = {from("fd00::abcd")};
     facts.remembered = ip("fd00::abcd");
     CHECK(chosen(facts) == "fd00::1");
 }
@@ -80,9 +85,9 @@ TEST_CASE("choose_advertise: the default bind uses IPv6 only where IPv4 does not
     CHECK(chosen(facts) == "fd00::1");
     facts.own.push_back({ip("10.0.0.1"), "eth0", 24});
     CHECK(chosen(facts) == "10.0.0.1");
-    facts.toward_seeds = {ip("fd00::1")};
+    facts.seed_routes = {from("fd00::1")};
     CHECK(chosen(facts) == "fd00::1");
-    facts.toward_seeds.push_back(ip("10.0.0.1"));
+    facts.seed_routes.push_back(from("10.0.0.1"));
     CHECK(chosen(facts) == "10.0.0.1");
 }
 
@@ -94,10 +99,51 @@ TEST_CASE("choose_advertise: keeps the remembered address unless the seeds are e
     CHECK(chosen(facts) == "10.1.0.1");
     facts.remembered = ip("10.0.0.1").mapped();
     CHECK(chosen(facts) == "10.0.0.1");
-    facts.toward_seeds = {ip("10.1.0.1"), ip("10.5.0.1")};
+    facts.seed_routes = {from("10.1.0.1"), from("10.5.0.1")};
     CHECK(chosen(facts) == "10.0.0.1");
-    facts.toward_seeds = {ip("10.1.0.1")};
+    facts.seed_routes = {from("10.1.0.1")};
     CHECK(chosen(facts) == "10.1.0.1");
+}
+
+TEST_CASE("choose_advertise: a default route is not a route to a seed") {
+    net::AdvertiseFacts facts =
+        host_with({{ip("198.51.100.3"), "eth0", 24}, {ip("10.0.0.3"), "wg0", 24}});
+    facts.default_route_ipv4 = ip("198.51.100.3");
+    facts.seed_routes = {{ip("192.0.2.1"), ip("198.51.100.3")}};
+    CHECK(net::choose_advertise(facts)->reason == net::AdvertiseReason::DefaultRoute);
+    facts.remembered = ip("10.0.0.3");
+    CHECK(chosen(facts) == "10.0.0.3");
+    facts.remembered = ip("198.51.100.3");
+    facts.seed_routes.push_back({ip("10.0.0.1"), ip("10.0.0.3")});
+    CHECK(chosen(facts) == "10.0.0.3");
+    // A seed in the subnet of the default route's interface has a route of its own.
+    facts.seed_routes = {{ip("198.51.100.1"), ip("198.51.100.3")}};
+    CHECK(net::choose_advertise(facts)->reason == net::AdvertiseReason::SeedRoute);
+}
+
+TEST_CASE("choose_advertise: a seed behind the default route decides the address family") {
+    net::AdvertiseFacts facts =
+        host_with({{ip("10.0.0.1"), "eth0", 24}, {ip("fd00::1"), "eth0", 64}});
+    facts.default_route_ipv4 = ip("10.0.0.1");
+    facts.default_route_ipv6 = ip("fd00::1");
+    facts.seed_routes = {{ip("fd99::1"), ip("fd00::1")}};
+    CHECK(chosen(facts) == "fd00::1");
+}
+
+TEST_CASE("choose_advertise: a route to a member counts like a route to a seed") {
+    net::AdvertiseFacts facts = host_with({{ip("198.51.100.3"), "eth0", 24},
+                                           {ip("10.0.0.3"), "wg0", 24},
+                                           {ip("172.17.0.1"), "docker0", 16}});
+    facts.default_route_ipv4 = facts.remembered = ip("198.51.100.3");
+    facts.has_members = true;
+    facts.member_routes = {{ip("172.17.0.2"), ip("172.17.0.1")}};
+    CHECK(chosen(facts) == "198.51.100.3");
+    facts.member_routes.push_back({ip("10.0.0.1"), ip("10.0.0.3")});
+    CHECK(chosen(facts) == "10.0.0.3");
+    CHECK(net::choose_advertise(facts)->reason == net::AdvertiseReason::MemberRoute);
+    // The previous address stays if some member is reached from it.
+    facts.member_routes.push_back({ip("192.0.2.1"), ip("198.51.100.3")});
+    CHECK(chosen(facts) == "198.51.100.3");
 }
 
 TEST_CASE("choose_advertise: learns a stable address from a join") {

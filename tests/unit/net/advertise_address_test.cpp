@@ -130,13 +130,15 @@ TEST_CASE("AdvertiseAddress: refresh reports only changes") {
     CHECK_FALSE(advertised.refresh());
 }
 
-TEST_CASE("AdvertiseAddress: only the first response from a seed counts") {
+TEST_CASE("AdvertiseAddress: ignores members on this host") {
     net::AdvertiseAddress advertised(at("0.0.0.0"), std::nullopt);
-    advertised.set_seeds({at("127.0.0.1:7947"), at("127.0.0.1:7948")});
+    advertised.set_seeds({at("127.0.0.1:7947")});
+    std::vector<net::KnownMember> members;
+    for (const Endpoint& own : net::own_addresses())
+        members.push_back({own.with_port(7948), /*is_live=*/true});
+    advertised.set_members(members);
     REQUIRE(advertised.choose());
-    CHECK_FALSE(advertised.record_response(at("127.0.0.1:7949")));
-    CHECK(advertised.record_response(at("127.0.0.1:7948").mapped()));
-    CHECK_FALSE(advertised.record_response(at("127.0.0.1:7947")));
+    CHECK(advertised.choice().endpoint == at("127.0.0.1").mapped());
 }
 
 TEST_CASE("AdvertiseAddress: a configured or bound address is not automatic") {
@@ -146,5 +148,5 @@ TEST_CASE("AdvertiseAddress: a configured or bound address is not automatic") {
     net::AdvertiseAddress specific(at("127.0.0.1"), std::nullopt);
     specific.set_seeds({at("127.0.0.1:7947")});
     REQUIRE(specific.choose());
-    CHECK_FALSE(specific.record_response(at("127.0.0.1:7947")));
+    CHECK_FALSE(specific.refresh(at("127.0.0.2")));
 }
