@@ -47,6 +47,7 @@ void Campaign::digest(const Ballot& ballot, Digest& digest) const {
     digest.add(static_cast<std::uint64_t>(phase_));
     digest.add_deadline(due(ballot));
     digest.add_deadline(yields_until_);
+    digest.add_deadline(voter_free_at_);
     digest.add(transfer_of_);
     digest.add(failures_);
     for (const auto* ids : {&granted_, &votes_, &responded_}) {
@@ -61,15 +62,29 @@ Duration Campaign::current_spread() const {
            (1U << std::min(failures_ / failures_per_doubling, max_spread_doublings));
 }
 
+Duration Campaign::priority_delay(const Record& record, const Voter& self) const {
+    Duration sum{};
+    for (const Voter& voter : record.voters)
+        if (voter.priority > self.priority)
+            sum += 2 * spread_;
+        else if (voter.priority == self.priority)
+            sum += jitter_;
+    return sum / static_cast<Duration::rep>(record.voters.size());
+}
+
 TimePoint Campaign::due(const Ballot& ballot) const {
-    if (phase_ == Phase::StoringVote || own_entry(ballot.state) == nullptr)
+    const Voter* self = own_entry(ballot.state);
+    if (phase_ == Phase::StoringVote || self == nullptr)
         return never;
+    const Record& record = *ballot.state.record;
     const TimePoint free_at =
         std::max({ballot.promise().until, ballot.wait_until(), hold_off_, since_});
-    const unsigned extra_spreads = (others_preferred_ ? 1 : 0) +
-                                   (is_yielding(free_at) ? spreads_if_yielding : 0) +
-                                   (drained_ ? spreads_if_drained : 0);
-    return std::max(free_at + jitter_ + extra_spreads * spread_, retry_);
+    const unsigned extra_spreads =
+        (is_yielding(free_at) ? spreads_if_yielding : 0) + (drained_ ? spreads_if_drained : 0);
+    const Duration delay = priority_delay(record, *self) + extra_spreads * spread_;
+    // An attempt that ends before a majority has responded would count as a lost quorum.
+    const bool was_early = voter_free_at_ != never && majority_responded(record);
+    return std::max(free_at + delay, was_early ? std::min(retry_, voter_free_at_ + delay) : retry_);
 }
 
 void Campaign::begin(TimePoint now, const HardState& state, Random& random) {
@@ -77,6 +92,7 @@ void Campaign::begin(TimePoint now, const HardState& state, Random& random) {
         ++failures_;
     phase_ = Phase::PreVoting;
     transfer_of_ = 0;
+    voter_free_at_ = never;
     granted_ = {state.id};
     responded_before_ = std::exchange(responded_, {state.id});
     jitter_ = random.below(current_spread());
@@ -124,6 +140,7 @@ void Campaign::allow_for_write(Duration took) {
 void Campaign::reset_election_timer(TimePoint now, bool long_wait, Random& random) {
     phase_ = Phase::Waiting;
     transfer_of_ = 0;
+    voter_free_at_ = never;
     granted_.clear();
     votes_.clear();
     responded_.clear();

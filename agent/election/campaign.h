@@ -1,15 +1,21 @@
 // Campaign is one voter's election timer and vote count (docs/internals/election.md, "Votes and
 // promises").
 //
-//     due = max(promise.until, wait_until, hold-off, since) + U[0, J]
-//           + J if another voter has a higher priority
+//     due = max(promise.until, wait_until, hold-off, since) + (2 h + U[0, e]) J / n
 //           + 2 J if this node is yielding, because its command has just ended
 //           + 4 J if this node is drained
+//
+// Of the n voters, h have a higher priority than this one, and e have the same, itself included.
+// Voters thus campaign in order of priority, at least J / n apart. A majority always has a voter
+// whose turn ends within J, and every turn ends within 2 J.
 //
 // An attempt is a pre-vote and then, if a majority grants it, a vote in a new term. A failed
 // attempt is retried after J + U[0, J]. J doubles after every 4 failures, up to 8 J, to separate
 // candidates that keep colliding. Votes still count during the next pre-vote, because the voters
 // may have slower disks than the candidate.
+//
+// Promises end at slightly different times, so a pre-vote can come too early for another voter. The
+// candidate then takes its turn again from the end of that voter's promise.
 //
 // A voter with priority 0 also sends pre-votes, but goes no further. That tells it whether a
 // majority is reachable.
@@ -60,6 +66,7 @@ public:
     // Call when the pre-vote has a majority. This node's own vote must be stored next.
     void begin_vote() {
         phase_ = Phase::StoringVote;
+        voter_free_at_ = never;
         votes_.clear();
     }
     // Call when this node's own vote has been stored.
@@ -68,6 +75,8 @@ public:
     // granted the request.
     bool count(VoterId from, bool granted, const Record& record);
     bool count_vote(VoterId from, bool granted, const Record& record);
+    // Reports that a voter rejected the pre-vote, and is bound by a promise until `until`.
+    void on_bound_voter(TimePoint until) { voter_free_at_ = std::min(voter_free_at_, until); }
     // Returns true if this node has requested votes in its current term, and can still win it.
     bool awaits_votes() const { return !votes_.empty(); }
     // Returns true if the voter has responded in this round or the previous one. Used only for
@@ -91,22 +100,21 @@ public:
     bool is_yielding(TimePoint now) const { return now < yields_until_; }
     // Returns true if hold_off() or yield() is in effect.
     bool is_held_off(TimePoint now) const { return now < hold_off_ || is_yielding(now); }
-    // Sets whether another voter in the record has a higher priority.
-    void set_others_preferred(bool others) { others_preferred_ = others; }
     // Sets whether this node is drained. A drained node campaigns late, so that others go first.
     void set_drained(bool drained) { drained_ = drained; }
 
 private:
     Duration current_spread() const;
+    Duration priority_delay(const Record& record, const Voter& self) const;
 
     Duration spread_;
     TimePoint since_;
     TimePoint hold_off_ = TimePoint::min();
     TimePoint yields_until_ = TimePoint::min();
     TimePoint retry_ = TimePoint::min();
+    TimePoint voter_free_at_ = never;  // see on_bound_voter(); only during a pre-vote
     Duration jitter_{};
     unsigned failures_ = 0;
-    bool others_preferred_ = false;
     bool drained_ = false;
     Phase phase_ = Phase::Waiting;
     Term transfer_of_ = 0;

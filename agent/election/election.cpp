@@ -103,7 +103,6 @@ Election::Election(Config config, const LoadedState& loaded, TimePoint start, Ra
 
 void Election::start(TimePoint now, Output& out) {
     campaign_.reset_election_timer(now, /*long_wait=*/false, random_);
-    update_priority_delay();
     if (Bootstrap::is_coordinator(state()))
         cancel_attempt(now, out);  // undecided, because the decision would have removed it
     else if (state().prepared)
@@ -416,13 +415,10 @@ void Election::handle(TimePoint now, const Message& message, const Append& body,
         return;
     }
     const Term before = state().term;
-    const Key key_before = state().key();
     const Promise& promise = ballot_.promise();
     const bool is_new = promise.term != message.header.term || body.seq > promise.seq;
     AppendResponse response = ballot_.append(now, message.header.from, message.header.term, body);
     on_term_change(now, before, out);
-    if (state().key() != key_before)
-        update_priority_delay();
     if (message.header.term == state().term && is_new)
         on_leader_append(now, message, body, out);
     response.stranded = standbys_.report(now, message.header.term);
@@ -514,6 +510,8 @@ void Election::handle(TimePoint now, const Message& message, const PreVoteRespon
     const bool elected = campaign_.count(message.header.from, body.granted, *state().record);
     if (campaign_.majority_responded(*state().record))
         set_quorum_reachable(/*reachable=*/true, out);
+    if (body.promise_left_ms > 0)
+        campaign_.on_bound_voter(now + milliseconds(body.promise_left_ms));
     if (elected)
         vote_for_self(now);
     else if (!body.granted)
@@ -558,10 +556,8 @@ void Election::on_vote_rejected(TimePoint now, const Message& message,
     const bool learned = record && ballot_.adopt_record(*record);
     ballot_.adopt_term(now, message.header.term);
     on_term_change(now, before, out);
-    if (learned) {
-        update_priority_delay();
+    if (learned)
         campaign_.reset_election_timer(now, /*long_wait=*/false, random_);
-    }
 }
 
 void Election::set_quorum_reachable(bool reachable, Output& out) {
@@ -570,17 +566,6 @@ void Election::set_quorum_reachable(bool reachable, Output& out) {
         emit_event(reachable ? Event::Kind::QuorumRegained : Event::Kind::QuorumLost, state().term,
                    "", out);
     }
-}
-
-// Delays this node's campaigns by one spread if another voter has a higher priority.
-void Election::update_priority_delay() {
-    if (!state().record)
-        return;
-    const Voter* self = state().record->voter(state().id);
-    campaign_.set_others_preferred(
-        self != nullptr &&
-        std::any_of(state().record->voters.begin(), state().record->voters.end(),
-                    [self](const Voter& other) { return other.priority > self->priority; }));
 }
 
 // ---- As the leader ----
@@ -605,7 +590,6 @@ void Election::propose(Record record) {
     hard_state.longest_promise_ms =
         std::max(hard_state.longest_promise_ms, record.requested_promise_ms());
     hard_state.record = std::move(record);
-    update_priority_delay();
 }
 
 TimePoint Election::renewal_due() const {
@@ -1014,7 +998,6 @@ void Election::adopt_decision(TimePoint now, const PreparedBootstrap& prepared,
     hard_state.prepared.reset();
     hard_state.decided = prepared.attempt;
     bootstrap_.stop_timers();
-    update_priority_delay();
     campaign_.reset_election_timer(now, /*long_wait=*/false, random_);
 }
 

@@ -213,7 +213,6 @@ private:
     void on_vote_rejected(TimePoint now, const Message& message,
                           const std::optional<Record>& record, Output& out);
     void set_quorum_reachable(bool reachable, Output& out);
-    void update_priority_delay();
 
     // As the leader
     void become_leader(TimePoint now, Output& out);
