@@ -28,6 +28,18 @@ std::uint32_t default_ttl_ms(const election::Record& record) {
     return std::clamp(four_leases, 10000U, max_ttl_ms);
 }
 
+// Returns the waiters in the order in which they are served (rule 6).
+std::vector<Client*> queue_of(Table::Lock& lock) {
+    std::vector<Client*> queue;
+    queue.reserve(lock.waiters.size());
+    for (const bool drained : {false, true}) {
+        for (Client& waiter : lock.waiters)
+            if (waiter.drained == drained)
+                queue.push_back(&waiter);
+    }
+    return queue;
+}
+
 bool any_cover(const Covers& covers) {
     return covers != Covers{};
 }
@@ -269,10 +281,16 @@ Response Server::acquire(const Context& context, const Hold& request) {
     waiter->limit = request.limit;
     waiter->ttl_ms = ttl_ms;
     waiter->expires = std::max(waiter->expires, context.now + waiter_timeout);
+    // A waiter that moves back may make it the turn of another. It needs no Turn itself.
+    waiter->notified = true;
+    if (std::exchange(waiter->drained, context.drained) != context.drained)
+        notify(context.now, request.name);
     waiter->notified = false;
 
     const Occupancy used = occupancy(request.name);
-    const auto ahead = static_cast<std::size_t>(waiter - table_.find(request.name)->waiters.data());
+    const std::vector<Client*> queue = queue_of(*table_.find(request.name));
+    const auto ahead =
+        static_cast<std::size_t>(std::find(queue.begin(), queue.end(), waiter) - queue.begin());
     Response response{.state = State::Waiting, .place = waiter->place};
     if (!used.admits(*waiter, ahead)) {
         response.reason = Reason::Full;
@@ -354,8 +372,9 @@ void Server::notify(TimePoint now, const Bytes& name) {
     if (lock == nullptr || lock->waiters.empty() || grace_.running(now, bucket))
         return;
     const Occupancy used = occupancy(name);
-    for (std::size_t i = 0; i < lock->waiters.size() && i < used.limit; ++i) {
-        Client& waiter = lock->waiters[i];
+    const std::vector<Client*> queue = queue_of(*lock);
+    for (std::size_t i = 0; i < queue.size() && i < used.limit; ++i) {
+        Client& waiter = *queue[i];
         if (!waiter.notified && used.admits(waiter, i) &&
             replicated_.cover_ms(bucket) >= waiter.ttl_ms) {
             waiter.notified = true;

@@ -42,6 +42,7 @@ public:
         const VoterClocks& clocks;
         const Peer& from;
         std::uint64_t seq;
+        bool drained = false;  // gossip shows the member `from` as drained
     };
 
     // Call when the lease has been acquired. Messages are appended to `out`, and the counters in

@@ -39,6 +39,7 @@ struct Client {
     std::uint32_t slot = 0;
     TimePoint expires = {};
     bool notified = false;  // it was sent a Turn after its last request
+    bool drained = false;   // a waiter's member was drained at its last request
     bool revoked = false;
     std::optional<TimePoint> since = {};      // see Entry::age_ms
     TimePoint confirm_by = TimePoint::min();  // until then, a holder need not show its token

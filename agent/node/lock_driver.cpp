@@ -214,7 +214,8 @@ void LockDriver::serve(TimePoint now, const locks::Peer& from, std::uint64_t seq
     const election::Record& record = *state->state().record;
     const locks::VoterClocks clocks{state->wall_clocks(now), record.voters.size()};
     server_->set_annex_supported(voters_support_annex(*state));
-    server_->serve({now, record, clocks, from, seq}, body);
+    const election::MemberHint* sender = state->leader_context().hints.find(from.member);
+    server_->serve({now, record, clocks, from, seq, sender != nullptr && sender->drained}, body);
 }
 
 void LockDriver::propose(TimePoint now, Effects& effects) {

@@ -164,7 +164,8 @@ void add_lock_commands(CommandTable& table) {
          "lock backup --limit 3 -- /usr/local/bin/backup\n"
          "lock reboot --limit 2 --keep -- systemctl reboot",
          "Waits for the lock in the order of arrival, runs the command, and releases the "
-         "lock when it exits. It works on any member of a cluster that has voters. The "
+         "lock when it exits. Drained hosts wait behind the others. "
+         "It works on any member of a cluster that has voters. The "
          "command keeps running through a change of leader or a restart of the agent, and "
          "is terminated before the lease expires. $MUSTER_LOCK_TOKEN holds its fencing "
          "token.\n\n"

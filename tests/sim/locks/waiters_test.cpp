@@ -1,10 +1,31 @@
-// Waiters that cannot receive, and many waiters during an election.
+// Waiters that are drained or cannot receive, and many waiters during an election.
 #include <map>
 
 #include "tests/sim/locks/cluster.h"
 
 namespace muster::sim {
 namespace {
+
+TEST_CASE("Waiters: those on drained members are served last, also by the next leader") {
+    LockCluster c(GENERATE(from_range(seeds(1))));
+    const locks::Holder::Options options{.name = "x"};
+    LockClient* holder = &c.hold(5, options);
+    LockClient& first_drained = c.queue(3, options);
+    LockClient& second_drained = c.queue(3, options);
+    LockClient& first = c.queue(4, options);
+    LockClient& second = c.queue(5, options);
+    c.sim.drain(3, Duration::max());
+    c.sim.run_for(3s);
+    if (GENERATE(false, true)) {
+        c.await_mirrors();
+        c.fail_over();
+    }
+    for (LockClient* next : {&first, &second, &first_drained, &second_drained}) {
+        c.release(*holder);
+        c.await([&] { return next->holds(); }, 2s);
+        holder = next;
+    }
+}
 
 TEST_CASE("Waiters: a member that cannot receive delays a lock once, and is served when it can") {
     LockCluster c(GENERATE(from_range(seeds(1))));

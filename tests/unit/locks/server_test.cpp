@@ -2,6 +2,7 @@
 
 #include <catch2/catch.hpp>
 #include <memory>
+#include <set>
 
 using namespace muster;
 using namespace muster::locks;
@@ -44,7 +45,7 @@ struct Leader {
         now = end;
     }
     Response ask(const Body& request, const Bytes& member = "m") {
-        server->serve({now, record, clocks, {member}, 1}, request);
+        server->serve({now, record, clocks, {member}, 1, drained.contains(member)}, request);
         return std::get<Response>(out.back().body);
     }
     // Repeats the request after a commit.
@@ -73,6 +74,7 @@ struct Leader {
     TimePoint now{1h};
     election::Record record;
     VoterClocks clocks{{noon, noon, noon}, 3};
+    std::set<Bytes> drained;
     std::vector<Outgoing> out;
     Stats counters;
     std::unique_ptr<Server> server;
@@ -119,6 +121,35 @@ TEST_CASE("Lock server: waiters are served in order, under the smallest limit") 
     CHECK(third.slot == 1);
     CHECK(third.token > first.token);
     CHECK(leader.ask(Hold{"x", 2, 5}).state == State::Lost);
+}
+
+TEST_CASE("Lock server: a drain moves a waiter back, and its end restores the waiter's place") {
+    Leader leader;
+    leader.acquire({"x", 1});
+    leader.ask(Hold{"x", 2}, "first");
+    leader.ask(Hold{"x", 3}, "second");
+    leader.take_turns();
+    leader.ask(Release{"x", 1});
+    CHECK(leader.take_turns() == std::vector<Id>{2});
+
+    leader.drained = {"first"};
+    CHECK(leader.ask(Hold{"x", 2}, "first").reason == Reason::Full);
+    CHECK(leader.take_turns() == std::vector<Id>{3});
+    leader.drained.clear();
+    CHECK(leader.ask(Hold{"x", 2}, "first").state == State::Held);
+}
+
+TEST_CASE("Lock server: a drained waiter gets a slot that the other waiters leave") {
+    Leader leader;
+    leader.drained = {"drained"};
+    leader.ask(Hold{"x", 1, 2}, "drained");
+    leader.ask(Hold{"x", 2, 2}, "drained");
+    leader.ask(Hold{"x", 3, 2});
+    leader.commit();
+    CHECK(leader.take_turns() == std::vector<Id>{3, 1});
+    CHECK(leader.ask(Hold{"x", 2, 2}, "drained").reason == Reason::Full);
+    CHECK(leader.ask(Hold{"x", 1, 2}, "drained").state == State::Held);
+    CHECK(leader.ask(Hold{"x", 3, 2}).state == State::Held);
 }
 
 TEST_CASE("Lock server: a silent holder keeps its slot for longer than its TTL") {
