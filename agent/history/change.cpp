@@ -29,11 +29,14 @@ constexpr Field gap_fields[] = {{Source::SubjectIfAny, "hook", nullptr},
                                 {Source::CauseIfAny, "reason", "MUSTER_REASON"}};
 constexpr Field reachability_fields[] = {{Source::Number, "alive", "MUSTER_ALIVE"},
                                          {Source::NumberBefore, "known", "MUSTER_KNOWN"}};
-constexpr Field service_fields[] = {{Source::Subject, "member", "MUSTER_MEMBER"},
-                                    {Source::ServiceName, "service", "MUSTER_SERVICE"},
-                                    {Source::InstanceId, "id", "MUSTER_SERVICE_ID"},
-                                    {Source::Address, "address", "MUSTER_ADDR"},
-                                    {Source::CauseIfAny, "reason", "MUSTER_REASON"}};
+constexpr Field service_down_fields[] = {{Source::Subject, "member", "MUSTER_MEMBER"},
+                                         {Source::ServiceName, "service", "MUSTER_SERVICE"},
+                                         {Source::InstanceId, "id", "MUSTER_SERVICE_ID"},
+                                         {Source::Address, "address", "MUSTER_ADDR"},
+                                         {Source::CauseIfAny, "reason", "MUSTER_REASON"},
+                                         {Source::Drained, "drained", "MUSTER_DRAINED"}};
+constexpr std::span<const Field> service_up_fields(service_down_fields,
+                                                   std::size(service_down_fields) - 1);
 constexpr Field acquisition_fields[] = {{Source::Subject, "lock", "MUSTER_LOCK"},
                                         {Source::PayloadText, "token", "MUSTER_LOCK_TOKEN"},
                                         {Source::Number, "slot", "MUSTER_LOCK_SLOT"},
@@ -68,8 +71,8 @@ constexpr KindInfo kind_table[] = {
      reachability_fields},
     {Kind::MembersBack, "members-back", Category::Reachability, Streams::Extended,
      reachability_fields},
-    {Kind::ServiceUp, "service-up", Category::Service, Streams::None, service_fields},
-    {Kind::ServiceDown, "service-down", Category::Service, Streams::None, service_fields},
+    {Kind::ServiceUp, "service-up", Category::Service, Streams::None, service_up_fields},
+    {Kind::ServiceDown, "service-down", Category::Service, Streams::None, service_down_fields},
     {Kind::LockAcquired, "lock-acquired", Category::Lock, Streams::ByName, acquisition_fields},
     {Kind::LockReleased, "lock-released", Category::Lock, Streams::ByName, lock_fields},
     {Kind::LockLost, "lock-lost", Category::Lock, Streams::ByName, lock_fields},
@@ -167,6 +170,10 @@ BytesView service_name_in(BytesView payload) {
 BytesView instance_id_in(BytesView payload) {
     const std::size_t dot = payload.find('.');
     return dot == BytesView::npos ? BytesView() : payload.substr(dot + 1);
+}
+
+bool was_drained(std::uint64_t number, BytesView cause) {
+    return number != 0 || cause == "drained";
 }
 
 Kind kind_of(MemberEvent::Kind kind) {

@@ -98,6 +98,7 @@ struct Field {
         CauseIfAny,   // omitted from JSON if it is empty
         ServiceName,  // `payload` up to its dot
         InstanceId,   // `payload` after its dot
+        Drained,      // see was_drained()
     };
     Source source;
     const char* json_key;
@@ -173,6 +174,9 @@ bool is_job_event(Kind kind);
 // These split the payload of a service event.
 BytesView service_name_in(BytesView payload);
 BytesView instance_id_in(BytesView payload);
+// Returns true if a ServiceDown is due to a drain. Its `number` is 1 if the instance was drained,
+// and its `cause` is "drained" if the member was.
+bool was_drained(std::uint64_t number, BytesView cause);
 
 Kind kind_of(MemberEvent::Kind kind);
 Kind kind_of(election::Event::Kind kind);

@@ -71,6 +71,8 @@ void write_field(format::Encoder& json, const Field& field, const ChangeRecord& 
             return json.text_field(key, service_name_in(change.payload));
         case Field::Source::InstanceId:
             return json.text_field(key, instance_id_in(change.payload));
+        case Field::Source::Drained:
+            return json.boolean_field(key, was_drained(change.number, change.cause));
         case Field::Source::CauseIfAny:
             if (!change.cause.empty())
                 json.text_field(key, change.cause);

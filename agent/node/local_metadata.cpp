@@ -214,7 +214,8 @@ TimePoint LocalMetadata::next_deadline() const {
 }
 
 // This cannot fail, because the tags leave room for the services, the longest muster tag and the
-// drain flag. No room is reserved for a counter that has outlived the last instance.
+// drain flag. No room is reserved for a counter that has outlived the last instance, or for the
+// marks of drained instances.
 Bytes LocalMetadata::encode() const {
     cluster::Tags all = tags_;
     all.merge(announcer_.tags());
@@ -233,6 +234,14 @@ Bytes LocalMetadata::encode() const {
         meta = attempt();
     }
     MUSTER_ASSERT(meta.has_value());
+    const Bytes counter(cluster::service_counter_tag_name);
+    for (std::size_t drains = 1; drains <= announcer_.drain_count(); ++drains) {
+        all[counter] = announcer_.tags(drains)[counter];
+        Result<Bytes> marked = attempt();
+        if (!marked)
+            break;
+        meta = std::move(marked);
+    }
     return *std::move(meta);
 }
 

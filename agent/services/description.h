@@ -42,6 +42,7 @@ struct Offer {
     cluster::ServiceTag tag = {};
     Description description = {};
     bool may_be_extra = false;  // if the member's tags have no room for it
+    bool drained = false;       // by `muster service drain`; the tag is then down
 
     bool operator==(const Offer&) const = default;
 };

@@ -383,8 +383,10 @@ std::vector<ServiceTag> LocalInstances::tags() const {
 std::vector<Offer> LocalInstances::offers() const {
     std::vector<Offer> found;
     found.reserve(entries_.size());
-    for (const auto& [name, entry] : entries_)
-        found.push_back(entry.spec.offer(is_up(entry)));
+    for (const auto& [name, entry] : entries_) {
+        Offer& offer = found.emplace_back(entry.spec.offer(is_up(entry)));
+        offer.drained = is_drained(name);
+    }
     return found;
 }
 

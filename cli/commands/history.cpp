@@ -138,9 +138,10 @@ std::string raw_description(const ChangeRecord& change) {
     if (event == "service-up" || event == "service-down") {
         return "service " + change.payload + " on " + subject + " at " +
                history::claimant_address(change) +
-               (event == "service-up"       ? " is healthy"
-                : change.cause == "drained" ? " was drained"
-                                            : " is unhealthy (" + change.cause + ")");
+               (event == "service-up" ? " is healthy"
+                : history::was_drained(change.number, change.cause)
+                    ? " was drained"
+                    : " is unhealthy (" + change.cause + ")");
     }
     if (event.starts_with("lock-")) {
         if (const std::optional<history::Change> known = history::change_from(change))

@@ -190,6 +190,37 @@ def the_drain_of_one_instance_survives_a_crash_and_a_reboot(run):
     wait_for_states(observer, {web: "healthy", db: "healthy"})
 
 
+@case(needs="muster")
+def a_hook_on_another_host_tells_a_drain_from_a_failure(run):
+    calls = pathlib.Path(run.directory, "calls")
+    calls.touch()
+    line = f"echo $MUSTER_SERVICE $MUSTER_REASON $MUSTER_DRAINED >>{calls}"
+    cluster = run.cluster()
+    observer = cluster.add("muster", config=f"[[hook]]\nname = 'h'\non = 'service-down'\nshell = '{line}'\n").start()
+
+    def events():
+        return [json.loads(each) for each in observer.cli("history", "--json").stdout.splitlines()]
+
+    names = [f"svc{number:02}" for number in range(40)]
+    config = "extra_instances = true\n" + provide("job", 1, check="ttl", ttl="1h")
+    agent = cluster.add("muster", config=config + "".join(provide(name, 80, check="none") for name in names))
+    agent.start(observer)
+    agent.cli("service", "pass", "job")
+    wait_for_states(observer, {f"{name}@{agent.name}": "healthy" for name in ["job", *names]})
+    check(call(agent, "services", Local=True)["Instances"][-1]["Extra"], "the last instance is extra")
+    wait_until(lambda: [each["event"] for each in events()].count("service-up") == 41, 20, "the service-up events")
+
+    expected = []
+    for command, call_line in (("service drain svc00", "svc00 down yes"), ("service drain svc39", "svc39 down yes"),
+                               ("service fail job", "job down no")):
+        agent.cli(*command.split())
+        expected.append(call_line)
+        wait_until(lambda: calls.read_text().splitlines() == expected, 20,
+                   lambda: f"{expected}, but {calls.read_text()}")
+    check_equal([each["drained"] for each in events() if each["event"] == "service-down"], [True, True, False],
+                "the field in the history")
+
+
 @case(budget=120, needs="muster")
 def a_host_checks_256_instances_without_being_suspected(run):
     cluster = run.cluster()

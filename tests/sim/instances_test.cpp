@@ -266,5 +266,17 @@ TEST_CASE("Instances: a restarted reader serves tags while a member's TCP port i
     CHECK(c.healthy().size() == 40);
 }
 
+TEST_CASE("Instances: a drain is marked, even if the marks of earlier drains fill the tags") {
+    InstanceCluster c{GENERATE(from_range(seeds(2)))};
+    for (Offer& offer : c.offers) {
+        offer.tag.up = false;
+        offer.drained = true;
+        c.announce();
+        const auto owner = c.sim.node(InstanceCluster::reader).member(c.sim.name(1));
+        CHECK(services::marks_as_drained(cluster::decode_tags(owner->tags), offer.tag.name));
+    }
+    CHECK(c.healthy().empty());
+}
+
 }  // namespace
 }  // namespace muster::sim

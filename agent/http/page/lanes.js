@@ -34,7 +34,7 @@ function kind_of(change) {
     if (change.event === "member-failed")
         return "failed";
     // The other reasons for service-down repeat a member event, such as a drain.
-    if (is_trouble(change) || (change.event === "service-down" && change.reason === "down"))
+    if (is_trouble(change) || (change.event === "service-down" && change.reason === "down" && !change.drained))
         return "problem";
     if (change.event === "member-leave" || change.event === "member-reap")
         return "left";

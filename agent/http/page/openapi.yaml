@@ -548,6 +548,7 @@ components:
         service: {type: string, description: "service-up, service-down: the service's name"}
         id: {type: string, description: "service-up, service-down: the instance's ID, which may be empty"}
         address: {type: string, description: "service-up, service-down: the instance's address and port"}
+        drained: {type: boolean, description: "service-down: the instance or its member was drained"}
         lock: {type: string, description: "Lock events: the lock's name"}
         token: {type: string, description: "Lock events: the fencing token, in decimal"}
         slot: {type: integer, description: "Lock events: the slot"}

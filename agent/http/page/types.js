@@ -30,6 +30,7 @@
  * @property {string} [from] The member's status before a member event.
  * @property {string} [to] Its status afterwards.
  * @property {?string} [reason]
+ * @property {boolean} [drained]
  * @property {Tags} [tags]
  * @property {Tags} [tags_before]
  */

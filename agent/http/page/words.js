@@ -120,7 +120,7 @@ const sentences = {
     "members-back": (c) => `${c.alive} of ${c.known} known members are reachable again`,
     "service-up": (c) => `service ${shown(c.service)} on ${shown(c.member)} at ${shown(c.address)} is healthy`,
     "service-down": (c) => `service ${shown(c.service)} on ${shown(c.member)} at ${shown(c.address)} ` +
-        (c.reason === "drained" ? "was drained" : `is unhealthy (${shown(c.reason)})`),
+        (c.drained || c.reason === "drained" ? "was drained" : `is unhealthy (${shown(c.reason)})`),
     "lock-acquired": (c) => describe_lock(c, "acquired") + (c.omitted ? `, after ${plural(c.omitted, "unrecorded hold")}` : ""),
     "lock-released": (c) => describe_lock(c, "released"),
     "lock-lost": (c) => describe_lock(c, "lost"),

@@ -75,3 +75,29 @@ TEST_CASE("check_room: a tag cannot take the name of a managed tag") {
         CHECK(check_room({{key, "x"}}, {}, "1"));
     }
 }
+
+TEST_CASE("Announcer: the counter marks drained instances, and the latest drain goes first") {
+    std::vector<Offer> offers{{{{"a"}, 1}}, {{{"b"}, 2}}, {{{"c"}, 3}}};
+    Announcer announcer(Roster().with(offers, {}), 0);
+    const auto drain = [&](std::size_t index, bool is_on) {
+        offers[index].drained = is_on;
+        announcer.set(announcer.wanted().with(offers, {}));
+        announcer.announce(TimePoint(1s));
+    };
+    const auto marked = [&](std::size_t room) {
+        Bytes names;
+        for (const Offer& offer : offers)
+            if (marks_as_drained(announcer.tags(room), offer.tag.name))
+                names += offer.tag.name.service;
+        return names;
+    };
+    drain(0, true);
+    drain(2, true);
+    CHECK(marked(9) == "ac");
+    CHECK(marked(1) == "c");
+    CHECK(marked(0).empty());
+    CHECK(announcer.tags(9).at("svc.a") == "1/down");
+    CHECK(Announcer(announcer.wanted(), 0, announcer.counter()).tags(9) == announcer.tags(9));
+    drain(2, false);
+    CHECK(marked(9) == "a");
+}
