@@ -132,9 +132,25 @@ cluster::Tags LocalMetadata::tags_after_configuring(
 void LocalMetadata::set_tags(TimePoint now, RequestId request, const cluster::Tags& tags,
                              Effects& effects) {
     tags_ = tags;
+    plan_interim(tags);
     // The new tags may use the room of an instance whose removal has not been announced yet.
     announce_instances(now);
     announce(now, request, effects);
+}
+
+void LocalMetadata::set_services(const cluster::Tags& tags,
+                                 std::vector<services::Offer> instances) {
+    announcer_.set(announcer_.wanted().with(std::move(instances), room_with(tags)));
+    plan_interim(tags);
+}
+
+// Room is reserved for the new form of a changing instance, so that its first result always fits.
+// The old form stays only if it fits too.
+void LocalMetadata::plan_interim(const cluster::Tags& tags) {
+    std::optional<services::Roster> interim = announcer_.wanted().interim(announcer_.announced());
+    if (interim && !validate(tags, interim->offers()))
+        interim.reset();
+    announcer_.set_interim(std::move(interim));
 }
 
 // One alive message carries both a new instance's tag and the hash of its description.

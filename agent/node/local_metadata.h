@@ -49,9 +49,7 @@ public:
                                          const std::vector<services::Offer>& instances) const;
     // Replaces the instances. Broadcasts nothing. REQUIRES: validate() returns no error for them
     // with `tags`, which are the current ones or those of a set_tags() that follows at once.
-    void set_services(const cluster::Tags& tags, std::vector<services::Offer> instances) {
-        announcer_.set(announcer_.wanted().with(std::move(instances), room_with(tags)));
-    }
+    void set_services(const cluster::Tags& tags, std::vector<services::Offer> instances);
     // Broadcasts the changes of the instances and values that are due, and returns true if so.
     bool announce_due(TimePoint now, Effects& effects);
     const services::Announcer& announcer() const { return announcer_; }
@@ -105,6 +103,7 @@ private:
         return {tags, longest_muster_tag_, extra_instances_};
     }
     Result<void> check_data_tag(cluster::Tags tags, const services::Roster& roster) const;
+    void plan_interim(const cluster::Tags& tags);
     void announce_instances(TimePoint now);
     TimePoint values_deadline() const;
     Bytes encode() const;

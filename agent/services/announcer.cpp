@@ -41,6 +41,11 @@ Announcer::Announcer(Roster instances, std::uint8_t counter,
 
 void Announcer::set(Roster instances) {
     wanted_ = std::move(instances);
+    set_interim(std::nullopt);
+}
+
+void Announcer::set_interim(std::optional<Roster> instances) {
+    interim_ = std::move(instances);
     plan();
 }
 
@@ -51,7 +56,7 @@ TimePoint Announcer::next_deadline(TimePoint quiet_until) const {
 void Announcer::announce(TimePoint now) {
     if (due_ == never)
         return;
-    announced_ = wanted_;
+    announced_ = next();
     update_drain_marks();
     has_counter_ = true;
     ++counter_;
@@ -72,7 +77,7 @@ cluster::Tags Announcer::tags(std::size_t drains) const {
 }
 
 bool Announcer::is_up(const InstanceName& name) const {
-    return announced_.is_up(name);
+    return announced_.is_up(name) && (!interim_ || wanted_.is_up(name));
 }
 
 std::optional<std::uint8_t> Announcer::counter() const {
@@ -98,10 +103,9 @@ void Announcer::update_drain_marks() {
 void Announcer::plan() {
     const std::vector<Offer>& offers = announced_.offers();
     is_urgent_ = std::any_of(offers.begin(), offers.end(), [this](const Offer& each) {
-        return each.tag.up && !wanted_.is_up(each.tag.name);
+        return each.tag.up && !next().is_up(each.tag.name);
     });
-    const bool has_changed =
-        wanted_.offers() != offers || wanted_.section() != announced_.section();
+    const bool has_changed = next().offers() != offers || next().section() != announced_.section();
     due_ = has_changed ? earliest_ : never;
 }
 

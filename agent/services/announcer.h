@@ -28,6 +28,8 @@ public:
 
     // Sets what should be announced.
     void set(Roster instances);
+    // Sets what is announced in place of wanted(), until the next set(). See Roster::interim().
+    void set_interim(std::optional<Roster> instances);
     const Roster& wanted() const { return wanted_; }
     const Roster& announced() const { return announced_; }
 
@@ -44,17 +46,19 @@ public:
     cluster::Tags tags(std::size_t drains = 0) const;
     // Returns how many instances were drained in the last announcement.
     std::size_t drain_count() const { return drain_marks_.size(); }
-    // Returns whether the last announcement had this instance as up.
+    // Returns whether the last announcement had this instance as up, in the form that is wanted.
     bool is_up(const InstanceName& name) const;
     // Returns the value of the counter tag, or nullopt if tags() has none.
     std::optional<std::uint8_t> counter() const;
     std::uint64_t announcements() const { return announcements_; }
 
 private:
+    const Roster& next() const { return interim_ ? *interim_ : wanted_; }
     void plan();
     void update_drain_marks();
 
     Roster wanted_;
+    std::optional<Roster> interim_;
     Roster announced_;
     std::vector<Bytes> drain_marks_;  // for announced_; the newest comes first
     std::uint8_t counter_;

@@ -69,6 +69,10 @@ const Check* LocalInstance::deciding_check() const {
     return found != checks.end() ? &*found : nullptr;
 }
 
+bool LocalInstance::awaits_result() const {
+    return !passing() && !deciding_check()->checked_at();
+}
+
 Check* LocalInstance::attachment() {
     for (Check& check : checks)
         if (check.spec().kind == CheckKind::Attached)

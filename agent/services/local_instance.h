@@ -8,6 +8,10 @@
 
 namespace muster::services {
 
+// A changed instance keeps its old announcement, which nothing checks any more, for at most this
+// long.
+inline constexpr Duration max_change_time = std::chrono::seconds(10);
+
 struct LocalInstance {
     LocalInstance(const Spec& declaration, TimePoint now, Random& random);
 
@@ -16,6 +20,8 @@ struct LocalInstance {
     // Returns the first check that has failed, or else that has no result yet, or else the first
     // check. Returns null if there are none.
     const Check* deciding_check() const;
+    // Returns true if no check has failed, but one has yet to pass for the first time.
+    bool awaits_result() const;
     // Returns the check of kind Attached, or null.
     Check* attachment();
 
@@ -31,6 +37,8 @@ struct LocalInstance {
     std::vector<Check> checks;  // as in spec.checks
     bool declared = true;       // false if an attachment created the instance
     std::int32_t pid = 0;       // of the attached process; 0 if unknown
+    // Set while an instance that was up before a change awaits its first result.
+    TimePoint changing_until = never;
 };
 
 }  // namespace muster::services

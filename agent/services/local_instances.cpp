@@ -104,8 +104,15 @@ std::vector<std::string> LocalInstances::replace(TimePoint now, const std::vecto
             changes.push_back(label_of(spec.name) + " added");
         else if (old.mapped().spec != entry.spec)
             changes.push_back(label_of(spec.name) + " changed");
+        const bool was_up = old && is_up(old.mapped());
         if (!old || !entry.inherit(now, old.mapped()))
             damper_.forget(spec.name);
+        if (old && entry.awaits_result()) {
+            const Duration limit = entry.attachment() != nullptr && !entry.attachment()->passing()
+                                       ? reattach_grace
+                                       : max_change_time;
+            entry.changing_until = was_up ? now + limit : old.mapped().changing_until;
+        }
         entries_.emplace(spec.name, std::move(entry));
     }
     for (auto& [name, entry] : before) {
@@ -234,7 +241,7 @@ void LocalInstances::erase_detached() {
                   [](const auto& each) { return !each.second.declared && !each.second.passing(); });
 }
 
-void LocalInstances::observe(TimePoint now, const Entry& entry, const Check& check,
+void LocalInstances::observe(TimePoint now, Entry& entry, const Check& check,
                              const std::function<void()>& input) {
     const auto state = [&check] { return std::pair(check.passing(), !check.checked_at()); };
     const auto before = state();
@@ -242,6 +249,8 @@ void LocalInstances::observe(TimePoint now, const Entry& entry, const Check& che
     input();
     if (state() != before)
         ++revision_;
+    if (!entry.awaits_result())
+        entry.changing_until = never;
     if (entry.passing() != was_passing && !is_drained(entry.spec.name))
         damper_.on_change(now, entry.spec.name, entry.passing());
 }
@@ -287,7 +296,7 @@ Result<void> LocalInstances::drain(const InstanceName& name, bool is_on) {
 
 std::optional<LocalInstances::Run> LocalInstances::start_next(TimePoint now,
                                                               TimePoint processes_from) {
-    const Entry* owner = nullptr;
+    Entry* owner = nullptr;
     Check* oldest = nullptr;
     for (auto& [name, entry] : entries_) {
         for (Check& check : entry.checks) {
@@ -319,6 +328,10 @@ void LocalInstances::expire(TimePoint now) {
         for (Check& check : entry.checks)
             if (check.has_expired(now))
                 observe(now, entry, check, [&] { check.expire(now); });
+        if (now >= entry.changing_until) {
+            entry.changing_until = never;
+            ++revision_;
+        }
     }
     erase_detached();
     if (now >= damper_.next_deadline()) {
@@ -329,9 +342,11 @@ void LocalInstances::expire(TimePoint now) {
 
 TimePoint LocalInstances::next_deadline(TimePoint processes_from) const {
     TimePoint next = damper_.next_deadline();
-    for (const auto& [name, entry] : entries_)
+    for (const auto& [name, entry] : entries_) {
+        next = std::min(next, entry.changing_until);
         for (const Check& check : entry.checks)
             next = std::min(next, check.next_deadline(processes_from));
+    }
     return next;
 }
 
@@ -386,6 +401,7 @@ std::vector<Offer> LocalInstances::offers() const {
     for (const auto& [name, entry] : entries_) {
         Offer& offer = found.emplace_back(entry.spec.offer(is_up(entry)));
         offer.drained = is_drained(name);
+        offer.is_changing = entry.changing_until != never && !offer.drained;
     }
     return found;
 }

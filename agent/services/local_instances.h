@@ -1,7 +1,7 @@
 // LocalInstances holds the instances that this agent checks: those declared in its configuration,
 // and those that clients have registered or attached. Pure.
 //
-// After any change, pass tags() to the node, which announces them. The class is copyable, so that
+// After any change, pass offers() to the node, which announces them. The class is copyable, so that
 // the caller can try a change and discard it if the node has no room for the tags.
 #pragma once
 
@@ -46,6 +46,7 @@ public:
 
     // Replaces the configured instances, and returns a phrase for each change. See
     // LocalInstance::inherit() for the state that they keep. An attachment ends with that state.
+    // An instance that was up is offered as changing until its new checks have a result.
     // A configured instance displaces any other of the same name.
     std::vector<std::string> configure(TimePoint now, const std::vector<Spec>& specs);
     // Replaces the registered instances in the same way. Fails if a name is otherwise in use.
@@ -109,7 +110,7 @@ private:
     bool is_withheld(const Entry& entry) const;
     bool is_up(const Entry& entry) const;
     // Calls `input`, which changes `check`, and tells the damper if that changes `entry`.
-    void observe(TimePoint now, const Entry& entry, const Check& check,
+    void observe(TimePoint now, Entry& entry, const Check& check,
                  const std::function<void()>& input);
     void erase_detached();
 

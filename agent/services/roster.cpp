@@ -173,9 +173,7 @@ Roster Roster::with(std::vector<Offer> offers, const Room& room) const {
     next.offers_ = std::move(offers);
     next.is_starting_ = false;
     next.assign_slots(*this, choose_tagged(next.offers_, room));
-    const auto is_described = [](const Offer& offer) { return !offer.description.empty(); };
-    if (next.has_extras() || std::any_of(next.offers_.begin(), next.offers_.end(), is_described))
-        next.section_ = next.encode(/*with_descriptions=*/true);
+    next.update_section();
 
     for (ServiceTag& tag : tagged())
         next.departed_.push_back(std::move(tag.name));
@@ -192,6 +190,30 @@ Roster Roster::with(std::vector<Offer> offers, const Room& room) const {
     }
     next.departed_.resize(std::min(next.departed_.size(), max_departed));
     return next;
+}
+
+std::optional<Roster> Roster::interim(const Roster& announced) const {
+    std::optional<Roster> mixed;
+    for (std::size_t i = 0; i < offers_.size(); ++i) {
+        const std::optional<std::size_t> old = offers_[i].is_changing && !slots_[i]
+                                                   ? announced.find(offers_[i].tag.name)
+                                                   : std::nullopt;
+        if (!old || !announced.offers_[*old].tag.up)
+            continue;
+        if (!mixed)
+            mixed = *this;
+        mixed->offers_[i] = announced.offers_[*old];
+    }
+    if (mixed)
+        mixed->update_section();
+    return mixed;
+}
+
+void Roster::update_section() {
+    const auto is_described = [](const Offer& offer) { return !offer.description.empty(); };
+    const bool is_needed =
+        has_extras() || std::any_of(offers_.begin(), offers_.end(), is_described);
+    section_ = is_needed ? encode(/*with_descriptions=*/true) : Bytes();
 }
 
 std::vector<bool> Roster::choose_tagged(const std::vector<Offer>& offers, const Room& room) const {

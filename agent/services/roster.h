@@ -39,6 +39,10 @@ public:
 
     // Returns the roster that follows this one, even if it does not fit. Names must be distinct.
     Roster with(std::vector<Offer> offers, const Room& room) const;
+    // Returns this roster with the offers of `announced` in place of the changing instances that
+    // are up there, even if they do not fit. Returns nullopt if there are none. Extra instances are
+    // not replaced, because their slots change with their endpoints.
+    std::optional<Roster> interim(const Roster& announced) const;
     // Returns an error if there are too many instances, or their tags do not fit.
     Result<void> check_tags(const Room& room) const;
     // Returns an error if section() is too large, or needs the tag `muster.data` and that does not
@@ -62,6 +66,7 @@ private:
     std::vector<bool> choose_tagged(const std::vector<Offer>& offers, const Room& room) const;
     void assign_slots(const Roster& before, const std::vector<bool>& is_tagged);
     Slot take_slot(SlotBits& used);
+    void update_section();
     Bytes encode(bool with_descriptions) const;
 
     std::vector<Offer> offers_;

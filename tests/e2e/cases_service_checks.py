@@ -221,6 +221,25 @@ def a_hook_on_another_host_tells_a_drain_from_a_failure(run):
                 "the field in the history")
 
 
+@case(needs="muster")
+def an_instance_moves_to_another_port_without_going_down(run):
+    cluster = run.cluster()
+    observer = cluster.add("muster").start()
+    agent = cluster.add("muster", config=provide("web", 80, check="command", run=["true"])).start(observer)
+
+    def events():
+        lines = observer.cli("history", "--json").stdout.splitlines()
+        return [(each["address"], each.get("reason")) for each in map(json.loads, lines) if "service" in each]
+
+    old, new = f"{agent.ip}:80", f"{agent.ip}:81"
+    wait_until(lambda: events() == [(old, None)], 20, lambda: f"the first announcement, but {events()}")
+    pathlib.Path(agent.config).write_text(provide("web", 81, check="command", run=["sleep", "0.5"], timeout="9s",
+                                                  interval="10s"))
+    agent.json("reload")
+    wait_until(lambda: (new, None) in events(), 20, lambda: f"the new port, but {events()}")
+    check_equal(events(), [(old, None), (old, "moved"), (new, None)], "the service events")
+
+
 @case(budget=120, needs="muster")
 def a_host_checks_256_instances_without_being_suspected(run):
     cluster = run.cluster()

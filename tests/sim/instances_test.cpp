@@ -278,5 +278,40 @@ TEST_CASE("Instances: a drain is marked, even if the marks of earlier drains fil
     CHECK(c.healthy().empty());
 }
 
+TEST_CASE("Instances: a changing one keeps its announcement while the others change") {
+    InstanceCluster c{GENERATE(from_range(seeds(2))), 2};
+    c.offers[0].description.tags = {"old"};
+    c.announce();
+    c.offers[0] = {.tag = {c.offers[0].tag.name, 200}, .is_changing = true};
+    c.offers[1].tag.up = false;
+    c.announce();
+    REQUIRE(c.healthy().size() == 1);
+    CHECK(c.healthy().at(100).description == services::Description{.tags = {"old"}});
+
+    c.offers[0].is_changing = false;
+    c.offers[0].tag.up = GENERATE(false, true);
+    c.announce();
+    CHECK_FALSE(c.healthy().contains(100));
+    CHECK(c.healthy().contains(200) == c.offers[0].tag.up);
+}
+
+TEST_CASE("Instances: the old announcement of a changing one gives way to new tags") {
+    InstanceCluster c{GENERATE(from_range(seeds(2))), 1};
+    c.offers[0].tag.address = *cluster::parse_service_address("192.0.2.100");
+    c.announce();
+    c.offers[0] = {.tag = {c.offers[0].tag.name, 200}, .is_changing = true};
+    c.announce();
+    REQUIRE(c.healthy().contains(100));
+    cluster::Tags tags{{"fill", Bytes(cluster::max_tags_size, 'x')}};
+    while (!c.sim.set_tags(InstanceCluster::owner, tags))
+        tags["fill"].pop_back();
+    c.sim.run_for(5s);
+    CHECK(c.healthy().empty());
+
+    c.offers[0] = {.tag = {c.offers[0].tag.name, 200, /*up=*/true}};
+    c.announce();
+    CHECK(c.healthy().contains(200));
+}
+
 }  // namespace
 }  // namespace muster::sim

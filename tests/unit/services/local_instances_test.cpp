@@ -218,3 +218,44 @@ TEST_CASE("LocalInstances: an instance stays up when its host name gets a new ad
     REQUIRE(instances.set_registered(now, {spec}));
     CHECK(instances.tags().front().up == (spec.description.host == "web.test"));
 }
+
+TEST_CASE("LocalInstances: a changed instance that was up is changing until its first result") {
+    const TimePoint now{1s};
+    LocalInstances instances(1);
+    Spec web{.name = {"web"}, .port = 80, .checks = {CheckSpec()}};
+    instances.configure(now, {web});
+    CHECK_FALSE(instances.offers().front().is_changing);
+    const bool was_up = GENERATE(false, true);
+    instances.finish(now, instances.start_next(now)->ticket, CheckResult{was_up});
+    for (int reload = 0; reload < 2; ++reload) {
+        ++web.port;
+        instances.configure(now, {web});
+        CHECK(instances.offers().front().is_changing == was_up);
+    }
+    const bool passes = GENERATE(false, true);
+    instances.finish(now, instances.start_next(now)->ticket, CheckResult{passes});
+    CHECK(instances.offers() == std::vector{web.offer(passes)});
+}
+
+TEST_CASE("LocalInstances: a drain or a time limit ends the wait for a first result") {
+    const TimePoint now{1s};
+    const auto [kind, limit] = GENERATE(table<CheckKind, Duration>(
+        {{CheckKind::Ttl, max_change_time}, {CheckKind::Attached, reattach_grace}}));
+    LocalInstances instances(1);
+    Spec web{.name = {"web"}, .port = 80};
+    instances.configure(now, {web});
+    web.checks = {{.kind = kind, .ttl = 1h}};
+    instances.configure(now, {web});
+    ++web.port;
+    instances.configure(now + 1s, {web});
+    REQUIRE(instances.offers().front().is_changing);
+    REQUIRE(instances.next_deadline() == now + limit);
+
+    const std::uint64_t revision = instances.revision();
+    if (GENERATE(false, true))
+        REQUIRE(instances.drain(web.name, true));
+    else
+        instances.expire(now + limit);
+    CHECK_FALSE(instances.offers().front().is_changing);
+    CHECK(instances.revision() != revision);
+}
