@@ -19,7 +19,8 @@ namespace muster {
 class HttpFrontend {
 public:
     // REQUIRES: the arguments outlive this object.
-    HttpFrontend(const AgentConfig& config, EventLoop& loop, Log& log, NoticeLog& notices, RouteMonitor& routes)
+    HttpFrontend(const AgentConfig& config, EventLoop& loop, Log& log, NoticeLog& notices,
+                 RouteMonitor& routes)
         : config_(config), loop_(loop), log_(log), notices_(notices), routes_(routes) {}
 
     // Does nothing if no listener is configured. REQUIRES: `api_server` outlives this object.

@@ -130,7 +130,8 @@ bool Catalog::update_node(const NodeSource& source, std::uint64_t next) {
     Node node = Node::of(member);
     if (is_kept)  // clients combine the checks of an instance and its node
         node.failure.clear();
-    const auto [position, is_new] = nodes_.try_emplace(member.name, Indexed<Node>{{}, {next, next}});
+    const auto [position, is_new] =
+        nodes_.try_emplace(member.name, Indexed<Node>{{}, {next, next}});
     if (!is_new && position->second.value == node)
         return false;
     position->second.value = std::move(node);
@@ -167,8 +168,10 @@ std::vector<Indexed<Instance>> Catalog::instances(BytesView service,
     const services::Catalog& catalog = *table_->catalog;
     for (const Ref ref : catalog.refs(service)) {
         const Entry* const entry = found->second.find(key_of(ref));
-        if (entry != nullptr && filter(nodes_.at(catalog.member(ref)).value))
-            all.push_back({Instance::of(api::InstanceInfo::of(catalog.instance(ref))), entry->indexes});
+        if (entry != nullptr && filter(nodes_.at(catalog.member(ref)).value)) {
+            all.push_back(
+                {Instance::of(api::InstanceInfo::of(catalog.instance(ref))), entry->indexes});
+        }
     }
     return all;
 }

@@ -109,7 +109,7 @@ private:
         std::make_shared<const services::RoutingTable>();
     std::uint64_t index_ = 0;
     Nodes nodes_;
-    std::map<Bytes, NodeSource> sources_;  // has the same keys as `nodes_`
+    std::map<Bytes, NodeSource> sources_;             // has the same keys as `nodes_`
     std::map<Bytes, Service, std::less<>> services_;  // by muster's name
     std::uint64_t unknown_index_ = 0;                 // of all other services
 };

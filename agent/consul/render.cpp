@@ -193,8 +193,7 @@ private:
             case Route::HealthService:
                 return write_health(row);
             default:
-                return row.instance ? write_instance_check(row)
-                                               : write_node_checks(*row.node);
+                return row.instance ? write_instance_check(row) : write_node_checks(*row.node);
         }
     }
 
@@ -318,7 +317,8 @@ private:
     std::vector<CatalogRow> node_rows_;
 };
 
-void write_agent_self(JsonEncoder& json, const services::RoutingTable::Member& self, std::string_view datacenter) {
+void write_agent_self(JsonEncoder& json, const services::RoutingTable::Member& self,
+                      std::string_view datacenter) {
     const Node node = Node::of(self);
     write_object(json, "Config", [&] {
         json.text_field("Datacenter", datacenter);
@@ -370,7 +370,8 @@ std::string render_catalog(const Catalog& catalog, const Selection& selection,
     return body;
 }
 
-std::string render_agent(Route route, const services::RoutingTable::Member& self, std::string_view datacenter) {
+std::string render_agent(Route route, const services::RoutingTable::Member& self,
+                         std::string_view datacenter) {
     std::string body;
     JsonEncoder json(body);
     if (route == Route::AgentSelf) {

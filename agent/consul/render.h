@@ -19,7 +19,8 @@ Distances distances_from(BytesView near, const api::CoordinatesReply& coordinate
 std::string render_catalog(const Catalog& catalog, const Selection& selection,
                            std::string_view datacenter, const Distances& distances = {});
 // REQUIRES: `route` is AgentSelf, Datacenters, Leader or Peers.
-std::string render_agent(Route route, const services::RoutingTable::Member& self, std::string_view datacenter);
+std::string render_agent(Route route, const services::RoutingTable::Member& self,
+                         std::string_view datacenter);
 std::string render_agent_services(const std::vector<api::InstanceInfo>& local);
 
 }  // namespace muster::consul

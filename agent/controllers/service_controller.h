@@ -13,9 +13,16 @@ class ServiceController final : public api::ServiceBackend {
 public:
     ServiceController(const EventLoop& loop, const NodeDriver& driver, ServiceMonitor& monitor,
                       RouteMonitor& routes, ReplyBarrier& barrier, std::uint64_t seed)
-        : loop_(loop), driver_(driver), monitor_(monitor), routes_(routes), barrier_(barrier), seed_(seed) {}
+        : loop_(loop),
+          driver_(driver),
+          monitor_(monitor),
+          routes_(routes),
+          barrier_(barrier),
+          seed_(seed) {}
 
-    std::shared_ptr<const services::RoutingTable> routing_table() const override { return routes_.table(); }
+    std::shared_ptr<const services::RoutingTable> routing_table() const override {
+        return routes_.table();
+    }
     std::vector<api::InstanceInfo> local_instances() const override;
     std::optional<std::uint32_t> instance_user(const services::InstanceName& name) const override;
     std::uint64_t pick_seed() const override { return seed_; }

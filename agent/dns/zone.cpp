@@ -82,10 +82,11 @@ void Zone::add_service(BytesView service) const {
 void Zone::add_tag_parents() const {
     if (std::exchange(has_tag_parents_, true))
         return;
-    for (const Catalog::Ref ref : table_->catalog->candidates({}))
+    for (const Catalog::Ref ref : table_->catalog->candidates({})) {
         for (const Bytes& tag : nameable_tags(*table_->catalog, ref))
             if (tag.find('.') == Bytes::npos)
                 names_.try_emplace(backwards("_" + tag + ".service"));
+    }
 }
 
 void Zone::add_members() const {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "agent/services/announcer.h"
+#include "agent/services/marks.h"
 #include "agent/services/published.h"
 
 namespace muster::history {
@@ -114,7 +114,9 @@ std::vector<Change> service_changes(const MemberEntry* before, const Change& cha
                 continue;
             changes.push_back(service_change(Kind::ServiceDown, change, instance, before->tags));
             changes.back().cause = reason_for_down(change, find_named(current, instance));
-            if (services::marks_as_drained(cluster::decode_tags(change.tags), instance.name))
+            const Bytes counter =
+                services::split_tags({change.subject, change.endpoint, change.tags}).counter;
+            if (services::has_mark(counter, services::Mark::Drained, instance.name))
                 changes.back().number = 1;
         }
     }

@@ -231,7 +231,7 @@ TimePoint LocalMetadata::next_deadline() const {
 
 // This cannot fail, because the tags leave room for the services, the longest muster tag and the
 // drain flag. No room is reserved for a counter that has outlived the last instance, or for the
-// marks of drained instances.
+// marks of instances.
 Bytes LocalMetadata::encode() const {
     cluster::Tags all = tags_;
     all.merge(announcer_.tags());
@@ -251,8 +251,8 @@ Bytes LocalMetadata::encode() const {
     }
     MUSTER_ASSERT(meta.has_value());
     const Bytes counter(cluster::service_counter_tag_name);
-    for (std::size_t drains = 1; drains <= announcer_.drain_count(); ++drains) {
-        all[counter] = announcer_.tags(drains)[counter];
+    for (std::size_t marks = 1; marks <= announcer_.mark_count(); ++marks) {
+        all[counter] = announcer_.tags(marks)[counter];
         Result<Bytes> marked = attempt();
         if (!marked)
             break;

@@ -54,7 +54,7 @@ class Rings;
 namespace services {
 class Announcer;
 struct MembershipState;
-}
+}  // namespace services
 
 struct NodeConfig {
     swim::Config swim;
@@ -96,9 +96,9 @@ struct MemberView {
 };
 
 inline services::Host host_of(const MemberView& view) {
-    return {view.name,     view.endpoint, view.tags,
-            view.status,   view.suspect,  view.held_until.has_value(),
-            view.published, view.gone_at, view.self};
+    return {view.name,      view.endpoint, view.tags,
+            view.status,    view.suspect,  view.held_until.has_value(),
+            view.published, view.gone_at,  view.self};
 }
 
 // Makes a member leave on all agents. With `prune`, they also forget it.

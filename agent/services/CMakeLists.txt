@@ -11,6 +11,7 @@ add_library(muster_services STATIC
     instance.cpp
     local_instance.cpp
     local_instances.cpp
+    marks.cpp
     picker.cpp
     published.cpp
     roster.cpp

@@ -5,14 +5,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "swim/base/hash.h"
+#include "agent/services/marks.h"
 
 namespace muster::services {
 namespace {
-
-Bytes drain_mark(const InstanceName& name) {
-    return fmt::format("/{:06x}", xxh3_64(name.to_string()) & 0xffffffU);
-}
 
 // The marks are sorted, so that a restart changes no tag.
 Bytes counter_text(std::uint8_t counter, std::vector<Bytes> marks) {
@@ -25,18 +21,13 @@ Bytes counter_text(std::uint8_t counter, std::vector<Bytes> marks) {
 
 }  // namespace
 
-bool marks_as_drained(const cluster::Tags& tags, const InstanceName& name) {
-    const auto counter = tags.find(cluster::service_counter_tag_name);
-    return counter != tags.end() && counter->second.find(drain_mark(name)) != Bytes::npos;
-}
-
 Announcer::Announcer(Roster instances, std::uint8_t counter,
                      std::optional<std::uint8_t> saved_counter)
     : wanted_(std::move(instances)),
       announced_(wanted_),
       counter_(saved_counter.value_or(counter)),
       has_counter_(saved_counter || !wanted_.offers().empty()) {
-    update_drain_marks();
+    update_marks();
 }
 
 void Announcer::set(Roster instances) {
@@ -57,7 +48,7 @@ void Announcer::announce(TimePoint now) {
     if (due_ == never)
         return;
     announced_ = next();
-    update_drain_marks();
+    update_marks();
     has_counter_ = true;
     ++counter_;
     ++announcements_;
@@ -65,12 +56,12 @@ void Announcer::announce(TimePoint now) {
     plan();
 }
 
-cluster::Tags Announcer::tags(std::size_t drains) const {
+cluster::Tags Announcer::tags(std::size_t mark_limit) const {
     cluster::Tags all;
     for (const ServiceTag& instance : announced_.tagged())
         all.emplace(instance.name.tag_name(), instance.value());
-    std::vector<Bytes> marks = drain_marks_;
-    marks.resize(std::min(drains, marks.size()));
+    std::vector<Bytes> marks = marks_;
+    marks.resize(std::min(mark_limit, marks.size()));
     if (has_counter_)
         all.emplace(cluster::service_counter_tag_name, counter_text(counter_, std::move(marks)));
     return all;
@@ -84,19 +75,22 @@ std::optional<std::uint8_t> Announcer::counter() const {
     return has_counter_ ? std::optional(counter_) : std::nullopt;
 }
 
-// Other members need a mark only when its instance goes down, so older marks give up their room.
-void Announcer::update_drain_marks() {
+// Other members need a mark mostly when its instance goes down, so older marks give up their room.
+void Announcer::update_marks() {
     std::vector<Bytes> marks;
-    for (const Offer& offer : announced_.offers())
-        if (offer.drained)
-            marks.push_back(drain_mark(offer.tag.name));
+    for (const Offer& offer : announced_.offers()) {
+        if (offer.drained || offer.damped) {
+            marks.push_back(
+                encode_mark(offer.drained ? Mark::Drained : Mark::Damped, offer.tag.name));
+        }
+    }
     const auto age = [this](const Bytes& mark) {
-        const auto found = std::find(drain_marks_.begin(), drain_marks_.end(), mark);
-        return found == drain_marks_.end() ? -1 : found - drain_marks_.begin();
+        const auto found = std::find(marks_.begin(), marks_.end(), mark);
+        return found == marks_.end() ? -1 : found - marks_.begin();
     };
     std::stable_sort(marks.begin(), marks.end(),
                      [&age](const Bytes& a, const Bytes& b) { return age(a) < age(b); });
-    drain_marks_ = std::move(marks);
+    marks_ = std::move(marks);
 }
 
 // Computes due_ and is_urgent_, so that next_deadline() is cheap.

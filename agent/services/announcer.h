@@ -16,9 +16,6 @@ namespace muster::services {
 
 inline constexpr Duration announcement_gap = std::chrono::milliseconds(100);
 
-// Returns true if a member's `tags` mark this instance as drained.
-bool marks_as_drained(const cluster::Tags& tags, const InstanceName& name);
-
 class Announcer {
 public:
     // `instances` are part of the node's first alive message. The counter continues from
@@ -41,11 +38,9 @@ public:
     void announce(TimePoint now);
 
     // Returns the tags of the last announcement. The counter stays after the last instance is gone.
-    // It has marks for the `drains` instances that were drained last. No room is reserved for
-    // these.
-    cluster::Tags tags(std::size_t drains = 0) const;
-    // Returns how many instances were drained in the last announcement.
-    std::size_t drain_count() const { return drain_marks_.size(); }
+    // It has the `mark_limit` newest marks (marks.h). No room is reserved for these.
+    cluster::Tags tags(std::size_t mark_limit = 0) const;
+    std::size_t mark_count() const { return marks_.size(); }
     // Returns whether the last announcement had this instance as up, in the form that is wanted.
     bool is_up(const InstanceName& name) const;
     // Returns the value of the counter tag, or nullopt if tags() has none.
@@ -55,12 +50,12 @@ public:
 private:
     const Roster& next() const { return interim_ ? *interim_ : wanted_; }
     void plan();
-    void update_drain_marks();
+    void update_marks();
 
     Roster wanted_;
     std::optional<Roster> interim_;
     Roster announced_;
-    std::vector<Bytes> drain_marks_;  // for announced_; the newest comes first
+    std::vector<Bytes> marks_;  // for announced_; the newest comes first
     std::uint8_t counter_;
     bool has_counter_;
     std::uint64_t announcements_ = 0;

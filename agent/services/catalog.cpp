@@ -5,6 +5,7 @@
 #include <tuple>
 #include <utility>
 
+#include "agent/services/marks.h"
 #include "agent/services/published.h"
 #include "swim/base/hash.h"
 
@@ -23,6 +24,7 @@ struct Catalog::ParsedTags {
                        .value_or(Section());
         others = std::move(split.others);
         drained = split.drained;
+        counter = std::move(split.counter);
     }
 
     std::uint64_t hash;
@@ -30,6 +32,7 @@ struct Catalog::ParsedTags {
     SlotBits up;
     std::shared_ptr<const cluster::Tags> others;
     bool drained = false;
+    Bytes counter;
 };
 
 struct Catalog::Found {
@@ -117,7 +120,9 @@ void Catalog::collect(std::uint32_t index, BytesView service, bool extra,
         const Endpoint& address = each.address.is_unspecified() ? host.endpoint : each.address;
         if (!each.slot || !is_reachable(address))
             continue;
-        const Health own = own_health(parsed.drained, up[*each.slot], each.weight);
+        const bool is_damped = !up[*each.slot] && has_mark(parsed.counter, Mark::Damped,
+                                                           {Bytes(each.service), Bytes(each.id)});
+        const Health own = own_health(parsed.drained, up[*each.slot] || is_damped, each.weight);
         Found found{.name = {each.service, each.id},
                     .ref = {.member = index,
                             .entry = static_cast<std::uint8_t>(i),
@@ -126,6 +131,10 @@ void Catalog::collect(std::uint32_t index, BytesView service, bool extra,
                     .endpoint = address.plain().with_port(each.port),
                     .is_offered = own == Health::Healthy};
         judge(members_[index], own, found.endpoint, found.ref);
+        if (is_damped && found.ref.healthy()) {
+            found.ref.health = Health::Down;
+            found.ref.tier = Tier::Reserve;
+        }
         out.push_back(found);
     }
 }
@@ -305,7 +314,8 @@ Instance Catalog::instance(Ref ref) const {
             .tags = owner.parsed->others,
             .extra = ref.extra,
             .description = encoded ? decode_description(*encoded) : std::nullopt,
- .tier = ref.tier, .backup = ref.backup};
+            .tier = ref.tier,
+            .backup = ref.backup};
 }
 
 Catalog::Match Catalog::match(Ref ref, const Filter& filter) const {

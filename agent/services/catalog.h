@@ -46,7 +46,7 @@ public:
     struct Ref {
         std::uint32_t member = 0;
         std::uint32_t service = 0;  // numbers the services within one list
-        std::uint8_t entry = 0;  // among the member's service tags, or in its section if `extra`
+        std::uint8_t entry = 0;     // among the member's service tags, or in its section if `extra`
         bool extra = false;
         std::uint8_t weight = 0;
         Health health = Health::Healthy;
@@ -62,7 +62,7 @@ public:
     // `hosts` may be in any order. The catalog keeps no reference to them. Tags that are the same
     // in `previous` are not parsed again.
     explicit Catalog(std::span<const Host> hosts, const Catalog* previous = nullptr,
- TierInputs inputs = {});
+                     TierInputs inputs = {});
 
     // Returns the instances of `service`, or all if it is empty, sorted by service, member and ID.
     // The result for Scope::Tagged depends on no document. Filter it, and then call apply_tiers().

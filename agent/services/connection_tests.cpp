@@ -56,10 +56,11 @@ bool ConnectionTests::finish(TimePoint now, const Endpoint& endpoint, bool conne
 
 TimePoint ConnectionTests::next_deadline() const {
     TimePoint next = never;
-    if (running_.size() < max_running)
+    if (running_.size() < max_running) {
         for (const auto& [endpoint, target] : targets_)
             if (target.due < next && !running_.contains(endpoint))
                 next = target.due;
+    }
     return next;
 }
 

@@ -43,6 +43,7 @@ struct Offer {
     Description description = {};
     bool may_be_extra = false;  // if the member's tags have no room for it
     bool drained = false;       // by `muster service drain`; the tag is then down
+    bool damped = false;        // the tag is down, but lookups by instance tag may need it
     bool is_changing = false;   // the tag is down only because changed checks have no result yet
 
     bool operator==(const Offer&) const = default;

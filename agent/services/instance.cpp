@@ -41,7 +41,8 @@ SplitTags split_tags(const Host& host) {
     SplitTags split{cluster::service_tags(*tags), tags, cluster::is_drained(*tags)};
     if (data::find_tag(host.name, *tags))
         tags->erase(Bytes(data::tag_name));
-    tags->erase(Bytes(cluster::service_counter_tag_name));
+    if (auto counter = tags->extract(Bytes(cluster::service_counter_tag_name)))
+        split.counter = std::move(counter.mapped());
     for (const ServiceTag& tag : split.services)
         tags->erase(tag.name.tag_name());
     return split;

@@ -53,6 +53,7 @@ struct SplitTags {
     std::vector<ServiceTag> services;             // sorted by name
     std::shared_ptr<const cluster::Tags> others;  // without the counter and the document's tag
     bool drained = false;
+    Bytes counter = {};  // see has_mark()
 };
 SplitTags split_tags(const Host& host);
 

@@ -401,6 +401,8 @@ std::vector<Offer> LocalInstances::offers() const {
     for (const auto& [name, entry] : entries_) {
         Offer& offer = found.emplace_back(entry.spec.offer(is_up(entry)));
         offer.drained = is_drained(name);
+        // Other lookups rely on release_last(), which spares them an announcement for each flap.
+        offer.damped = is_withheld(entry) && !offer.description.tags.empty();
         offer.is_changing = entry.changing_until != never && !offer.drained;
     }
     return found;

@@ -210,8 +210,10 @@ Picked Picker::pick_by_key(Pool& pool, const Pick& request) const {
     for (const std::uint32_t rank : ring::rendezvous_order(tagged.members, hash)) {
         const Catalog::Ref ref = tagged.refs[rank];
         std::vector<Catalog::Ref>& list = ref.tier == Tier::Reserve ? reserves : picked.instances;
-        if (list.size() < request.count && admits(ref, catalog_->match(ref, request.filter), picked))
+        if (list.size() < request.count &&
+            admits(ref, catalog_->match(ref, request.filter), picked)) {
             list.push_back(ref);
+        }
     }
     if (picked.instances.empty())
         picked.instances = std::move(reserves);

@@ -77,8 +77,8 @@ void RoutingView::rebuild(TimePoint now) {
     bool has_peer = false;
     departure_ends_ = never;
     for (Host& host : hosts) {
-        const bool has_just_left = host.status == Status::Left && host.gone_at != never &&
-                                   now < host.gone_at + leave_time;
+        const bool has_just_left =
+            host.status == Status::Left && host.gone_at != never && now < host.gone_at + leave_time;
         host.departing = has_just_left || host.status == Status::Leaving;
         if (has_just_left && may_have_instances(host))
             departure_ends_ = std::min(departure_ends_, host.gone_at + leave_time);

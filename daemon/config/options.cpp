@@ -134,8 +134,10 @@ Result<void> parse_ports(const Values& values, std::vector<std::uint16_t>& out) 
 }
 
 Result<void> parse_prefer_tag(const std::string& text, std::string& out) {
-    if (text.find('=') != std::string::npos)
-        return Error{"must be the name of a tag, such as zone, without a value, got '" + text + "'"};
+    if (text.find('=') != std::string::npos) {
+        return Error{"must be the name of a tag, such as zone, without a value, got '" + text +
+                     "'"};
+    }
     return parse_short_string<swim::max_meta>(text, out);
 }
 
@@ -808,7 +810,8 @@ std::vector<Option> all_options() {
          "that accept a TCP connection."},
         {"", "untested_ports", list_field<&services::RoutingConfig::untested_ports, parse_ports>(),
          "Ports that `connection_tests` must not connect to, such as those of MariaDB and of UDP "
-         "services. While this agent is cut off, their instances are used only if no other can be."},
+         "services. While this agent is cut off, their instances are used only if no other can "
+         "be."},
         {"", "consul_addr", consul_addr_value(),
          "Serve Consul's discovery API on this address. The default port is 8500. Any client that "
          "reaches it can read members, services and their tags. `http_names` applies to it too.",

@@ -7,6 +7,7 @@
 #include <optional>
 #include <vector>
 
+#include "agent/services/announcer.h"
 #include "agent/services/published.h"
 #include "agent/services/roster.h"
 #include "agent/services/routing_view.h"
@@ -31,7 +32,8 @@ inline Offer sample_offer(const Bytes& service, std::uint16_t port = 80,
     return {{.name = {service}, .port = port, .up = true}, {std::move(tags)}};
 }
 
-// The first member is this agent. The view has been running for an hour, unless restart() is called.
+// The first member is this agent. The view has been running for an hour, unless restart() is
+// called.
 class SampleCluster {
 public:
     SampleCluster() = default;
@@ -73,8 +75,10 @@ private:
 
     static std::shared_ptr<const Published> published_by(const SampleMember& member,
                                                          const Roster& roster) {
-        if (member.lacks_section || member.hides_extras)
-            return std::make_shared<const Published>(Published{.hides_extras = member.hides_extras});
+        if (member.lacks_section || member.hides_extras) {
+            return std::make_shared<const Published>(
+                Published{.hides_extras = member.hides_extras});
+        }
         if (roster.section().empty())
             return nullptr;
         const auto body = std::make_shared<const Bytes>(roster.section());
@@ -88,11 +92,11 @@ private:
         for (const SampleMember& each : members) {
             const Roster roster = Roster().with(each.offers, {});
             cluster::Tags tags = each.tags;
-            for (const ServiceTag& tag : roster.tagged())
-                tags[tag.name.tag_name()] = tag.value();
-            all.push_back({each.name, each.endpoint, encoded_.emplace_back(*cluster::encode_tags(tags)),
-                           each.status, each.suspect, each.held_out, published_by(each, roster),
-                           each.gone_at, all.empty()});
+            tags.merge(Announcer(roster, 0).tags(each.offers.size()));
+            all.push_back({each.name, each.endpoint,
+                           encoded_.emplace_back(*cluster::encode_tags(tags)), each.status,
+                           each.suspect, each.held_out, published_by(each, roster), each.gone_at,
+                           all.empty()});
         }
         return all;
     }

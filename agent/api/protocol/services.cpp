@@ -61,8 +61,8 @@ InstanceInfo InstanceInfo::of(const services::Instance& instance) {
                       .suspect = instance.suspect,
                       .extra = instance.extra,
                       .undescribed = !instance.description,
-.backup = instance.backup,
-.reserve = instance.tier == services::Tier::Reserve};
+                      .backup = instance.backup,
+                      .reserve = instance.tier == services::Tier::Reserve};
     if (instance.description)
         info.set_description(*instance.description);
     return info;

@@ -114,7 +114,7 @@ struct ServicesReply {
                 {"Instances", "instances", instances},
                 {"Incomplete", "incomplete", incomplete, Field::OmitIfEmpty},
                 {"Loading", loading, Field::OmitIfEmpty},
-{"Doubted", "doubted", doubted, Field::OmitIfEmpty}};
+                {"Doubted", "doubted", doubted, Field::OmitIfEmpty}};
     }
 };
 

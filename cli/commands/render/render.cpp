@@ -168,7 +168,7 @@ private:
     }
 
     Result<ClusterView> view_of(const std::vector<api::MemberInfo>& members,
-const AgentState& state) const {
+                                const AgentState& state) const {
         const api::ServicesReply none;
         Result<ClusterView> view =
             make_cluster_view(members, template_.uses().services.empty() ? none : state.services,
@@ -236,7 +236,8 @@ void add_render_command(CommandTable& table) {
          "instances services and services.NAME. For example: {{#members}}{{addr}} {{name}} "
          "{{/members}}\n\n"
          "A member has name, status, alive and drained. An instance has service, id, member, "
-         "weight, healthy and backup. Both have addr, host (addr, with brackets around IPv6), port, "
+         "weight, healthy and backup. Both have addr, host (addr, with brackets around IPv6), "
+         "port, "
          "is_self, "
          "is_leader, tags.KEY and the list tags, with key and value. A member's data, and an "
          "instance's meta and instance_tags, work like tags. Every entry of a list has "

@@ -22,7 +22,8 @@ void RenderGuard::note_members(TimePoint now, const std::vector<api::MemberInfo>
         is_settled_ = false;
     }
     has_peer_ = std::any_of(members.begin(), members.end(), [](const auto& member) {
-        return !member.self.value_or(false) && (member.status == "alive" || member.status == "left");
+        return !member.self.value_or(false) &&
+               (member.status == "alive" || member.status == "left");
     });
 }
 

@@ -20,7 +20,8 @@ std::vector<api::MemberInfo> with_doubted_alive(std::vector<api::MemberInfo> mem
 }
 
 Result<ClusterView> make_cluster_view(const std::vector<api::MemberInfo>& members,
-const api::ServicesReply& services, const std::optional<Bytes>& leader,
+                                      const api::ServicesReply& services,
+                                      const std::optional<Bytes>& leader,
                                       const ViewFilter& filter) {
     constexpr auto full = api::MemberFilter::Matching::Full;
     const api::FilterRequest& request = filter.members;

@@ -61,8 +61,10 @@ std::string haproxy_backend(std::string_view service,
                             std::span<const api::InstanceInfo> instances) {
     std::string text = "backend " + std::string(service) + "\n";
     // By default, HAProxy would send all traffic to the first backup.
-    if (std::any_of(instances.begin(), instances.end(), [](const auto& each) { return each.backup; }))
+    if (std::any_of(instances.begin(), instances.end(),
+                    [](const auto& each) { return each.backup; })) {
         text += "    option allbackups\n";
+    }
     for (const auto& [endpoint, server] : servers_of(instances)) {
         // A server's name may not contain brackets.
         text += "    server " + endpoint.ip_text() + "_" + std::to_string(endpoint.port());

@@ -4,8 +4,8 @@
 // and numbers are formatted from their parsed values, and member names and tags are left out.
 //
 // Servers are sorted by address and port, and each endpoint appears once. Unhealthy instances are
-// listed but disabled, and backups are marked. A service without instances gets a disabled placeholder, because nginx
-// rejects an empty block.
+// listed but disabled, and backups are marked. A service without instances gets a disabled
+// placeholder, because nginx rejects an empty block.
 #pragma once
 
 #include <span>

@@ -95,13 +95,14 @@ Row description_cells(const api::InstanceInfo& instance) {
 
 std::string instance_status(const api::InstanceInfo& instance, const api::ServicesReply& reply) {
     std::string text = instance.healthy ? "healthy" : format::printable(instance.reason);
-    if (instance.healthy && instance.reserve)
+    if (instance.healthy && instance.reserve) {
         text += " (reserve)";
-    else if (instance.healthy && instance.suspect)
+    } else if (instance.healthy && instance.suspect) {
         text += " (suspect)";
-    else if (instance.healthy &&
-             std::binary_search(reply.doubted.begin(), reply.doubted.end(), instance.member))
+    } else if (instance.healthy &&
+               std::binary_search(reply.doubted.begin(), reply.doubted.end(), instance.member)) {
         text += " (by connection test)";
+    }
     if (instance.backup)
         text += " (backup)";
     if (instance.extra)

@@ -23,7 +23,8 @@ void RoutingChecker::poll() {
             continue;
         if (!observers_.contains(host)) {
             const auto list_hosts = [this, host] { return world_.node(host).hosts(); };
-            observers_.emplace(host, Observer{world_.run_id(host), {{}, list_hosts, world_.local_time(host)}});
+            observers_.emplace(
+                host, Observer{world_.run_id(host), {{}, list_hosts, world_.local_time(host)}});
         }
         Observer& observer = observers_.at(host);
         run_tests(host, observer);
@@ -40,10 +41,13 @@ void RoutingChecker::run_tests(HostId host, Observer& observer) {
             observer.view.on_test(now, each.first, /*connected=*/false);
         return now >= each.second;
     });
-    for (const Endpoint& target : observer.view.tick(now, world_.node(host).membership_state()).tests) {
+    for (const Endpoint& target :
+         observer.view.tick(now, world_.node(host).membership_state()).tests) {
         bool connects = false;
-        for (HostId subject = 0; subject < world_.size(); ++subject)
-            connects = connects || (world_.endpoint(subject).same_host(target) && works(host, subject));
+        for (HostId subject = 0; subject < world_.size(); ++subject) {
+            connects =
+                connects || (world_.endpoint(subject).same_host(target) && works(host, subject));
+        }
         if (connects)
             observer.view.on_test(now, target, /*connected=*/true);
         else
@@ -61,8 +65,10 @@ void RoutingChecker::check_lookup(HostId host, Observer& observer, const Bytes& 
     picker.set_catalog(table->catalog);
     std::set<Bytes> picked;
     if (table->has_joined) {
-        for (const auto ref : picker.pick({.service = "web", .count = 99, .filter = filter}).instances)
+        for (const auto ref :
+             picker.pick({.service = "web", .count = 99, .filter = filter}).instances) {
             picked.insert(table->catalog->member(ref));
+        }
     }
 
     bool can_be_served = false;

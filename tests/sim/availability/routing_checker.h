@@ -1,5 +1,5 @@
-// RoutingChecker runs each member's RoutingView, and compares its picks of the service "web" with the
-// simulator's truth. It does so without a filter and for the instance tag "primary".
+// RoutingChecker runs each member's RoutingView, and compares its picks of the service "web" with
+// the simulator's truth. It does so without a filter and for the instance tag "primary".
 //
 // - A lookup that a reachable instance matches is not empty for longer than max_exclusion.
 // - An unreachable instance is not offered for longer than max_dead_offer.

@@ -17,15 +17,17 @@ namespace {
 
 class OrdinaryEvents {
 public:
-    OrdinaryEvents(World& world, SmallCluster& cluster, AvailabilityChecker& checker, RoutingChecker& routing, Random random)
+    OrdinaryEvents(World& world, SmallCluster& cluster, AvailabilityChecker& checker,
+                   RoutingChecker& routing, Random random)
         : world_(world), cluster_(cluster), checker_(checker), routing_(routing), random_(random) {}
 
     // Runs one event and the calm period after it.
     void run_one() {
-        constexpr std::array events{&OrdinaryEvents::pull_cable, &OrdinaryEvents::reboot_switch,
-                                    &OrdinaryEvents::partition,  &OrdinaryEvents::pause,
-                                    &OrdinaryEvents::crash,      &OrdinaryEvents::restart_agents,
-                                    &OrdinaryEvents::deploy,     &OrdinaryEvents::cut_power, &OrdinaryEvents::block_gossip};
+        constexpr std::array events{&OrdinaryEvents::pull_cable,  &OrdinaryEvents::reboot_switch,
+                                    &OrdinaryEvents::partition,   &OrdinaryEvents::pause,
+                                    &OrdinaryEvents::crash,       &OrdinaryEvents::restart_agents,
+                                    &OrdinaryEvents::deploy,      &OrdinaryEvents::cut_power,
+                                    &OrdinaryEvents::block_gossip};
         (this->*events[random_.below(events.size())])();
         wait(6s, 60s);
     }

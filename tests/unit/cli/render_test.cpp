@@ -32,8 +32,10 @@ api::ServicesReply services_of(const Members& members) {
     api::ServicesReply reply;
     for (const api::MemberInfo& member : members) {
         const Bytes tags = cluster::encode_tags(member.tags).value_or(Bytes());
-        for (const services::Instance& each : services::instances_of({member.name, member.endpoint, tags}))
+        for (const services::Instance& each :
+             services::instances_of({member.name, member.endpoint, tags})) {
             reply.instances.emplace_back(api::InstanceInfo::of(each)).tags = *each.tags;
+        }
     }
     return reply;
 }
@@ -43,7 +45,8 @@ std::string rendered(const std::string& source, const Members& members = three_m
                      const ViewFilter& filter = {}, Escaping escaping = Escaping::Percent) {
     const Result<Template> compiled = Template::compile(source);
     const Result<std::string> text =
-        compiled ? compiled->render(*make_cluster_view(members, services_of(members), "b", filter), escaping)
+        compiled ? compiled->render(*make_cluster_view(members, services_of(members), "b", filter),
+                                    escaping)
                  : compiled.error();
     return text ? *text : text.error().text;
 }

@@ -67,8 +67,11 @@ TEST_CASE_METHOD(SampleCatalog, "Consul catalog: a vanished service's index neve
     CHECK(body({Route::HealthService, "db"}) == "[]");
     CHECK(body({Route::CatalogServices}) == R"({"web":[]})");
 
-    for (std::size_t i = 0; i < Catalog::max_vanished_services; ++i)
-        members.push_back({"n" + std::to_string(i), members[0].endpoint, {sample_offer("job" + std::to_string(i))}});
+    for (std::size_t i = 0; i < Catalog::max_vanished_services; ++i) {
+        members.push_back({"n" + std::to_string(i),
+                           members[0].endpoint,
+                           {sample_offer("job" + std::to_string(i))}});
+    }
     update();
     members.resize(3);
     update();
@@ -118,7 +121,8 @@ TEST_CASE_METHOD(SampleCatalog, "Consul catalog: hides an instance until its des
 
 TEST_CASE_METHOD(SampleCatalog, "Consul catalog: shows registered names, drains and leaves") {
     members[1].offers[0] = sample_offer("my-db");
-    members[1].offers[0].description = {.tags = {"a\"b"}, .name = "My_DB", .id = "DB:1", .host = "db.example"};
+    members[1].offers[0].description = {
+        .tags = {"a\"b"}, .name = "My_DB", .id = "DB:1", .host = "db.example"};
     members[2].tags["muster"] = "1d";
     set_status("a", Status::Left);
     update();

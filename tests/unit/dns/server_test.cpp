@@ -78,7 +78,8 @@ public:
 
 private:
     std::unique_ptr<event_base, void (*)(event_base*)> base_{event_base_new(), &event_base_free};
-    Zone zone_ = sample_zone(std::vector<SampleInstance>{{"web", *Endpoint::parse("10.0.0.1", 80)}});
+    Zone zone_ =
+        sample_zone(std::vector<SampleInstance>{{"web", *Endpoint::parse("10.0.0.1", 80)}});
 
 public:
     std::optional<Server> server;

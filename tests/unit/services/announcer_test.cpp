@@ -2,6 +2,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "agent/services/marks.h"
 using namespace muster;
 using namespace muster::services;
 using namespace std::chrono_literals;
@@ -87,7 +88,7 @@ TEST_CASE("Announcer: the counter marks drained instances, and the latest drain 
     const auto marked = [&](std::size_t room) {
         Bytes names;
         for (const Offer& offer : offers)
-            if (marks_as_drained(announcer.tags(room), offer.tag.name))
+            if (has_mark(announcer.tags(room).at("muster.svc"), Mark::Drained, offer.tag.name))
                 names += offer.tag.name.service;
         return names;
     };

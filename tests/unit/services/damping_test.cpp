@@ -98,6 +98,23 @@ TEST_CASE("Damping: the last instance of a service is released") {
     CHECK(f.instances.tags().back().up);
 }
 
+TEST_CASE("Damping: an instance with instance tags is offered as damped while its check passes") {
+    const bool has_tags = GENERATE(false, true);
+    DampingFixture f;
+    Spec spec{.name = {"web"}, .port = 80, .checks = {{.kind = CheckKind::Attached}}};
+    if (has_tags)
+        spec.description.tags = {"primary"};
+    f.instances.configure(f.now, {spec});
+    f.restart();
+    f.damp();
+    CHECK_FALSE(f.instances.offers().front().tag.up);
+    CHECK(f.instances.offers().front().damped == has_tags);
+    const std::uint64_t revision = f.instances.revision();
+    f.instances.detach(f.now, f.ticket);
+    CHECK_FALSE(f.instances.offers().front().damped);
+    CHECK(f.instances.revision() != revision);
+}
+
 TEST_CASE("Damping: a delay continues after a restart of the agent") {
     DampingFixture f;
     f.damp();

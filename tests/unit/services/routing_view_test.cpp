@@ -22,7 +22,8 @@ struct RoutedCluster : SampleCluster {
 
     void add_member(const Bytes& name) {
         const std::size_t number = members.size() + 1;
-        const std::string ip = "10.0." + std::to_string(number / 256) + "." + std::to_string(number % 256);
+        const std::string ip =
+            "10.0." + std::to_string(number / 256) + "." + std::to_string(number % 256);
         members.push_back({name, *Endpoint::parse(ip, 7946), {sample_offer("web")}});
     }
     void lose_peers() {
@@ -35,7 +36,8 @@ struct RoutedCluster : SampleCluster {
     void run_for(Duration time) {
         ++state.index;
         const TimePoint end = now + time;
-        for (TimePoint due = view().next_deadline(state); due <= end; due = view().next_deadline(state)) {
+        for (TimePoint due = view().next_deadline(state); due <= end;
+             due = view().next_deadline(state)) {
             now = std::max(now, due);
             const RoutingView::Output out = view().tick(now, state);
             changes += out.has_changed ? 1U : 0U;
@@ -61,8 +63,10 @@ struct RoutedCluster : SampleCluster {
         Picker picker("a", {}, 1);
         picker.set_catalog(table()->catalog);
         std::string names;
-        for (const Catalog::Ref ref : picker.pick({"web", strategy, "key", 9, std::move(filter)}).instances)
+        for (const Catalog::Ref ref :
+             picker.pick({"web", strategy, "key", 9, std::move(filter)}).instances) {
             names += picker.catalog().member(ref);
+        }
         std::sort(names.begin(), names.end());
         return names;
     }
@@ -73,7 +77,8 @@ struct RoutedCluster : SampleCluster {
     std::size_t changes = 0;
 };
 
-TEST_CASE_METHOD(RoutedCluster, "RoutingView: a connected agent follows the members and tests none") {
+TEST_CASE_METHOD(RoutedCluster,
+                 "RoutingView: a connected agent follows the members and tests none") {
     set_status("b", Status::Failed);
     member("c").suspect = true;
     run_for(1min);
@@ -148,16 +153,27 @@ TEST_CASE_METHOD(RoutedCluster, "RoutingView: the doubt outlasts the repair, and
 
 TEST_CASE_METHOD(RoutedCluster, "RoutingView: an instance that was down is never used") {
     member("b").offers[1].tag.up = false;
-    SECTION("in doubt") { lose_peers(); }
-    SECTION("held out") { set_status("b", Status::Failed); member("b").held_out = true; }
-    SECTION("after a leave") { set_status("b", Status::Left); }
+    SECTION("in doubt") {
+        lose_peers();
+    }
+    SECTION("held out") {
+        set_status("b", Status::Failed);
+        member("b").held_out = true;
+    }
+    SECTION("after a leave") {
+        set_status("b", Status::Left);
+    }
     run_for(5s);
     CHECK(healthy().find("db") == std::string::npos);
 }
 
 TEST_CASE_METHOD(RoutedCluster, "RoutingView: an untested instance is only a reserve") {
-    SECTION("because of its port") { config.untested_ports = {80, 5432}; }
-    SECTION("because tests are off") { config.connection_tests = false; }
+    SECTION("because of its port") {
+        config.untested_ports = {80, 5432};
+    }
+    SECTION("because tests are off") {
+        config.connection_tests = false;
+    }
     lose_peers();
     run_for(1min);
     CHECK(healthy() == "db@b web@a");
@@ -187,11 +203,19 @@ TEST_CASE_METHOD(RoutedCluster, "RoutingView: a service's last instance outlasts
 
 TEST_CASE_METHOD(RoutedCluster, "RoutingView: the last capacity is judged after filtering") {
     member("b").offers[0].description.tags = {"primary"};
-    set_status("b", Status::Failed);
-    member("b").held_out = true;
-    const Strategy strategy = GENERATE(Strategy::RoundRobin, Strategy::Key);
-    CHECK(picks({}, strategy) == "ac");
-    CHECK(picks({.instance_tags = {"primary"}}, strategy) == "b");
+    SECTION("held out") {
+        set_status("b", Status::Failed);
+        member("b").held_out = true;
+    }
+    SECTION("damped") {
+        member("b").offers[0].tag.up = false;
+        CHECK(picks({.instance_tags = {"primary"}}).empty());
+        member("b").offers[0].damped = true;
+    }
+    for (const Strategy strategy : {Strategy::RoundRobin, Strategy::Key}) {
+        CHECK(picks({}, strategy) == "ac");
+        CHECK(picks({.instance_tags = {"primary"}}, strategy) == "b");
+    }
 }
 
 TEST_CASE_METHOD(RoutedCluster, "RoutingView: prefer_tag makes the other members backups") {
