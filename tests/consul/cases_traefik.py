@@ -101,13 +101,19 @@ def traefik_keeps_its_backends_while_its_agent_is_cut_off_and_restarts(run):
     proxy, *hosts = form(run, "", CHECKED, CHECKED, CHECKED)
     backends = start_backends(run, hosts)
     traefik = Traefik(run, proxy, hosts)
+
+    def wait_for_connection_tests():
+        wait_until(lambda: all(proxy.table()[host.name][2] == "failed" for host in hosts), 150, "the failed members")
+        wait_for_states(proxy, {f"web@{host.name}": "healthy" for host in hosts})
+
     for host in hosts:
         host.send_signal(signal.SIGSTOP)
-    wait_for_states(proxy, {f"web@{host.name}": "failed" for host in hosts}, 150)
+    wait_for_connection_tests()
     traefik.check_keeps(hosts, 4)
     proxy.kill()
     proxy.start()
-    wait_for_states(proxy, {f"web@{host.name}": "failed" for host in hosts})
+    wait_for_connection_tests()
+    # The instances' tags are not stored, and Traefik would drop its routes without them.
     check_equal(read(proxy.ip, "catalog/services").status, 503, "the status after the restart")
     for host in hosts:
         host.send_signal(signal.SIGCONT)

@@ -90,26 +90,27 @@ def render_keeps_its_file_through_an_isolation_and_a_restart(run):
                "--", "cp", "output", "loaded")
     watch = Background.muster(run, agent, *command)
     wait_for_words(loaded, [agent.name, stays.name, dies.name])
+    run.closing(world.hosts[2].listen(8080))
     dies.cli("tags", "set", "svc.web=8080/up")
     wait_for_words(loaded, [agent.name, stays.name, dies.name, "8080"])
     written = file.stat().st_mtime_ns
 
-    world.cut(world.hosts[:1], world.hosts[1:])
+    world.block_gossip(world.hosts[0])
     wait_until(lambda: agent.cli("members").stdout.count("failed") == 2, 90, "both peers failing")
     wait_for_output(watch, "lost contact")
     watch.process.terminate()
     check_equal(watch.wait(), 0, "the exit code after SIGTERM")
     watch = Background.muster(run, agent, *command)
-    wait_for_output(watch, "until the agent reaches other members")
+    wait_for_output(watch, "lost contact")
     world.heal()
-    wait_for_output(watch, "is up to date")
+    wait_for_output(watch, "the agent is in contact with the members again")
 
     agent.terminate()
     wait_for_output(watch, "no agent answers")
     agent.start()       # without a seed, so it is alone at first
-    wait_for_output(watch, "the agent is available")
+    wait_for_output(watch, "until the agent reaches other members")
     agent.cli("join", stays.ip)
-    wait_until(lambda: watch.output().count("following the agent's list again") >= 2, 60, watch.output)
+    wait_until(lambda: watch.output().endswith("is up to date\n"), 60, watch.output)
     check_equal(file.stat().st_mtime_ns, written, "the time of the last write")
 
     dies.kill()

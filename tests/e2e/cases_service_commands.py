@@ -3,18 +3,21 @@ import os
 import pathlib
 import re
 import signal
+import socket
 import sys
 
 from harness.agents import BINARIES, ENVIRONMENT, ROOT, run_in
 from harness.background import Background
 from harness.cases import case
-from harness.waiting import check, check_equal, wait_until
+from harness.waiting import check, check_equal, holds_for, wait_until
 from harness.world import World
 
 CLIENT = os.path.join(ROOT, "agent/client")
 
 sys.path.insert(0, CLIENT)
 import muster  # noqa: E402
+
+LOST_CONTACT = "the agent has lost contact with most members; keeping the servers that it can reach"
 
 # Listens once the file `listen` exists. Its child ignores SIGTERM, and so outlives it.
 SERVER = """
@@ -68,15 +71,15 @@ def v5_a_restarted_agent_never_empties_the_proxy_configuration(run):
     wait_for_output(watch, "not joined")
     proxy.kill()
     proxy.start()
-    wait_for_output(watch, "keeping their servers enabled")
-    wait_for_output(text_watch, "until the agent lists a healthy instance")
+    for each in (watch, text_watch):
+        wait_for_output(each, "until the agent lists a healthy instance")
     check(backend.ip in text.read_text(), text.read_text)
     check_equal((file.read_text(), file.stat().st_ino, loaded.read_text()), (healthy, inode, ""), "the file")
 
     # Once the agent has listed a healthy instance, the watch follows it again, also down to none.
     backend.start(proxy)
-    wait_for_output(watch, "following the agent's list again")
-    wait_for_output(text_watch, "is up to date")
+    for each in (watch, text_watch):
+        wait_for_output(each, "is up to date")
     backend.cli("drain", "on")
     wait_until(lambda: loaded.read_text() == healthy.replace("weight=1", "down"), 40, loaded.read_text)
     watch.process.terminate()
@@ -102,23 +105,35 @@ def a_proxy_in_a_cluster_of_two_fails_over_to_its_own_server(run):
 
     def wait_for_servers(*agents):
         wanted = sorted(f"{agent.ip}:8080" for agent in agents)
-        wait_until(lambda: file.exists() and sorted(re.findall(r"server (\S+) weight", file.read_text())) == wanted, 60,
+        wait_until(lambda: file.exists() and servers() == wanted, 60,
                    lambda: f"the servers {wanted}: {watch.output()}")
 
+    def servers():
+        return sorted(re.findall(r"server (\S+) weight", file.read_text()))
+
+    listener = run.closing(socket.create_server((peer.ip, 8080), backlog=4096))
     for agent in (proxy, peer):
         agent.cli("tags", "set", "svc.web=8080/up")
     watch = Background.muster(run, proxy, "services", "web", "--healthy", "--format=nginx", f"--write={file}",
                               "--watch")
     wait_for_servers(proxy, peer)
+    # The peer's server keeps its traffic for as long as it accepts connections.
     peer.kill()
+    wait_until(lambda: proxy.table()[peer.name][2] == "failed", 60, "the peer's failure")
+    wait_for_output(watch, LOST_CONTACT)
+    wait_for_servers(proxy, peer)
+    holds_for(lambda: len(servers()) == 2, 2, file.read_text)
+    listener.close()
     wait_for_servers(proxy)
-    # The peer may only be cut off, so it is better than no server.
+    # A server that refuses connections is not used even if there is no other.
     proxy.cli("tags", "set", "svc.web=8080/down")
+    wait_for_servers()
+    run.closing(socket.create_server((peer.ip, 8080), backlog=4096))
     wait_for_servers(peer)
 
 
 @case(budget=180, needs="root")
-def an_isolated_proxy_keeps_all_of_its_servers(run):
+def an_isolated_proxy_keeps_the_servers_that_it_can_reach(run):
     world = run.closing(World(4))
     proxy, *backends = run.cluster().form(*["muster"] * 4, hosts=world.hosts)
     file = pathlib.Path(run.directory, "web.conf")
@@ -127,7 +142,8 @@ def an_isolated_proxy_keeps_all_of_its_servers(run):
     def wait_for(*conditions):
         wait_until(lambda: proxy.cli("wait", *conditions, "--timeout=5s").returncode == 0, 90, " ".join(conditions))
 
-    for backend in backends:
+    for backend, host in zip(backends, world.hosts[1:]):
+        run.closing(host.listen(8080))
         backend.cli("tags", "set", "svc.web=8080/up")
     wait_for("--service=web", "--count=3")
     watch = Background.muster(run, proxy, *command)
@@ -135,17 +151,18 @@ def an_isolated_proxy_keeps_all_of_its_servers(run):
     before = file.read_text(), file.stat().st_mtime_ns
     check_equal(before[0].count("weight"), 3, "the number of servers")
 
-    world.cut(world.hosts[:1], world.hosts[1:])
+    world.block_gossip(world.hosts[0])
     wait_for(*(f"--member={backend.name}=failed" for backend in backends))
-    wait_for_output(watch, "keeping their servers enabled")
+    wait_for_output(watch, LOST_CONTACT)
     watch.process.terminate()
     watch.wait()
     watch = Background.muster(run, proxy, *command)
-    wait_for_output(watch, "keeping their servers enabled")
+    wait_for_output(watch, LOST_CONTACT)
     world.heal()
-    wait_for_output(watch, "following the agent's list again")
+    wait_for_output(watch, "the agent is in contact with the members again")
     check_equal((file.read_text(), file.stat().st_mtime_ns), before, "the file")
 
+    # With a majority, the agent drops the server of a failed member although it accepts connections.
     backends[0].kill()
     wait_until(lambda: file.read_text().count("weight") == 2, 60, file.read_text)
 

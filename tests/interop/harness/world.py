@@ -5,8 +5,11 @@ Faults are nftables rules on the way into the host that suffers them (`tc netem`
 """
 import os
 import shutil
+import socket
 import subprocess
 
+from . import namespaces
+from .agents import PORT
 from .cases import Skipped, have_root
 from .waiting import check
 
@@ -26,6 +29,11 @@ class Host:
 
     def run(self, *command, stdin=None):
         return _run("ip", "netns", "exec", self.namespace, *command, stdin=stdin)
+
+    def listen(self, port) -> socket.socket:
+        """Returns a listening socket on this host. The kernel completes connections to it without an accept()."""
+        with namespaces.inside(self.namespace):
+            return socket.create_server((self.ip, port), backlog=4096)
 
     @property
     def ipv6(self):
@@ -108,6 +116,14 @@ class World:
     def cut(self, some, others):
         self.cut_one_way(some, others)
         self.cut_one_way(others, some)
+
+    def block_gossip(self, host):
+        """Drops the gossip between `host` and all other hosts. Other ports stay reachable."""
+        rule = ("nft", "add", "rule", "inet", "faults", "arriving")
+        for other in self.hosts:
+            sources = ("iifname", "eth0") if other is host else ("ip", "saddr", host.ip)
+            other.run(*rule, *sources, "meta", "l4proto", "{ tcp, udp }", "th", "dport", str(PORT), "drop")
+        host.run(*rule, "iifname", "eth0", "tcp", "sport", str(PORT), "drop")
 
     def lose(self, percent, hosts=None):
         """So many of a hundred packets from elsewhere are lost on their way into `hosts` (all, if not given)."""
