@@ -14,7 +14,7 @@ from concurrent.futures import ProcessPoolExecutor
 from . import change_cost, locks, member_cost, outages, services, stragglers  # noqa: F401 (they register their experiments)
 from . import consul_api  # noqa: F401
 from . import traffic
-from . import instances, member_data, sizing  # noqa: F401
+from . import instances, large_catalog, member_data, sizing  # noqa: F401
 from .experiments import EXPERIMENTS, Scale
 from .plot import plot
 

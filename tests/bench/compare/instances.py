@@ -69,10 +69,12 @@ def section_of(number: int) -> bytes:
     return packing.encode([0, entries], old=True)
 
 
-def state_of(number: int, section: bytes | None, incarnation: int = 1) -> dict[str, Any]:
+def state_of(number: int, section: bytes | None, incarnation: int = 1, down: str = "") -> dict[str, Any]:
+    """Returns a member's state for a push/pull. `down` names one of the first eight services, whose check fails."""
     name = member_name(number)
     tags = {"role": "web", "muster": "1", "muster.svc": f"{incarnation:02x}"}
-    tags |= {f"svc.{service}": f"{9000 + index}/up" for index, service in enumerate(SERVICES[:TAGGED])}
+    tags |= {f"svc.{service}": f"{9000 + index}/{'down' if service == down else 'up'}"
+             for index, service in enumerate(SERVICES[:TAGGED])}
     if section:
         hashes = xxh3(section).to_bytes(8, "big") + bytes(8)
         checksum = xxh3(hashes + name.encode()).to_bytes(8, "big")[3:]

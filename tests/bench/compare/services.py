@@ -157,9 +157,9 @@ def dns_client(agent) -> socket.socket:
     return client
 
 
-def dns_query() -> bytes:
+def dns_query(service=SERVICE) -> bytes:
     """Returns a query for the service's A records, with EDNS so that all of them fit."""
-    name = b"".join(bytes([len(label)]) + label.encode() for label in f"{SERVICE}.service.muster.internal.".split("."))
+    name = b"".join(bytes([len(label)]) + label.encode() for label in f"{service}.service.muster.internal.".split("."))
     edns = struct.pack(">BHHIH", 0, 41, 1232, 0, 0)
     return struct.pack(">6H", 1, 0, 1, 0, 0, 1) + name + struct.pack(">HH", 1, 1) + edns
 
