@@ -1,4 +1,4 @@
-"""Measures failed requests and recovery times during ordinary events, and compares them with their targets."""
+"""Measures failed requests, wrong routes and recovery times during ordinary events, against their targets."""
 import argparse
 import concurrent.futures
 import dataclasses
@@ -12,7 +12,7 @@ import time
 from typing import Any, Optional
 
 from .cluster import RECOVERY_LIMIT
-from .events import EVENTS, Figures, Row
+from .events import DEAD, EVENTS, EXCLUDED, Figures, Row
 
 START_INTERVAL = 1.5    # seconds between trials, because only forming a cluster needs much CPU
 TRIAL_TIMEOUT = 480
@@ -60,8 +60,22 @@ def summarize(row: Row, trials: list[Trial]) -> tuple[str, bool]:
     return text, row.target is None or value <= row.target
 
 
+def report_routes(trials: list[Trial]) -> bool:
+    """Prints each event's worst times for every consumer. Returns whether all meet their targets."""
+    columns = [f"{title}: {row.label}, s (≤ {row.target:g})"
+               for title, rows in (("Excluded", EXCLUDED), ("Dead offered", DEAD)) for row in rows]
+    print(f"\n| Event | {' | '.join(columns)} |\n|{' --- |' * (1 + len(columns))}")
+    passed = True
+    for name in dict.fromkeys(trial.event for trial in trials):
+        ours = [trial for trial in trials if (trial.event, trial.program) == (name, "musterd")]
+        cells = [summarize(row, ours) for row in EXCLUDED + DEAD]
+        print(f"| `{name}` | {' | '.join(text if met else f'{text}, **missed**' for text, met in cells)} |")
+        passed = passed and all(met for _, met in cells)
+    return passed
+
+
 def report(trials: list[Trial]) -> bool:
-    """Prints a Markdown table. Returns whether every trial was completed and every target is met."""
+    """Prints two Markdown tables. Returns whether every trial was completed and every target is met."""
     passed = all(trial.figures is not None for trial in trials)
     print("| Event | Figure | musterd | Serf | Target |\n| --- | --- | --- | --- | --- |")
     for name in dict.fromkeys(trial.event for trial in trials):
@@ -73,6 +87,7 @@ def report(trials: list[Trial]) -> bool:
             target = "" if row.target is None else f"≤ {row.target:g}" + ("" if met else ", **missed**")
             print(f"| {title} | {row.label} | {text} | {summarize(row, serfs)[0]} | {target} |")
             title, passed = "", passed and met
+    passed = report_routes(trials) and passed
     stalled = sum(1 for trial in trials if trial.figures and trial.figures["stall"] > MAX_STALL)
     if stalled:
         print(f"\nThese figures are void: {stalled} trials stalled for over {MAX_STALL} s. Lower --jobs.")

@@ -55,14 +55,17 @@ class Agent(abc.ABC):
 
 
 class Muster(Agent):
-    def __init__(self, host: Host, config: str) -> None:
+    def __init__(self, host: Host, config: str, binds_wildcard: bool) -> None:
         super().__init__(host)
+        self._binds_wildcard = binds_wildcard
         self._socket = str(host.folder / "api.sock")
         self.cli = (os.environ["MUSTER"], "--api", self._socket)
-        (host.folder / "musterd.toml").write_text(config)
+        self.config = host.folder / "musterd.toml"
+        self.config.write_text(config)
 
     def _command(self, seeds: list[str]) -> list[str]:
-        return [os.environ["MUSTERD"], "--config=musterd.toml", f"--node={self.name}", f"--bind={self.host.ip}",
+        bind = [] if self._binds_wildcard else [f"--bind={self.host.ip}"]
+        return [os.environ["MUSTERD"], "--config=musterd.toml", f"--node={self.name}", *bind,
                 f"--api={self._socket}", f"--data-dir={self.host.folder}/data", f"--join={','.join(seeds)}"]
 
     def _connect(self) -> socket.socket:

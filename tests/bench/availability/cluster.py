@@ -1,12 +1,14 @@
-"""The cluster of one trial. The first host runs the proxy, and the following ones run the backends."""
+"""The cluster of one trial. The first host runs the proxy, and by default the following ones run the backends."""
 import pathlib
+import subprocess
 import time
 from typing import Callable, Optional
 
 from harness.waiting import wait_until
 
+from . import routes
 from .agents import Agent, Muster, Serf
-from .hosts import create_hosts, run
+from .hosts import Endpoint, Host, create_hosts, run
 from .web import Load, Proxy, backend_command
 
 HTTP_CHECK = 'check = "http"\npath = "/"\n'
@@ -38,24 +40,37 @@ class Cluster:
         self._program, self._logs = program, logs
         self._load: Optional[Load] = None
         self._skipped_requests = 0
+        self.monitor: Optional[routes.RouteMonitor] = None
+        self.instances: dict[tuple[Host, int], subprocess.Popen[bytes]] = {}  # those that the proxy should use
 
-    def form(self, size: int, check: Optional[str] = HTTP_CHECK) -> None:
-        """Starts the agents. With a `check`, also starts the backends and calls serve()."""
+    def form(self, size: int, check: Optional[str] = HTTP_CHECK, backends: Optional[slice] = None, tag: str = "",
+             public: bool = False) -> None:
+        """Starts the agents. With a `check`, also starts the backends and calls serve().
+
+        Only the first backend has the instance tag `tag`, and all lookups ask for it.
+        With `public`, each host has a second interface, and its agent must choose an address.
+        """
         self.hosts = create_hosts(size, self._logs)
-        self.backends = self.hosts[1:4 if size >= 4 else 2]
+        self.backends = self.hosts[backends or slice(1, 4 if size >= 4 else 2)]
         voters = 3 if size >= 3 else 1
         self.agents: list[Agent] = []
         for host in self.hosts:
+            if public:
+                host.add_public_interface()
             if self._program == "serf":
                 self.agents.append(Serf(host))
                 continue
             config = f"voter = true\nexpect = {voters}\n" if host in self.hosts[:voters] else ""
+            config += routes.CONFIG if host is self.hosts[0] else ""
             config += f'[tags]\nrole = "{"proxy" if host is self.hosts[0] else "worker"}"\n'
             config += '[[ring]]\nname = "default"\nfilter = {role = "worker"}\n'
             if check and host in self.backends:
                 config += f'[[provide]]\nname = "web"\nport = 8080\n{check}'
-                host.spawn("backend", *backend_command(host, 8080))
-            self.agents.append(Muster(host, config))
+                process = host.spawn("backend", *backend_command(host, 8080))
+                if not tag or host is self.backends[0]:
+                    config += f'tags = ["{tag}"]\n' if tag else ""
+                    self.instances[host, 8080] = process
+            self.agents.append(Muster(host, config, binds_wildcard=public))
         self.musters = [agent for agent in self.agents if isinstance(agent, Muster)]
         for agent in self.agents:
             self.start(agent)
@@ -63,13 +78,20 @@ class Cluster:
         if self.musters:
             run(*self.musters[0].cli, "wait", "--leader", f"--voters={voters}", "--timeout=60s")
         if check:
-            self.serve(len(self.backends))
+            self.serve(tag)
 
-    def serve(self, servers: int) -> None:
-        """Starts the proxy, lets the cluster warm up, and starts the requests. Serf only warms up."""
-        proxy = Proxy(self.musters[0], servers) if self.musters else None
+    def serve(self, tag: str = "") -> None:
+        """Starts the proxy, lets the cluster warm up, and starts the requests and lookups. Serf only warms up."""
+        proxy = Proxy(self.musters[0], len(self.instances), tag) if self.musters else None
         time.sleep(WARM_UP)
-        self._load = Load(proxy) if proxy else None
+        if proxy:
+            self.monitor = routes.RouteMonitor(proxy, tag, self.serving)
+            self._load = Load(proxy)
+
+    def serving(self) -> set[Endpoint]:
+        """Returns the instances that run and that the proxy can reach. It follows the faults and sends no packet."""
+        return {(host.ip, port) for (host, port), process in self.instances.copy().items()
+                if process.poll() is None and self.hosts[0].reaches(host)}
 
     def start(self, agent: Agent) -> None:
         agent.launch([host.ip for host in self.hosts[:3]])
@@ -85,5 +107,7 @@ class Cluster:
         self._skipped_requests = self._load.sent() if self._load else 0
         return seconds_until_stable(condition)
 
-    def request_figures(self) -> dict[str, float]:
-        return self._load.finish(self._skipped_requests) if self._load else {}
+    def traffic_figures(self) -> dict[str, float]:
+        if not self._load or not self.monitor:
+            return {}
+        return self._load.finish(self._skipped_requests) | self.monitor.finish()

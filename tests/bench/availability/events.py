@@ -11,7 +11,8 @@ from harness.waiting import wait_until
 
 from .agents import Muster
 from .cluster import HTTP_CHECK, Cluster, seconds_until_stable
-from .hosts import partition, set_links
+from .hosts import Host, partition, run, set_links
+from .routes import CONSUMERS
 from .web import backend_command, responds
 
 Figures = dict[str, float]
@@ -67,16 +68,18 @@ def deploy(cluster: Cluster, size: int) -> Figures:
 
     cluster.form(size, check=None)
     # A rolling deploy needs two instances, so a single backend host runs both.
-    instances = itertools.product(cluster.musters[1:], (8080, 8081) if size == 2 else (8080,))
-    processes = {instance: start(*instance) for instance in instances}
-    cluster.serve(len(processes))
+    instances = list(itertools.product(cluster.musters[1:], (8080, 8081) if size == 2 else (8080,)))
+    for agent, port in instances:
+        cluster.instances[agent.host, port] = start(agent, port)
+    cluster.serve()
     first = time.monotonic()
     for number in range(5):
         time.sleep(max(0, first + 42 * number - time.monotonic()))
-        for instance, process in processes.items():
+        for agent, port in instances:
+            process = cluster.instances[agent.host, port]
             process.terminate()
             process.wait(30)
-            processes[instance] = start(*instance)
+            cluster.instances[agent.host, port] = start(agent, port)
             time.sleep(2)
     time.sleep(30)
     return {}
@@ -129,6 +132,67 @@ def missed_verdict(cluster: Cluster, size: int) -> Figures:
     return {"seconds": cluster.recovery(lambda: victim.name not in observer.alive())}
 
 
+def crash(host: Host, fault: str) -> None:
+    """After a loss of "power" the host is silent. If only its "processes" die, it refuses connections."""
+    if fault == "power":
+        set_links([host], "down")
+    host.signal_all(signal.SIGKILL)
+
+
+def crashes(cluster: Cluster, size: int, fault: str) -> Figures:
+    """Every host has an instance. All but the proxy's host crash, one after another."""
+    cluster.form(size, backends=slice(size))
+    for host in reversed(cluster.hosts[1:]):
+        crash(host, fault)
+        time.sleep(45)
+    return {}
+
+
+def primary_pauses(cluster: Cluster, size: int) -> Figures:
+    cluster.form(size, backends=slice(1, 3), tag="primary")
+    observer, primary = cluster.agents[:2]
+    for _ in range(2):
+        primary.host.signal_all(signal.SIGSTOP)
+        time.sleep(7)
+        # Only a pause that is reported as a failure leads to a hold.
+        wait_until(lambda: primary.name not in observer.alive(), 30, "the verdict", every=0.1)
+        primary.host.signal_all(signal.SIGCONT)
+        time.sleep(10)
+    held = primary.name not in observer.alive()
+    time.sleep(40)
+    return {"held": int(held)}
+
+
+def port_changes(cluster: Cluster, size: int) -> Figures:
+    cluster.form(size)
+    agent = cluster.musters[1]
+    for old, new in itertools.pairwise(range(8080, 8084)):
+        process = agent.host.spawn("backend", *backend_command(agent.host, new))
+        wait_until(lambda: responds(agent.host, new), 30, f"the backend on port {new}")
+        cluster.instances[agent.host, new] = process
+        agent.config.write_text(agent.config.read_text().replace(f"port = {old}", f"port = {new}"))
+        run(*agent.cli, "reload")
+        time.sleep(5)
+        cluster.instances[agent.host, old].terminate()
+        time.sleep(3)
+    return {}
+
+
+def tunnel_restarts(cluster: Cluster, size: int, lost: str) -> Figures:
+    cluster.form(size, public=True)
+    host = cluster.backends[0]
+    remove, add = {"address": (host.remove_address, host.add_address),
+                   "interface": (host.remove_interface, host.add_interface)}[lost]
+    remove()
+    time.sleep(3)
+    add()
+    seconds = cluster.recovery(cluster.is_whole)
+    time.sleep(20)
+    assert cluster.monitor
+    return {"seconds": seconds,
+            "public": len({ip for ip, _ in cluster.monitor.ever_offered} - {each.ip for each in cluster.hosts})}
+
+
 @dataclasses.dataclass(frozen=True)
 class Row:
     label: str
@@ -154,6 +218,11 @@ def recovery_rows(median: Optional[float] = None, worst: Optional[float] = None)
 NO_FAILED_REQUEST = Row("failed requests", "failed", sum, 0)
 FAILED_REQUESTS = Row("failed requests", "failed", sum)
 FAILED_AFTERWARDS = Row("failed requests after the outage", "failed", sum)
+CRASHES = ("power", "processes")
+
+# These rows apply to every event.
+EXCLUDED = [Row(name, f"excluded_{key}", max, 5) for key, name in CONSUMERS.items()]
+DEAD = [Row(name, f"dead_{key}", max, 20) for key, name in CONSUMERS.items()]
 
 # 24 evenly spaced durations from 15 to 50 s. The stride of 7 gives each size and fault both short and long ones.
 REPAIRS = [(size, fault, round(15 + 35 * (7 * number % 24) / 23, 1)) for number, (size, fault) in
@@ -164,6 +233,10 @@ EVENTS = {
     "deploy": Event("Five rolling deploys, 42 s apart", deploy, [(2,), (4,)], [NO_FAILED_REQUEST]),
     "gossip": Event("The proxy's host loses only gossip", gossip_lost, [(2,), (4,), (8,)],
                     [Row("servers disabled, worst", "disabled", max, 0), NO_FAILED_REQUEST]),
+    "survivor": Event("Of three hosts, one crashes and later another", crashes, [(3, fault) for fault in CRASHES] * 2,
+                      [FAILED_REQUESTS]),
+    "pause": Event("The only primary pauses twice for 7 s", primary_pauses, [(3,), (5,)] * 2,
+                   [Row("trials in which it was held out", "held", sum), FAILED_REQUESTS]),
     "repair": Event("A cable, switch or partition is repaired", repair, REPAIRS,
                     [*recovery_rows(1.5, 5), FAILED_AFTERWARDS], with_serf=True),
     "return": Event("A host returns after being cut off", host_returns, [(3,), (5,), (8,)] * 2,
@@ -173,6 +246,12 @@ EVENTS = {
                      [*recovery_rows(worst=5), FAILED_AFTERWARDS], with_serf=True),
     "addresses": Event("All hosts crash and return at new addresses", new_addresses, [(4,), (2,), (4,), (8,)],
                        [*recovery_rows(worst=5), FAILED_AFTERWARDS], with_serf=True),
+    "crash": Event("One of two hosts crashes", crashes, [(2, fault) for fault in CRASHES] * 2, [FAILED_REQUESTS]),
+    "tunnel": Event("A backend's tunnel is gone for 3 s", tunnel_restarts,
+                    list(itertools.product((2, 3), ("address", "interface"))),
+                    [Row("public addresses offered", "public", sum, 0), *recovery_rows(), FAILED_AFTERWARDS]),
+    "port": Event("The only instance changes its port", port_changes, [(2,), (3,)],
+                  [Row("servers disabled, worst", "disabled", max, 0), NO_FAILED_REQUEST]),
     "restart": Event("A backend's agent is restarted", restart, list(itertools.product((2, 4), CHECKS)),
                      [Row("events on the proxy's host", "events", sum, 0), NO_FAILED_REQUEST]),
     "ring": Event("Four agents are stopped and started in turn", ring, [(1,), (2,)],

@@ -45,7 +45,7 @@ def main(name: str, number: str, program: str, logs: str) -> None:
     event = EVENTS[name]
     cluster = Cluster(program, pathlib.Path(logs))
     figures = event.run(cluster, *event.trials[int(number)])
-    print(json.dumps(figures | cluster.request_figures() | {"stall": stalls.longest, "cpu": cpu_seconds()}))
+    print(json.dumps(figures | cluster.traffic_figures() | {"stall": stalls.longest, "cpu": cpu_seconds()}))
 
 
 if __name__ == "__main__":

@@ -1,6 +1,7 @@
 """nginx as a backend, and as a proxy that `muster services --watch` configures."""
 import concurrent.futures
 import os
+import re
 import socket
 import threading
 import time
@@ -9,7 +10,7 @@ from harness.namespaces import inside
 from harness.waiting import wait_until
 
 from .agents import Muster
-from .hosts import Host
+from .hosts import Endpoint, Host
 
 REQUESTS_PER_SECOND = 10
 REQUEST_TIMEOUT = 2
@@ -43,17 +44,25 @@ def responds(host: Host, port: int) -> bool:
 
 
 class Proxy:
-    def __init__(self, agent: Muster, servers: int) -> None:
-        """Starts nginx and the watch, and waits until that many servers are enabled."""
+    def __init__(self, agent: Muster, servers: int, tag: str) -> None:
+        """Starts nginx and the watch, and waits until that many servers are enabled. An empty `tag` selects all."""
         self.host = agent.host
         self._file = self.host.folder / "web.conf"
+        self._loaded = self.host.folder / "loaded.conf"
         nginx = nginx_command(self.host, 8000, "proxy_pass http://web; proxy_connect_timeout 500ms;",
                               http="include web.conf;")
+        # The watch limits the rate of reloads, so nginx can lag behind the file. The copy shows what it has loaded.
+        reload = ["sh", "-c", 'cp web.conf loaded.new && mv loaded.new loaded.conf && exec "$@"', "sh",
+                  *nginx, "-s", "reload"]
         self.host.spawn("watch", *agent.cli, "services", "web", "--format=nginx", f"--write={self._file}", "--watch",
-                        "--", *nginx, "-s", "reload")
+                        *([f"--instance-tag={tag}"] if tag else []), "--", *reload)
         wait_until(lambda: self._file.exists() and self.enabled() == servers, 60, f"{servers} enabled servers")
         self.host.spawn("proxy", *nginx)
         wait_until(lambda: responds(self.host, 8000), 30, "a response through the proxy")
+
+    def servers(self) -> set[Endpoint]:
+        """Returns the servers that were enabled at nginx's last reload."""
+        return {(ip, int(port)) for ip, port in re.findall(r"server (\S+):(\d+) weight=\d+;", self._loaded.read_text())}
 
     def enabled(self) -> int:
         return self._file.read_text().count("weight=")
