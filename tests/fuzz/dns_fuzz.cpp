@@ -14,14 +14,14 @@ namespace {
 
 Zone make_zone() {
     const std::vector<Bytes> tags{"primary", "v1.2"};
-    std::vector<test::SampleInstance> instances{
+    std::vector<dns::test::SampleInstance> instances{
         {"db", *Endpoint::parse("fd00::1", 5432)},
         {.service = "down", .endpoint = *Endpoint::parse("10.0.1.1", 80), .healthy = false}};
     for (int i = 0; i < 40; ++i)
         instances.push_back({"web", *Endpoint::parse("10.0.0." + std::to_string(i), 80)});
     instances.front().tags = tags;
     instances.back().awaits_tags = true;
-    return test::sample_zone(instances, {{"n1.example", *Endpoint::parse("10.0.2.1", 7946)}});
+    return dns::test::sample_zone(instances, {{"n1.example", *Endpoint::parse("10.0.2.1", 7946)}});
 }
 
 void check(BytesView query, Transport transport, std::size_t max_size, const Zone* zone) {

@@ -4,6 +4,7 @@
 #include "agent/node/service_directory.h"
 #include "agent/ring/rings.h"
 #include "agent/services/announcer.h"
+#include "agent/services/marks.h"
 #include "agent/services/picker.h"
 #include "agent/services/routing_view.h"
 #include "tests/sim/sim.h"
@@ -273,7 +274,9 @@ TEST_CASE("Instances: a drain is marked, even if the marks of earlier drains fil
         offer.drained = true;
         c.announce();
         const auto owner = c.sim.node(InstanceCluster::reader).member(c.sim.name(1));
-        CHECK(services::marks_as_drained(cluster::decode_tags(owner->tags), offer.tag.name));
+        const Bytes counter =
+            services::split_tags({owner->name, owner->endpoint, owner->tags}).counter;
+        CHECK(services::has_mark(counter, services::Mark::Drained, offer.tag.name));
     }
     CHECK(c.healthy().empty());
 }

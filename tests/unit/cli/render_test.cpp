@@ -31,7 +31,7 @@ Members three_members() {
 api::ServicesReply services_of(const Members& members) {
     api::ServicesReply reply;
     for (const api::MemberInfo& member : members) {
-        const Bytes tags = cluster::encode_tags(member.tags).value_or(Bytes());
+        const Bytes tags = *cluster::encode_tags(member.tags);
         for (const services::Instance& each :
              services::instances_of({member.name, member.endpoint, tags})) {
             reply.instances.emplace_back(api::InstanceInfo::of(each)).tags = *each.tags;
