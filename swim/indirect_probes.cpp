@@ -29,9 +29,9 @@ Endpoint reply_address(const Source& source, const Endpoint& from) {
     return Endpoint::from_bytes(source.ip, source.port).value_or(from);
 }
 
-IndirectProbes::IndirectProbes(const Config& config, Sender& sender, Pinger& pinger,
-                               const Slowdown& slowdown)
-    : config_(config), sender_(sender), pinger_(pinger), slowdown_(slowdown) {}
+IndirectProbes::IndirectProbes(const Config& config, const Delegate& delegate, Sender& sender,
+                               Pinger& pinger, const Slowdown& slowdown)
+    : config_(config), delegate_(delegate), sender_(sender), pinger_(pinger), slowdown_(slowdown) {}
 
 void IndirectProbes::request(TimePoint now, const Endpoint& from, const IndirectPing& request,
                              Bytes verdict, Output& out) {
@@ -61,6 +61,8 @@ void IndirectProbes::start(TimePoint now, Relay relay, BytesView name, const End
     // A dead member's address may belong to another cluster by now, so it gets no gossip.
     const auto fill = relay.verdict.empty() ? Sender::Fill::Piggyback : Sender::Fill::Bare;
     pinger_.ping(now, relay.sequence, name, target, out, fill);
+    if (!relay.verdict.empty())
+        relay.subject = name;
     relays_.push_back(std::move(relay));
 }
 
@@ -89,7 +91,8 @@ void IndirectProbes::tick(TimePoint now, Output& out) {
             const BytesView parts[] = {message_};
             sender_.send(relay.requester, parts, Sender::Fill::Piggyback, /*crc=*/false, out);
         }
-        if (!relay.verdict.empty() && now >= relay.expires) {
+        if (!relay.verdict.empty() && now >= relay.expires &&
+            delegate_.find_departure(relay.subject)) {
             const BytesView parts[] = {relay.verdict};
             sender_.send(relay.requester, parts, Sender::Fill::Bare, /*crc=*/false, out);
         }

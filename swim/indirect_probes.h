@@ -2,8 +2,8 @@
 // requester, or sends a nack if no ack arrives (docs/protocol/memberlist.md sections 8.1 and 8.6).
 //
 // A member that probes or suspects a target that is known to be dead has missed the verdict. It
-// gets the verdict once our own ping has gone unanswered too, so a stale verdict is never passed
-// on.
+// gets the verdict once our own ping has gone unanswered too, and only if the target has not
+// returned meanwhile. A stale verdict is therefore never passed on.
 #pragma once
 
 #include <cstdint>
@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "swim/config.h"
+#include "swim/delegate.h"
 #include "swim/output.h"
 #include "swim/pinger.h"
 #include "swim/sender.h"
@@ -20,7 +21,8 @@ namespace muster::swim {
 
 class IndirectProbes {
 public:
-    IndirectProbes(const Config& config, Sender& sender, Pinger& pinger, const Slowdown& slowdown);
+    IndirectProbes(const Config& config, const Delegate& delegate, Sender& sender, Pinger& pinger,
+                   const Slowdown& slowdown);
 
     // Relays a probe. `verdict` is the dead message about its target, or empty if there is none.
     void request(TimePoint now, const Endpoint& from, const IndirectPing& request, Bytes verdict,
@@ -42,12 +44,14 @@ private:
         bool nack = false;
         TimePoint nack_at{};
         TimePoint expires{};
-        Bytes verdict;  // sent when the relay expires
+        Bytes verdict;       // sent when the relay expires
+        Bytes subject = {};  // the member that the verdict is about
     };
 
     void start(TimePoint now, Relay relay, BytesView name, const Endpoint& target, Output& out);
 
     const Config& config_;
+    const Delegate& delegate_;
     Sender& sender_;
     Pinger& pinger_;
     const Slowdown& slowdown_;

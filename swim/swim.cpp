@@ -32,7 +32,7 @@ Swim::Swim(const Config& config, const Delegate& delegate, Random random)
       sweep_(config_, table_, membership_, pinger_, push_pull_, awareness_, random_),
       prober_(config_, table_, membership_, sender_, pinger_, awareness_, slowdown_, notifier_,
               sweep_, random_),
-      indirect_probes_(config_, sender_, pinger_, slowdown_),
+      indirect_probes_(config_, delegate_, sender_, pinger_, slowdown_),
       gossip_(config_, table_, sender_, slowdown_, random_),
       repair_(config_, table_, membership_, sender_, push_pull_, slowdown_, sequences_),
       join_forwarder_(config_, table_, sender_),
@@ -140,13 +140,16 @@ void Swim::handle_suspect(TimePoint now, const Endpoint& from, const Suspect& su
 }
 
 // Returns the dead message about the member `name` at `endpoint`. Returns an empty string if that
-// member has not departed, or if this node's own health makes its view doubtful.
+// member has not departed, if the verdict is a local one, or if this node's own health makes its
+// view doubtful.
 Bytes Swim::verdict_on(BytesView name, const std::optional<Endpoint>& endpoint) const {
     const std::optional<Departure> departure = delegate_.find_departure(name);
+    const Member* member = table_.find(name);
     Bytes message;
+    if (member != nullptr && member->silent)
+        return message;
     if (config_.correct_stale && awareness_.score() == 0 && departure &&
         departure->endpoint == endpoint) {
-        const Member* member = table_.find(name);
         const bool left = member != nullptr && member->state == State::Left;
         encode(Dead{departure->incarnation, name, left ? name : BytesView(config_.name)}, message);
     }

@@ -291,11 +291,13 @@ TEST_CASE("Suspicion: the first member to declare a death has received confirmat
     }
 }
 
-TEST_CASE("Push/pull: it spreads a suspicion when gossip fails") {
+TEST_CASE("Push/pull: a reply spreads a suspicion when gossip fails") {
     const auto seed = GENERATE(from_range(seeds(3)));
     const bool dead = GENERATE(false, true);
     CAPTURE(dead);
-    Sim sim{seed};
+    Options options = lan();
+    options.node.swim.push_pull_interval = 2s;  // so that some member is sure to choose host 0
+    Sim sim{seed, options};
     sim.start(5);
     sim.filter([](const SentDatagram& passage) { return gossips(passage.packet); });
     for (HostId host = 0; host < 4; ++host) {
@@ -325,7 +327,7 @@ TEST_CASE("Push/pull: it spreads a suspicion when gossip fails") {
                    reported(2, MemberEvent::Kind::Suspect) ||
                    reported(3, MemberEvent::Kind::Suspect);
         },
-        23s + 30s));
+        30s));
     for (HostId host = 1; host < 4; ++host)
         CHECK(sim.first(host, 4, Status::Failed) == never);
 }
