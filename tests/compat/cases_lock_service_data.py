@@ -6,7 +6,7 @@ from harness.cases import Run, case
 from harness.lock_api import LockApi
 from harness.services import states
 from harness.waiting import check, check_equal, wait_until
-from lock_service_data import FIXTURE, JOBS, voter_on_copy
+from lock_service_data import FIXTURE, JOBS, may_test_db, voter_on_copy
 from stored_data import DEAD_HOOK, TIMEOUT, checksum, data_directory, hook_calls, members, muster
 
 FIXTURE_SHA256 = "b4dc840fcb7c4b427c33916cca702edd8a720c9719dead3624e9dc8550287d0e"
@@ -54,7 +54,17 @@ def stored_data_of_fb553bee_keeps_services(run: Run) -> None:
     check_includes(members(agent)["failed-peer"], pick(EXPECTED["members"]["failed-peer"], "status", "tags"), "peer")
     wait_until(lambda: states(agent).get("manual@voter") == states(agent).get("web@voter") == "healthy", TIMEOUT,
                lambda: f"the voter's instances: {states(agent)}")
-    check_includes(muster(agent, "services", "db")[0]["instances"], EXPECTED["db"], "the failed member's instances")
+
+    def db():
+        return muster(agent, "services", "db")[0]["instances"]
+
+    # The agent is isolated, so the only instance of db is a reserve until a connection to it has failed.
+    expected = EXPECTED["db"]
+    if may_test_db():
+        wait_until(lambda: not db()[0]["healthy"], TIMEOUT, "a failed connection test")
+    else:
+        expected = [expected[0] | {"healthy": True, "reason": None}]
+    check_includes(db(), expected, "the failed member's instances")
 
 
 @case()

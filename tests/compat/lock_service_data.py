@@ -10,6 +10,7 @@ All settings are the defaults, under which claims and history expire. So the age
 recording. As with record_data.py, do not record while the compatibility tests are running.
 """
 import contextlib
+import socket
 import tempfile
 import time
 from pathlib import Path
@@ -25,6 +26,7 @@ from record_data import CLOCK_OFFSET, RECORDED_AT, RecordedAgent, output_argumen
 from stored_data import ADDRESSES, DEAD_HOOK, PORT, copy_data, hook_calls, members, muster
 
 FIXTURE = Path(__file__).resolve().parent / "data/fb553bee"
+DB_ADDRESS = "10.0.0.9"
 JOBS = [{"Name": name, "Start": RECORDED_AT, "Every": seconds * SECOND}
         for name, seconds in (("hourly", 3600), ("nightly", 86400))]
 
@@ -34,12 +36,20 @@ def voter_config(hook_command: str) -> str:
             + hook(DEAD_HOOK, "service-down, lock-kept", shell=hook_command, retries=0))
 
 
+def may_test_db() -> bool:
+    """Returns true if no route leads to the stored address of db, so that a connection test stays on this machine."""
+    with socket.socket(type=socket.SOCK_DGRAM) as probe:  # Connecting this socket sends nothing.
+        return probe.connect_ex((DB_ADDRESS, 5432)) != 0
+
+
 def voter_on_copy(run: Run) -> MusterAgent:
     """Starts the voter on a copy of the fixture, ten minutes after the recording. Its hook records its calls."""
     cluster = run.cluster()
     agent: MusterAgent = cluster.add("muster", "voter", config=voter_config(Recorder(cluster.directory).shell),
                                      data=True, profile="lan",
                                      extra=["--voter", f"--advertise={ADDRESSES['voter']}:{PORT}"])
+    if not may_test_db():
+        agent.extra.append("--connection-tests=false")
     copy_data(FIXTURE / "voter", agent)
     Clock(agent).step(CLOCK_OFFSET + 600)
     return agent.start()
@@ -77,7 +87,7 @@ def record(output: Path) -> None:
         voter = RecordedAgent("voter", directory, config=voter_config(f"({Recorder(directory).shell}); exit 3"),
                               profile="lan", extra=["--voter", "--expect=1"])
         peer = RecordedAgent("failed-peer", directory, profile="lan",
-                             config=provide("db", 5432, id="main", weight=3, address="10.0.0.9", check="none"))
+                             config=provide("db", 5432, id="main", weight=3, address=DB_ADDRESS, check="none"))
         for agent in (voter, peer):
             stack.callback(agent.stop)
         save_voter(voter, produce(voter, peer), output)

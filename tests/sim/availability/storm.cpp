@@ -168,6 +168,7 @@ StormReport run_availability_storm(std::uint64_t seed, std::string* text) {
     if (seed % 2 == 0) {
         world.config(1).services.front().description.tags = {"primary"};
         world.set_services(1, world.config(1).services);
+        world.run_for(6s);  // the calm period that follows every change
     }
     AvailabilityChecker checker(world);
     RoutingChecker routing(world);

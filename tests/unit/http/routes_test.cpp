@@ -215,7 +215,7 @@ TEST_CASE_METHOD(RoutesFixture, "Routes: a long poll of services returns a fresh
     reply(LongPolls, {}, "\x82\xA5Index\x2A\xA7Members\x90");  // index 42, no members
     receive<api::ServicesRequest>(Current, "services");
     reply(Current, {}, api::encode(api::ServicesReply{.index = 42}));
-    CHECK(*response().body == "{\"index\":42,\"instances\":[],\"incomplete\":[]}\n");
+    CHECK(*response().body == "{\"index\":42,\"instances\":[],\"incomplete\":[],\"doubted\":[]}\n");
 }
 
 TEST_CASE_METHOD(RoutesFixture, "Routes: locks are filtered from one shared list") {

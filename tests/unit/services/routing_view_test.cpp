@@ -153,27 +153,21 @@ TEST_CASE_METHOD(RoutedCluster, "RoutingView: the doubt outlasts the repair, and
 
 TEST_CASE_METHOD(RoutedCluster, "RoutingView: an instance that was down is never used") {
     member("b").offers[1].tag.up = false;
-    SECTION("in doubt") {
+    const std::string event = GENERATE("in doubt", "held out", "left");
+    CAPTURE(event);
+    if (event == "in doubt")
         lose_peers();
-    }
-    SECTION("held out") {
-        set_status("b", Status::Failed);
-        member("b").held_out = true;
-    }
-    SECTION("after a leave") {
-        set_status("b", Status::Left);
-    }
+    else
+        set_status("b", event == "left" ? Status::Left : Status::Failed);
+    member("b").held_out = event == "held out";
     run_for(5s);
     CHECK(healthy().find("db") == std::string::npos);
 }
 
 TEST_CASE_METHOD(RoutedCluster, "RoutingView: an untested instance is only a reserve") {
-    SECTION("because of its port") {
+    config.connection_tests = GENERATE(true, false);
+    if (config.connection_tests)
         config.untested_ports = {80, 5432};
-    }
-    SECTION("because tests are off") {
-        config.connection_tests = false;
-    }
     lose_peers();
     run_for(1min);
     CHECK(healthy() == "db@b web@a");
@@ -203,11 +197,12 @@ TEST_CASE_METHOD(RoutedCluster, "RoutingView: a service's last instance outlasts
 
 TEST_CASE_METHOD(RoutedCluster, "RoutingView: the last capacity is judged after filtering") {
     member("b").offers[0].description.tags = {"primary"};
-    SECTION("held out") {
+    const bool is_held_out = GENERATE(true, false);
+    CAPTURE(is_held_out);
+    if (is_held_out) {
         set_status("b", Status::Failed);
         member("b").held_out = true;
-    }
-    SECTION("damped") {
+    } else {
         member("b").offers[0].tag.up = false;
         CHECK(picks({.instance_tags = {"primary"}}).empty());
         member("b").offers[0].damped = true;
