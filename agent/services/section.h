@@ -1,9 +1,11 @@
 // The service section of a member's document, and the health text in its tag `muster.data`. Pure.
 //
-//     section      [layout, [entry...]]      in msgpack; the entries are sorted by service and ID
-//     entry        [service, ID, description], and for an extra instance also slot, port, weight,
-//     IP description  a string that is empty or holds [[tag...], {meta}, name, ID, host] health
-//     text  base64url digits: five for the layout, then one for every six slots
+// clang-format off
+//     section      [layout, [entry...]] in msgpack; the entries are sorted by service and ID
+//     entry        [service, ID, description], and for an extra one also slot, port, weight, IP
+//     description  a string that is empty or holds [[tag...], {meta}, name, ID, host]
+//     health text  base64url digits: five for the layout, then one for every six slots
+// clang-format on
 //
 // Decoders ignore further elements of these arrays, so a later version can add some.
 #pragma once
