@@ -29,9 +29,9 @@ void append_address(const Endpoint& endpoint, Zone::Records& records) {
 }
 
 // Returns the instance's tags that have a name, in lower case.
-std::set<Bytes> nameable_tags(const Catalog& catalog, Catalog::Ref ref) {
+std::set<Bytes> nameable_tags(std::optional<BytesView> encoded) {
     const services::Description description =
-        catalog.instance(ref).description.value_or(services::Description());
+        services::decode_description(encoded.value_or("")).value_or(services::Description());
     std::set<Bytes> tags;
     for (const Bytes& each : description.tags)
         if (Bytes tag = lower_case(each); is_nameable_tag(tag))
@@ -67,9 +67,10 @@ void Zone::add_service(BytesView service) const {
     std::map<Bytes, std::vector<Catalog::Ref>> by_name;
     for (const Catalog::Ref ref : catalog.candidates(service)) {
         by_name[name].push_back(ref);
-        if (ref.tier != services::Tier::Unusable && !catalog.is_described(ref))
+        const std::optional<BytesView> description = catalog.description(ref);
+        if (ref.tier != services::Tier::Unusable && !description)
             awaiting_tags_.emplace(service);
-        for (const Bytes& tag : nameable_tags(catalog, ref))
+        for (const Bytes& tag : nameable_tags(description))
             by_name[(tag + ".").append(name)].push_back(ref);
     }
     if (!by_name.empty())  // clients choose the names, so unknown ones are not remembered
@@ -83,7 +84,7 @@ void Zone::add_tag_parents() const {
     if (std::exchange(has_tag_parents_, true))
         return;
     for (const Catalog::Ref ref : table_->catalog->candidates({})) {
-        for (const Bytes& tag : nameable_tags(*table_->catalog, ref))
+        for (const Bytes& tag : nameable_tags(table_->catalog->description(ref)))
             if (tag.find('.') == Bytes::npos)
                 names_.try_emplace(backwards("_" + tag + ".service"));
     }

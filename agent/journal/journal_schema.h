@@ -1,4 +1,4 @@
-// The schema of journal.db and its migrations. docs/state.md describes the tables. Never edit a
+// The schema of journal.db and its migrations (docs/internals/storage.md). Never edit a
 // migration step that has been released. Internal to agent/journal.
 #pragma once
 

@@ -3,7 +3,7 @@
 // from which this agent received it.
 //
 // Each response is delayed by a random time, so that the responses of a thousand agents do not
-// arrive at once (docs/ring.md, "Ring status protocol"). Pure.
+// arrive at once (docs/internals/rings.md, "Ring status protocol"). Pure.
 #pragma once
 
 #include <cstddef>

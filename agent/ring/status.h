@@ -1,6 +1,6 @@
 // The query behind `muster ring status`, which requests every agent's ring fingerprints
-// (docs/ring.md, "Ring status protocol"). This file encodes and decodes the responses and
-// determines which agents agree.
+// (docs/internals/rings.md, "Ring status protocol"). This file encodes and decodes the responses
+// and determines which agents agree.
 //
 // The query travels like any other query. This code performs no I/O.
 #pragma once

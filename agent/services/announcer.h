@@ -1,5 +1,5 @@
 // Announcer decides when changes of this agent's instances are gossiped
-// (docs/services.md, "Announcements"). Pure.
+// (docs/internals/services.md, "Announcements"). Pure.
 //
 // A change is announced at once, unless the last announcement was less than announcement_gap ago.
 #pragma once

@@ -270,15 +270,19 @@ BytesView Catalog::id(Ref ref) const {
 }
 
 Endpoint Catalog::endpoint(Ref ref) const {
-    const SectionEntry own = entry(ref);
+    return endpoint(ref, entry(ref));
+}
+
+Endpoint Catalog::endpoint(Ref ref, const SectionEntry& own) const {
     const Endpoint& member = members_[ref.member].host.endpoint;
     return (own.address.is_unspecified() ? member : own.address).plain().with_port(own.port);
 }
 
 std::uint64_t Catalog::fingerprint(Ref ref) const {
-    const Endpoint where = endpoint(ref);
-    const std::optional<BytesView> encoded = description(ref);
-    Bytes text(id(ref));
+    const SectionEntry own = entry(ref);
+    const Endpoint where = endpoint(ref, own);
+    const std::optional<BytesView> encoded = description(ref, own);
+    Bytes text(own.id);
     text += {'/',
              static_cast<char>(where.port() >> 8U),
              static_cast<char>(where.port()),
@@ -290,10 +294,12 @@ std::uint64_t Catalog::fingerprint(Ref ref) const {
     return xxh3_64(text.append(where.ip()).append(encoded.value_or(BytesView())));
 }
 
-// Returns the encoded description, or nullopt if it has not arrived.
 std::optional<BytesView> Catalog::description(Ref ref) const {
+    return description(ref, entry(ref));
+}
+
+std::optional<BytesView> Catalog::description(Ref ref, const SectionEntry& own) const {
     const Published* published = members_[ref.member].host.published.get();
-    const SectionEntry own = entry(ref);
     if (ref.extra || published == nullptr)
         return own.description;
     if (const std::optional<std::size_t> index = published->section.find(own.service, own.id))
@@ -303,8 +309,9 @@ std::optional<BytesView> Catalog::description(Ref ref) const {
 
 Instance Catalog::instance(Ref ref) const {
     const Member& owner = members_[ref.member];
-    const ServiceTag tag = entry(ref).tag(ref.healthy());
-    const std::optional<BytesView> encoded = description(ref);
+    const SectionEntry own = entry(ref);
+    const ServiceTag tag = own.tag(ref.healthy());
+    const std::optional<BytesView> encoded = description(ref, own);
     return {.name = tag.name,
             .member = owner.name,
             .endpoint = tag.endpoint(owner.host.endpoint),

@@ -83,6 +83,8 @@ public:
     }
     BytesView id(Ref ref) const;
     Endpoint endpoint(Ref ref) const;
+    // Returns the encoded description, or nullopt if it has not arrived.
+    std::optional<BytesView> description(Ref ref) const;
     bool is_described(Ref ref) const { return description(ref).has_value(); }
     Match match(Ref ref, const Filter& filter) const;
     // Returns a hash of all that instance() returns, except for the member's tags and suspicion.
@@ -120,7 +122,8 @@ private:
     void judge(const Member& member, Health own, const Endpoint& endpoint, Ref& ref) const;
     std::set<std::pair<BytesView, std::uint64_t>> fingerprints_of(BytesView member) const;
     SectionEntry entry(Ref ref) const;
-    std::optional<BytesView> description(Ref ref) const;
+    std::optional<BytesView> description(Ref ref, const SectionEntry& own) const;
+    Endpoint endpoint(Ref ref, const SectionEntry& own) const;
 
     std::vector<Member> members_;  // sorted by name; only those that may have instances
     TestResults tests_;

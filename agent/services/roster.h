@@ -1,5 +1,5 @@
 // Roster decides which of this agent's instances get a `svc.*` tag, and gives each of the others a
-// slot (docs/instances.md, "Extra instances"). It is a value, so a change can be tried first. Pure.
+// slot (docs/internals/services.md). It is a value, so a change can be tried first. Pure.
 //
 // An instance keeps its tag while it exists, and its slot while its endpoint stays the same. Slots
 // are assigned in a cycle, and no slot is assigned twice under one layout number.

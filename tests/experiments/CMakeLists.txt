@@ -1,5 +1,5 @@
 # Reproduces published experiments in the simulator. See tests/experiments/run.sh and
-# docs/benchmarks.md. They need a release build and take minutes to hours.
+# README.md. They need a release build and take minutes to hours.
 find_package(Threads REQUIRED)
 add_executable(experiments EXCLUDE_FROM_ALL classic.cpp cluster.cpp experiments.cpp lifeguard.cpp lossy.cpp
     outages.cpp overload.cpp partitions.cpp rapid.cpp scale.cpp stragglers.cpp table.cpp variants.cpp)

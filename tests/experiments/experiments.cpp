@@ -1,5 +1,5 @@
 // experiments NAME [--repeats N] [--every N] [--seed S] [--row NAME]... [--jobs N] [--json FILE]:
-// reproduces published experiments in the simulator (docs/benchmarks.md).
+// reproduces published experiments in the simulator (README.md).
 //
 // Prints its progress, then a table. A run's result does not depend on concurrent runs.
 #include <sys/resource.h>

@@ -1,7 +1,7 @@
 #!/bin/bash
 # gate.sh: checks that the simulator reproduces the Lifeguard paper's results for SWIM (Lifeguard
 # disabled) and for Lifeguard. The medians of a few runs must be within 5% of the published ones.
-# Otherwise the simulator's figures in docs/benchmarks.md cannot be trusted. The last line is
+# Otherwise the simulator's figures in README.md cannot be trusted. The last line is
 # `N passed, N failed`.
 set -u
 cd "$(dirname "$0")/../.." || exit 1

@@ -1,4 +1,4 @@
-// Experiments on the traffic that a disturbance causes (docs/benchmarks.md, "Congestion").
+// Experiments on the traffic that a disturbance causes (README.md, "Congestion").
 #pragma once
 
 #include "tests/experiments/experiment.h"

@@ -1,4 +1,4 @@
-// Experiments in which most members become unreachable (docs/benchmarks.md, "Minorities").
+// Experiments in which most members become unreachable (README.md, "Minorities").
 #pragma once
 
 #include "tests/experiments/experiment.h"

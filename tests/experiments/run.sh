@@ -1,6 +1,6 @@
 #!/bin/bash
 # run.sh NAME [ARGUMENTS...]: runs one of the published experiments in the simulator (see
-# docs/benchmarks.md). Without a name, lists the experiments. Makes a release build of the program first.
+# README.md). Without a name, lists the experiments. Makes a release build of the program first.
 set -eu
 cd "$(dirname "$0")/../.."
 log=build/experiments.log

@@ -1,4 +1,4 @@
-// A member offers an instance of a service by setting a tag (docs/services.md, "Wire format"):
+// A member offers an instance by setting a tag (docs/internals/services.md, "Wire format"):
 //
 //     svc.NAME[.ID] = PORT/STATE[/WEIGHT[/ADDRESS]]
 //
