@@ -114,6 +114,13 @@ bool EventSet::contains(history::Kind kind, BytesView subject) const {
     return (kinds_ & history::bit_of(kind)) != 0;
 }
 
+bool EventSet::awaits(const history::Change& change) const {
+    const bool has_service_events =
+        contains(Kind::ServiceUp, {}) || contains(Kind::ServiceDown, {});
+    return contains(change.kind, change.subject) ||
+           (has_service_events && history::is_member_event(change.kind));
+}
+
 std::optional<Kind> EventSet::sample_kind() const {
     for (const KindInfo& info : history::all_kinds())
         if ((kinds_ & history::bit_of(info.kind)) != 0)

@@ -30,6 +30,8 @@ public:
     static Result<EventSet> parse(const std::vector<std::string>& filters);
 
     bool contains(history::Kind kind, BytesView subject) const;
+    // Returns true if the set contains this change, or an event that the journal derives from it.
+    bool awaits(const history::Change& change) const;
     bool contains_query(BytesView name) const;
     bool has_queries() const;
     // Returns a kind in the set other than UserEvent, or nullopt if there is none.

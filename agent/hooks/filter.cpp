@@ -109,7 +109,7 @@ bool Filter::matches(const Change& change) const {
 }
 
 bool Filter::may_match(const Change& change) const {
-    return expressions_->on.contains(change.kind, change.subject);
+    return expressions_->on.awaits(change);
 }
 
 bool Filter::matches_query(BytesView name) const {

@@ -23,7 +23,7 @@ public:
 
     // The member filters pass every change that is not about a member.
     bool matches(const history::Change& change) const;
-    // Checks only `on`, and runs no regex.
+    // Also covers the events that follow from `change`. Checks only `on`, and runs no regex.
     bool may_match(const history::Change& change) const;
     bool matches_query(BytesView name) const;
 

@@ -52,9 +52,8 @@ public:
             read_page(watch);
     }
     bool awaits(const history::Change& change) const override {
-        return std::any_of(watches_.begin(), watches_.end(), [&](const auto& watch) {
-            return watch->events.contains(change.kind, change.subject);
-        });
+        return std::any_of(watches_.begin(), watches_.end(),
+                           [&](const auto& watch) { return watch->events.awaits(change); });
     }
     void on_written(std::uint64_t newest) override {
         newest_ = newest;

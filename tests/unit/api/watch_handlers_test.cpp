@@ -132,6 +132,16 @@ TEST_CASE("RpcSession: awaits the changes that a watch sends, and the user event
     CHECK_FALSE(awaits(Kind::MemberUpdate, "web-1"));
 }
 
+TEST_CASE("RpcSession: a watch of service events awaits the member updates that cause them") {
+    WatchFixture fixture;
+    fixture.watch({.from = {}, .on = GENERATE("service-up", "service-down")});
+    history::Change change;
+    change.kind = Kind::MemberUpdate;
+    CHECK(fixture.conn.session->awaits(change));
+    change.kind = Kind::UserEvent;
+    CHECK_FALSE(fixture.conn.session->awaits(change));
+}
+
 TEST_CASE("watch: sends stored changes from the given number, then new ones") {
     WatchFixture fixture;
     fixture.fake_journal.newest = 5;
