@@ -11,6 +11,15 @@ namespace muster::consul {
 
 using Ref = services::Catalog::Ref;
 
+namespace {
+
+bool selects_one_service(Route route) {
+    return route == Route::CatalogService || route == Route::HealthService ||
+           route == Route::HealthChecks;
+}
+
+}  // namespace
+
 Node Node::of(const services::RoutingTable::Member& member) {
     Node node{.name = member.name,
               .address = member.endpoint.ip_text(),
@@ -88,7 +97,7 @@ bool Catalog::update_service(const Bytes& name, std::uint64_t next) {
             has_changed = true;
         }
         after.entries.push_back(entry);
-        if (ref.healthy() && !catalog.is_alive(ref))
+        if ((ref.healthy() && !catalog.is_alive(ref)) || catalog.has_left(ref))
             after.kept_members.push_back(catalog.member(ref));
     }
     has_changed = has_changed || after.entries.size() != before.entries.size();
@@ -177,18 +186,24 @@ std::vector<Indexed<Instance>> Catalog::instances(BytesView service,
 }
 
 std::uint64_t Catalog::index(const Selection& selection) const {
-    switch (selection.route) {
-        case Route::CatalogService:
-        case Route::HealthService:
-        case Route::HealthChecks: {
-            const auto found = services_.find(services::service_name_for(selection.name));
-            return found != services_.end() ? found->second.index : unknown_index_;
-        }
-        case Route::KeyValue:
-            return 1;  // the store is always empty
-        default:
-            return index_;
-    }
+    if (selection.route == Route::KeyValue)
+        return 1;  // the store is always empty
+    if (!selects_one_service(selection.route))
+        return index_;
+    const auto found = services_.find(services::service_name_for(selection.name));
+    return found != services_.end() ? found->second.index : unknown_index_;
+}
+
+bool Catalog::is_loading(const Selection& selection) const {
+    const services::Catalog& catalog = *table_->catalog;
+    if (!table_->is_loading)
+        return false;
+    if (!selects_one_service(selection.route) || !catalog.incomplete().empty())
+        return true;
+    const std::vector<Ref> refs = catalog.candidates(services::service_name_for(selection.name));
+    return std::any_of(refs.begin(), refs.end(), [&](Ref ref) {
+        return ref.tier != services::Tier::Unusable && !catalog.is_described(ref);
+    });
 }
 
 }  // namespace muster::consul

@@ -74,6 +74,8 @@ public:
     std::uint64_t index() const { return index_; }
     // Returns the index of the answer to `selection`.
     std::uint64_t index(const Selection& selection) const;
+    // Returns true if the answer to `selection` needs a section that the agent still expects.
+    bool is_loading(const Selection& selection) const;
     const Nodes& nodes() const { return nodes_; }
     // Returns muster's names of the services that have instances.
     std::vector<BytesView> services() const;
@@ -89,7 +91,8 @@ private:
     };
     struct Service {
         std::vector<Entry> entries = {};  // sorted by key; empty if the service has vanished
-        // The members that have a healthy instance although they are not alive.
+        // The members whose instance is in use, or listed after a leave, although they are not
+        // alive.
         std::vector<Bytes> kept_members = {};
         std::uint64_t index = 0;
 

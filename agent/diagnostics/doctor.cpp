@@ -52,7 +52,9 @@ std::string rounded(Duration time) {
 void check_connectivity(const Facts& facts, Report& out) {
     const std::string advice =
         "check for a network partition (run muster reachability here and on another host); "
-        "run muster force-leave NAME for members that are gone permanently";
+        "run muster force-leave NAME for members that are gone permanently, but look at "
+        "muster services first, because instances that still accept connections get traffic "
+        "until then";
     if (facts.missing_since) {
         out.warn(Rank::Partition, *facts.missing_since);
         out.add(

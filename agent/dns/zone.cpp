@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "agent/dns/message.h"
+#include "agent/services/section.h"
 
 namespace muster::dns {
 

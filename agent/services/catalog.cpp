@@ -180,8 +180,25 @@ void Catalog::apply_tiers(std::vector<Ref>& refs) const {
             ref.health = is_healthy(ref.tier, best) ? Health::Healthy : ref.health;
             ref.backup = is_backup(ref.tier, best);
         });
-    std::erase_if(refs, [this](Ref ref) {
-        return !ref.healthy() && members_[ref.member].host.status == cluster::Status::Left;
+    std::vector<Ref> listed;
+    std::copy_if(refs.begin(), refs.end(), std::back_inserter(listed), [&](Ref ref) {
+        return ref.healthy() || !has_left(ref) ||
+               (ref.tier == Tier::Reserve && has_unique_tag(ref, refs));
+    });
+    refs = std::move(listed);
+}
+
+// Returns true if the instance has a tag that no healthy instance of its service has.
+// REQUIRES: `all` is sorted by service.
+bool Catalog::has_unique_tag(Ref ref, std::span<const Ref> all) const {
+    const auto peers = std::equal_range(all.begin(), all.end(), ref,
+                                        [](Ref a, Ref b) { return a.service < b.service; });
+    const Description own = instance(ref).description.value_or(Description());
+    return std::any_of(own.tags.begin(), own.tags.end(), [&](const Bytes& tag) {
+        const Filter filter{.instance_tags = {tag}};
+        return std::none_of(peers.first, peers.second, [&](Ref other) {
+            return other.healthy() && match(other, filter) == Match::Yes;
+        });
     });
 }
 

@@ -68,7 +68,7 @@ public:
     // The result for Scope::Tagged depends on no document. Filter it, and then call apply_tiers().
     std::vector<Ref> candidates(BytesView service, Scope scope = Scope::All) const;
     // Marks the backups and the reserves that are needed. Removes the other instances of members
-    // that have left.
+    // that have left, except for the reserves that a later filter by instance tag would need.
     void apply_tiers(std::vector<Ref>& refs) const;
     // Returns the candidates after apply_tiers().
     std::vector<Ref> refs(BytesView service) const;
@@ -80,6 +80,9 @@ public:
     bool is_suspect(Ref ref) const { return members_[ref.member].host.suspect; }
     bool is_alive(Ref ref) const {
         return members_[ref.member].host.status == cluster::Status::Alive;
+    }
+    bool has_left(Ref ref) const {
+        return members_[ref.member].host.status == cluster::Status::Left;
     }
     BytesView id(Ref ref) const;
     Endpoint endpoint(Ref ref) const;
@@ -121,6 +124,7 @@ private:
                      std::vector<Found>& out) const;
     void judge(const Member& member, Health own, const Endpoint& endpoint, Ref& ref) const;
     std::set<std::pair<BytesView, std::uint64_t>> fingerprints_of(BytesView member) const;
+    bool has_unique_tag(Ref ref, std::span<const Ref> all) const;
     SectionEntry entry(Ref ref) const;
     std::optional<BytesView> description(Ref ref, const SectionEntry& own) const;
     Endpoint endpoint(Ref ref, const SectionEntry& own) const;

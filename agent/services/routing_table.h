@@ -31,7 +31,7 @@ struct RoutingTable {
     bool has_joined = true;
     // True while the agent expects some member's section. Lookups that need it must wait.
     bool is_loading = false;
-    // Why a client that replaces its whole list must still wait, or empty.
+    // Why a client that replaces its whole list must wait even without `is_loading`, or empty.
     std::string wait_reason = {};
 };
 

@@ -13,6 +13,8 @@ using cluster::Status;
 constexpr Duration review_gap = std::chrono::milliseconds(100);
 // A starting agent lists its saved members as failed, but normally reaches them within this time.
 constexpr Duration rejoin_time = std::chrono::seconds(1);
+// The longest wait for the first tests after a start. A working instance accepts within this time.
+constexpr Duration first_test_time = std::chrono::milliseconds(500);
 
 bool is_in_doubt(const MembershipState& state) {
     return state.connectivity == swim::Connectivity::Checking ||
@@ -25,6 +27,7 @@ RoutingView::RoutingView(RoutingConfig config, ListHosts list_hosts, TimePoint s
     : config_(std::move(config)),
       list_hosts_(std::move(list_hosts)),
       started_at_(started_at),
+      tests_begin_(started_at + rejoin_time),
       next_review_(started_at) {}
 
 void RoutingView::invalidate() {
@@ -33,6 +36,8 @@ void RoutingView::invalidate() {
 }
 
 void RoutingView::update(TimePoint now, const MembershipState& state) {
+    if (state.has_joined)
+        tests_begin_ = std::min(tests_begin_, now);
     if (is_in_doubt(state)) {
         if (!doubt_)
             doubt_ = Doubt{state.settled_before};
@@ -94,7 +99,8 @@ void RoutingView::rebuild(TimePoint now) {
     std::sort(next.doubted.begin(), next.doubted.end());
     next.catalog = std::make_shared<const Catalog>(
         hosts, table_->catalog.get(), TierInputs{tests_.results(), preferred_tags(hosts)});
-    next.has_joined = state_.has_joined || tests_.has_found_instance();
+    const bool awaits_tests = awaits_first_tests(now, *next.catalog);
+    next.has_joined = (state_.has_joined && !awaits_tests) || tests_.has_found_instance();
     // An agent that has restarted while it is cut off cannot fetch any section.
     next.is_loading = next.catalog->lacks_sections() && (state_.is_loading || doubt_);
     next.wait_reason = wait_reason(now, next, has_peer);
@@ -104,6 +110,17 @@ void RoutingView::rebuild(TimePoint now) {
     for (const Duration uptime : {peer_time, settle_time})
         if (now < started_at_ + uptime)
             table_expires_ = started_at_ + uptime;
+    if (awaits_tests)
+        table_expires_ = tests_begin_ + first_test_time;
+}
+
+// An answer before these tests would lack the instances of all members that the agent cannot reach.
+bool RoutingView::awaits_first_tests(TimePoint now, const Catalog& catalog) const {
+    if (now >= tests_begin_ + first_test_time)
+        return false;
+    const std::set<Endpoint> targets = choose_targets(catalog);
+    return std::any_of(targets.begin(), targets.end(),
+                       [this](const Endpoint& each) { return !tests_.results().contains(each); });
 }
 
 cluster::Tags RoutingView::preferred_tags(const std::vector<Host>& hosts) const {
@@ -122,8 +139,6 @@ std::string RoutingView::wait_reason(TimePoint now, const RoutingTable& table,
         return "not joined yet: this agent does not know the cluster's services";
     if (now < started_at_ + settle_time)
         return "the agent has just started";
-    if (table.is_loading)
-        return "the agent is still fetching the other members' services";
     if (has_peer || now >= started_at_ + peer_time)
         return {};
     // An agent without seeds counts as joined before any member has reached it.
@@ -135,12 +150,12 @@ std::string RoutingView::wait_reason(TimePoint now, const RoutingTable& table,
 
 // A service is tested either completely or not at all. Otherwise its few tested instances would get
 // all of its traffic.
-std::set<Endpoint> RoutingView::choose_targets() const {
+std::set<Endpoint> RoutingView::choose_targets(const Catalog& catalog) const {
     std::set<Endpoint> targets;
     if (!config_.connection_tests)
         return targets;
     const std::vector<std::uint16_t>& untested = config_.untested_ports;
-    for (auto& [service, endpoints] : table_->catalog->doubted_endpoints()) {
+    for (auto& [service, endpoints] : catalog.doubted_endpoints()) {
         std::erase_if(endpoints, [&](const Endpoint& endpoint) {
             return std::find(untested.begin(), untested.end(), endpoint.port()) != untested.end();
         });
@@ -155,10 +170,11 @@ RoutingView::Output RoutingView::tick(TimePoint now, const MembershipState& stat
     Output out;
     if (needs_review_ && now >= next_review_) {
         const std::vector<Bytes> doubted = table(now, state)->doubted;
-        tests_.set_targets(choose_targets(), std::max(now, started_at_ + rejoin_time));
+        if (now >= tests_begin_)
+            tests_.set_targets(choose_targets(*table_->catalog), now);
         out.has_changed = std::exchange(has_changed_, false) || doubted != reviewed_doubted_;
         reviewed_doubted_ = doubted;
-        needs_review_ = false;
+        needs_review_ = now < tests_begin_;
         next_review_ = now + review_gap;
     }
     out.tests = tests_.start_due(now);

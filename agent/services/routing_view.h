@@ -76,7 +76,8 @@ private:
     void rebuild(TimePoint now);
     cluster::Tags preferred_tags(const std::vector<Host>& hosts) const;
     std::string wait_reason(TimePoint now, const RoutingTable& table, bool has_peer) const;
-    std::set<Endpoint> choose_targets() const;
+    std::set<Endpoint> choose_targets(const Catalog& catalog) const;
+    bool awaits_first_tests(TimePoint now, const Catalog& catalog) const;
 
     const RoutingConfig config_;
     const ListHosts list_hosts_;
@@ -84,6 +85,7 @@ private:
     MembershipState state_;
     std::optional<Doubt> doubt_;
     ConnectionTests tests_;
+    TimePoint tests_begin_;  // when the agent joined, or stopped waiting for that
 
     std::shared_ptr<const RoutingTable> table_ = std::make_shared<const RoutingTable>();
     TimePoint table_expires_ = TimePoint::min();

@@ -36,11 +36,36 @@ Result<std::string> ring_disagreement(Client& client, const Bytes& ring,
     return std::string(status->pending ? "a ring change is pending" : "");
 }
 
+// A reserve gets traffic for lack of anything better, which does not show that it works. It counts
+// only on a member that is held out, because that member still reports its checks.
+Result<void> discount_reserves(Client& client, std::vector<api::InstanceInfo>& instances) {
+    const auto is_used_reserve = [](const auto& each) { return each.healthy && each.reserve; };
+    if (std::none_of(instances.begin(), instances.end(), is_used_reserve))
+        return {};
+    const auto list = client.call(commands::members, {});
+    if (!list)
+        return list.error();
+    for (api::InstanceInfo& instance : instances) {
+        const auto is_its_held_out_member = [&](const api::MemberInfo& member) {
+            return member.name == instance.member && member.held_until_ns;
+        };
+        if (is_used_reserve(instance) &&
+            std::none_of(list->members.begin(), list->members.end(), is_its_held_out_member)) {
+            instance.healthy = false;
+            instance.reason = "only a reserve";
+        }
+    }
+    return {};
+}
+
 // Returns why the service does not meet the condition, or an empty string if it does.
 Result<std::string> missing_instances(Client& client, const ServiceCondition& condition) {
-    const auto list = client.call(commands::services, {.name = condition.name.service});
-    if (list)
+    auto list = client.call(commands::services, {.name = condition.name.service});
+    if (list) {
+        if (auto result = discount_reserves(client, list->instances); !result)
+            return result.error();
         return condition.unmet(*list);
+    }
     if (list.error().code == ErrorCode::NotJoined)
         return std::string("the agent has not joined yet");
     return Error{service_error_text(list.error()), list.error().code};

@@ -420,6 +420,13 @@ OptionValue list_field() {
 }
 
 template <auto Member>
+OptionValue ports_field() {
+    OptionValue value = list_field<Member, parse_ports>();
+    value.takes_numbers = true;
+    return value;
+}
+
+template <auto Member>
 OptionValue bool_field() {
     return {ValueKind::Switch, parse_scalar<Member, parse_bool>, show_field<Member>};
 }
@@ -808,7 +815,7 @@ std::vector<Option> all_options() {
         {"", "connection_tests", bool_field<&services::RoutingConfig::connection_tests>(),
          "While this agent is cut off from most members, keep routing to those of their instances "
          "that accept a TCP connection."},
-        {"", "untested_ports", list_field<&services::RoutingConfig::untested_ports, parse_ports>(),
+        {"", "untested_ports", ports_field<&services::RoutingConfig::untested_ports>(),
          "Ports that `connection_tests` must not connect to, such as those of MariaDB and of UDP "
          "services. While this agent is cut off, their instances are used only if no other can "
          "be."},

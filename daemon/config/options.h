@@ -42,6 +42,7 @@ struct OptionValue {
     std::uint64_t max = 0;
     SetDefault set_default = nullptr;  // if null, the default is the field's initializer
     bool keeps_commas = false;         // one string is a single element of this List
+    bool takes_numbers = false;        // so is one integer
 };
 
 // The sections of --help.

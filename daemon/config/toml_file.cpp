@@ -159,6 +159,8 @@ std::optional<std::vector<std::string>> as_text(const toml::node& node, const Op
     }
     if (node.as_string() != nullptr)
         return split_values(value, node.as_string()->get());
+    if (value.takes_numbers && node.is_integer())
+        return std::vector{std::to_string(node.as_integer()->get())};
     if (value.kind != ValueKind::Pairs || node.as_table() == nullptr)
         return as_list(node, source);
     for (const auto& [key, element] : *node.as_table()) {

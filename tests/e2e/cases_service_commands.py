@@ -132,6 +132,19 @@ def a_proxy_in_a_cluster_of_two_fails_over_to_its_own_server(run):
     wait_for_servers(peer)
 
 
+@case(needs="muster")
+def wait_does_not_count_a_reserve(run):
+    cluster = run.cluster()
+    observer = cluster.add("muster", config="connection_tests = false\n").start()
+    peer = cluster.add("muster", tags={"svc.web": "8080/up"}).start(observer)
+    check_equal(observer.cli("wait", "--service=web", "--timeout=20s").returncode, 0, "the wait for a live instance")
+    peer.kill()
+    wait_until(lambda: observer.table()[peer.name][2] == "failed", 60, "the peer's failure")
+    check_equal(observer.cli("pick", "web").returncode, 0, "the pick of the reserve")
+    done = observer.cli("wait", "--service=web", "--timeout=100ms")
+    check(done.returncode == 3 and "only a reserve" in done.stderr, f"wait ended with {done.returncode}: {done.stderr}")
+
+
 @case(budget=180, needs="root")
 def an_isolated_proxy_keeps_the_servers_that_it_can_reach(run):
     world = run.closing(World(4))

@@ -99,6 +99,10 @@ SCENARIOS = [
         Step("the local server stops", lambda site: site.stop_server(0), {1, 2}, failed={1, 2}),
         Step("no server has been tested", Site.check_no_connection_test, {1, 2}, failed={1, 2}),
     ]),
+    Scenario("a_minority_with_blocked_gossip", 5, instance_tags=False, steps=[
+        Step("gossip is blocked", lambda site: site.block_gossip_between(0, 1), set(range(5)),
+             failed={2, 3, 4}, restart=SAME),
+    ]),
     # No hold expires during this scenario.
     Scenario("a_held_out_primary", 3, config='[cluster]\nhold_time = "10m"\n', steps=[
         Step("the primary is held out", lambda site: site.hold_out(1), {0, 2}, failed={1}, primary=True),

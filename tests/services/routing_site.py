@@ -51,6 +51,11 @@ class Site:
     def block_gossip(self):
         self.world.block_gossip(self.hosts[PROXY])
 
+    def block_gossip_between(self, *side):
+        """Blocks the gossip between the hosts in `side` and the others."""
+        hosts = [self.hosts[index] for index in side]
+        self.world.cut_gossip(hosts, [host for host in self.hosts if host not in hosts])
+
     def partition(self, *side):
         """Drops all packets between the hosts in `side` and the others."""
         hosts = [self.hosts[index] for index in side]

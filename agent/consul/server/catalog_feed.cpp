@@ -39,7 +39,7 @@ CatalogFeed::CatalogFeed(const http::SiteContext& context, http::ApiClient& clie
 }
 
 void CatalogFeed::wait_for_change() {
-    if (!last_error_.empty())
+    if (must_poll())
         return refresh();
     // The reply is empty, and serves only as a signal. The request fails if the wait times out.
     client_.call(
@@ -67,7 +67,7 @@ void CatalogFeed::update(const http::SharedTable& table) {
     rested_at_ = std::min(std::max(rested_at_, now) + pause_factor * (now - refresh_began_),
                           now + max_pause);
     const Duration pause = std::max<Duration>(rested_at_ - now - pause_slack,
-                                              last_error_.empty() ? Duration::zero() : retry_pause);
+                                              must_poll() ? retry_pause : Duration::zero());
     const auto micros = std::chrono::ceil<std::chrono::microseconds>(pause).count();
     const timeval time{micros / std::micro::den, micros % std::micro::den};
     event_add(pause_timer_.get(), &time);

@@ -30,6 +30,10 @@ public:
     const std::optional<services::RoutingTable::Member>& self() const { return self_; }
 
 private:
+    // A wait can end without a change of the member list.
+    bool must_poll() const {
+        return !last_error_.empty() || catalog_.is_loading({Route::CatalogServices});
+    }
     void wait_for_change();
     void refresh();
     void update(const http::SharedTable& table);

@@ -53,10 +53,15 @@ void Reads::tick() {
     }
 }
 
-bool Reads::can_answer(Route route) const {
-    if (!has_index(route))
-        return feed_.self().has_value();
-    return route == Route::KeyValue || feed_.last_error().empty();
+// Returns why the selection cannot be answered yet, or an empty string.
+std::string Reads::wait_reason(const Selection& selection) const {
+    if (!has_index(selection.route))
+        return feed_.self() ? "" : feed_.last_error();
+    if (selection.route == Route::KeyValue)
+        return {};
+    if (feed_.last_error().empty() && feed_.catalog().is_loading(selection))
+        return "the agent is still fetching the other members' services";
+    return feed_.last_error();
 }
 
 // A higher index than the current one is due too. It comes from another agent, or from a run before
@@ -64,7 +69,7 @@ bool Reads::can_answer(Route route) const {
 bool Reads::is_due(const Waiting& waiting, TimePoint now) const {
     const Query& query = waiting.query;
     const Duration waited = now - waiting.since;
-    if (!can_answer(query.selection.route))
+    if (!wait_reason(query.selection).empty())
         return waited >= std::min(query.wait, startup_wait);
     return !has_index(query.selection.route) || waited >= query.wait ||
            query.index != feed_.catalog().index(query.selection);
@@ -72,8 +77,8 @@ bool Reads::is_due(const Waiting& waiting, TimePoint now) const {
 
 void Reads::answer(const Query& query, const http::SharedExchange& exchange) {
     const Route route = query.selection.route;
-    if (!can_answer(route))
-        return exchange->respond(error_response(http::unavailable, feed_.last_error()));
+    if (const std::string reason = wait_reason(query.selection); !reason.empty())
+        return exchange->respond(error_response(http::unavailable, reason));
     if (!has_index(route)) {
         return exchange->respond(
             http::make_response(render_agent(route, *feed_.self(), datacenter_)));

@@ -34,7 +34,7 @@ private:
         TimePoint since;
     };
 
-    bool can_answer(Route route) const;
+    std::string wait_reason(const Selection& selection) const;
     bool is_due(const Waiting& waiting, TimePoint now) const;
     void answer(const Query& query, const http::SharedExchange& exchange);
     http::Response indexed_response(const Selection& selection, Body body) const;

@@ -272,6 +272,12 @@ void add_service_commands(CommandTable& table) {
          "services web --format nginx --write web.conf --watch -- nginx -s reload",
          "The nginx and haproxy formats print an upstream block or a backend section in "
          "which unhealthy instances are disabled. nginx-servers prints only the server lines.\n\n"
+         "`healthy (by connection test)` means that this agent is cut off from the member, which "
+         "JSON "
+         "lists in `doubted`, but can connect to the instance. A `(reserve)` is in use only "
+         "because "
+         "no other instance is healthy. A `(backup)` is not in the zone that `prefer_tag` "
+         "selects.\n\n"
          "The table shows (+N) for instance tags and meta that do not fit, and ? until they have "
          "arrived. "
          "JSON has all `instance_tags` and `meta`, and `incomplete` names the members whose "

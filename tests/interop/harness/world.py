@@ -125,6 +125,15 @@ class World:
             other.run(*rule, *sources, "meta", "l4proto", "{ tcp, udp }", "th", "dport", str(PORT), "drop")
         host.run(*rule, "iifname", "eth0", "tcp", "sport", str(PORT), "drop")
 
+    def cut_gossip(self, some, others):
+        """Drops the gossip between two groups of hosts. Other ports stay reachable."""
+        for sources, targets in ((some, others), (others, some)):
+            addresses = "{ " + ", ".join(source.ip for source in sources) + " }"
+            for target in targets:
+                for end in ("sport", "dport"):
+                    target.run("nft", "add", "rule", "inet", "faults", "arriving", "ip", "saddr", addresses,
+                               "meta", "l4proto", "{ tcp, udp }", "th", end, str(PORT), "drop")
+
     def lose(self, percent, hosts=None):
         """So many of a hundred packets from elsewhere are lost on their way into `hosts` (all, if not given)."""
         for host in hosts or self.hosts:

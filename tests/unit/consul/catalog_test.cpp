@@ -51,6 +51,34 @@ TEST_CASE_METHOD(SampleCatalog, "Consul catalog: a change raises only its own se
     CHECK(catalog.index() == 1001);
 }
 
+TEST_CASE_METHOD(SampleCatalog, "Consul catalog: a lookup by tag outlasts its member's leave") {
+    members[1].offers[1].description.tags = {"primary"};
+    set_status("b", Status::Left);
+    update();
+    Selection selection{Route::HealthService, "web"};
+    selection.passing = true;
+    CHECK_THAT(body(selection), !Contains(R"("Node":"b")"));
+    selection.tags = {"primary"};
+    CHECK_THAT(body(selection), Contains(R"("Node":"b")") && !Contains("critical"));
+
+    members[0].offers[0].description.tags = {"primary"};
+    update();
+    CHECK_THAT(body({Route::CatalogService, "web"}), !Contains(R"("Node":"b")"));
+}
+
+TEST_CASE_METHOD(SampleCatalog, "Consul catalog: only the answers that need a section wait") {
+    state.is_loading = true;
+    members[2].offers = {sample_offer("api")};
+    members[1].lacks_section = true;
+    update();
+    CHECK(catalog.is_loading({Route::CatalogServices}));
+    CHECK(catalog.is_loading({Route::HealthService, "web"}));
+    CHECK_FALSE(catalog.is_loading({Route::HealthService, "api"}));
+    members[1].hides_extras = true;
+    update();
+    CHECK(catalog.is_loading({Route::HealthService, "api"}));
+}
+
 TEST_CASE_METHOD(SampleCatalog, "Consul catalog: a node's change raises its services' indexes") {
     members[0].tags["zone"] = "east";
     update();

@@ -88,6 +88,12 @@ TEST_CASE("load: an empty configuration gives the defaults") {
     CHECK(s.agent.node.swim.probe_interval == 1s);
 }
 
+TEST_CASE("load: untested_ports is one port or a list, with or without quotes") {
+    World world;
+    world.file = std::string("untested_ports = ") + GENERATE("53", "[53]", R"("53")", R"(["53"])");
+    CHECK(world.settings().agent.routing.untested_ports == std::vector<std::uint16_t>{53});
+}
+
 TEST_CASE("load: only root and systemd services have a default data directory") {
     World world;
     world.is_root = GENERATE(true, false);

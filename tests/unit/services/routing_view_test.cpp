@@ -248,10 +248,24 @@ TEST_CASE_METHOD(RoutedCluster, "RoutingView: waits for a lost member's section 
     member("b").lacks_section = true;
     run_for(1h);
     CHECK(table()->is_loading);
-    CHECK_FALSE(table()->wait_reason.empty());
     dead = {"10.0.0.2"};
     run_for(11s);
-    CHECK(table()->wait_reason.empty());
+    CHECK_FALSE(table()->is_loading);
+}
+
+TEST_CASE_METHOD(RoutedCluster, "RoutingView: an agent that restarts in a minority tests first") {
+    lose_peers();
+    restart();
+    CHECK_FALSE(table()->has_joined);
+    const std::vector<Endpoint> tests = view().tick(now, state).tests;
+    REQUIRE(tests.size() == 3);
+    const bool is_c_silent = GENERATE(false, true);
+    for (const Endpoint& endpoint : tests)
+        if (!is_c_silent || endpoint.ip_text() == "10.0.0.2")
+            view().on_test(now, endpoint, /*connected=*/true);
+    CHECK(view().table(now, state)->has_joined == !is_c_silent);
+    CHECK(view().table(now + 500ms, state)->has_joined);
+    CHECK(healthy() == (is_c_silent ? "db@b web@a web@b" : all));
 }
 
 TEST_CASE_METHOD(RoutedCluster, "RoutingView: a whole list waits for first checks and for peers") {
