@@ -177,7 +177,8 @@ std::vector<Indexed<Instance>> Catalog::instances(BytesView service,
     const services::Catalog& catalog = *table_->catalog;
     for (const Ref ref : catalog.refs(service)) {
         const Entry* const entry = found->second.find(key_of(ref));
-        if (entry != nullptr && filter(nodes_.at(catalog.member(ref)).value)) {
+        const auto node = nodes_.find(catalog.member(ref));
+        if (entry != nullptr && node != nodes_.end() && filter(node->second.value)) {
             all.push_back(
                 {Instance::of(api::InstanceInfo::of(catalog.instance(ref))), entry->indexes});
         }

@@ -307,6 +307,7 @@ std::uint64_t Catalog::fingerprint(Ref ref) const {
              static_cast<char>(ref.health),
              static_cast<char>(ref.tier),
              static_cast<char>(ref.backup),
+             static_cast<char>(members_[ref.member].host.status),
              static_cast<char>(encoded.has_value())};
     return xxh3_64(text.append(where.ip()).append(encoded.value_or(BytesView())));
 }

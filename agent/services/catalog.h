@@ -90,7 +90,8 @@ public:
     std::optional<BytesView> description(Ref ref) const;
     bool is_described(Ref ref) const { return description(ref).has_value(); }
     Match match(Ref ref, const Filter& filter) const;
-    // Returns a hash of all that instance() returns, except for the member's tags and suspicion.
+    // Returns a hash of the member's status and of what instance() returns, except for the member's
+    // tags and suspicion.
     std::uint64_t fingerprint(Ref ref) const;
 
     // Returns the services that have an instance on `member`.

@@ -1,6 +1,8 @@
 #include "agent/consul/catalog.h"
 
+#include <array>
 #include <catch2/catch.hpp>
+#include <regex>
 
 #include "agent/consul/render.h"
 #include "tests/support/sample_cluster.h"
@@ -53,8 +55,10 @@ TEST_CASE_METHOD(SampleCatalog, "Consul catalog: a change raises only its own se
 
 TEST_CASE_METHOD(SampleCatalog, "Consul catalog: a lookup by tag outlasts its member's leave") {
     members[1].offers[1].description.tags = {"primary"};
-    set_status("b", Status::Left);
-    update();
+    for (const Status status : {Status::Leaving, Status::Left}) {
+        set_status("b", status);
+        update();
+    }
     Selection selection{Route::HealthService, "web"};
     selection.passing = true;
     CHECK_THAT(body(selection), !Contains(R"("Node":"b")"));
@@ -64,6 +68,36 @@ TEST_CASE_METHOD(SampleCatalog, "Consul catalog: a lookup by tag outlasts its me
     members[0].offers[0].description.tags = {"primary"};
     update();
     CHECK_THAT(body({Route::CatalogService, "web"}), !Contains(R"("Node":"b")"));
+}
+
+TEST_CASE("Consul catalog: a series of updates gives the same answers as one") {
+    constexpr std::array statuses{Status::Alive, Status::Leaving, Status::Left, Status::Failed};
+    const auto answers = [](const SampleCatalog& sample) {
+        const std::string all = sample.body({Route::HealthState, "any"}) +
+                                sample.body({Route::HealthService, "web"}) +
+                                sample.body({Route::CatalogService, "db"});
+        return std::regex_replace(all, std::regex(R"(Index":\d+)"), "");
+    };
+    const bool is_isolated = GENERATE(false, true);
+    const bool has_tag = GENERATE(false, true);
+    for (const Status first : statuses) {
+        for (const Status second : statuses) {
+            CAPTURE(is_isolated, has_tag, first, second);
+            SampleCatalog sample;
+            if (is_isolated)
+                sample.state.connectivity = swim::Connectivity::Isolated;
+            if (has_tag)
+                sample.members[1].offers[1].description.tags = {"primary"};
+            for (const Status status : {first, second}) {
+                sample.set_status("b", status);
+                sample.update();
+            }
+            const std::string updated = answers(sample);
+            sample.catalog = {};
+            sample.update();
+            CHECK(updated == answers(sample));
+        }
+    }
 }
 
 TEST_CASE_METHOD(SampleCatalog, "Consul catalog: only the answers that need a section wait") {
