@@ -142,7 +142,7 @@ def wait_does_not_count_a_reserve(run):
     wait_until(lambda: observer.table()[peer.name][2] == "failed", 60, "the peer's failure")
     check_equal(observer.cli("pick", "web").returncode, 0, "the pick of the reserve")
     done = observer.cli("wait", "--service=web", "--timeout=100ms")
-    check(done.returncode == 3 and "only a reserve" in done.stderr, f"wait ended with {done.returncode}: {done.stderr}")
+    check(done.returncode == 3 and "only a reserve" in done.stdout, f"wait ended with {done.returncode}: {done.stdout}")
 
 
 @case(budget=180, needs="root")
