@@ -142,6 +142,27 @@ TEST_CASE("outages: a suspicion of a dead member is answered with the verdict") 
     CHECK(verdicts == 1);
 }
 
+TEST_CASE("outages: a verdict is not sent if its member returns during the last ping") {
+    Sim sim{GENERATE(from_range(seeds(2))), SmallCluster::options()};
+    const SmallCluster cluster(sim, 4);
+    sim.kill(3);
+    sim.run_for(20s);
+    std::size_t verdicts = 0;
+    sim.tap([&](const SentDatagram& sent) {
+        verdicts += one_if(sent.to == HostId{1} && carries<swim::Dead>(sent.packet));
+    });
+    Bytes packet;
+    swim::encode(swim::Suspect{sim.sees(0, 3).incarnation, sim.name(3), sim.name(1)}, packet);
+    sim.inject(0, sim.endpoint(1), packet);
+    sim.run_for(10ms);
+    sim.boot(3);
+    sim.join(3, {0});
+    REQUIRE(sim.run_until([&] { return sim.sees(0, 3, Status::Alive); }, 400ms));
+    verdicts = 0;
+    sim.run_for(1s);
+    CHECK(verdicts == 0);
+}
+
 TEST_CASE("outages: a member that missed a verdict has it within 5 s of its network's return") {
     Sim sim{GENERATE(from_range(seeds(2))), SmallCluster::options()};
     const std::size_t size = GENERATE(3U, 5U, 10U);
