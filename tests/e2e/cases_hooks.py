@@ -212,7 +212,9 @@ def what_members_and_events_say_reaches_a_hook_byte_by_byte_and_runs_nothing(run
 # ---- restarts and reloads ----
 
 def told_of(recorder, name, since=0) -> list:
-    return [(call["MUSTER_EVENT"].decode(), call["MUSTER_MEMBER"].decode()) for call in recorder.calls(name)[since:]]
+    """Lists each delivery once. A hook runs again if the agent was killed before it had recorded the result."""
+    calls = {call["MUSTER_KEY"]: call for call in recorder.calls(name)}
+    return [(call["MUSTER_EVENT"].decode(), call["MUSTER_MEMBER"].decode()) for call in calls.values()][since:]
 
 
 @case(budget=90)
@@ -241,7 +243,7 @@ def after_a_restart_hooks_are_told_of_differences_and_once_of_the_start(run):
     fire(agent, "end")
     wait_until(lambda: any(row["event"] == "user" for row in history(agent)), 10, "the last change written down")
     rows = [row for row in history(agent) if row["event"] in on.split(",")]
-    wait_until(lambda: len(recorder.calls()) >= len(rows), 15, "a call for each change")
+    wait_until(lambda: len(told_of(recorder, "note")) >= len(rows), 15, "a call for each change")
     check_equal(told_of(recorder, "note"), [(row["event"], row.get("member", "") if row["event"] != "start" else "") for row in rows],
                 "calls and changes")
     after = told_of(recorder, "note", 5)

@@ -85,11 +85,14 @@ std::string World::start_error() {
 }
 
 void World::until(const std::function<bool()>& condition) {
-    const auto limit = std::chrono::steady_clock::now() + std::chrono::seconds(20);
+    // Only time without work counts. The work can be many times slower with sanitizers and load.
+    Duration idle{};
     while (!condition()) {
-        REQUIRE(std::chrono::steady_clock::now() < limit);
+        REQUIRE(idle < std::chrono::seconds(20));
+        const auto before = std::chrono::steady_clock::now();
         loop.restart();
-        loop.run_one_for(std::chrono::milliseconds(5));
+        if (loop.run_one_for(std::chrono::milliseconds(5)) == 0)
+            idle += std::chrono::steady_clock::now() - before;
     }
 }
 
