@@ -141,7 +141,7 @@ function(muster_static_program target)
     get_target_property(folder ${target} SOURCE_DIR)
     get_target_property(libraries ${target} LINK_LIBRARIES)
     list(TRANSFORM sources PREPEND ${folder}/)
-    add_executable(${target}_static EXCLUDE_FROM_ALL ${sources} agent/os/static_nss.cpp)
+    add_executable(${target}_static EXCLUDE_FROM_ALL ${sources} agent/platform/os/static_nss.cpp)
     target_compile_options(${target}_static PRIVATE $<TARGET_PROPERTY:${target},COMPILE_OPTIONS>)
     # -static-pie must follow the -pie that CMake adds.
     target_link_libraries(${target}_static PRIVATE ${libraries} -static-pie)

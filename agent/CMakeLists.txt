@@ -1,37 +1,37 @@
-add_subdirectory(format)
-add_subdirectory(os)
-add_subdirectory(log)
-add_subdirectory(process)
-add_subdirectory(net)
-add_subdirectory(election)
-add_subdirectory(locks)
-add_subdirectory(cluster)
-add_subdirectory(data)
-add_subdirectory(ring)
-add_subdirectory(services)
-add_subdirectory(history)
-add_subdirectory(node)
-add_subdirectory(sim)
-add_subdirectory(events)
-add_subdirectory(store)
-add_subdirectory(journal)
-add_subdirectory(hooks)
-add_subdirectory(api)
-add_subdirectory(registry)
-add_subdirectory(diagnostics)
+add_subdirectory(platform/format)
+add_subdirectory(platform/log)
+add_subdirectory(platform/net)
+add_subdirectory(platform/os)
+add_subdirectory(platform/process)
+add_subdirectory(core/cluster)
+add_subdirectory(core/election)
+add_subdirectory(core/node)
+add_subdirectory(core/ring)
+add_subdirectory(features/data)
+add_subdirectory(features/diagnostics)
+add_subdirectory(features/events)
+add_subdirectory(features/history)
+add_subdirectory(features/hooks)
+add_subdirectory(features/locks)
+add_subdirectory(features/services)
+add_subdirectory(storage/journal)
+add_subdirectory(storage/store)
+add_subdirectory(frontends/api)
+add_subdirectory(frontends/consul)
+add_subdirectory(frontends/dns)
+add_subdirectory(frontends/http)
+add_subdirectory(frontends/registry)
 add_subdirectory(client)
-add_subdirectory(dns)
-add_subdirectory(http)
-add_subdirectory(consul)
+add_subdirectory(sim)
 
 # The agent: runs the node (runtime/) and serves the API from it (controllers/).
 add_library(muster_agent STATIC
     agent.cpp
-    command_socket.cpp
-    http_frontend.cpp
+    controllers/command_socket.cpp
     controllers/config_reloader.cpp
     controllers/data_controller.cpp
     controllers/history_controller.cpp
+    controllers/http_frontend.cpp
     controllers/leader_controller.cpp
     controllers/lock_controller.cpp
     controllers/member_controller.cpp

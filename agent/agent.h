@@ -11,20 +11,20 @@
 #include <string>
 #include <vector>
 
-#include "agent/api/backend/backend.h"
-#include "agent/api/server/config.h"
-#include "agent/consul/config.h"
 #include "agent/controllers/agent_status.h"
 #include "agent/controllers/reloaded_config.h"
-#include "agent/dns/config.h"
-#include "agent/history/retention.h"
-#include "agent/hooks/spec.h"
-#include "agent/http/server.h"
-#include "agent/log/log.h"
-#include "agent/node/node.h"
-#include "agent/registry/config.h"
-#include "agent/services/routing_config.h"
-#include "agent/services/spec.h"
+#include "agent/core/node/node.h"
+#include "agent/features/history/retention.h"
+#include "agent/features/hooks/spec.h"
+#include "agent/features/services/routing_config.h"
+#include "agent/features/services/spec.h"
+#include "agent/frontends/api/backend/backend.h"
+#include "agent/frontends/api/server/config.h"
+#include "agent/frontends/consul/config.h"
+#include "agent/frontends/dns/config.h"
+#include "agent/frontends/http/server.h"
+#include "agent/frontends/registry/config.h"
+#include "agent/platform/log/log.h"
 #include "swim/base/endpoint.h"
 #include "swim/base/result.h"
 #include "swim/base/token_bucket.h"
@@ -43,7 +43,7 @@ struct AgentConfig {
     Endpoint bind;                      // port 0 selects a port that is free for UDP and TCP
     std::optional<Endpoint> advertise;  // port 0 means the bound port; may have only a port
     bool prefer_ipv4 = false;           // with a dual-stack bind, use IPv6 only where IPv4 fails
-    std::vector<std::string> seeds;     // in the syntax of agent/net/seed.h
+    std::vector<std::string> seeds;     // in the syntax of agent/platform/net/seed.h
     std::string discover;               // the cluster's name in mDNS; empty: mDNS is off
     Bytes label;                        // empty: packets carry no label
     swim::Keyring keyring;              // empty: gossip is not encrypted

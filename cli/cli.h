@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/api/protocol/socket_path.h"
+#include "agent/frontends/api/protocol/socket_path.h"
 #include "cli/command.h"
 
 namespace muster::cli {

@@ -8,8 +8,8 @@
 #include <set>
 #include <utility>
 
-#include "agent/format/escape.h"
-#include "agent/format/suggest.h"
+#include "agent/platform/format/escape.h"
+#include "agent/platform/format/suggest.h"
 #include "cli/help.h"
 
 namespace muster::cli {

@@ -1,6 +1,6 @@
 #include "cli/context.h"
 
-#include "agent/format/escape.h"
+#include "agent/platform/format/escape.h"
 
 namespace muster::cli {
 

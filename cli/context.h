@@ -7,7 +7,7 @@
 #include <type_traits>
 #include <utility>
 
-#include "agent/api/client/client.h"
+#include "agent/frontends/api/client/client.h"
 #include "cli/exit_status.h"
 #include "swim/base/result.h"
 

@@ -9,7 +9,7 @@
 #include <ctime>
 #include <utility>
 
-#include "agent/format/duration.h"
+#include "agent/platform/format/duration.h"
 
 namespace muster::cli {
 

@@ -11,9 +11,9 @@
 #include <type_traits>
 #include <vector>
 
-#include "agent/api/protocol/time_spec.h"
-#include "agent/format/escape.h"
-#include "agent/format/input.h"
+#include "agent/frontends/api/protocol/time_spec.h"
+#include "agent/platform/format/escape.h"
+#include "agent/platform/format/input.h"
 #include "swim/base/result.h"
 #include "swim/base/time.h"
 

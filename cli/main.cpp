@@ -4,7 +4,7 @@
 #include <cstdio>
 #include <cstdlib>
 
-#include "agent/os/inherited.h"
+#include "agent/platform/os/inherited.h"
 #include "cli/cli.h"
 #include "swim/base/errno_text.h"
 

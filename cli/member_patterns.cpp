@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <array>
 
-#include "agent/format/input.h"
-#include "agent/format/regex.h"
+#include "agent/platform/format/input.h"
+#include "agent/platform/format/regex.h"
 
 namespace muster::cli {
 

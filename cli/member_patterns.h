@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "agent/api/protocol/members.h"
+#include "agent/frontends/api/protocol/members.h"
 
 namespace muster::cli {
 

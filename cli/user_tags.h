@@ -4,10 +4,10 @@
 #include <string>
 #include <vector>
 
-#include "agent/cluster/tags/muster_tag.h"
-#include "agent/cluster/tags/service_tag.h"
-#include "agent/data/tag.h"
-#include "agent/format/escape.h"
+#include "agent/core/cluster/tags/muster_tag.h"
+#include "agent/core/cluster/tags/service_tag.h"
+#include "agent/features/data/tag.h"
+#include "agent/platform/format/escape.h"
 #include "cli/table.h"
 
 namespace muster::cli {

@@ -2,7 +2,6 @@
 add_library(muster_daemon STATIC
     config/addresses.cpp
     config/check_tables.cpp
-    config/consul_files.cpp
     config/effective.cpp
     config/environment.cpp
     config/event_handler.cpp
@@ -11,9 +10,6 @@ add_library(muster_daemon STATIC
     config/flags.cpp
     config/help.cpp
     config/hook_tables.cpp
-    config/import_consul.cpp
-    config/import_output.cpp
-    config/import_serf.cpp
     config/keyring_source.cpp
     config/load.cpp
     config/normalize.cpp
@@ -21,15 +17,19 @@ add_library(muster_daemon STATIC
     config/origin.cpp
     config/provide_tables.cpp
     config/ring_tables.cpp
-    config/serf_config.cpp
-    config/serf_flags.cpp
-    config/serf_limits.cpp
     config/spec_warnings.cpp
     config/table_reader.cpp
     config/toml_file.cpp
     config/toml_text.cpp
     config/validate.cpp
     directories.cpp
+    import/consul_files.cpp
+    import/import_consul.cpp
+    import/import_output.cpp
+    import/import_serf.cpp
+    import/serf_config.cpp
+    import/serf_flags.cpp
+    import/serf_limits.cpp
     lifecycle/sd_notify.cpp
     lifecycle/shutdown_mode.cpp
     lifecycle/signals.cpp

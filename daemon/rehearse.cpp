@@ -7,7 +7,7 @@
 #include <cstdio>
 #include <ctime>
 
-#include "agent/format/encoder.h"
+#include "agent/platform/format/encoder.h"
 #include "agent/sim/scenarios.h"
 #include "daemon/resident_memory.h"
 

@@ -2,7 +2,7 @@
 //
 // Every component appends to an Output that the caller owns. There are no callbacks. Datagrams and
 // streams are sent to the network. Events, user messages and user states go to the layer above
-// (agent/node/node.h), which turns them into what clients see.
+// (agent/core/node/node.h), which turns them into what clients see.
 #pragma once
 
 #include <cstdint>

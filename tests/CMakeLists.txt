@@ -40,7 +40,7 @@ if(TARGET muster_standard_headers)
     target_precompile_headers(muster_test_headers PRIVATE
         <algorithm> <array> <catch2/catch.hpp> <chrono> <deque> <filesystem> <fstream> <functional> <map>
         <memory> <optional> <set> <span> <sstream> <string> <thread> <variant> <vector>
-        ${PROJECT_SOURCE_DIR}/agent/history/change.h ${PROJECT_SOURCE_DIR}/agent/node/node.h)
+        ${PROJECT_SOURCE_DIR}/agent/features/history/change.h ${PROJECT_SOURCE_DIR}/agent/core/node/node.h)
 endif()
 function(muster_use_test_headers name)
     if(TARGET muster_test_headers)

@@ -1,12 +1,12 @@
 // Implements client::Agent. Each request is retried until it succeeds or the timeout expires.
 #include <utility>
 
-#include "agent/api/protocol/data.h"
-#include "agent/api/protocol/leader.h"
-#include "agent/api/protocol/local_services.h"
-#include "agent/api/protocol/locks.h"
-#include "agent/api/protocol/services.h"
 #include "agent/client/session.h"
+#include "agent/frontends/api/protocol/data.h"
+#include "agent/frontends/api/protocol/leader.h"
+#include "agent/frontends/api/protocol/local_services.h"
+#include "agent/frontends/api/protocol/locks.h"
+#include "agent/frontends/api/protocol/services.h"
 
 namespace muster::client {
 

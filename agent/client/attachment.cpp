@@ -4,11 +4,11 @@
 #include <thread>
 #include <utility>
 
-#include "agent/api/protocol/data.h"
-#include "agent/api/protocol/local_services.h"
-#include "agent/api/protocol/services.h"
 #include "agent/client/session.h"
-#include "agent/os/signals.h"
+#include "agent/frontends/api/protocol/data.h"
+#include "agent/frontends/api/protocol/local_services.h"
+#include "agent/frontends/api/protocol/services.h"
+#include "agent/platform/os/signals.h"
 
 namespace muster::client {
 

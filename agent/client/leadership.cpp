@@ -6,11 +6,11 @@
 #include <thread>
 #include <utility>
 
-#include "agent/api/client/lease.h"
-#include "agent/api/protocol/leader.h"
 #include "agent/client/session.h"
-#include "agent/os/clock.h"
-#include "agent/os/signals.h"
+#include "agent/frontends/api/client/lease.h"
+#include "agent/frontends/api/protocol/leader.h"
+#include "agent/platform/os/clock.h"
+#include "agent/platform/os/signals.h"
 
 namespace muster::client {
 

@@ -7,7 +7,7 @@
 
 #include "agent/client/ring_copy.h"
 #include "agent/client/session.h"
-#include "agent/os/signals.h"
+#include "agent/platform/os/signals.h"
 
 namespace muster::client {
 

@@ -9,12 +9,12 @@
 #include <thread>
 #include <utility>
 
-#include "agent/api/client/lease.h"
-#include "agent/api/client/lock_exchange.h"
 #include "agent/client/session.h"
-#include "agent/locks/holder.h"
-#include "agent/os/clock.h"
-#include "agent/os/signals.h"
+#include "agent/features/locks/holder.h"
+#include "agent/frontends/api/client/lease.h"
+#include "agent/frontends/api/client/lock_exchange.h"
+#include "agent/platform/os/clock.h"
+#include "agent/platform/os/signals.h"
 
 namespace muster::client {
 

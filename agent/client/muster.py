@@ -339,7 +339,7 @@ class Ring:
     def __init__(self, algorithm, vnodes, members, replicas=1, name="", before=None):
         """members: (name, weight, zone), all of them bytes but the weight. before: a ring of which most is the same."""
         points = vnodes * sum(weight for _, weight, _ in members) if algorithm == "vnodes" else 0
-        if len(members) > 65535 or points > 1 << 25:     # agent/ring/member_set.h
+        if len(members) > 65535 or points > 1 << 25:     # agent/core/ring/member_set.h
             raise _Refused(f"the ring would have {len(members)} members and {points} points (limits: 65535 and {1 << 25}): "
                            "add a filter, lower the weights, or lower vnodes on every host")
         self.replicas, self.self = replicas, name

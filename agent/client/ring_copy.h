@@ -5,9 +5,9 @@
 #include <memory>
 #include <string>
 
-#include "agent/api/protocol/ring.h"
 #include "agent/client/muster/client.h"
-#include "agent/ring/ring.h"
+#include "agent/core/ring/ring.h"
+#include "agent/frontends/api/protocol/ring.h"
 #include "swim/base/result.h"
 
 namespace muster::client {

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include "agent/api/protocol/socket_path.h"
+#include "agent/frontends/api/protocol/socket_path.h"
 
 namespace muster::client {
 

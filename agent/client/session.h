@@ -12,9 +12,9 @@
 #include <optional>
 #include <string>
 
-#include "agent/api/client/reconnecting_client.h"
 #include "agent/client/muster/client.h"
-#include "agent/os/descriptor.h"
+#include "agent/frontends/api/client/reconnecting_client.h"
+#include "agent/platform/os/descriptor.h"
 
 namespace muster::client {
 

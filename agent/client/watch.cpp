@@ -1,8 +1,8 @@
 // Implements client::Watch with a WatchCursor and a Session.
 #include <utility>
 
-#include "agent/api/client/watch_cursor.h"
 #include "agent/client/session.h"
+#include "agent/frontends/api/client/watch_cursor.h"
 
 namespace muster::client {
 

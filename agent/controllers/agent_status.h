@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "agent/election/config.h"
+#include "agent/core/election/config.h"
 #include "swim/base/bytes.h"
 #include "swim/base/time.h"
 

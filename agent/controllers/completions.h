@@ -3,9 +3,9 @@
 
 #include <utility>
 
-#include "agent/api/backend/members.h"
+#include "agent/frontends/api/backend/members.h"
 #include "agent/runtime/node_driver.h"
-#include "agent/store/snapshotter.h"
+#include "agent/storage/store/snapshotter.h"
 
 namespace muster {
 

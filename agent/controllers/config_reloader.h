@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "agent/api/backend/config.h"
 #include "agent/controllers/reloaded_config.h"
-#include "agent/hooks/runner/dispatcher.h"
-#include "agent/log/log.h"
+#include "agent/features/hooks/runner/dispatcher.h"
+#include "agent/frontends/api/backend/config.h"
+#include "agent/platform/log/log.h"
 #include "agent/runtime/service_monitor.h"
 
 namespace muster {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "agent/ring/rings.h"
+#include "agent/core/ring/rings.h"
 
 namespace muster {
 

@@ -4,9 +4,9 @@
 
 #include <list>
 
-#include "agent/api/backend/data.h"
-#include "agent/api/backend/status.h"
-#include "agent/diagnostics/data_findings.h"
+#include "agent/features/diagnostics/data_findings.h"
+#include "agent/frontends/api/backend/data.h"
+#include "agent/frontends/api/backend/status.h"
 #include "agent/runtime/data_writer.h"
 
 namespace muster {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "agent/cluster/coordinates/coordinate.h"
+#include "agent/core/cluster/coordinates/coordinate.h"
 
 namespace muster {
 

@@ -1,11 +1,11 @@
 // HistoryController serves the API's reads of the journal, and the live facts for `muster explain`.
 #pragma once
 
-#include "agent/api/backend/history.h"
-#include "agent/diagnostics/decrypt_failures.h"
-#include "agent/journal/journal.h"
-#include "agent/os/clock.h"
+#include "agent/features/diagnostics/decrypt_failures.h"
+#include "agent/frontends/api/backend/history.h"
+#include "agent/platform/os/clock.h"
 #include "agent/runtime/node_driver.h"
+#include "agent/storage/journal/journal.h"
 
 namespace muster {
 

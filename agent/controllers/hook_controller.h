@@ -3,9 +3,9 @@
 
 #include <utility>
 
-#include "agent/api/backend/hooks.h"
-#include "agent/hooks/runner/dispatcher.h"
-#include "agent/journal/journal.h"
+#include "agent/features/hooks/runner/dispatcher.h"
+#include "agent/frontends/api/backend/hooks.h"
+#include "agent/storage/journal/journal.h"
 
 namespace muster {
 

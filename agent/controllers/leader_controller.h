@@ -5,12 +5,12 @@
 #include <string>
 #include <utility>
 
-#include "agent/api/backend/leader.h"
-#include "agent/log/log.h"
+#include "agent/frontends/api/backend/leader.h"
+#include "agent/platform/log/log.h"
 #include "agent/runtime/event_loop.h"
 #include "agent/runtime/node_driver.h"
 #include "agent/runtime/notice_log.h"
-#include "agent/store/election_store.h"
+#include "agent/storage/store/election_store.h"
 
 namespace muster {
 

@@ -1,6 +1,6 @@
 #include "agent/controllers/lock_controller.h"
-#include "agent/api/protocol/locks.h"
-#include "agent/events/log_lines.h"
+#include "agent/features/events/log_lines.h"
+#include "agent/frontends/api/protocol/locks.h"
 
 #include <algorithm>
 #include <chrono>

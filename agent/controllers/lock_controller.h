@@ -8,10 +8,10 @@
 #include <optional>
 #include <utility>
 
-#include "agent/api/backend/locks.h"
-#include "agent/api/backend/status.h"
-#include "agent/diagnostics/lock_findings.h"
-#include "agent/history/lock_tracker.h"
+#include "agent/features/diagnostics/lock_findings.h"
+#include "agent/features/history/lock_tracker.h"
+#include "agent/frontends/api/backend/locks.h"
+#include "agent/frontends/api/backend/status.h"
 #include "agent/runtime/event_loop.h"
 #include "agent/runtime/event_recorder.h"
 #include "agent/runtime/node_driver.h"

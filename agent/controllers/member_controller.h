@@ -1,12 +1,12 @@
 // MemberController serves the API's requests about members, joining, leaving and tags.
 #pragma once
 
-#include "agent/api/backend/members.h"
+#include "agent/frontends/api/backend/members.h"
 #include "agent/runtime/discovery.h"
 #include "agent/runtime/node_driver.h"
 #include "agent/runtime/reply_barrier.h"
 #include "agent/runtime/shutdown.h"
-#include "agent/store/snapshotter.h"
+#include "agent/storage/store/snapshotter.h"
 
 namespace muster {
 

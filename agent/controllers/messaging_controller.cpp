@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "agent/cluster/tags/muster_tag.h"
+#include "agent/core/cluster/tags/muster_tag.h"
 
 namespace muster {
 

@@ -2,7 +2,7 @@
 // user events.
 #pragma once
 
-#include "agent/api/backend/messaging.h"
+#include "agent/frontends/api/backend/messaging.h"
 #include "agent/runtime/event_loop.h"
 #include "agent/runtime/keyring_updater.h"
 #include "agent/runtime/node_driver.h"

@@ -5,9 +5,9 @@
 #include <functional>
 #include <vector>
 
-#include "agent/api/backend/members.h"
-#include "agent/net/resolver.h"
-#include "agent/node/effects.h"
+#include "agent/core/node/effects.h"
+#include "agent/frontends/api/backend/members.h"
+#include "agent/platform/net/resolver.h"
 
 namespace muster {
 

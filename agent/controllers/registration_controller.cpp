@@ -3,9 +3,9 @@
 #include <memory>
 #include <utility>
 
-#include "agent/net/interfaces.h"
-#include "agent/registry/mapping.h"
-#include "agent/registry/object_reader.h"
+#include "agent/frontends/registry/mapping.h"
+#include "agent/frontends/registry/object_reader.h"
+#include "agent/platform/net/interfaces.h"
 
 namespace muster {
 

@@ -1,16 +1,17 @@
 // RegistrationController serves the API's requests about registered instances. It gives them to
-// the monitor, which runs their checks, and to the snapshot. The rules are in agent/registry.
+// the monitor, which runs their checks, and to the snapshot. The rules are in
+// agent/frontends/registry.
 //
 // Thread safety: call all methods on the event loop's thread.
 #pragma once
 
 #include <set>
 
-#include "agent/api/backend/registrations.h"
-#include "agent/api/backend/services.h"
-#include "agent/net/resolver.h"
-#include "agent/registry/config.h"
-#include "agent/registry/registry.h"
+#include "agent/frontends/api/backend/registrations.h"
+#include "agent/frontends/api/backend/services.h"
+#include "agent/frontends/registry/config.h"
+#include "agent/frontends/registry/registry.h"
+#include "agent/platform/net/resolver.h"
 #include "agent/runtime/reply_barrier.h"
 #include "agent/runtime/service_monitor.h"
 

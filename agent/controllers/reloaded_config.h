@@ -4,10 +4,10 @@
 #include <string>
 #include <vector>
 
-#include "agent/api/protocol/status.h"
-#include "agent/cluster/tags/tags.h"
-#include "agent/hooks/spec.h"
-#include "agent/services/spec.h"
+#include "agent/core/cluster/tags/tags.h"
+#include "agent/features/hooks/spec.h"
+#include "agent/features/services/spec.h"
+#include "agent/frontends/api/protocol/status.h"
 #include "swim/base/notice.h"
 
 namespace muster {

@@ -15,8 +15,8 @@
 #include <thread>
 #include <vector>
 
-#include "agent/api/backend/ring.h"
-#include "agent/ring/ring.h"
+#include "agent/core/ring/ring.h"
+#include "agent/frontends/api/backend/ring.h"
 #include "swim/base/time.h"
 
 namespace muster {

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "agent/controllers/completions.h"
-#include "agent/format/duration.h"
-#include "agent/ring/diff.h"
-#include "agent/ring/rings.h"
+#include "agent/core/ring/diff.h"
+#include "agent/core/ring/rings.h"
+#include "agent/platform/format/duration.h"
 
 namespace muster {
 

@@ -1,13 +1,13 @@
 // RingController serves the API's ring queries and drains, and publishes ring changes.
 #pragma once
 
-#include "agent/api/backend/ring.h"
 #include "agent/controllers/ring_cache.h"
-#include "agent/events/event_bus.h"
-#include "agent/log/log.h"
+#include "agent/features/events/event_bus.h"
+#include "agent/frontends/api/backend/ring.h"
+#include "agent/platform/log/log.h"
 #include "agent/runtime/event_loop.h"
 #include "agent/runtime/node_driver.h"
-#include "agent/store/snapshotter.h"
+#include "agent/storage/store/snapshotter.h"
 
 namespace muster {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "agent/services/announcer.h"
+#include "agent/features/services/announcer.h"
 
 namespace muster {
 

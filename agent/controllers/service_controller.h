@@ -1,8 +1,8 @@
 // ServiceController serves the API's requests about this agent's instances and its routing table.
 #pragma once
 
-#include "agent/api/backend/services.h"
-#include "agent/api/backend/status.h"
+#include "agent/frontends/api/backend/services.h"
+#include "agent/frontends/api/backend/status.h"
 #include "agent/runtime/reply_barrier.h"
 #include "agent/runtime/route_monitor.h"
 #include "agent/runtime/service_monitor.h"

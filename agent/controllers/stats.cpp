@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <string_view>
 
-#include "agent/format/duration.h"
-#include "agent/ring/rings.h"
+#include "agent/core/ring/rings.h"
+#include "agent/platform/format/duration.h"
 #include "swim/base/build_commit.h"
 
 namespace muster {

@@ -4,14 +4,14 @@
 
 #include <span>
 
-#include "agent/api/backend/status.h"
-#include "agent/api/server/config.h"
-#include "agent/diagnostics/loop_lag.h"
-#include "agent/hooks/spec.h"
-#include "agent/net/advertise_address.h"
-#include "agent/net/streams.h"
-#include "agent/net/udp.h"
-#include "agent/node/node.h"
+#include "agent/core/node/node.h"
+#include "agent/features/diagnostics/loop_lag.h"
+#include "agent/features/hooks/spec.h"
+#include "agent/frontends/api/backend/status.h"
+#include "agent/frontends/api/server/config.h"
+#include "agent/platform/net/advertise_address.h"
+#include "agent/platform/net/streams.h"
+#include "agent/platform/net/udp.h"
 
 namespace muster::ring {
 class Rings;

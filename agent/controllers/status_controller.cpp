@@ -8,12 +8,12 @@
 #include <utility>
 
 #include "agent/controllers/stats.h"
-#include "agent/events/log_lines.h"
-#include "agent/history/explain.h"
-#include "agent/net/error_text.h"
-#include "agent/net/interfaces.h"
-#include "agent/os/replace_file.h"
-#include "agent/ring/rings.h"
+#include "agent/core/ring/rings.h"
+#include "agent/features/events/log_lines.h"
+#include "agent/features/history/explain.h"
+#include "agent/platform/net/error_text.h"
+#include "agent/platform/net/interfaces.h"
+#include "agent/platform/os/replace_file.h"
 
 namespace muster {
 

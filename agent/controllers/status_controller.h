@@ -6,21 +6,21 @@
 #include <string>
 #include <vector>
 
-#include "agent/api/backend/status.h"
-#include "agent/api/server/server.h"
 #include "agent/controllers/agent_status.h"
 #include "agent/controllers/config_reloader.h"
 #include "agent/controllers/data_controller.h"
 #include "agent/controllers/leader_controller.h"
 #include "agent/controllers/lock_controller.h"
 #include "agent/controllers/service_controller.h"
-#include "agent/diagnostics/doctor.h"
+#include "agent/features/diagnostics/doctor.h"
+#include "agent/frontends/api/backend/status.h"
+#include "agent/frontends/api/server/server.h"
 #include "agent/runtime/discovery.h"
 #include "agent/runtime/gossip_transport.h"
 #include "agent/runtime/health_monitor.h"
 #include "agent/runtime/shutdown.h"
-#include "agent/store/loss_log.h"
-#include "agent/store/snapshotter.h"
+#include "agent/storage/store/loss_log.h"
+#include "agent/storage/store/snapshotter.h"
 
 namespace muster {
 

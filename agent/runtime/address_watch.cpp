@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "agent/net/address_notifications.h"
+#include "agent/platform/net/address_notifications.h"
 
 namespace muster {
 

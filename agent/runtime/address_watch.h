@@ -5,7 +5,7 @@
 // Thread safety: call all methods on the event loop's thread.
 #pragma once
 
-#include "agent/os/descriptor.h"
+#include "agent/platform/os/descriptor.h"
 #include "agent/runtime/event_loop.h"
 
 namespace muster {

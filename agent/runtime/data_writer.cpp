@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "agent/format/escape.h"
+#include "agent/platform/format/escape.h"
 
 namespace muster {
 

@@ -10,7 +10,7 @@
 #include <string>
 
 #include "agent/runtime/node_driver.h"
-#include "agent/store/data_file.h"
+#include "agent/storage/store/data_file.h"
 
 namespace muster {
 

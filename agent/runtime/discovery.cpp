@@ -4,7 +4,7 @@
 #include <tuple>
 #include <utility>
 
-#include "agent/net/seed.h"
+#include "agent/platform/net/seed.h"
 
 namespace muster {
 

@@ -12,9 +12,9 @@
 #include <string>
 #include <vector>
 
-#include "agent/log/log.h"
-#include "agent/net/advertise_address.h"
-#include "agent/net/resolver.h"
+#include "agent/platform/log/log.h"
+#include "agent/platform/net/advertise_address.h"
+#include "agent/platform/net/resolver.h"
 #include "agent/runtime/address_watch.h"
 #include "agent/runtime/event_loop.h"
 #include "agent/runtime/mdns_discovery.h"

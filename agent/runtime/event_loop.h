@@ -9,10 +9,10 @@
 #include <memory>
 #include <vector>
 
-#include "agent/diagnostics/loop_lag.h"
-#include "agent/net/asio_fwd.h"
-#include "agent/net/timer.h"
-#include "agent/os/clock.h"
+#include "agent/features/diagnostics/loop_lag.h"
+#include "agent/platform/net/asio_fwd.h"
+#include "agent/platform/net/timer.h"
+#include "agent/platform/os/clock.h"
 
 namespace muster {
 

@@ -2,10 +2,10 @@
 
 #include <utility>
 
-#include "agent/events/log_lines.h"
-#include "agent/history/describe.h"
-#include "agent/history/service_changes.h"
-#include "agent/ring/rings.h"
+#include "agent/core/ring/rings.h"
+#include "agent/features/events/log_lines.h"
+#include "agent/features/history/describe.h"
+#include "agent/features/history/service_changes.h"
 
 namespace muster {
 

@@ -6,14 +6,14 @@
 
 #include <string>
 
-#include "agent/events/event_bus.h"
-#include "agent/history/change.h"
-#include "agent/history/job_event_limiter.h"
-#include "agent/history/lock_event_limiter.h"
-#include "agent/journal/journal.h"
-#include "agent/log/log.h"
+#include "agent/features/events/event_bus.h"
+#include "agent/features/history/change.h"
+#include "agent/features/history/job_event_limiter.h"
+#include "agent/features/history/lock_event_limiter.h"
+#include "agent/platform/log/log.h"
 #include "agent/runtime/node_driver.h"
 #include "agent/runtime/notice_log.h"
+#include "agent/storage/journal/journal.h"
 
 namespace muster {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <variant>
 
-#include "agent/net/nonces.h"
+#include "agent/platform/net/nonces.h"
 #include "swim/wire/codec.h"
 
 namespace muster {

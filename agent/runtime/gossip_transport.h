@@ -7,9 +7,9 @@
 #include <optional>
 #include <string>
 
-#include "agent/diagnostics/decrypt_failures.h"
-#include "agent/net/streams.h"
-#include "agent/net/udp.h"
+#include "agent/features/diagnostics/decrypt_failures.h"
+#include "agent/platform/net/streams.h"
+#include "agent/platform/net/udp.h"
 #include "agent/runtime/discovery.h"
 #include "agent/runtime/event_loop.h"
 #include "agent/runtime/node_driver.h"

@@ -9,14 +9,14 @@
 #include <string>
 #include <vector>
 
-#include "agent/diagnostics/health_window.h"
-#include "agent/diagnostics/partition_detector.h"
-#include "agent/journal/journal.h"
-#include "agent/log/log.h"
+#include "agent/features/diagnostics/health_window.h"
+#include "agent/features/diagnostics/partition_detector.h"
+#include "agent/platform/log/log.h"
 #include "agent/runtime/event_loop.h"
 #include "agent/runtime/event_recorder.h"
 #include "agent/runtime/gossip_transport.h"
 #include "agent/runtime/node_driver.h"
+#include "agent/storage/journal/journal.h"
 
 namespace muster {
 

@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "agent/hooks/invocation.h"
-#include "agent/hooks/scheduler.h"
+#include "agent/features/hooks/invocation.h"
+#include "agent/features/hooks/scheduler.h"
 #include "agent/runtime/node_driver.h"
 
 namespace muster {

@@ -7,9 +7,9 @@
 #include <system_error>
 #include <thread>
 
-#include "agent/cluster/queries/key_change.h"
-#include "agent/os/locked_memory.h"
-#include "agent/store/keyring_file.h"
+#include "agent/core/cluster/queries/key_change.h"
+#include "agent/platform/os/locked_memory.h"
+#include "agent/storage/store/keyring_file.h"
 
 namespace muster {
 

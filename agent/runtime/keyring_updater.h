@@ -11,8 +11,8 @@
 #include <memory>
 #include <string>
 
-#include "agent/cluster/messaging.h"
-#include "agent/net/asio_fwd.h"
+#include "agent/core/cluster/messaging.h"
+#include "agent/platform/net/asio_fwd.h"
 #include "swim/wire/keyring.h"
 #include "swim/wire/seal.h"
 

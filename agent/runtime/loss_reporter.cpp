@@ -4,8 +4,8 @@
 #include <array>
 #include <utility>
 
-#include "agent/format/timestamp.h"
-#include "agent/store/marker.h"
+#include "agent/platform/format/timestamp.h"
+#include "agent/storage/store/marker.h"
 
 namespace muster {
 

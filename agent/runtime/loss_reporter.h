@@ -4,12 +4,12 @@
 
 #include <string>
 
-#include "agent/hooks/runner/dispatcher.h"
-#include "agent/journal/journal.h"
-#include "agent/log/log.h"
-#include "agent/os/clock.h"
-#include "agent/store/loss_log.h"
-#include "agent/store/snapshotter.h"
+#include "agent/features/hooks/runner/dispatcher.h"
+#include "agent/platform/log/log.h"
+#include "agent/platform/os/clock.h"
+#include "agent/storage/journal/journal.h"
+#include "agent/storage/store/loss_log.h"
+#include "agent/storage/store/snapshotter.h"
 
 namespace muster {
 

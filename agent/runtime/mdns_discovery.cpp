@@ -4,8 +4,8 @@
 #include <set>
 #include <utility>
 
-#include "agent/net/interfaces.h"
-#include "agent/os/random.h"
+#include "agent/platform/net/interfaces.h"
+#include "agent/platform/os/random.h"
 
 namespace muster {
 

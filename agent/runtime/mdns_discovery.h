@@ -13,10 +13,10 @@
 #include <string>
 #include <vector>
 
-#include "agent/dns/mdns.h"
-#include "agent/dns/mdns_search.h"
-#include "agent/net/advertise_address.h"
-#include "agent/net/mdns_link.h"
+#include "agent/frontends/dns/mdns.h"
+#include "agent/frontends/dns/mdns_search.h"
+#include "agent/platform/net/advertise_address.h"
+#include "agent/platform/net/mdns_link.h"
 #include "agent/runtime/event_loop.h"
 #include "agent/runtime/node_driver.h"
 #include "agent/runtime/notice_log.h"

@@ -14,9 +14,9 @@
 #include <variant>
 #include <vector>
 
-#include "agent/events/reachability.h"
-#include "agent/history/member_snapshot.h"
-#include "agent/node/node.h"
+#include "agent/core/node/node.h"
+#include "agent/features/events/reachability.h"
+#include "agent/features/history/member_snapshot.h"
 #include "agent/runtime/event_loop.h"
 #include "swim/base/result.h"
 

@@ -2,9 +2,9 @@
 // cannot flood the log.
 #pragma once
 
-#include "agent/log/log.h"
-#include "agent/log/rate_limiter.h"
-#include "agent/os/clock.h"
+#include "agent/platform/log/log.h"
+#include "agent/platform/log/rate_limiter.h"
+#include "agent/platform/os/clock.h"
 #include "swim/base/notice.h"
 
 namespace muster {

@@ -13,9 +13,9 @@
 #include <set>
 #include <utility>
 
-#include "agent/journal/journal.h"
 #include "agent/runtime/event_loop.h"
-#include "agent/store/snapshotter.h"
+#include "agent/storage/journal/journal.h"
+#include "agent/storage/store/snapshotter.h"
 
 namespace muster {
 

@@ -6,10 +6,10 @@
 #include <memory>
 #include <optional>
 
+#include "agent/features/services/routing_view.h"
+#include "agent/features/services/runner/socket_checks.h"
 #include "agent/runtime/event_loop.h"
 #include "agent/runtime/node_driver.h"
-#include "agent/services/routing_view.h"
-#include "agent/services/runner/socket_checks.h"
 
 namespace muster {
 

@@ -8,7 +8,7 @@
 #include <csignal>
 #include <utility>
 
-#include "agent/os/descriptor.h"
+#include "agent/platform/os/descriptor.h"
 
 namespace muster {
 

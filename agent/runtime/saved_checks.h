@@ -1,9 +1,9 @@
 // Decides at startup which state of the previous run's health checks still applies.
 #pragma once
 
-#include "agent/journal/journal.h"
-#include "agent/node/node.h"
-#include "agent/os/clock.h"
+#include "agent/core/node/node.h"
+#include "agent/platform/os/clock.h"
+#include "agent/storage/journal/journal.h"
 
 namespace muster {
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "agent/node/start_roster.h"
-#include "agent/ring/rings.h"
-#include "agent/services/announcer.h"
+#include "agent/core/node/start_roster.h"
+#include "agent/core/ring/rings.h"
+#include "agent/features/services/announcer.h"
 #include "swim/base/assert.h"
 
 namespace muster {

@@ -1,5 +1,5 @@
 // ServiceMonitor runs the health checks of this agent's instances, and tells the node which of them
-// pass. The rules are in agent/services/local_instances.h.
+// pass. The rules are in agent/features/services/local_instances.h.
 //
 // Thread safety: call all methods on the event loop's thread.
 #pragma once
@@ -12,11 +12,11 @@
 #include <string>
 #include <vector>
 
+#include "agent/features/services/local_instances.h"
+#include "agent/features/services/runner/check_runner.h"
 #include "agent/runtime/event_loop.h"
 #include "agent/runtime/node_driver.h"
-#include "agent/services/local_instances.h"
-#include "agent/services/runner/check_runner.h"
-#include "agent/store/snapshotter.h"
+#include "agent/storage/store/snapshotter.h"
 
 namespace muster {
 

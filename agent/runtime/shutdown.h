@@ -7,9 +7,9 @@
 #include <algorithm>
 #include <functional>
 
-#include "agent/cluster/config.h"
-#include "agent/hooks/runner/dispatcher.h"
-#include "agent/log/log.h"
+#include "agent/core/cluster/config.h"
+#include "agent/features/hooks/runner/dispatcher.h"
+#include "agent/platform/log/log.h"
 #include "agent/runtime/event_loop.h"
 #include "agent/runtime/node_driver.h"
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "agent/cluster/hold_out/flap_damper.h"
+#include "agent/core/cluster/hold_out/flap_damper.h"
 #include "swim/formulas.h"
 
 namespace muster::sim {

@@ -6,7 +6,7 @@
 
 #include <cstddef>
 
-#include "agent/cluster/config.h"
+#include "agent/core/cluster/config.h"
 #include "swim/base/time.h"
 #include "swim/config.h"
 
@@ -38,7 +38,7 @@ Duration completeness_bound(const swim::Config& config, std::size_t n, unsigned 
 // - leaving_timeout, until a member wrongly marked as leaving counts as alive again.
 // - outage + 2 * seed_retry_max, for the sides of a partition to reconnect. The retry interval
 //   doubles, so the next attempt comes within the time that they have been apart.
-// - max_hold_time, until a flapping member is released (agent/cluster/hold_out/flap_damper.h).
+// - max_hold_time, until a flapping member is released (agent/core/cluster/hold_out/flap_damper.h).
 //
 // The bound is probabilistic. A run can exceed it, but that is very unlikely.
 Duration convergence_bound(const swim::Config& config, const cluster::Config& cluster,

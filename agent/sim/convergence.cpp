@@ -1,8 +1,8 @@
 #include "agent/sim/convergence.h"
 
-#include "agent/cluster/tags/muster_tag.h"
-#include "agent/data/tag.h"
-#include "agent/services/announcer.h"
+#include "agent/core/cluster/tags/muster_tag.h"
+#include "agent/features/data/tag.h"
+#include "agent/features/services/announcer.h"
 
 namespace muster::sim {
 

@@ -27,7 +27,7 @@
 #include <utility>
 #include <vector>
 
-#include "agent/node/node.h"
+#include "agent/core/node/node.h"
 
 namespace muster::sim {
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/node/node.h"
+#include "agent/core/node/node.h"
 #include "agent/sim/clock.h"
 #include "agent/sim/disk.h"
 #include "agent/sim/event_queue.h"

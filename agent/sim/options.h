@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-#include "agent/node/node.h"
+#include "agent/core/node/node.h"
 #include "agent/sim/event_queue.h"
 #include "agent/sim/network.h"
 #include "swim/base/bytes.h"

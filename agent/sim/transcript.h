@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "agent/node/effects.h"
+#include "agent/core/node/effects.h"
 #include "agent/sim/event_queue.h"
 #include "swim/base/bytes.h"
 #include "swim/base/time.h"

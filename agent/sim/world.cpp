@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "agent/cluster/queries/key_change.h"
+#include "agent/core/cluster/queries/key_change.h"
 #include "agent/sim/nonces.h"
 #include "swim/base/assert.h"
 

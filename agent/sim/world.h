@@ -19,7 +19,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/node/node.h"
+#include "agent/core/node/node.h"
 #include "agent/sim/convergence.h"
 #include "agent/sim/host.h"
 #include "agent/sim/network.h"

@@ -1,7 +1,7 @@
 // `muster data`, which publishes this member's keys and reads those of all members.
 #pragma once
 
-#include "agent/api/protocol/data.h"
+#include "agent/frontends/api/protocol/data.h"
 #include "cli/command.h"
 
 namespace muster::cli {

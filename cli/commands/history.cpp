@@ -4,13 +4,13 @@
 #include <chrono>
 #include <utility>
 
-#include "agent/api/protocol/history.h"
-#include "agent/api/protocol/history_range.h"
-#include "agent/api/protocol/session.h"
-#include "agent/format/escape.h"
-#include "agent/format/suggest.h"
-#include "agent/format/timestamp.h"
-#include "agent/history/describe.h"
+#include "agent/features/history/describe.h"
+#include "agent/frontends/api/protocol/history.h"
+#include "agent/frontends/api/protocol/history_range.h"
+#include "agent/frontends/api/protocol/session.h"
+#include "agent/platform/format/escape.h"
+#include "agent/platform/format/suggest.h"
+#include "agent/platform/format/timestamp.h"
 #include "cli/commands/locks/text.h"
 
 namespace muster::cli {

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "agent/history/change_record.h"
+#include "agent/features/history/change_record.h"
 #include "cli/command.h"
 
 namespace muster::cli {

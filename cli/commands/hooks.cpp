@@ -4,9 +4,9 @@
 #include <chrono>
 #include <sstream>
 
-#include "agent/format/duration.h"
-#include "agent/format/suggest.h"
-#include "agent/format/timestamp.h"
+#include "agent/platform/format/duration.h"
+#include "agent/platform/format/suggest.h"
+#include "agent/platform/format/timestamp.h"
 #include "cli/table.h"
 
 namespace muster::cli {

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/api/protocol/hooks.h"
+#include "agent/frontends/api/protocol/hooks.h"
 #include "cli/command.h"
 
 namespace muster::cli {

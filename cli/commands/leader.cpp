@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "agent/api/protocol/leader.h"
-#include "agent/api/protocol/session.h"
+#include "agent/frontends/api/protocol/leader.h"
+#include "agent/frontends/api/protocol/session.h"
 #include "cli/table.h"
 
 namespace muster::cli {

@@ -4,8 +4,8 @@
 #include <cerrno>
 #include <chrono>
 
-#include "agent/process/program.h"
-#include "agent/process/unsignallable.h"
+#include "agent/platform/process/program.h"
+#include "agent/platform/process/unsignallable.h"
 #include "cli/commands/watch/event_command.h"
 #include "swim/base/errno_text.h"
 

@@ -1,5 +1,6 @@
 // Runs a command for as long as a lease is renewed. `muster run` and `muster lock` share it.
-// agent/api/client/lease.h computes the deadlines, and agent/process/supervisor.h enforces them.
+// agent/frontends/api/client/lease.h computes the deadlines, and
+// agent/platform/process/supervisor.h enforces them.
 //
 // Thread safety: use only in a single-threaded process.
 #pragma once
@@ -10,9 +11,9 @@
 #include <utility>
 #include <vector>
 
-#include "agent/api/client/lease.h"
-#include "agent/os/clock.h"
-#include "agent/process/supervisor.h"
+#include "agent/frontends/api/client/lease.h"
+#include "agent/platform/os/clock.h"
+#include "agent/platform/process/supervisor.h"
 #include "cli/commands/wrapper.h"
 #include "cli/context.h"
 

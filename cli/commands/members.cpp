@@ -2,12 +2,12 @@
 
 #include <algorithm>
 
-#include "agent/api/protocol/history.h"
-#include "agent/api/protocol/member_filter.h"
-#include "agent/api/protocol/session.h"
-#include "agent/api/protocol/status.h"
-#include "agent/cluster/tags/muster_tag.h"
-#include "agent/format/timestamp.h"
+#include "agent/core/cluster/tags/muster_tag.h"
+#include "agent/frontends/api/protocol/history.h"
+#include "agent/frontends/api/protocol/member_filter.h"
+#include "agent/frontends/api/protocol/session.h"
+#include "agent/frontends/api/protocol/status.h"
+#include "agent/platform/format/timestamp.h"
 #include "cli/member_patterns.h"
 #include "cli/table.h"
 #include "cli/user_tags.h"

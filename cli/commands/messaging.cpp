@@ -4,7 +4,7 @@
 #include <functional>
 #include <set>
 
-#include "agent/format/utf8_regex.h"
+#include "agent/platform/format/utf8_regex.h"
 #include "cli/table.h"
 
 namespace muster::cli {

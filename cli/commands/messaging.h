@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/api/protocol/messaging.h"
+#include "agent/frontends/api/protocol/messaging.h"
 #include "cli/command.h"
 
 namespace muster::cli {

@@ -5,9 +5,9 @@
 #include <charconv>
 #include <cstdio>
 
-#include "agent/api/protocol/ring.h"
-#include "agent/format/duration.h"
-#include "agent/format/timestamp.h"
+#include "agent/frontends/api/protocol/ring.h"
+#include "agent/platform/format/duration.h"
+#include "agent/platform/format/timestamp.h"
 #include "cli/table.h"
 
 namespace muster::cli {

@@ -5,12 +5,12 @@
 #include <chrono>
 #include <utility>
 
-#include "agent/api/client/lease.h"
-#include "agent/api/client/reconnecting_client.h"
-#include "agent/api/protocol/leader.h"
-#include "agent/format/duration.h"
-#include "agent/os/clock.h"
-#include "agent/process/program.h"
+#include "agent/frontends/api/client/lease.h"
+#include "agent/frontends/api/client/reconnecting_client.h"
+#include "agent/frontends/api/protocol/leader.h"
+#include "agent/platform/format/duration.h"
+#include "agent/platform/os/clock.h"
+#include "agent/platform/process/program.h"
 #include "cli/commands/leased_command.h"
 #include "cli/termination_signals.h"
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "agent/format/escape.h"
-#include "agent/format/input.h"
-#include "agent/format/timestamp.h"
+#include "agent/platform/format/escape.h"
+#include "agent/platform/format/input.h"
+#include "agent/platform/format/timestamp.h"
 #include "cli/table.h"
 #include "swim/base/build_commit.h"
 

@@ -3,10 +3,10 @@
 
 #include <string>
 
-#include "agent/api/protocol/hooks.h"
-#include "agent/api/protocol/leader.h"
-#include "agent/api/protocol/session.h"
-#include "agent/api/protocol/status.h"
+#include "agent/frontends/api/protocol/hooks.h"
+#include "agent/frontends/api/protocol/leader.h"
+#include "agent/frontends/api/protocol/session.h"
+#include "agent/frontends/api/protocol/status.h"
 #include "cli/command.h"
 
 namespace muster::cli {

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "agent/api/protocol/trace.h"
+#include "agent/frontends/api/protocol/trace.h"
 #include "cli/command.h"
 
 namespace muster::cli {

@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <thread>
 
-#include "agent/api/client/reconnecting_client.h"
-#include "agent/api/protocol/ring.h"
-#include "agent/api/protocol/session.h"
-#include "agent/format/duration.h"
-#include "agent/format/input.h"
-#include "agent/format/suggest.h"
+#include "agent/frontends/api/client/reconnecting_client.h"
+#include "agent/frontends/api/protocol/ring.h"
+#include "agent/frontends/api/protocol/session.h"
+#include "agent/platform/format/duration.h"
+#include "agent/platform/format/input.h"
+#include "agent/platform/format/suggest.h"
 #include "cli/commands/services/errors.h"
 #include "cli/member_patterns.h"
 #include "cli/table.h"

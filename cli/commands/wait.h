@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
-#include "agent/api/protocol/leader.h"
-#include "agent/api/protocol/services.h"
+#include "agent/frontends/api/protocol/leader.h"
+#include "agent/frontends/api/protocol/services.h"
 #include "cli/command.h"
 
 namespace muster::cli {

@@ -2,8 +2,8 @@
 
 #include <poll.h>
 
-#include "agent/process/group_witness.h"
-#include "agent/process/program.h"
+#include "agent/platform/process/group_witness.h"
+#include "agent/platform/process/program.h"
 
 namespace muster::cli {
 

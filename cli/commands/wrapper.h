@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include "agent/process/supervisor.h"
+#include "agent/platform/process/supervisor.h"
 #include "cli/context.h"
 #include "cli/flag_set.h"
 #include "cli/termination_signals.h"

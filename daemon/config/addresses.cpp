@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <tuple>
 
-#include "agent/net/interfaces.h"
-#include "agent/net/name_lookup.h"
+#include "agent/platform/net/interfaces.h"
+#include "agent/platform/net/name_lookup.h"
 
 namespace muster {
 

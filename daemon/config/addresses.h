@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/net/host_address.h"
+#include "agent/platform/net/host_address.h"
 #include "daemon/config/settings.h"
 
 namespace muster {

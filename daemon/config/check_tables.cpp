@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "agent/net/host_port.h"
-#include "agent/services/http_check.h"
+#include "agent/features/services/http_check.h"
+#include "agent/platform/net/host_port.h"
 #include "daemon/config/table_reader.h"
 
 namespace muster {

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/services/spec.h"
+#include "agent/features/services/spec.h"
 #include "daemon/config/origin.h"
 
 namespace muster {

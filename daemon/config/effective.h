@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/api/protocol/status.h"
+#include "agent/frontends/api/protocol/status.h"
 #include "daemon/config/origin.h"
 #include "daemon/config/settings.h"
 

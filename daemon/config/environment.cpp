@@ -8,8 +8,8 @@
 #include <cstdlib>
 #include <cstring>
 
-#include "agent/process/program.h"
-#include "agent/store/keyring_file.h"
+#include "agent/platform/process/program.h"
+#include "agent/storage/store/keyring_file.h"
 #include "daemon/config/files.h"
 
 namespace muster {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "agent/format/escape.h"
+#include "agent/platform/format/escape.h"
 #include "swim/base/hash.h"
 
 namespace muster {

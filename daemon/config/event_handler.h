@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "agent/hooks/spec.h"
+#include "agent/features/hooks/spec.h"
 #include "swim/base/result.h"
 
 namespace muster {

@@ -5,8 +5,8 @@
 #include <CLI/Formatter.hpp>
 #include <algorithm>
 
-#include "agent/format/input.h"
-#include "agent/format/suggest.h"
+#include "agent/platform/format/input.h"
+#include "agent/platform/format/suggest.h"
 #include "daemon/config/flag_hints.h"
 #include "daemon/config/help.h"
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "daemon/config/origin.h"
-#include "daemon/config/serf_config.h"
+#include "daemon/import/serf_config.h"
 
 namespace muster {
 

@@ -4,10 +4,10 @@
 #include <optional>
 #include <utility>
 
-#include "agent/format/duration.h"
-#include "agent/format/escape.h"
-#include "agent/hooks/filter.h"
-#include "agent/hooks/invocation.h"
+#include "agent/features/hooks/filter.h"
+#include "agent/features/hooks/invocation.h"
+#include "agent/platform/format/duration.h"
+#include "agent/platform/format/escape.h"
 #include "daemon/config/event_handler.h"
 #include "daemon/config/table_reader.h"
 

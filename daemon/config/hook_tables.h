@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "agent/election/config.h"
-#include "agent/hooks/spec.h"
+#include "agent/core/election/config.h"
+#include "agent/features/hooks/spec.h"
 #include "daemon/config/origin.h"
 
 namespace muster {

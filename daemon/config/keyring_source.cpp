@@ -6,7 +6,7 @@
 #include <array>
 #include <string>
 
-#include "agent/store/marker.h"
+#include "agent/storage/store/marker.h"
 #include "swim/base/hash.h"
 
 namespace muster {

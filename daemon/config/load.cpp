@@ -5,11 +5,11 @@
 #include <iterator>
 #include <utility>
 
-#include "agent/format/escape.h"
-#include "agent/format/input.h"
-#include "agent/format/suggest.h"
-#include "agent/net/host_port.h"
-#include "agent/net/seed.h"
+#include "agent/platform/format/escape.h"
+#include "agent/platform/format/input.h"
+#include "agent/platform/format/suggest.h"
+#include "agent/platform/net/host_port.h"
+#include "agent/platform/net/seed.h"
 #include "daemon/config/effective.h"
 #include "daemon/config/files.h"
 #include "daemon/config/flags.h"

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/api/protocol/status.h"
+#include "agent/frontends/api/protocol/status.h"
 #include "daemon/config/environment.h"
 #include "daemon/config/flags.h"
 #include "daemon/config/settings.h"

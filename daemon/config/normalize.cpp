@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "agent/format/input.h"
+#include "agent/platform/format/input.h"
 
 namespace muster {
 

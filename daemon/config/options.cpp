@@ -9,15 +9,15 @@
 #include <type_traits>
 #include <utility>
 
-#include "agent/api/protocol/socket_path.h"
-#include "agent/cluster/tags/muster_tag.h"
-#include "agent/dns/mdns.h"
-#include "agent/election/record.h"
-#include "agent/format/duration.h"
-#include "agent/format/escape.h"
-#include "agent/format/input.h"
-#include "agent/net/host_port.h"
-#include "agent/net/seed.h"
+#include "agent/core/cluster/tags/muster_tag.h"
+#include "agent/core/election/record.h"
+#include "agent/frontends/api/protocol/socket_path.h"
+#include "agent/frontends/dns/mdns.h"
+#include "agent/platform/format/duration.h"
+#include "agent/platform/format/escape.h"
+#include "agent/platform/format/input.h"
+#include "agent/platform/net/host_port.h"
+#include "agent/platform/net/seed.h"
 #include "daemon/config/event_handler.h"
 #include "swim/wire/message.h"
 
@@ -1025,7 +1025,7 @@ std::vector<Option> all_options() {
         {"swim", "verify_outgoing", bool_field<&swim::Verify::outgoing>(),
          "If keys are configured, encrypt outgoing messages."},
 
-        // The fields are documented in agent/cluster/config.h.
+        // The fields are documented in agent/core/cluster/config.h.
         {"cluster", "broadcast_timeout", duration_field<&ClusterConfig::broadcast_timeout>(),
          "Timeout for broadcasting a leave, at least 1s."},
         {"cluster", "leave_propagate_delay",

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <optional>
 
-#include "agent/election/gossip_hints.h"
-#include "agent/services/roster.h"
+#include "agent/core/election/gossip_hints.h"
+#include "agent/features/services/roster.h"
 #include "daemon/config/check_tables.h"
 #include "daemon/config/table_reader.h"
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <optional>
 
-#include "agent/format/duration.h"
-#include "agent/format/input.h"
+#include "agent/platform/format/duration.h"
+#include "agent/platform/format/input.h"
 
 namespace muster {
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/ring/settings.h"
+#include "agent/core/ring/settings.h"
 #include "daemon/config/origin.h"
 
 namespace muster {

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "agent/agent.h"
-#include "agent/election/config.h"
-#include "agent/log/log.h"
+#include "agent/core/election/config.h"
+#include "agent/platform/log/log.h"
 #include "swim/config.h"
 
 namespace muster {

@@ -2,7 +2,7 @@
 
 #include <cerrno>
 
-#include "agent/format/input.h"
+#include "agent/platform/format/input.h"
 
 namespace muster {
 

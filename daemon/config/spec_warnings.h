@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "agent/hooks/spec.h"
-#include "agent/services/spec.h"
+#include "agent/features/hooks/spec.h"
+#include "agent/features/services/spec.h"
 #include "daemon/config/environment.h"
 
 namespace muster {

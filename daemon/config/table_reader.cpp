@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <charconv>
 
-#include "agent/format/duration.h"
-#include "agent/hooks/invocation.h"
+#include "agent/features/hooks/invocation.h"
+#include "agent/platform/format/duration.h"
 
 namespace muster {
 

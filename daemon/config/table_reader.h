@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "agent/format/escape.h"
-#include "agent/format/input.h"
+#include "agent/platform/format/escape.h"
+#include "agent/platform/format/input.h"
 #include "daemon/config/origin.h"
 
 namespace muster {

@@ -15,9 +15,9 @@
 
 #include <algorithm>
 
-#include "agent/format/escape.h"
-#include "agent/format/input.h"
-#include "agent/format/suggest.h"
+#include "agent/platform/format/escape.h"
+#include "agent/platform/format/input.h"
+#include "agent/platform/format/suggest.h"
 #include "daemon/config/check_tables.h"
 #include "daemon/config/hook_tables.h"
 #include "daemon/config/normalize.h"

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "agent/format/escape.h"
+#include "agent/platform/format/escape.h"
 #include "swim/wire/keyring.h"
 
 namespace muster {

@@ -2,11 +2,11 @@
 
 #include <algorithm>
 
-#include "agent/election/gossip_hints.h"
-#include "agent/election/record.h"
-#include "agent/format/duration.h"
-#include "agent/net/host_port.h"
-#include "agent/services/announcer.h"
+#include "agent/core/election/gossip_hints.h"
+#include "agent/core/election/record.h"
+#include "agent/features/services/announcer.h"
+#include "agent/platform/format/duration.h"
+#include "agent/platform/net/host_port.h"
 #include "swim/base/assert.h"
 
 namespace muster {

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "agent/format/escape.h"
+#include "agent/platform/format/escape.h"
 
 namespace muster {
 

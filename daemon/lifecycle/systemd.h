@@ -6,7 +6,7 @@
 #pragma once
 
 #include "agent/agent.h"
-#include "agent/log/log.h"
+#include "agent/platform/log/log.h"
 #include "daemon/config/settings.h"
 #include "daemon/lifecycle/sd_notify.h"
 #include "daemon/lifecycle/status_reporter.h"

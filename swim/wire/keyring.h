@@ -3,7 +3,7 @@
 // key is tried for decryption (docs/protocol/memberlist.md section 5.4, docs/protocol/serf.md
 // section 9.4).
 //
-// These are value types and perform no I/O. agent/store/keyring_file.h stores the file, and
+// These are value types and perform no I/O. agent/storage/store/keyring_file.h stores the file, and
 // swim/wire/seal.h encrypts messages.
 //
 // A Key holds its bytes inline and wipes them when it is destroyed. Error messages never contain

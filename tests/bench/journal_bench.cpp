@@ -16,9 +16,9 @@
 #include <string>
 #include <vector>
 
-#include "agent/cluster/tags/tags.h"
-#include "agent/history/explain.h"
-#include "agent/journal/journal_db.h"
+#include "agent/core/cluster/tags/tags.h"
+#include "agent/features/history/explain.h"
+#include "agent/storage/journal/journal_db.h"
 #include "swim/base/random.h"
 #include "tests/support/temp_dir.h"
 

@@ -19,9 +19,9 @@
 #include <string>
 #include <vector>
 
-#include "agent/api/protocol/member_record.h"
-#include "agent/cluster/coordinates/coordinate.h"
-#include "agent/node/node.h"
+#include "agent/core/cluster/coordinates/coordinate.h"
+#include "agent/core/node/node.h"
+#include "agent/frontends/api/protocol/member_record.h"
 #include "swim/wire/codec.h"
 #include "swim/wire/packet.h"
 #include "swim/wire/seal.h"

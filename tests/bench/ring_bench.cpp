@@ -14,9 +14,9 @@
 #include <string>
 #include <vector>
 
-#include "agent/ring/diff.h"
-#include "agent/ring/hash.h"
-#include "agent/ring/ring.h"
+#include "agent/core/ring/diff.h"
+#include "agent/core/ring/hash.h"
+#include "agent/core/ring/ring.h"
 
 namespace {
 

@@ -9,7 +9,7 @@ from harness.cases import case
 from harness.waiting import check, check_equal
 
 HTTP_PORT = 7374
-PAGE = Path(ROOT, "agent/http/page")
+PAGE = Path(ROOT, "agent/frontends/http/page")
 
 
 def add_agent(cluster, **options):

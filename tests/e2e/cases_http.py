@@ -513,7 +513,7 @@ def every_answer_is_as_the_openapi_file_says(run):
         reply = get(agent, path)
         media = reply.headers["Content-Type"].split(";")[0]
         answers.append([path.split("?")[0], reply.status, media, reply.json if media == "application/json" else None])
-    file = os.path.join(ROOT, "agent/http/page/openapi.yaml")
+    file = os.path.join(ROOT, "agent/frontends/http/page/openapi.yaml")
     checker = os.path.join(os.path.dirname(os.path.abspath(__file__)), "openapi_check.py")
     done = subprocess.run(["/usr/bin/python3", checker, file], input=json.dumps(answers), capture_output=True, text=True, timeout=30)
     check_equal((done.returncode, done.stdout), (0, ""), f"what is not as it says\n{done.stderr}")

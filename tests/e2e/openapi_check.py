@@ -1,4 +1,4 @@
-"""Checks answers of HTTP against agent/http/page/openapi.yaml: run by Debian's own Python, which has what it needs.
+"""Checks answers of HTTP against agent/frontends/http/page/openapi.yaml: run by Debian's own Python, which has what it needs.
 
 Standard input: a JSON list of [path without parameters, status, media type, body or null]. Standard output: what is wrong,
 a line each; and of the file's paths those that no answer is of, as `missing PATH`.

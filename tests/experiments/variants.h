@@ -4,7 +4,7 @@
 #include <span>
 #include <string_view>
 
-#include "agent/node/node.h"
+#include "agent/core/node/node.h"
 #include "tests/experiments/experiment.h"
 
 namespace muster::experiments {

@@ -3,8 +3,8 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "agent/election/annex_transfer.h"
-#include "agent/locks/extension.h"
+#include "agent/core/election/annex_transfer.h"
+#include "agent/features/locks/extension.h"
 #include "swim/base/assert.h"
 #include "swim/base/hash.h"
 

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <memory>
 
-#include "agent/api/handlers/all.h"
-#include "agent/api/server/rpc_session.h"
+#include "agent/frontends/api/handlers/all.h"
+#include "agent/frontends/api/server/rpc_session.h"
 #include "swim/base/assert.h"
 #include "tests/unit/api/fake_backend.h"
 

@@ -3,9 +3,9 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "agent/data/messages.h"
-#include "agent/data/replicas.h"
-#include "agent/data/values.h"
+#include "agent/features/data/messages.h"
+#include "agent/features/data/replicas.h"
+#include "agent/features/data/values.h"
 #include "swim/base/assert.h"
 
 using namespace muster;

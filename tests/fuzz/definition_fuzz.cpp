@@ -3,9 +3,9 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "agent/registry/definition.h"
-#include "agent/registry/registry.h"
-#include "daemon/config/import_consul.h"
+#include "agent/frontends/registry/definition.h"
+#include "agent/frontends/registry/registry.h"
+#include "daemon/import/import_consul.h"
 #include "swim/base/assert.h"
 
 using namespace muster;

@@ -2,7 +2,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "agent/dns/responder.h"
+#include "agent/frontends/dns/responder.h"
 #include "swim/base/assert.h"
 #include "tests/unit/dns/messages.h"
 #include "tests/unit/dns/sample_zone.h"

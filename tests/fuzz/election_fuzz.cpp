@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/election/election.h"
+#include "agent/core/election/election.h"
 #include "swim/base/assert.h"
 #include "tests/fuzz/script.h"
 

@@ -2,7 +2,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "agent/services/runner/http_response.h"
+#include "agent/features/services/runner/http_response.h"
 #include "swim/base/assert.h"
 
 using namespace muster;

@@ -6,9 +6,9 @@
 #include <cstdint>
 #include <vector>
 
-#include "agent/locks/mirror.h"
-#include "agent/locks/mirror_fetch.h"
-#include "agent/locks/server.h"
+#include "agent/features/locks/mirror.h"
+#include "agent/features/locks/mirror_fetch.h"
+#include "agent/features/locks/server.h"
 #include "swim/base/assert.h"
 
 using namespace muster;

@@ -2,7 +2,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "agent/dns/mdns.h"
+#include "agent/frontends/dns/mdns.h"
 #include "swim/base/assert.h"
 
 using namespace muster;

@@ -14,8 +14,8 @@
 #include <tuple>
 #include <vector>
 
-#include "agent/cluster/wire/query_messages.h"
-#include "agent/node/node.h"
+#include "agent/core/cluster/wire/query_messages.h"
+#include "agent/core/node/node.h"
 #include "swim/base/assert.h"
 #include "swim/wire/codec.h"
 #include "swim/wire/repair_messages.h"

@@ -10,9 +10,9 @@
 #include <filesystem>
 #include <string>
 
-#include "agent/journal/journal_db.h"
-#include "agent/store/keyring_file.h"
-#include "agent/store/state_db.h"
+#include "agent/storage/journal/journal_db.h"
+#include "agent/storage/store/keyring_file.h"
+#include "agent/storage/store/state_db.h"
 #include "swim/base/assert.h"
 #include "tests/support/temp_dir.h"
 

@@ -5,8 +5,8 @@
 #include <sstream>
 #include <string>
 
-#include "agent/consul/query.h"
-#include "agent/http/query_params.h"
+#include "agent/frontends/consul/query.h"
+#include "agent/frontends/http/query_params.h"
 #include "swim/base/assert.h"
 
 using namespace muster;

@@ -6,9 +6,9 @@
 #include <cstdint>
 #include <numeric>
 
-#include "agent/cluster/hold_out/flap_damper.h"
-#include "agent/ring/diff.h"
-#include "agent/ring/status.h"
+#include "agent/core/cluster/hold_out/flap_damper.h"
+#include "agent/core/ring/diff.h"
+#include "agent/core/ring/status.h"
 #include "swim/base/assert.h"
 
 using namespace muster;

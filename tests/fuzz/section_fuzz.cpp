@@ -3,9 +3,9 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "agent/services/catalog.h"
-#include "agent/services/published.h"
-#include "agent/services/roster.h"
+#include "agent/features/services/catalog.h"
+#include "agent/features/services/published.h"
+#include "agent/features/services/roster.h"
 #include "swim/base/assert.h"
 
 using namespace muster;

@@ -4,14 +4,14 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "agent/cluster/coordinates/coordinate.h"
-#include "agent/cluster/hold_out/hold_notice.h"
-#include "agent/cluster/queries/internal_queries.h"
-#include "agent/cluster/queries/query_filters.h"
-#include "agent/cluster/tags/tags.h"
-#include "agent/cluster/wire/internal_messages.h"
-#include "agent/cluster/wire/messages.h"
-#include "agent/cluster/wire/query_messages.h"
+#include "agent/core/cluster/coordinates/coordinate.h"
+#include "agent/core/cluster/hold_out/hold_notice.h"
+#include "agent/core/cluster/queries/internal_queries.h"
+#include "agent/core/cluster/queries/query_filters.h"
+#include "agent/core/cluster/tags/tags.h"
+#include "agent/core/cluster/wire/internal_messages.h"
+#include "agent/core/cluster/wire/messages.h"
+#include "agent/core/cluster/wire/query_messages.h"
 #include "swim/base/assert.h"
 
 using namespace muster;

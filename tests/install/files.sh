@@ -7,6 +7,6 @@ cd "$(dirname "$0")/../.." || exit 1
     find docs -regex 'docs/\(examples\|internals\|protocol\|\(architecture\|contributing\|dependencies\).md\)' \
         -prune -o -type f ! -name CMakeLists.txt ! -name install.cmake ! -name page.png ! -name '.*' \
         -printf '-rw-r--r-- root/root ./usr/share/doc/muster/%P\n'
-    find agent/http/page -maxdepth 1 -regex '.*\.\(html\|css\|js\|json\|svg\|yaml\)' \
+    find agent/frontends/http/page -maxdepth 1 -regex '.*\.\(html\|css\|js\|json\|svg\|yaml\)' \
         -printf '-rw-r--r-- root/root ./usr/share/muster/page/%P\n'
 } | LC_ALL=C sort -k 3

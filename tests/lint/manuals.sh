@@ -13,7 +13,7 @@ if ! mandoc -T lint -W warning "${pages[@]}"; then
 fi
 
 page=docs/muster-hooks.7
-mapfile -t files < <(sources agent/hooks agent/history)
+mapfile -t files < <(sources agent/features/hooks agent/features/history)
 code=$(sed 's|//.*||' "${files[@]}" /dev/null)
 
 # items SECTION MACRO: prints the names in a section's `.It MACRO a , b` lines, in a list or a table.
@@ -39,11 +39,11 @@ for name in "${events[@]}"; do
 done
 
 # Each kind in kebab case: MemberJoin becomes member-join. `query` and the wildcards are not kinds.
-mapfile -t kinds < <(sed 's|//.*||' agent/history/*.h | tr '\n' ' ' |
+mapfile -t kinds < <(sed 's|//.*||' agent/features/history/*.h | tr '\n' ' ' |
     grep -oP 'enum class Kind\b[^{;]*\{\K[^}]*' | grep -oP '(^|,)\s*\K[A-Z]\w*' |
     sed -E 's/(.)([A-Z])/\1-\2/g' | tr '[:upper:]' '[:lower:]')
 [ "${#kinds[@]}" != 0 ] ||
-    complain manual tests/lint/manuals.sh 1 "agent/history has no enum class Kind" "update this lint"
+    complain manual tests/lint/manuals.sh 1 "agent/features/history has no enum class Kind" "update this lint"
 expected=(query '*' all)
 for kind in "${kinds[@]}"; do
     case $kind in

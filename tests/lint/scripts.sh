@@ -69,7 +69,7 @@ check_javascript() {
     local files
     install_eslint
     mapfile -t files < <(new_files '*.js' '*.mjs' '*.cjs')
-    must_report no-undef run_eslint --stdin --stdin-filename agent/http/page/new.js <<<'document.title = missing;'
+    must_report no-undef run_eslint --stdin --stdin-filename agent/frontends/http/page/new.js <<<'document.title = missing;'
     run_eslint "${files[@]}"
     echo "ESLint checked ${#files[@]} files"
 }

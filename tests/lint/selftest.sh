@@ -67,44 +67,44 @@ clean
 while read -r file include; do
     plant "$file" "#include $include"
 done <<'PLANTED'
-swim/a.cpp "agent/node/node.h"
+swim/a.cpp "agent/core/node/node.h"
 swim/wire/a.cpp "swim/swim.h"
-agent/cluster/b.cpp "agent/node/node.h"
-agent/ring/c.cpp "agent/net/udp.h"
-agent/node/node.cpp "agent/net/udp.h"
-agent/node/joins.h "agent/agent.h"
-agent/sim/d.cpp "agent/os/clock.h"
-agent/net/e.cpp "agent/node/node.h"
-agent/api/server/f.cpp "agent/agent.h"
-agent/process/g.cpp "agent/hooks/hook.h"
+agent/core/cluster/b.cpp "agent/core/node/node.h"
+agent/core/ring/c.cpp "agent/platform/net/udp.h"
+agent/core/node/node.cpp "agent/platform/net/udp.h"
+agent/core/node/joins.h "agent/agent.h"
+agent/sim/d.cpp "agent/platform/os/clock.h"
+agent/platform/net/e.cpp "agent/core/node/node.h"
+agent/frontends/api/server/f.cpp "agent/agent.h"
+agent/platform/process/g.cpp "agent/features/hooks/hook.h"
 agent/agent.cpp "daemon/config/options.h"
 daemon/h.cpp "cli/table.h"
 agent/unlisted/r.cpp "swim/base/bytes.h"
 cli/i.cpp "agent/agent.h"
-cli/j.cpp "agent/api/server/server.h"
+cli/j.cpp "agent/frontends/api/server/server.h"
 cli/k.cpp <asio/io_context.hpp>
 swim/l.cpp <thread>
-agent/cluster/m.h <sys/socket.h>
-agent/node/effects.h <mutex>
-agent/election/n.cpp <fstream>
-agent/api/o.h <msgpack.hpp>
+agent/core/cluster/m.h <sys/socket.h>
+agent/core/node/effects.h <mutex>
+agent/core/election/n.cpp <fstream>
+agent/frontends/api/o.h <msgpack.hpp>
 daemon/p.h <spdlog/spdlog.h>
 agent/agent.h <asio.hpp>
 swim/q.cpp "../swim/wire/packet.h"
 PLANTED
 said=$(bash "$lints/layers.sh" "$tree")
-for file in swim/a.cpp swim/wire/a.cpp agent/cluster/b.cpp agent/ring/c.cpp agent/node/node.cpp agent/node/joins.h \
-    agent/sim/d.cpp agent/net/e.cpp agent/api/server/f.cpp agent/process/g.cpp agent/agent.cpp daemon/h.cpp \
+for file in swim/a.cpp swim/wire/a.cpp agent/core/cluster/b.cpp agent/core/ring/c.cpp agent/core/node/node.cpp agent/core/node/joins.h \
+    agent/sim/d.cpp agent/platform/net/e.cpp agent/frontends/api/server/f.cpp agent/platform/process/g.cpp agent/agent.cpp daemon/h.cpp \
     cli/i.cpp agent/unlisted/r.cpp; do
     expect "include upwards in $file" "^$file:1: \[layer\]" "$said"
 done
-for file in cli/j.cpp cli/k.cpp swim/l.cpp agent/cluster/m.h agent/node/effects.h agent/election/n.cpp \
-    agent/api/o.h daemon/p.h agent/agent.h swim/q.cpp; do
+for file in cli/j.cpp cli/k.cpp swim/l.cpp agent/core/cluster/m.h agent/core/node/effects.h agent/core/election/n.cpp \
+    agent/frontends/api/o.h daemon/p.h agent/agent.h swim/q.cpp; do
     expect "include of what is not wanted in $file" "^$file:1: \[include\]" "$said"
 done
 clean
-plant agent/node/node.cpp '#include "agent/cluster/tags/tags.h"'
-plant agent/agent.cpp '#include "agent/net/udp.h"'
+plant agent/core/node/node.cpp '#include "agent/core/cluster/tags/tags.h"'
+plant agent/agent.cpp '#include "agent/platform/net/udp.h"'
 expect "good includes" '^2 files include downwards' "$(bash "$lints/layers.sh" "$tree")"
 
 # ---- top level ----

@@ -173,7 +173,7 @@ def the_ring_is_drawn_by_zones_and_says_who_is_drained(run):
                lambda: f"the mark: {browser.texts('.marked li')}")
     wait_until(lambda: browser.js("return document.querySelectorAll('svg.ring .arc').length") == 2, 30, "two arcs")
     check("drained" in browser.rows()[others[1].name]["shown"], "the mark in the table")
-    # Who fails keeps its keys for a while, once the agent is older than ten seconds (agent/ring/view.h): what is about to move is said before.
+    # Who fails keeps its keys for a while, once the agent is older than ten seconds (agent/core/ring/view.h): what is about to move is said before.
     wait_until(lambda: time.monotonic() - born > 11, 20, "an agent of that age")
     others[0].kill()
     note = wait_until(lambda: browser.text(".moving-note"), 60, lambda: f"what is about to move: {ask(first, 'v1/ring')}")

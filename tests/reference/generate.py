@@ -83,7 +83,7 @@ def option_regions(option_tables: str) -> dict[str, list[str]]:
 
 
 def api_regions() -> dict[str, list[str]]:
-    headers = "".join(path.read_text() for path in ROOT.glob("agent/api/protocol/*.h"))
+    headers = "".join(path.read_text() for path in ROOT.glob("agent/frontends/api/protocol/*.h"))
     lines = []
     for permission, label in (("Read", "all"), ("TakeLocks", "change, or a lock user"),
                               ("(?:Write|Register)", "change")):

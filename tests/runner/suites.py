@@ -10,9 +10,9 @@ from .step import Load, Step
 PROGRAMS = ("swim/*", "agent/*", "daemon/*", "cli/*")
 UNIT_TESTED = tuple(folder + suffix for folder in (*PROGRAMS, "tests/unit/*") for suffix in (".cpp", ".h"))
 HARNESS = ("tests/interop/harness/*",)
-PROTOCOL = ("swim/*", "agent/cluster/*", "agent/node/*")
-THREADED = ("agent/client/*", "agent/http/*.cpp", "agent/journal/*", "agent/log/*", "agent/net/*", "agent/os/*",
-            "agent/process/*", "agent/hooks/runner/*", "agent/runtime/*", "agent/controllers/*", "agent/store/*",
+PROTOCOL = ("swim/*", "agent/core/cluster/*", "agent/core/node/*")
+THREADED = ("agent/client/*", "agent/frontends/http/*.cpp", "agent/storage/journal/*", "agent/platform/log/*", "agent/platform/net/*", "agent/platform/os/*",
+            "agent/platform/process/*", "agent/features/hooks/runner/*", "agent/runtime/*", "agent/controllers/*", "agent/storage/store/*",
             "cli/commands/top/*")
 INSTALLED = ("CMakeLists.txt", "systemd/*", "cli/completions.sh", "docs/CMakeLists.txt", "docs/install.cmake",
              "docs/*.[1578]")
@@ -74,7 +74,7 @@ STEPS = (
     agents("e2e", "musterd end to end, with failing links and disks", "tests/e2e/run.sh", 30,
            packages=("faults", "e2e"), paths=(*PROGRAMS, *HARNESS, "tests/e2e/*", "docs/examples/*")),
     agents("interop", "clusters that include real Serf agents", "tests/interop/run.sh", 30, packages=("faults",),
-           paths=(*PROTOCOL, "agent/api/*", "agent/controllers/*", "agent/net/*", "agent/runtime/*", "daemon/*serf*",
+           paths=(*PROTOCOL, "agent/frontends/api/*", "agent/controllers/*", "agent/platform/net/*", "agent/runtime/*", "daemon/*serf*",
                   "tests/interop/*", "tests/vectors/*")),
     Step("systemd", "the package under a real systemd, in three containers", bash("tests/systemd/run.sh"),
          Load.WAITING, 20, needs=("release",), packages=("harness", "faults", "bootstrap", "deb", "systemd"),
@@ -86,11 +86,11 @@ STEPS = (
     agents("upgrade", "clusters that include the released versions", "tests/upgrade/run.sh", 15, needs=("previous",),
            packages=("faults",), paths=("tests/upgrade/*",)),
     agents("page", "the web page in Chromium", "tests/page/run.sh", 15, packages=("faults", "page"),
-           paths=("agent/http/*", *HARNESS, "tests/page/*")),
+           paths=("agent/frontends/http/*", *HARNESS, "tests/page/*")),
     download("prometheus", "prometheus"),
     agents("monitoring", "metrics, alerts and the dashboard with a real Prometheus", "tests/monitoring/run.sh", 10,
            needs=("prometheus",), packages=("monitoring",),
-           paths=("agent/http/metrics*", "docs/monitoring/*", *HARNESS, "tests/monitoring/*")),
+           paths=("agent/frontends/http/metrics*", "docs/monitoring/*", *HARNESS, "tests/monitoring/*")),
     download("nginx", "nginx"),
     download("haproxy", "haproxy"),
     agents("services", "service discovery with real nginx, HAProxy, dig and Prometheus", "tests/services/run.sh", 10,
@@ -100,14 +100,14 @@ STEPS = (
            Load.WAITING, 10, is_setup=True, online=True) for part, source in (("programs", "conda"), ("npm", "npm"))),
     agents("consul", "Consul's API with real Traefik, Prometheus, Consul and libraries", "tests/consul/run.sh", 10,
            needs=("consul-programs", "consul-npm"), packages=("consul",),
-           paths=("agent/consul/*", "agent/*service*", "agent/http/*.cpp", *HARNESS, "tests/consul/*")),
+           paths=("agent/frontends/consul/*", "agent/*service*", "agent/frontends/http/*.cpp", *HARNESS, "tests/consul/*")),
     Step("docs", "the commands in the README, the docs and the man pages", bash("tests/docs/run.sh"), Load.WAITING,
          15, needs=("quick", "release", "serf"), packages=("harness", "faults", "docs"), counts_cases=True,
          needs_root=True, builds="quick", pattern="a page, or PAGE:LINE",
          paths=("README.md", "docs/*", "cli/*", "daemon/*", *HARNESS, "tests/docs/*")),
     Step("install", "cmake --install, also from a clone that is then deleted", bash("tests/install/run.sh"),
          Load.WAITING, 20, needs=("release",), packages=("git", "install"), counts_cases=True,
-         paths=(*INSTALLED, "agent/client/*", "agent/http/page/*", "docs/examples/*", "tests/install/*")),
+         paths=(*INSTALLED, "agent/client/*", "agent/frontends/http/page/*", "docs/examples/*", "tests/install/*")),
     Step("pip", "the Python client installs with pip", bash("tests/install/python.sh"), Load.WAITING, 5,
          packages=("build", "git", "pip"), counts_cases=True,
          paths=("agent/client/*", "CMakeLists.txt", "tests/install/python.sh")),
@@ -116,7 +116,7 @@ STEPS = (
          packages=("build", "deb", "pip", "image"), is_setup=True, online=True, builds="release"),
     agents("portable", "the static programs, also for arm64, and the container image", "tests/portable/run.sh", 10,
            needs=("dist",), packages=("faults", "image", "portable"),
-           paths=("systemd/release/*", "agent/os/static_nss.cpp", "tests/portable/*")),
+           paths=("systemd/release/*", "agent/platform/os/static_nss.cpp", "tests/portable/*")),
 
     # Unit tests and the simulator.
     catch2("unit", "unit tests, simulator scenarios and the fuzz corpus", "quick -LE lint", "quick-tests"),

@@ -1,7 +1,7 @@
 // Failure detection: silent members are detected within the bounds, and healthy ones stay alive.
 #include <set>
 
-#include "agent/cluster/hold_out/flap_damper.h"
+#include "agent/core/cluster/hold_out/flap_damper.h"
 #include "swim/formulas.h"
 #include "swim/wire/codec.h"
 #include "tests/sim/recovery_checker.h"

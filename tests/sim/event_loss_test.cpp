@@ -1,7 +1,7 @@
 // A user event is delivered, or its loss is reported, across restarts and partitions.
 #include <algorithm>
 
-#include "agent/node/deferred_events.h"
+#include "agent/core/node/deferred_events.h"
 #include "tests/sim/sim.h"
 
 namespace muster::sim {

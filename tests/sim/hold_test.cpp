@@ -1,6 +1,6 @@
 // How holds treat restarts and pauses, and how they are announced and ended
 // (docs/internals/detection.md, "Held out").
-#include "agent/ring/rings.h"
+#include "agent/core/ring/rings.h"
 #include "tests/sim/sim.h"
 
 namespace muster::sim {

@@ -1,12 +1,12 @@
 // Descriptions and extra instances between whole nodes (docs/instances.md).
 #include <map>
 
-#include "agent/node/service_directory.h"
-#include "agent/ring/rings.h"
-#include "agent/services/announcer.h"
-#include "agent/services/marks.h"
-#include "agent/services/picker.h"
-#include "agent/services/routing_view.h"
+#include "agent/core/node/service_directory.h"
+#include "agent/core/ring/rings.h"
+#include "agent/features/services/announcer.h"
+#include "agent/features/services/marks.h"
+#include "agent/features/services/picker.h"
+#include "agent/features/services/routing_view.h"
 #include "tests/sim/sim.h"
 
 namespace muster::sim {

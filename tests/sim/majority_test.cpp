@@ -1,4 +1,4 @@
-// Which failures make a node consider itself in a minority (agent/node/missing_members.h).
+// Which failures make a node consider itself in a minority (agent/core/node/missing_members.h).
 #include "tests/sim/sim.h"
 
 namespace muster::sim {

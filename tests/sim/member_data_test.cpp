@@ -1,6 +1,6 @@
 // How documents travel between whole nodes (docs/internals/data.md).
-#include "agent/data/fetcher.h"
-#include "agent/data/publisher.h"
+#include "agent/features/data/fetcher.h"
+#include "agent/features/data/publisher.h"
 #include "tests/sim/availability/checker.h"
 #include "tests/sim/sim.h"
 

@@ -2,11 +2,11 @@
 #include <map>
 #include <set>
 
-#include "agent/cluster/hold_out/flap_damper.h"
-#include "agent/cluster/tags/muster_tag.h"
-#include "agent/ring/ring.h"
-#include "agent/ring/rings.h"
-#include "agent/ring/status.h"
+#include "agent/core/cluster/hold_out/flap_damper.h"
+#include "agent/core/cluster/tags/muster_tag.h"
+#include "agent/core/ring/ring.h"
+#include "agent/core/ring/rings.h"
+#include "agent/core/ring/status.h"
 #include "tests/sim/sim.h"
 
 namespace muster::sim {

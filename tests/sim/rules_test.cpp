@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <map>
 
-#include "agent/cluster/wire/messages.h"
+#include "agent/core/cluster/wire/messages.h"
 #include "swim/formulas.h"
 #include "swim/wire/codec.h"
 #include "tests/sim/sim.h"

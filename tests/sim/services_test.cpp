@@ -1,5 +1,5 @@
 // How service state travels in tags (docs/services.md).
-#include "agent/services/announcer.h"
+#include "agent/features/services/announcer.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/voters.h"
 

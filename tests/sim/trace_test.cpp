@@ -1,8 +1,8 @@
 // Internal messages between musterd agents: traces and beacons.
 #include <map>
 
-#include "agent/cluster/queries/internal_queries.h"
-#include "agent/cluster/queries/trace.h"
+#include "agent/core/cluster/queries/internal_queries.h"
+#include "agent/core/cluster/queries/trace.h"
 #include "tests/sim/sim.h"
 
 namespace muster::sim {

@@ -5,7 +5,7 @@
 #include <map>
 #include <set>
 
-#include "agent/election/election.h"
+#include "agent/core/election/election.h"
 #include "tests/sim/sim.h"
 
 namespace muster::sim {

@@ -8,12 +8,15 @@ cd "$(dirname "$0")/../.."
 
 # area_of FILE: prints the folder of tests/unit that tests this file, if any.
 area_of() {
-    local top second third
-    IFS=/ read -r top second third _ <<<"$1"
+    local top third
+    IFS=/ read -r top _ third _ <<<"$1"
     case $1 in
         swim/* | cli/* | daemon/*) echo "$top" ;;
         agent/sim/*) echo daemon ;;  # the tests of `musterd rehearse`
-        agent/*) if [ -d "tests/unit/$second" ]; then echo "$second"; else echo agent; fi ;;
+        agent/client/*) echo client ;;
+        agent/*/*/driver/*) echo node ;;
+        agent/*/*/*) if [ -d "tests/unit/$third" ]; then echo "$third"; else echo agent; fi ;;
+        agent/*) echo agent ;;
         tests/unit/*) [ ! -d "tests/unit/$third" ] || echo "$third" ;;
     esac
 }

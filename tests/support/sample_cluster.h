@@ -7,10 +7,10 @@
 #include <optional>
 #include <vector>
 
-#include "agent/services/announcer.h"
-#include "agent/services/published.h"
-#include "agent/services/roster.h"
-#include "agent/services/routing_view.h"
+#include "agent/features/services/announcer.h"
+#include "agent/features/services/published.h"
+#include "agent/features/services/roster.h"
+#include "agent/features/services/routing_view.h"
 
 namespace muster::services {
 

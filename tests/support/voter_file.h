@@ -5,7 +5,7 @@
 #include <array>
 #include <cstdint>
 
-#include "agent/election/election.h"
+#include "agent/core/election/election.h"
 
 namespace muster::election {
 

@@ -5,7 +5,7 @@
 
 #include <array>
 
-#include "agent/format/escape.h"
+#include "agent/platform/format/escape.h"
 
 namespace muster::cli {
 

@@ -6,7 +6,7 @@
 
 #include <cerrno>
 
-#include "agent/os/descriptor.h"
+#include "agent/platform/os/descriptor.h"
 #include "cli/commands/keys/fingerprint.h"
 #include "swim/base/assert.h"
 #include "swim/base/errno_text.h"

@@ -13,8 +13,8 @@
 #include <string>
 #include <vector>
 
-#include "agent/api/protocol/members.h"
-#include "agent/api/protocol/messaging.h"
+#include "agent/frontends/api/protocol/members.h"
+#include "agent/frontends/api/protocol/messaging.h"
 
 namespace muster::cli {
 

@@ -5,11 +5,11 @@
 #include <algorithm>
 #include <chrono>
 
-#include "agent/api/client/lock_exchange.h"
-#include "agent/api/client/reconnecting_client.h"
-#include "agent/format/duration.h"
-#include "agent/locks/holder.h"
-#include "agent/process/program.h"
+#include "agent/features/locks/holder.h"
+#include "agent/frontends/api/client/lock_exchange.h"
+#include "agent/frontends/api/client/reconnecting_client.h"
+#include "agent/platform/format/duration.h"
+#include "agent/platform/process/program.h"
 #include "cli/commands/leased_command.h"
 #include "cli/commands/locks/random_id.h"
 #include "cli/commands/locks/text.h"

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/process/supervisor.h"
+#include "agent/platform/process/supervisor.h"
 #include "cli/context.h"
 #include "swim/base/time.h"
 

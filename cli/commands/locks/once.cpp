@@ -1,6 +1,6 @@
 #include "cli/commands/locks/once.h"
 
-#include "agent/process/supervisor.h"
+#include "agent/platform/process/supervisor.h"
 #include "cli/commands/leased_command.h"
 #include "cli/commands/locks/random_id.h"
 #include "cli/commands/locks/retry.h"

@@ -5,7 +5,7 @@
 
 #include <cerrno>
 
-#include "agent/locks/request.h"
+#include "agent/features/locks/request.h"
 #include "swim/base/assert.h"
 
 namespace muster::cli {

@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <type_traits>
 
-#include "agent/api/client/lock_exchange.h"
-#include "agent/api/client/reconnecting_client.h"
-#include "agent/format/duration.h"
+#include "agent/frontends/api/client/lock_exchange.h"
+#include "agent/frontends/api/client/reconnecting_client.h"
+#include "agent/platform/format/duration.h"
 #include "cli/commands/locks/text.h"
 #include "cli/commands/services/errors.h"
 

@@ -1,7 +1,7 @@
 // `muster revoke` ends the lease of a stuck holder.
 #include <algorithm>
 
-#include "agent/format/duration.h"
+#include "agent/platform/format/duration.h"
 #include "cli/commands/locks/locks.h"
 #include "cli/commands/locks/retry.h"
 #include "cli/commands/locks/text.h"

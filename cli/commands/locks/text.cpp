@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "agent/format/duration.h"
-#include "agent/format/escape.h"
-#include "agent/format/timestamp.h"
+#include "agent/platform/format/duration.h"
+#include "agent/platform/format/escape.h"
+#include "agent/platform/format/timestamp.h"
 #include "cli/commands/top/style.h"
 #include "cli/table.h"
 

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "agent/api/protocol/locks.h"
+#include "agent/frontends/api/protocol/locks.h"
 
 namespace muster::cli {
 

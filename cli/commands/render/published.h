@@ -5,7 +5,7 @@
 #include <map>
 #include <optional>
 
-#include "agent/api/protocol/data.h"
+#include "agent/frontends/api/protocol/data.h"
 #include "cli/commands/render/view.h"
 
 namespace muster::cli {

@@ -6,7 +6,7 @@
 #include <fstream>
 #include <utility>
 
-#include "agent/api/protocol/leader.h"
+#include "agent/frontends/api/protocol/leader.h"
 #include "cli/commands/data.h"
 #include "cli/commands/members.h"
 #include "cli/commands/render/published.h"

@@ -4,7 +4,7 @@
 #include <cstdlib>
 #include <utility>
 
-#include "agent/format/escape.h"
+#include "agent/platform/format/escape.h"
 #include "cli/commands/render/template_data.h"
 
 namespace muster::cli {

@@ -4,9 +4,9 @@
 #include <map>
 #include <utility>
 
-#include "agent/cluster/tags/muster_tag.h"
-#include "agent/data/tag.h"
-#include "agent/format/escape.h"
+#include "agent/core/cluster/tags/muster_tag.h"
+#include "agent/features/data/tag.h"
+#include "agent/platform/format/escape.h"
 
 namespace muster::cli {
 

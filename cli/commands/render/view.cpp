@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <set>
 
-#include "agent/api/protocol/member_filter.h"
-#include "agent/cluster/tags/muster_tag.h"
+#include "agent/core/cluster/tags/muster_tag.h"
+#include "agent/frontends/api/protocol/member_filter.h"
 
 namespace muster::cli {
 

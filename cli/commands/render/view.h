@@ -5,8 +5,8 @@
 #include <optional>
 #include <vector>
 
-#include "agent/api/protocol/members.h"
-#include "agent/api/protocol/services.h"
+#include "agent/frontends/api/protocol/members.h"
+#include "agent/frontends/api/protocol/services.h"
 
 namespace muster::cli {
 

@@ -4,8 +4,8 @@
 #include <chrono>
 #include <utility>
 
-#include "agent/format/escape.h"
-#include "agent/services/local_instances.h"
+#include "agent/features/services/local_instances.h"
+#include "agent/platform/format/escape.h"
 #include "cli/commands/services/own_member.h"
 
 namespace muster::cli {

@@ -5,9 +5,9 @@
 // Thread safety: use it from one thread. Every wait ends when `cancel_fd` becomes readable.
 #pragma once
 
-#include "agent/api/client/reconnecting_client.h"
-#include "agent/api/protocol/local_services.h"
-#include "agent/api/protocol/services.h"
+#include "agent/frontends/api/client/reconnecting_client.h"
+#include "agent/frontends/api/protocol/local_services.h"
+#include "agent/frontends/api/protocol/services.h"
 #include "cli/commands/services/errors.h"
 #include "cli/commands/services/readiness.h"
 

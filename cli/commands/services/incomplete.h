@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <string>
 
-#include "agent/api/protocol/services.h"
+#include "agent/frontends/api/protocol/services.h"
 #include "cli/table.h"
 
 namespace muster::cli {

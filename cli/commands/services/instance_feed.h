@@ -5,8 +5,8 @@
 #include <chrono>
 #include <utility>
 
-#include "agent/api/client/reconnecting_client.h"
-#include "agent/api/protocol/services.h"
+#include "agent/frontends/api/client/reconnecting_client.h"
+#include "agent/frontends/api/protocol/services.h"
 #include "cli/context.h"
 
 namespace muster::cli {

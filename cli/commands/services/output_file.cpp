@@ -12,8 +12,8 @@
 #include <random>
 #include <sstream>
 
-#include "agent/os/descriptor.h"
-#include "agent/os/replace_file.h"
+#include "agent/platform/os/descriptor.h"
+#include "agent/platform/os/replace_file.h"
 #include "swim/base/errno_text.h"
 
 namespace muster::cli {

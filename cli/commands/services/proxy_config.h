@@ -12,7 +12,7 @@
 #include <string>
 #include <string_view>
 
-#include "agent/api/protocol/services.h"
+#include "agent/frontends/api/protocol/services.h"
 
 namespace muster::cli {
 

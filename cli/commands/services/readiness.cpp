@@ -6,12 +6,12 @@
 #include <algorithm>
 #include <array>
 
-#include "agent/api/client/connection.h"
-#include "agent/format/input.h"
-#include "agent/process/child.h"
-#include "agent/process/environment.h"
-#include "agent/services/http_check.h"
-#include "agent/services/runner/http_response.h"
+#include "agent/features/services/http_check.h"
+#include "agent/features/services/runner/http_response.h"
+#include "agent/frontends/api/client/connection.h"
+#include "agent/platform/format/input.h"
+#include "agent/platform/process/child.h"
+#include "agent/platform/process/environment.h"
 
 namespace muster::cli {
 

@@ -2,8 +2,8 @@
 
 #include <chrono>
 
-#include "agent/format/duration.h"
-#include "agent/services/http_check.h"
+#include "agent/features/services/http_check.h"
+#include "agent/platform/format/duration.h"
 #include "cli/commands/services/errors.h"
 #include "cli/commands/services/service_run.h"
 

@@ -5,9 +5,9 @@
 #include <cerrno>
 #include <chrono>
 
-#include "agent/os/descriptor.h"
-#include "agent/process/supervisor.h"
-#include "agent/process/unsignallable.h"
+#include "agent/platform/os/descriptor.h"
+#include "agent/platform/process/supervisor.h"
+#include "agent/platform/process/unsignallable.h"
 #include "cli/commands/services/attacher.h"
 #include "swim/base/errno_text.h"
 

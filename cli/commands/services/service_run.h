@@ -4,15 +4,16 @@
 #include <string>
 #include <vector>
 
-#include "agent/api/protocol/local_services.h"
+#include "agent/frontends/api/protocol/local_services.h"
 #include "cli/commands/services/readiness.h"
 #include "cli/commands/wrapper.h"
 #include "cli/context.h"
 
 namespace muster::cli {
 
-// Runs `command` under a supervisor (agent/process/supervisor.h) and returns its exit code. After a
-// termination signal, detaches the instance and waits for `linger` before it passes the signal on.
+// Runs `command` under a supervisor (agent/platform/process/supervisor.h) and returns its exit
+// code. After a termination signal, detaches the instance and waits for `linger` before it passes
+// the signal on.
 ExitStatus run_service(const Context& context, const api::ServiceAttachRequest& request,
                        const Readiness& readiness, const std::vector<std::string>& command,
                        Duration linger, const process::ChildPolicy& children);

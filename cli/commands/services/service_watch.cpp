@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "agent/api/client/reconnecting_client.h"
+#include "agent/frontends/api/client/reconnecting_client.h"
 #include "cli/commands/services/errors.h"
 #include "cli/commands/services/incomplete.h"
 

@@ -4,7 +4,7 @@
 #include <functional>
 #include <string>
 
-#include "agent/api/protocol/services.h"
+#include "agent/frontends/api/protocol/services.h"
 #include "cli/commands/services/output_watch.h"
 
 namespace muster::cli {

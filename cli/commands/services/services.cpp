@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <chrono>
 
-#include "agent/api/protocol/services.h"
-#include "agent/format/duration.h"
+#include "agent/frontends/api/protocol/services.h"
+#include "agent/platform/format/duration.h"
 #include "cli/commands/services/errors.h"
 #include "cli/commands/services/incomplete.h"
 #include "cli/commands/services/proxy_config.h"

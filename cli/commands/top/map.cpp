@@ -6,8 +6,8 @@
 #include <map>
 #include <utility>
 
-#include "agent/cluster/coordinates/projection.h"
-#include "agent/format/escape.h"
+#include "agent/core/cluster/coordinates/projection.h"
+#include "agent/platform/format/escape.h"
 #include "cli/commands/top/style.h"
 
 namespace muster::cli {

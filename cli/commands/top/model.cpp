@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "agent/services/catalog.h"
+#include "agent/features/services/catalog.h"
 
 namespace muster::cli {
 

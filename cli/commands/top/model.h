@@ -8,12 +8,12 @@
 #include <string>
 #include <vector>
 
-#include "agent/api/protocol/history.h"
-#include "agent/api/protocol/leader.h"
-#include "agent/api/protocol/locks.h"
-#include "agent/api/protocol/members.h"
-#include "agent/api/protocol/ring.h"
-#include "agent/api/protocol/services.h"
+#include "agent/frontends/api/protocol/history.h"
+#include "agent/frontends/api/protocol/leader.h"
+#include "agent/frontends/api/protocol/locks.h"
+#include "agent/frontends/api/protocol/members.h"
+#include "agent/frontends/api/protocol/ring.h"
+#include "agent/frontends/api/protocol/services.h"
 
 namespace muster::cli {
 

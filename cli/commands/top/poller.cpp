@@ -9,10 +9,10 @@
 #include <chrono>
 #include <utility>
 
-#include "agent/api/client/reconnecting_client.h"
-#include "agent/api/protocol/status.h"
-#include "agent/data/tag.h"
-#include "agent/os/clock.h"
+#include "agent/features/data/tag.h"
+#include "agent/frontends/api/client/reconnecting_client.h"
+#include "agent/frontends/api/protocol/status.h"
+#include "agent/platform/os/clock.h"
 #include "cli/flag_set.h"
 
 namespace muster::cli {

@@ -7,8 +7,8 @@
 #include <optional>
 #include <utility>
 
-#include "agent/cluster/tags/muster_tag.h"
-#include "agent/format/escape.h"
+#include "agent/core/cluster/tags/muster_tag.h"
+#include "agent/platform/format/escape.h"
 #include "cli/commands/history.h"
 #include "cli/commands/top/columns.h"
 #include "cli/commands/top/map.h"

@@ -6,7 +6,7 @@
 #include <tuple>
 #include <utility>
 
-#include "agent/format/escape.h"
+#include "agent/platform/format/escape.h"
 #include "cli/user_tags.h"
 
 namespace muster::cli {

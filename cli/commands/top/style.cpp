@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "agent/format/timestamp.h"
+#include "agent/platform/format/timestamp.h"
 
 namespace muster::cli {
 

@@ -6,9 +6,9 @@
 #include <array>
 #include <cerrno>
 
-#include "agent/api/wire/schema.h"
-#include "agent/os/descriptor.h"
-#include "agent/os/replace_file.h"
+#include "agent/frontends/api/wire/schema.h"
+#include "agent/platform/os/descriptor.h"
+#include "agent/platform/os/replace_file.h"
 #include "swim/base/errno_text.h"
 
 namespace muster::cli {

@@ -6,8 +6,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "agent/format/duration.h"
-#include "agent/hooks/invocation.h"
+#include "agent/features/hooks/invocation.h"
+#include "agent/platform/format/duration.h"
 
 namespace muster::cli {
 

@@ -10,7 +10,7 @@
 #include <optional>
 #include <string>
 
-#include "agent/process/child.h"
+#include "agent/platform/process/child.h"
 #include "cli/context.h"
 #include "cli/termination_signals.h"
 #include "swim/base/time.h"

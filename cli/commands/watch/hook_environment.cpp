@@ -1,9 +1,9 @@
 #include "cli/commands/watch/hook_environment.h"
 
-#include "agent/api/protocol/history.h"
-#include "agent/api/protocol/leader.h"
-#include "agent/api/protocol/status.h"
-#include "agent/cluster/tags/tags.h"
+#include "agent/core/cluster/tags/tags.h"
+#include "agent/frontends/api/protocol/history.h"
+#include "agent/frontends/api/protocol/leader.h"
+#include "agent/frontends/api/protocol/status.h"
 
 namespace muster::cli {
 

@@ -2,8 +2,8 @@
 // variables and input as a hook.
 #pragma once
 
-#include "agent/history/member_snapshot.h"
-#include "agent/hooks/invocation.h"
+#include "agent/features/history/member_snapshot.h"
+#include "agent/features/hooks/invocation.h"
 #include "cli/context.h"
 
 namespace muster::cli {

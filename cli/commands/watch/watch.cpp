@@ -6,11 +6,11 @@
 #include <chrono>
 #include <utility>
 
-#include "agent/api/client/reconnecting_client.h"
-#include "agent/api/client/watch_cursor.h"
-#include "agent/format/duration.h"
-#include "agent/format/suggest.h"
-#include "agent/hooks/scheduler.h"
+#include "agent/features/hooks/scheduler.h"
+#include "agent/frontends/api/client/reconnecting_client.h"
+#include "agent/frontends/api/client/watch_cursor.h"
+#include "agent/platform/format/duration.h"
+#include "agent/platform/format/suggest.h"
 #include "cli/commands/history.h"
 #include "cli/commands/watch/cursor.h"
 #include "cli/commands/watch/event_command.h"

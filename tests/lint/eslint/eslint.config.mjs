@@ -3,6 +3,6 @@ import globals from "globals";
 
 export default [
     js.configs.recommended,
-    { files: ["agent/http/page/**"], languageOptions: { globals: globals.browser } },
-    { ignores: ["agent/http/page/**"], languageOptions: { globals: globals.node } },
+    { files: ["agent/frontends/http/page/**"], languageOptions: { globals: globals.browser } },
+    { ignores: ["agent/frontends/http/page/**"], languageOptions: { globals: globals.node } },
 ];

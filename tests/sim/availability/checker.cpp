@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "agent/ring/rings.h"
-#include "agent/services/announcer.h"
+#include "agent/core/ring/rings.h"
+#include "agent/features/services/announcer.h"
 #include "agent/sim/bounds.h"
 
 namespace muster::sim {

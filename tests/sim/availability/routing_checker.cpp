@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "agent/services/announcer.h"
-#include "agent/services/picker.h"
+#include "agent/features/services/announcer.h"
+#include "agent/features/services/picker.h"
 #include "tests/sim/availability/checker.h"
 
 namespace muster::sim {

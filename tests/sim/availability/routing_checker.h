@@ -10,7 +10,7 @@
 #include <string>
 #include <utility>
 
-#include "agent/services/routing_view.h"
+#include "agent/features/services/routing_view.h"
 #include "agent/sim/world.h"
 
 namespace muster::sim {

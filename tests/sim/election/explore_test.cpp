@@ -12,7 +12,7 @@
 #include <set>
 #include <unordered_set>
 
-#include "agent/election/election.h"
+#include "agent/core/election/election.h"
 #include "tests/support/voter_file.h"
 
 namespace muster::election {

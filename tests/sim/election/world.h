@@ -17,7 +17,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/election/election.h"
+#include "agent/core/election/election.h"
 #include "agent/sim/clock.h"
 #include "agent/sim/event_queue.h"
 #include "agent/sim/network.h"

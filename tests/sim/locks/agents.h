@@ -9,7 +9,7 @@
 #include <set>
 #include <utility>
 
-#include "agent/locks/messages.h"
+#include "agent/features/locks/messages.h"
 #include "agent/sim/world.h"
 
 namespace muster::sim {

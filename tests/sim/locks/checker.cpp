@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "agent/election/election.h"
-#include "agent/locks/extension.h"
+#include "agent/core/election/election.h"
+#include "agent/features/locks/extension.h"
 
 namespace muster::sim {
 

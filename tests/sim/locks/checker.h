@@ -17,7 +17,7 @@
 #include <utility>
 #include <vector>
 
-#include "agent/locks/holder.h"
+#include "agent/features/locks/holder.h"
 #include "tests/sim/locks/agents.h"
 
 namespace muster::sim {

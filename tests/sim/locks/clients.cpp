@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "agent/election/election.h"
+#include "agent/core/election/election.h"
 
 namespace muster::sim {
 

@@ -6,7 +6,7 @@
 #include <functional>
 #include <optional>
 
-#include "agent/locks/holder.h"
+#include "agent/features/locks/holder.h"
 #include "tests/sim/locks/agents.h"
 #include "tests/sim/locks/checker.h"
 

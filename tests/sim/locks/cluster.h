@@ -6,8 +6,8 @@
 #include <functional>
 #include <vector>
 
-#include "agent/election/election.h"
-#include "agent/locks/extension.h"
+#include "agent/core/election/election.h"
+#include "agent/features/locks/extension.h"
 #include "tests/sim/locks/clients.h"
 #include "tests/sim/sim.h"
 

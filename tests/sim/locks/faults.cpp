@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "agent/election/election.h"
+#include "agent/core/election/election.h"
 
 namespace muster::sim {
 

@@ -1,5 +1,5 @@
 // What operators do with locks and jobs: read ages, revoke holders, and list and remove jobs.
-#include "agent/locks/jobs.h"
+#include "agent/features/locks/jobs.h"
 #include "tests/sim/locks/cluster.h"
 
 namespace muster::sim {

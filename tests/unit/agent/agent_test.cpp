@@ -13,7 +13,7 @@
 #include <cstring>
 #include <filesystem>
 
-#include "agent/journal/journal_db.h"
+#include "agent/storage/journal/journal_db.h"
 #include "swim/wire/codec.h"
 #include "swim/wire/packet.h"
 #include "swim/wire/seal.h"

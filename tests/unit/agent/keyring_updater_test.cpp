@@ -10,7 +10,7 @@
 #include <fstream>
 #include <iterator>
 
-#include "agent/store/keyring_file.h"
+#include "agent/storage/store/keyring_file.h"
 #include "tests/support/keys.h"
 #include "tests/support/temp_dir.h"
 #include "tests/unit/net/loop.h"

@@ -1,8 +1,8 @@
 // A change read through the API must give the same hook invocation as the original.
-#include "agent/history/change_record.h"
+#include "agent/features/history/change_record.h"
 
-#include "agent/api/protocol/history.h"
-#include "agent/hooks/invocation.h"
+#include "agent/features/hooks/invocation.h"
+#include "agent/frontends/api/protocol/history.h"
 #include "tests/unit/api/test_session.h"
 
 using namespace muster;

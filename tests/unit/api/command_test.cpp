@@ -1,10 +1,10 @@
-#include "agent/api/protocol/command.h"
+#include "agent/frontends/api/protocol/command.h"
 
 #include <catch2/catch.hpp>
 
-#include "agent/api/protocol/errors.h"
-#include "agent/api/protocol/members.h"
-#include "agent/api/protocol/messaging.h"
+#include "agent/frontends/api/protocol/errors.h"
+#include "agent/frontends/api/protocol/members.h"
+#include "agent/frontends/api/protocol/messaging.h"
 #include "tests/unit/api/test_session.h"
 #include "tests/unit/api/vectors.h"
 

@@ -1,9 +1,9 @@
-#include "agent/format/encoder.h"
+#include "agent/platform/format/encoder.h"
 
 #include <catch2/catch.hpp>
 #include <limits>
 
-#include "agent/api/wire/value.h"
+#include "agent/frontends/api/wire/value.h"
 #include "tests/unit/api/vectors.h"
 
 using namespace muster;

@@ -1,9 +1,9 @@
 // The Code field of a reply's header, which a client requests in its handshake.
 #include <catch2/catch.hpp>
 
-#include "agent/api/protocol/errors.h"
-#include "agent/api/protocol/history.h"
-#include "agent/api/protocol/leader.h"
+#include "agent/frontends/api/protocol/errors.h"
+#include "agent/frontends/api/protocol/history.h"
+#include "agent/frontends/api/protocol/leader.h"
 #include "tests/unit/api/test_session.h"
 
 using namespace muster;

@@ -1,4 +1,4 @@
-#include "agent/api/server/event_filter.h"
+#include "agent/frontends/api/server/event_filter.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,7 +1,7 @@
 // `explain` and `doctor`, in both encodings (docs/api.md).
-#include "agent/api/protocol/errors.h"
-#include "agent/api/protocol/history.h"
-#include "agent/api/protocol/status.h"
+#include "agent/frontends/api/protocol/errors.h"
+#include "agent/frontends/api/protocol/history.h"
+#include "agent/frontends/api/protocol/status.h"
 #include "tests/unit/api/test_session.h"
 
 using namespace muster;

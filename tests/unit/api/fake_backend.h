@@ -10,9 +10,9 @@
 #include <utility>
 #include <vector>
 
-#include "agent/api/backend/backend.h"
-#include "agent/ring/ring.h"
-#include "agent/ring/rings.h"
+#include "agent/core/ring/ring.h"
+#include "agent/core/ring/rings.h"
+#include "agent/frontends/api/backend/backend.h"
 #include "tests/unit/api/fake_data.h"
 #include "tests/unit/api/fake_hooks.h"
 #include "tests/unit/api/fake_locks.h"

@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "agent/api/backend/data.h"
+#include "agent/frontends/api/backend/data.h"
 
 namespace muster::api {
 

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "agent/api/backend/config.h"
-#include "agent/api/backend/hooks.h"
+#include "agent/frontends/api/backend/config.h"
+#include "agent/frontends/api/backend/hooks.h"
 
 namespace muster::api {
 

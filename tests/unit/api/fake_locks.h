@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "agent/api/backend/locks.h"
+#include "agent/frontends/api/backend/locks.h"
 
 namespace muster::api {
 

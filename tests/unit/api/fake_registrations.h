@@ -1,7 +1,7 @@
 // A RegistrationBackend that has no instances and accepts none.
 #pragma once
 
-#include "agent/api/backend/registrations.h"
+#include "agent/frontends/api/backend/registrations.h"
 
 namespace muster::api {
 

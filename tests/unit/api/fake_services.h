@@ -9,9 +9,9 @@
 #include <utility>
 #include <vector>
 
-#include "agent/api/backend/members.h"
-#include "agent/api/backend/services.h"
-#include "agent/services/routing_view.h"
+#include "agent/features/services/routing_view.h"
+#include "agent/frontends/api/backend/members.h"
+#include "agent/frontends/api/backend/services.h"
 
 namespace muster::api {
 

@@ -1,4 +1,4 @@
-#include "agent/api/wire/framer.h"
+#include "agent/frontends/api/wire/framer.h"
 
 #include <catch2/catch.hpp>
 

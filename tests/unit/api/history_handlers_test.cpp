@@ -1,7 +1,7 @@
 // The history commands, in both encodings (docs/api.md).
 #include <limits>
 
-#include "agent/api/protocol/history.h"
+#include "agent/frontends/api/protocol/history.h"
 #include "tests/unit/api/test_session.h"
 
 using namespace muster;

@@ -1,6 +1,6 @@
 // The hook and configuration commands, in both encodings (docs/api.md).
-#include "agent/api/protocol/hooks.h"
-#include "agent/api/protocol/status.h"
+#include "agent/frontends/api/protocol/hooks.h"
+#include "agent/frontends/api/protocol/status.h"
 #include "tests/unit/api/test_session.h"
 
 using namespace muster;

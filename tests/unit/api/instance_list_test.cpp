@@ -1,9 +1,9 @@
-#include "agent/api/handlers/instance_list.h"
+#include "agent/frontends/api/handlers/instance_list.h"
 
 #include <catch2/catch.hpp>
 
-#include "agent/services/published.h"
-#include "agent/services/roster.h"
+#include "agent/features/services/published.h"
+#include "agent/features/services/roster.h"
 
 using namespace muster;
 using namespace muster::api;

@@ -1,4 +1,4 @@
-#include "agent/api/handlers/key_text.h"
+#include "agent/frontends/api/handlers/key_text.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,8 +1,8 @@
 // The leader commands, in both encodings.
 #include <catch2/catch.hpp>
 
-#include "agent/api/protocol/leader.h"
-#include "agent/api/server/rpc_session.h"
+#include "agent/frontends/api/protocol/leader.h"
+#include "agent/frontends/api/server/rpc_session.h"
 #include "tests/unit/api/fake_backend.h"
 #include "tests/unit/api/test_session.h"
 

@@ -1,4 +1,4 @@
-#include "agent/api/client/lease.h"
+#include "agent/frontends/api/client/lease.h"
 
 #include <catch2/catch.hpp>
 

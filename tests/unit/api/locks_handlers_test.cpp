@@ -1,8 +1,8 @@
 #include <catch2/catch.hpp>
 #include <list>
 
-#include "agent/api/protocol/locks.h"
-#include "agent/locks/jobs.h"
+#include "agent/features/locks/jobs.h"
+#include "agent/frontends/api/protocol/locks.h"
 #include "tests/unit/api/fake_backend.h"
 #include "tests/unit/api/test_session.h"
 

@@ -1,4 +1,4 @@
-#include "agent/api/protocol/member_filter.h"
+#include "agent/frontends/api/protocol/member_filter.h"
 
 #include <catch2/catch.hpp>
 

@@ -2,7 +2,7 @@
 #include <catch2/catch.hpp>
 #include <limits>
 
-#include "agent/api/protocol/members.h"
+#include "agent/frontends/api/protocol/members.h"
 #include "tests/unit/api/test_session.h"
 
 using namespace muster;

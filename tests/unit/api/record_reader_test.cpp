@@ -1,4 +1,4 @@
-#include "agent/api/wire/record_reader.h"
+#include "agent/frontends/api/wire/record_reader.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,9 +1,9 @@
 // The ring and drain commands, in both encodings (docs/api.md).
-#include "agent/api/handlers/broadcast_query.h"
-#include "agent/api/protocol/errors.h"
-#include "agent/api/protocol/ring.h"
-#include "agent/cluster/tags/muster_tag.h"
-#include "agent/ring/status.h"
+#include "agent/core/cluster/tags/muster_tag.h"
+#include "agent/core/ring/status.h"
+#include "agent/frontends/api/handlers/broadcast_query.h"
+#include "agent/frontends/api/protocol/errors.h"
+#include "agent/frontends/api/protocol/ring.h"
 #include "tests/unit/api/test_session.h"
 
 using namespace muster;

@@ -1,9 +1,9 @@
 // Token authentication of RPC sessions.
 #include <catch2/catch.hpp>
 
-#include "agent/api/protocol/errors.h"
-#include "agent/api/protocol/messaging.h"
-#include "agent/api/server/rpc_session.h"
+#include "agent/frontends/api/protocol/errors.h"
+#include "agent/frontends/api/protocol/messaging.h"
+#include "agent/frontends/api/server/rpc_session.h"
 #include "tests/unit/api/fake_backend.h"
 #include "tests/unit/api/test_session.h"
 

@@ -1,8 +1,8 @@
-#include "agent/api/server/rpc_session.h"
+#include "agent/frontends/api/server/rpc_session.h"
 
 #include <catch2/catch.hpp>
 
-#include "agent/api/protocol/members.h"
+#include "agent/frontends/api/protocol/members.h"
 #include "tests/unit/api/fake_backend.h"
 #include "tests/unit/api/test_session.h"
 

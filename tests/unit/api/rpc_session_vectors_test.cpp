@@ -5,7 +5,7 @@
 #include <ctime>
 #include <map>
 
-#include "agent/format/escape.h"
+#include "agent/platform/format/escape.h"
 #include "tests/unit/api/fake_backend.h"
 #include "tests/unit/api/test_session.h"
 #include "tests/unit/api/vectors.h"

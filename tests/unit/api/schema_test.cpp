@@ -1,8 +1,8 @@
-#include "agent/api/wire/schema.h"
+#include "agent/frontends/api/wire/schema.h"
 
 #include <catch2/catch.hpp>
 
-#include "agent/format/timestamp.h"
+#include "agent/platform/format/timestamp.h"
 #include "tests/unit/api/vectors.h"
 
 using namespace muster;

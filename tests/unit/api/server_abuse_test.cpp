@@ -1,5 +1,5 @@
 // Tests the server with slow, silent, hostile and unauthorised clients, and with too many.
-#include "agent/api/server/server.h"
+#include "agent/frontends/api/server/server.h"
 
 #include <sys/wait.h>
 

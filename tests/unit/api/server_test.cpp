@@ -1,12 +1,12 @@
-#include "agent/api/server/server.h"
+#include "agent/frontends/api/server/server.h"
 
 #include <sys/stat.h>
 
 #include <fstream>
 
-#include "agent/api/handlers/all.h"
-#include "agent/api/protocol/errors.h"
-#include "agent/api/protocol/members.h"
+#include "agent/frontends/api/handlers/all.h"
+#include "agent/frontends/api/protocol/errors.h"
+#include "agent/frontends/api/protocol/members.h"
 #include "tests/unit/api/test_session.h"
 #include "tests/unit/api/world.h"
 

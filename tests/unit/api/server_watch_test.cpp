@@ -1,5 +1,5 @@
 // `watch` on real sockets. A slow client delays only itself and misses no changes.
-#include "agent/api/server/server.h"
+#include "agent/frontends/api/server/server.h"
 
 #include <algorithm>
 
@@ -13,7 +13,7 @@ using Catch::Matchers::Contains;
 namespace {
 
 constexpr std::uint64_t change_count = 5000;
-constexpr std::uint64_t page_size = 64;  // of agent/api/handlers/watch.cpp
+constexpr std::uint64_t page_size = 64;  // of agent/frontends/api/handlers/watch.cpp
 
 // A fake journal with `newest` user events.
 struct Journal {

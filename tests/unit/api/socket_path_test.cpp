@@ -1,4 +1,4 @@
-#include "agent/api/protocol/socket_path.h"
+#include "agent/frontends/api/protocol/socket_path.h"
 
 #include <catch2/catch.hpp>
 

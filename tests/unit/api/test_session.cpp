@@ -1,6 +1,6 @@
 #include "tests/unit/api/test_session.h"
 
-#include "agent/api/handlers/all.h"
+#include "agent/frontends/api/handlers/all.h"
 
 namespace muster::api {
 

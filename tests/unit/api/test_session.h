@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "agent/api/server/rpc_session.h"
-#include "agent/api/wire/framer.h"
+#include "agent/frontends/api/server/rpc_session.h"
+#include "agent/frontends/api/wire/framer.h"
 #include "tests/unit/api/fake_backend.h"
 
 namespace muster::api {

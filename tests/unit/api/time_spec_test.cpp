@@ -1,4 +1,4 @@
-#include "agent/api/protocol/time_spec.h"
+#include "agent/frontends/api/protocol/time_spec.h"
 
 #include <catch2/catch.hpp>
 

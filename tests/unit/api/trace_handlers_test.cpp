@@ -1,6 +1,6 @@
 // The `trace` and `traces` commands.
-#include "agent/api/protocol/trace.h"
-#include "agent/cluster/queries/trace.h"
+#include "agent/core/cluster/queries/trace.h"
+#include "agent/frontends/api/protocol/trace.h"
 #include "tests/unit/api/test_session.h"
 
 using namespace muster;

@@ -1,4 +1,4 @@
-#include "agent/api/wire/value.h"
+#include "agent/frontends/api/wire/value.h"
 
 #include <catch2/catch.hpp>
 

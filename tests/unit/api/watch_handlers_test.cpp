@@ -1,7 +1,7 @@
 // `watch`, in both encodings (docs/api.md): every change once and in order, gaps, and clients that
 // do not read.
-#include "agent/api/handlers/read_limiter.h"
-#include "agent/api/protocol/watch.h"
+#include "agent/frontends/api/handlers/read_limiter.h"
+#include "agent/frontends/api/protocol/watch.h"
 #include "tests/unit/api/test_session.h"
 
 using namespace muster;
@@ -13,7 +13,7 @@ using history::Kind;
 
 namespace {
 
-// The limits of agent/api/handlers/watch.cpp.
+// The limits of agent/frontends/api/handlers/watch.cpp.
 constexpr std::uint64_t page_size = 64;
 constexpr std::uint64_t report_interval = 256;
 constexpr std::uint64_t max_watches = 8;

@@ -1,6 +1,6 @@
 #include "tests/unit/api/world.h"
 
-#include "agent/api/handlers/all.h"
+#include "agent/frontends/api/handlers/all.h"
 
 namespace muster::api {
 

@@ -17,7 +17,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/api/server/server.h"
+#include "agent/frontends/api/server/server.h"
 #include "tests/support/temp_dir.h"
 #include "tests/unit/api/fake_backend.h"
 

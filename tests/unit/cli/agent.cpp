@@ -3,7 +3,7 @@
 #include <condition_variable>
 #include <mutex>
 
-#include "agent/api/handlers/all.h"
+#include "agent/frontends/api/handlers/all.h"
 
 namespace muster::cli {
 

@@ -15,7 +15,7 @@
 #include <thread>
 #include <vector>
 
-#include "agent/api/server/server.h"
+#include "agent/frontends/api/server/server.h"
 #include "cli/cli.h"
 #include "tests/support/temp_dir.h"
 #include "tests/unit/api/fake_backend.h"

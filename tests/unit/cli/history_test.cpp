@@ -1,7 +1,7 @@
 // `muster history` and `muster members --at` against a fake agent.
 #include <mutex>
 
-#include "agent/cluster/tags/tags.h"
+#include "agent/core/cluster/tags/tags.h"
 #include "tests/unit/cli/agent.h"
 
 using namespace muster;

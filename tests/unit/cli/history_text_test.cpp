@@ -1,7 +1,7 @@
 #include <catch2/catch.hpp>
 
-#include "agent/api/protocol/history.h"
-#include "agent/history/ring_diff.h"
+#include "agent/features/history/ring_diff.h"
+#include "agent/frontends/api/protocol/history.h"
 #include "cli/commands/history.h"
 
 using namespace muster;

@@ -1,6 +1,6 @@
 #include "cli/commands/members.h"
 
-#include "agent/api/protocol/status.h"
+#include "agent/frontends/api/protocol/status.h"
 #include "tests/unit/api/vectors.h"
 #include "tests/unit/cli/agent.h"
 

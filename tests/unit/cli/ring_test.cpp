@@ -1,7 +1,7 @@
 // `muster ring` and `muster drain`, against a fake agent.
-#include "agent/api/wire/value.h"
-#include "agent/format/escape.h"
-#include "agent/ring/status.h"
+#include "agent/core/ring/status.h"
+#include "agent/frontends/api/wire/value.h"
+#include "agent/platform/format/escape.h"
 #include "tests/unit/cli/agent.h"
 
 using namespace muster;

@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "agent/format/escape.h"
+#include "agent/platform/format/escape.h"
 #include "cli/commands/keys/fingerprint.h"
 #include "tests/unit/api/vectors.h"
 

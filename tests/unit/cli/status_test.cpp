@@ -1,6 +1,6 @@
 // info, doctor, monitor, version, reload and config.
 #include "cli/commands/status.h"
-#include "agent/api/wire/value.h"
+#include "agent/frontends/api/wire/value.h"
 #include "swim/base/build_commit.h"
 #include "tests/unit/api/vectors.h"
 #include "tests/unit/cli/agent.h"

@@ -4,7 +4,7 @@
 #include <fstream>
 #include <mutex>
 
-#include "agent/api/protocol/history.h"
+#include "agent/frontends/api/protocol/history.h"
 #include "cli/commands/history.h"
 #include "cli/commands/watch/cursor.h"
 #include "tests/support/temp_dir.h"

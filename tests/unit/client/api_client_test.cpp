@@ -1,13 +1,13 @@
 // api::Client against a real server. The client blocks, so the server needs a thread of its own.
-#include "agent/api/client/client.h"
+#include "agent/frontends/api/client/client.h"
 
 #include <sys/socket.h>
 #include <sys/un.h>
 
 #include <future>
 
-#include "agent/api/protocol/leader.h"
-#include "agent/os/descriptor.h"
+#include "agent/frontends/api/protocol/leader.h"
+#include "agent/platform/os/descriptor.h"
 #include "tests/unit/cli/agent.h"
 
 using namespace muster;

@@ -1,4 +1,4 @@
-#include "agent/api/client/watch_cursor.h"
+#include "agent/frontends/api/client/watch_cursor.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "agent/cluster/reconnect/backoff.h"
+#include "agent/core/cluster/reconnect/backoff.h"
 
 #include <catch2/catch.hpp>
 

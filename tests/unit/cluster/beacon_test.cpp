@@ -1,4 +1,4 @@
-#include "agent/cluster/queries/beacon.h"
+#include "agent/core/cluster/queries/beacon.h"
 
 #include <catch2/catch.hpp>
 

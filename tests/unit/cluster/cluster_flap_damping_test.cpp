@@ -1,8 +1,8 @@
 // Tests how Cluster reports held-out members (docs/internals/detection.md, "Held out").
 #include <catch2/catch.hpp>
 
-#include "agent/cluster/hold_out/hold_notice.h"
-#include "agent/cluster/queries/query_filters.h"
+#include "agent/core/cluster/hold_out/hold_notice.h"
+#include "agent/core/cluster/queries/query_filters.h"
 #include "tests/unit/cluster/support.h"
 
 namespace muster::cluster::test {

@@ -1,4 +1,4 @@
-#include "agent/cluster/cluster.h"
+#include "agent/core/cluster/cluster.h"
 
 #include <catch2/catch.hpp>
 

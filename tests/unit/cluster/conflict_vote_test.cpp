@@ -1,8 +1,8 @@
-#include "agent/cluster/queries/conflict_vote.h"
+#include "agent/core/cluster/queries/conflict_vote.h"
 
 #include <catch2/catch.hpp>
 
-#include "agent/cluster/wire/internal_messages.h"
+#include "agent/core/cluster/wire/internal_messages.h"
 #include "tests/unit/cluster/support.h"
 
 using namespace muster;

@@ -1,6 +1,6 @@
 // Compares coordinates with Serf's results (tests/vectors/serf.json, key coordinates). Those were
 // computed without fused multiply-add, so a relative tolerance of 1e-9 is allowed.
-#include "agent/cluster/coordinates/coordinate.h"
+#include "agent/core/cluster/coordinates/coordinate.h"
 
 #include <bit>
 #include <catch2/catch.hpp>
@@ -8,7 +8,7 @@
 #include <limits>
 #include <nlohmann/json.hpp>
 
-#include "agent/cluster/coordinates/vivaldi.h"
+#include "agent/core/cluster/coordinates/vivaldi.h"
 #include "tests/support/vectors.h"
 
 using namespace muster;

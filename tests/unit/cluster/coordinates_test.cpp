@@ -1,4 +1,4 @@
-#include "agent/cluster/coordinates/coordinates.h"
+#include "agent/core/cluster/coordinates/coordinates.h"
 
 #include <algorithm>
 #include <catch2/catch.hpp>

@@ -1,8 +1,8 @@
-#include "agent/cluster/user_events/event_buffers.h"
+#include "agent/core/cluster/user_events/event_buffers.h"
 
 #include <catch2/catch.hpp>
 
-#include "agent/cluster/cluster.h"
+#include "agent/core/cluster/cluster.h"
 #include "tests/unit/cluster/vectors.h"
 
 using namespace muster;

@@ -1,4 +1,4 @@
-#include "agent/cluster/user_events/event_coalescer.h"
+#include "agent/core/cluster/user_events/event_coalescer.h"
 
 #include <catch2/catch.hpp>
 #include <string>

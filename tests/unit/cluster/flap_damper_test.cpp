@@ -1,5 +1,5 @@
 // Which members are held out, and for how long.
-#include "agent/cluster/hold_out/flap_damper.h"
+#include "agent/core/cluster/hold_out/flap_damper.h"
 
 #include <catch2/catch.hpp>
 

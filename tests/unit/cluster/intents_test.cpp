@@ -1,8 +1,8 @@
-#include "agent/cluster/membership/intents.h"
+#include "agent/core/cluster/membership/intents.h"
 
 #include <catch2/catch.hpp>
 
-#include "agent/cluster/lamport.h"
+#include "agent/core/cluster/lamport.h"
 #include "tests/unit/cluster/support.h"
 
 using namespace muster;

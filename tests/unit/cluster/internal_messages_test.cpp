@@ -1,5 +1,5 @@
 // Compares the payloads of internal queries and responses with Serf's bytes.
-#include "agent/cluster/wire/internal_messages.h"
+#include "agent/core/cluster/wire/internal_messages.h"
 
 #include <catch2/catch.hpp>
 

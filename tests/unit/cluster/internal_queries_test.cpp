@@ -1,8 +1,8 @@
-#include "agent/cluster/queries/internal_queries.h"
+#include "agent/core/cluster/queries/internal_queries.h"
 
 #include <catch2/catch.hpp>
 
-#include "agent/cluster/wire/query_messages.h"
+#include "agent/core/cluster/wire/query_messages.h"
 #include "tests/unit/cluster/support.h"
 
 using namespace muster;

@@ -1,9 +1,9 @@
-#include "agent/cluster/queries/key_rounds.h"
+#include "agent/core/cluster/queries/key_rounds.h"
 
 #include <catch2/catch.hpp>
 
-#include "agent/cluster/wire/internal_messages.h"
-#include "agent/cluster/wire/query_messages.h"
+#include "agent/core/cluster/wire/internal_messages.h"
+#include "agent/core/cluster/wire/query_messages.h"
 #include "tests/unit/cluster/vectors.h"
 
 using namespace muster;

@@ -1,4 +1,4 @@
-#include "agent/cluster/user_events/lamport_buffer.h"
+#include "agent/core/cluster/user_events/lamport_buffer.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "agent/cluster/membership/leave.h"
+#include "agent/core/cluster/membership/leave.h"
 
 #include <catch2/catch.hpp>
 

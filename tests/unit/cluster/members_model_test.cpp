@@ -3,7 +3,7 @@
 #include <map>
 #include <optional>
 
-#include "agent/cluster/membership/members.h"
+#include "agent/core/cluster/membership/members.h"
 #include "swim/base/random.h"
 #include "tests/unit/cluster/support.h"
 

@@ -1,4 +1,4 @@
-#include "agent/cluster/membership/members.h"
+#include "agent/core/cluster/membership/members.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "agent/cluster/wire/messages.h"
+#include "agent/core/cluster/wire/messages.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "agent/cluster/tags/muster_tag.h"
+#include "agent/core/cluster/tags/muster_tag.h"
 
 #include <catch2/catch.hpp>
 

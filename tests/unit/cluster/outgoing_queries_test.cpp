@@ -1,4 +1,4 @@
-#include "agent/cluster/queries/outgoing_queries.h"
+#include "agent/core/cluster/queries/outgoing_queries.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "agent/cluster/coordinates/projection.h"
+#include "agent/core/cluster/coordinates/projection.h"
 
 #include <catch2/catch.hpp>
 #include <cmath>

@@ -1,10 +1,10 @@
 // Tests sending, receiving and responding to queries through Cluster.
-#include "agent/cluster/queries/queries.h"
+#include "agent/core/cluster/queries/queries.h"
 
 #include <catch2/catch.hpp>
 
-#include "agent/cluster/wire/internal_messages.h"
-#include "agent/cluster/wire/query_messages.h"
+#include "agent/core/cluster/wire/internal_messages.h"
+#include "agent/core/cluster/wire/query_messages.h"
 #include "tests/unit/cluster/support.h"
 #include "tests/unit/cluster/vectors.h"
 

@@ -1,9 +1,9 @@
-#include "agent/cluster/queries/query_filters.h"
+#include "agent/core/cluster/queries/query_filters.h"
 
 #include <catch2/catch.hpp>
 
-#include "agent/cluster/wire/query_messages.h"
-#include "agent/format/regex.h"
+#include "agent/core/cluster/wire/query_messages.h"
+#include "agent/platform/format/regex.h"
 #include "tests/unit/cluster/support.h"
 #include "tests/unit/cluster/vectors.h"
 

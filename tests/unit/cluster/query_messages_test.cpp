@@ -1,5 +1,5 @@
 // Compares the encoding and decoding of events, queries and responses with Serf's bytes.
-#include "agent/cluster/wire/query_messages.h"
+#include "agent/core/cluster/wire/query_messages.h"
 
 #include <catch2/catch.hpp>
 

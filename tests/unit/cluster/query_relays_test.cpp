@@ -1,4 +1,4 @@
-#include "agent/cluster/queries/query_relays.h"
+#include "agent/core/cluster/queries/query_relays.h"
 
 #include <algorithm>
 #include <catch2/catch.hpp>

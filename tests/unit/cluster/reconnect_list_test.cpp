@@ -1,4 +1,4 @@
-#include "agent/cluster/reconnect/reconnect_list.h"
+#include "agent/core/cluster/reconnect/reconnect_list.h"
 
 #include <catch2/catch.hpp>
 

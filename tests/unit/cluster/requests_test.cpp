@@ -1,7 +1,7 @@
 // Joining, leaving and forcing others to leave.
 #include <catch2/catch.hpp>
 
-#include "agent/cluster/cluster.h"
+#include "agent/core/cluster/cluster.h"
 #include "tests/unit/cluster/support.h"
 
 using namespace muster;

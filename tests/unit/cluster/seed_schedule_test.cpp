@@ -1,4 +1,4 @@
-#include "agent/cluster/reconnect/seed_schedule.h"
+#include "agent/core/cluster/reconnect/seed_schedule.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,7 +1,7 @@
 // Tests SeenEvents through EventBuffers, which decides what to pass to it.
 #include <catch2/catch.hpp>
 
-#include "agent/cluster/user_events/event_buffers.h"
+#include "agent/core/cluster/user_events/event_buffers.h"
 
 namespace {
 

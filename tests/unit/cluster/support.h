@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
-#include "agent/cluster/cluster.h"
-#include "agent/cluster/membership/members.h"
-#include "agent/cluster/wire/messages.h"
+#include "agent/core/cluster/cluster.h"
+#include "agent/core/cluster/membership/members.h"
+#include "agent/core/cluster/wire/messages.h"
 #include "swim/output.h"
 
 namespace muster::cluster::test {

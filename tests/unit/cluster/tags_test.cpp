@@ -1,4 +1,4 @@
-#include "agent/cluster/tags/tags.h"
+#include "agent/core/cluster/tags/tags.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "agent/cluster/queries/trace.h"
+#include "agent/core/cluster/queries/trace.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,8 +1,8 @@
 // Input from a hostile or faulty peer must have a bounded cost and no lasting effect.
 #include <catch2/catch.hpp>
 
-#include "agent/cluster/queries/query_filters.h"
-#include "agent/cluster/wire/query_messages.h"
+#include "agent/core/cluster/queries/query_filters.h"
+#include "agent/core/cluster/wire/query_messages.h"
 #include "tests/unit/cluster/support.h"
 
 using namespace muster;

@@ -1,8 +1,8 @@
-#include "agent/cluster/user_events/user_event.h"
+#include "agent/core/cluster/user_events/user_event.h"
 
 #include <catch2/catch.hpp>
 
-#include "agent/cluster/config.h"
+#include "agent/core/cluster/config.h"
 
 using namespace muster;
 using namespace muster::cluster;

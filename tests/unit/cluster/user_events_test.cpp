@@ -1,7 +1,7 @@
 // Tests receiving, delivering, rebroadcasting and sending user events through Cluster.
 #include <catch2/catch.hpp>
 
-#include "agent/cluster/wire/query_messages.h"
+#include "agent/core/cluster/wire/query_messages.h"
 #include "tests/unit/cluster/support.h"
 #include "tests/unit/cluster/vectors.h"
 

@@ -1,9 +1,9 @@
-#include "agent/consul/catalog.h"
+#include "agent/frontends/consul/catalog.h"
 
 #include <array>
 #include <catch2/catch.hpp>
 
-#include "agent/consul/render.h"
+#include "agent/frontends/consul/render.h"
 #include "tests/support/sample_cluster.h"
 
 namespace muster::consul {

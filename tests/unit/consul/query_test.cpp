@@ -1,4 +1,4 @@
-#include "agent/consul/query.h"
+#include "agent/frontends/consul/query.h"
 
 #include <catch2/catch.hpp>
 

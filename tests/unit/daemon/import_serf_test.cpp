@@ -1,5 +1,5 @@
 // Tests the import of a Serf agent's JSON configuration.
-#include "daemon/config/import_serf.h"
+#include "daemon/import/import_serf.h"
 
 #include <catch2/catch.hpp>
 #include <map>

@@ -1,9 +1,9 @@
 // The formats of member data, and the rules that need an exact order of events.
 #include <catch2/catch.hpp>
 
-#include "agent/data/fetcher.h"
-#include "agent/data/messages.h"
-#include "agent/data/publisher.h"
+#include "agent/features/data/fetcher.h"
+#include "agent/features/data/messages.h"
+#include "agent/features/data/publisher.h"
 
 namespace muster::data {
 namespace {

@@ -1,9 +1,9 @@
-#include "agent/diagnostics/decrypt_failures.h"
+#include "agent/features/diagnostics/decrypt_failures.h"
 
 #include <algorithm>
 #include <catch2/catch.hpp>
 
-#include "agent/diagnostics/doctor.h"
+#include "agent/features/diagnostics/doctor.h"
 
 using namespace muster;
 using namespace std::chrono_literals;

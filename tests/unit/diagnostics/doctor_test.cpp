@@ -1,5 +1,5 @@
 // Each finding, with its evidence and its remedy.
-#include "agent/diagnostics/doctor.h"
+#include "agent/features/diagnostics/doctor.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "agent/diagnostics/health_window.h"
+#include "agent/features/diagnostics/health_window.h"
 
 #include <catch2/catch.hpp>
 

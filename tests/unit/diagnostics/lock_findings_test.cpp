@@ -1,4 +1,4 @@
-#include "agent/diagnostics/lock_findings.h"
+#include "agent/features/diagnostics/lock_findings.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "agent/diagnostics/loop_lag.h"
+#include "agent/features/diagnostics/loop_lag.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,8 +1,8 @@
-#include "agent/diagnostics/partition_detector.h"
+#include "agent/features/diagnostics/partition_detector.h"
 
 #include <catch2/catch.hpp>
 
-#include "agent/events/event.h"
+#include "agent/features/events/event.h"
 
 using namespace muster;
 using namespace std::chrono_literals;

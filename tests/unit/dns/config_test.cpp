@@ -1,4 +1,4 @@
-#include "agent/dns/config.h"
+#include "agent/frontends/dns/config.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,8 +1,8 @@
-#include "agent/dns/mdns.h"
+#include "agent/frontends/dns/mdns.h"
 
 #include <catch2/catch.hpp>
 
-#include "agent/dns/mdns_search.h"
+#include "agent/frontends/dns/mdns_search.h"
 
 using namespace muster;
 using namespace muster::dns;

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/dns/message.h"
+#include "agent/frontends/dns/message.h"
 
 namespace muster::dns::test {
 

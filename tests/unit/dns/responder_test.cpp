@@ -1,4 +1,4 @@
-#include "agent/dns/responder.h"
+#include "agent/frontends/dns/responder.h"
 
 #include <catch2/catch.hpp>
 #include <set>

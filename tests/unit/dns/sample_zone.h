@@ -3,7 +3,7 @@
 
 #include <span>
 
-#include "agent/dns/zone.h"
+#include "agent/frontends/dns/zone.h"
 #include "tests/support/sample_cluster.h"
 
 namespace muster::dns::test {

@@ -1,5 +1,5 @@
 // Tests the server with real sockets on loopback. The test's thread runs the event loop.
-#include "agent/dns/server/server.h"
+#include "agent/frontends/dns/server/server.h"
 
 #include <event2/event.h>
 #include <poll.h>

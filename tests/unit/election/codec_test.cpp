@@ -1,11 +1,11 @@
 // Encoding of the election's records, messages, hard state and candidate tags.
 #include <catch2/catch.hpp>
 
-#include "agent/election/field_codec.h"
-#include "agent/election/gossip_hints.h"
-#include "agent/election/hard_state.h"
-#include "agent/election/messages.h"
-#include "agent/election/timing.h"
+#include "agent/core/election/field_codec.h"
+#include "agent/core/election/gossip_hints.h"
+#include "agent/core/election/hard_state.h"
+#include "agent/core/election/messages.h"
+#include "agent/core/election/timing.h"
 #include "swim/base/random.h"
 #include "swim/wire/crc32.h"
 

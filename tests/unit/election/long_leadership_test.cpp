@@ -1,6 +1,6 @@
 // State that a long-running leader must keep or discard.
-#include "agent/election/leader_lease.h"
-#include "agent/election/once.h"
+#include "agent/core/election/leader_lease.h"
+#include "agent/core/election/once.h"
 #include "tests/unit/election/test_cluster.h"
 
 using namespace muster;

@@ -1,5 +1,5 @@
 // The limits on the size of the record and of names.
-#include "agent/election/short_name.h"
+#include "agent/core/election/short_name.h"
 #include "swim/wire/msgpack.h"
 #include "tests/unit/election/test_cluster.h"
 

@@ -1,5 +1,5 @@
 // Reporting of commands that have a standby but do not run on the leader.
-#include "agent/election/standbys.h"
+#include "agent/core/election/standbys.h"
 
 #include "tests/unit/election/test_cluster.h"
 

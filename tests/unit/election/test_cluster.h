@@ -16,7 +16,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/election/election.h"
+#include "agent/core/election/election.h"
 #include "tests/support/voter_file.h"
 
 namespace muster::election::test {

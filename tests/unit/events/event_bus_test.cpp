@@ -1,4 +1,4 @@
-#include "agent/events/event_bus.h"
+#include "agent/features/events/event_bus.h"
 
 #include <catch2/catch.hpp>
 #include <cstdint>

@@ -1,8 +1,8 @@
-#include "agent/events/log_lines.h"
+#include "agent/features/events/log_lines.h"
 
 #include <catch2/catch.hpp>
 
-#include "agent/cluster/tags/tags.h"
+#include "agent/core/cluster/tags/tags.h"
 
 using namespace muster;
 using cluster::Status;

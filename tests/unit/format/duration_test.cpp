@@ -1,4 +1,4 @@
-#include "agent/format/duration.h"
+#include "agent/platform/format/duration.h"
 
 #include <catch2/catch.hpp>
 

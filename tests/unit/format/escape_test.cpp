@@ -1,4 +1,4 @@
-#include "agent/format/escape.h"
+#include "agent/platform/format/escape.h"
 
 #include <catch2/catch.hpp>
 

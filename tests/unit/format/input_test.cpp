@@ -1,4 +1,4 @@
-#include "agent/format/input.h"
+#include "agent/platform/format/input.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "agent/format/suggest.h"
+#include "agent/platform/format/suggest.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "agent/format/timestamp.h"
+#include "agent/platform/format/timestamp.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,12 +1,12 @@
-#include "agent/history/describe.h"
+#include "agent/features/history/describe.h"
 
 #include <catch2/catch.hpp>
 #include <memory>
 #include <utility>
 
-#include "agent/cluster/tags/tags.h"
-#include "agent/election/gossip_hints.h"
-#include "agent/ring/member_set.h"
+#include "agent/core/cluster/tags/tags.h"
+#include "agent/core/election/gossip_hints.h"
+#include "agent/core/ring/member_set.h"
 
 namespace muster::history {
 

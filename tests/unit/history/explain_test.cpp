@@ -1,11 +1,11 @@
 // Tests the sentences that explain a member's state.
-#include "agent/history/explain.h"
+#include "agent/features/history/explain.h"
 
 #include <algorithm>
 #include <catch2/catch.hpp>
 #include <utility>
 
-#include "agent/cluster/tags/tags.h"
+#include "agent/core/cluster/tags/tags.h"
 
 namespace muster::history {
 

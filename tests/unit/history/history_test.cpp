@@ -1,7 +1,7 @@
 #include <catch2/catch.hpp>
 
-#include "agent/history/member_snapshot.h"
-#include "agent/history/retention.h"
+#include "agent/features/history/member_snapshot.h"
+#include "agent/features/history/retention.h"
 
 namespace muster::history {
 

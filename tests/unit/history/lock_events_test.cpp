@@ -1,9 +1,9 @@
 #include <catch2/catch.hpp>
 
-#include "agent/history/describe.h"
-#include "agent/history/job_event_limiter.h"
-#include "agent/history/lock_event_limiter.h"
-#include "agent/history/lock_tracker.h"
+#include "agent/features/history/describe.h"
+#include "agent/features/history/job_event_limiter.h"
+#include "agent/features/history/lock_event_limiter.h"
+#include "agent/features/history/lock_tracker.h"
 
 using namespace muster;
 using namespace muster::history;

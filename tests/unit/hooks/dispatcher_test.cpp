@@ -1,5 +1,5 @@
 // Tests the Dispatcher with a real journal, real child processes and a fake clock.
-#include "agent/hooks/runner/dispatcher.h"
+#include "agent/features/hooks/runner/dispatcher.h"
 
 #include <poll.h>
 #include <sys/resource.h>

@@ -1,4 +1,4 @@
-#include "agent/hooks/event_set.h"
+#include "agent/features/hooks/event_set.h"
 
 #include <catch2/catch.hpp>
 

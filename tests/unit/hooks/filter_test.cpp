@@ -1,8 +1,8 @@
-#include "agent/hooks/filter.h"
+#include "agent/features/hooks/filter.h"
 
 #include <catch2/catch.hpp>
 
-#include "agent/cluster/tags/tags.h"
+#include "agent/core/cluster/tags/tags.h"
 
 using namespace muster;
 using namespace muster::hooks;

@@ -1,4 +1,4 @@
-#include "agent/history/change_record.h"
+#include "agent/features/history/change_record.h"
 #include "tests/unit/hooks/support.h"
 
 using namespace muster;

@@ -1,4 +1,4 @@
-#include "agent/hooks/invocation.h"
+#include "agent/features/hooks/invocation.h"
 
 #include "tests/unit/hooks/support.h"
 

@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "agent/hooks/net_change.h"
-#include "agent/hooks/scheduler.h"
-#include "agent/journal/journal_db.h"
+#include "agent/features/hooks/net_change.h"
+#include "agent/features/hooks/scheduler.h"
+#include "agent/storage/journal/journal_db.h"
 #include "tests/unit/hooks/support.h"
 
 namespace muster::hooks {

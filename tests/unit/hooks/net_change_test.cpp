@@ -1,9 +1,9 @@
 // Merging a member's events, the order across Serf handlers, and interrupted attempts.
-#include "agent/hooks/net_change.h"
+#include "agent/features/hooks/net_change.h"
 
 #include <catch2/catch.hpp>
 
-#include "agent/history/member_snapshot.h"
+#include "agent/features/history/member_snapshot.h"
 #include "tests/unit/hooks/scheduler_script.h"
 #include "tests/unit/hooks/support.h"
 

@@ -1,8 +1,8 @@
 // Tests the order of replayed and new deliveries, and circuit breaker trials.
 #include <catch2/catch.hpp>
 
-#include "agent/hooks/batch.h"
-#include "agent/hooks/scheduler.h"
+#include "agent/features/hooks/batch.h"
+#include "agent/features/hooks/scheduler.h"
 #include "tests/unit/hooks/scheduler_script.h"
 
 namespace muster::hooks {

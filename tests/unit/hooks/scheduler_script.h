@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "agent/hooks/scheduler.h"
+#include "agent/features/hooks/scheduler.h"
 #include "swim/base/random.h"
 
 namespace muster::hooks {
@@ -138,7 +138,7 @@ public:
         return run->first;
     }
 
-    // Checks the externally visible invariants of agent/hooks/scheduler.h.
+    // Checks the externally visible invariants of agent/features/hooks/scheduler.h.
     void check_invariants() const {
         std::map<std::string, unsigned> count;
         std::map<std::pair<std::string, Bytes>, Scheduler::RunId> at_once;

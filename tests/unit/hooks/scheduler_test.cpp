@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "agent/hooks/scheduler.h"
+#include "agent/features/hooks/scheduler.h"
 #include "tests/unit/hooks/scheduler_script.h"
 
 namespace muster::hooks {

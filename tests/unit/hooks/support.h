@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "agent/cluster/tags/tags.h"
-#include "agent/hooks/invocation.h"
+#include "agent/core/cluster/tags/tags.h"
+#include "agent/features/hooks/invocation.h"
 
 namespace muster::hooks {
 

@@ -1,4 +1,4 @@
-#include "agent/http/change_buffer.h"
+#include "agent/frontends/http/change_buffer.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,10 +1,10 @@
-#include "agent/http/commands.h"
+#include "agent/frontends/http/commands.h"
 
 #include <catch2/catch.hpp>
 
-#include "agent/api/protocol/locks.h"
-#include "agent/api/protocol/members.h"
-#include "agent/http/commands_openapi.h"
+#include "agent/frontends/api/protocol/locks.h"
+#include "agent/frontends/api/protocol/members.h"
+#include "agent/frontends/http/commands_openapi.h"
 
 using namespace muster;
 using namespace muster::http;

@@ -1,4 +1,4 @@
-#include "agent/http/metrics.h"
+#include "agent/frontends/http/metrics.h"
 
 #include <algorithm>
 #include <catch2/catch.hpp>
@@ -6,8 +6,8 @@
 #include <set>
 #include <sstream>
 
-#include "agent/diagnostics/loop_lag.h"
-#include "agent/http/metrics_text.h"
+#include "agent/features/diagnostics/loop_lag.h"
+#include "agent/frontends/http/metrics_text.h"
 
 using namespace muster;
 using namespace muster::http;

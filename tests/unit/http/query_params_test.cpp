@@ -1,4 +1,4 @@
-#include "agent/http/query_params.h"
+#include "agent/frontends/http/query_params.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "agent/http/reply_cache.h"
+#include "agent/frontends/http/reply_cache.h"
 
 #include <catch2/catch.hpp>
 #include <string>

@@ -1,5 +1,5 @@
 // Tests the routes against a scripted agent on socket pairs.
-#include "agent/http/routes.h"
+#include "agent/frontends/http/routes.h"
 
 #include <event2/event.h>
 #include <sys/socket.h>
@@ -10,8 +10,8 @@
 #include <memory>
 #include <optional>
 
-#include "agent/api/protocol/session.h"
-#include "agent/os/descriptor.h"
+#include "agent/frontends/api/protocol/session.h"
+#include "agent/platform/os/descriptor.h"
 
 using namespace muster;
 using namespace muster::http;

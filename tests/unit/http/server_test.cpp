@@ -1,5 +1,5 @@
 // Tests the HTTP server, which runs on its own thread while the test starts and stops it.
-#include "agent/http/server.h"
+#include "agent/frontends/http/server.h"
 
 #include <arpa/inet.h>
 #include <fcntl.h>
@@ -11,7 +11,7 @@
 #include <thread>
 #include <vector>
 
-#include "agent/http/embedded_page.h"
+#include "agent/frontends/http/embedded_page.h"
 
 using namespace muster;
 using namespace muster::http;

@@ -1,4 +1,4 @@
-#include "agent/http/service_counter.h"
+#include "agent/frontends/http/service_counter.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,8 +1,8 @@
-#include "agent/http/services.h"
+#include "agent/frontends/http/services.h"
 
 #include <catch2/catch.hpp>
 
-#include "agent/http/metrics.h"
+#include "agent/frontends/http/metrics.h"
 
 using namespace muster;
 using namespace muster::http;

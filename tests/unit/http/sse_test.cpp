@@ -8,10 +8,10 @@
 #include <catch2/catch.hpp>
 #include <string>
 
-#include "agent/api/protocol/session.h"
-#include "agent/api/protocol/watch.h"
-#include "agent/http/server.h"
-#include "agent/os/descriptor.h"
+#include "agent/frontends/api/protocol/session.h"
+#include "agent/frontends/api/protocol/watch.h"
+#include "agent/frontends/http/server.h"
+#include "agent/platform/os/descriptor.h"
 
 namespace muster::http {
 namespace {

@@ -8,7 +8,7 @@
 #include <chrono>
 #include <thread>
 
-#include "agent/store/sqlite.h"
+#include "agent/storage/store/sqlite.h"
 #include "swim/base/random.h"
 #include "tests/support/temp_dir.h"
 #include "tests/unit/journal/outbox_steps.h"

@@ -1,7 +1,7 @@
 // Tests when the Journal defers a change, and what ends the deferral.
 #include <catch2/catch.hpp>
 
-#include "agent/journal/journal_db.h"
+#include "agent/storage/journal/journal_db.h"
 #include "tests/support/temp_dir.h"
 #include "tests/unit/journal/journal_world.h"
 

@@ -1,4 +1,4 @@
-#include "agent/journal/journal_db.h"
+#include "agent/storage/journal/journal_db.h"
 
 #include <sqlite3.h>
 
@@ -7,7 +7,7 @@
 #include <fstream>
 #include <limits>
 
-#include "agent/cluster/tags/tags.h"
+#include "agent/core/cluster/tags/tags.h"
 #include "tests/support/temp_dir.h"
 #include "tests/unit/journal/outbox_steps.h"
 

@@ -4,8 +4,8 @@
 #include <fstream>
 #include <future>
 
-#include "agent/journal/journal.h"
-#include "agent/journal/journal_db.h"
+#include "agent/storage/journal/journal.h"
+#include "agent/storage/journal/journal_db.h"
 #include "tests/support/temp_dir.h"
 #include "tests/unit/journal/journal_world.h"
 #include "tests/unit/journal/outbox_steps.h"

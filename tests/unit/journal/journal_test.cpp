@@ -1,4 +1,4 @@
-#include "agent/journal/journal.h"
+#include "agent/storage/journal/journal.h"
 
 #include <sqlite3.h>
 
@@ -6,7 +6,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "agent/journal/journal_db.h"
+#include "agent/storage/journal/journal_db.h"
 #include "tests/support/temp_dir.h"
 #include "tests/unit/journal/journal_world.h"
 #include "tests/unit/store/full_disk.h"

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/journal/journal.h"
+#include "agent/storage/journal/journal.h"
 
 namespace muster::test {
 

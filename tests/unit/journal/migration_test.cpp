@@ -3,7 +3,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "agent/journal/journal_schema.h"
+#include "agent/storage/journal/journal_schema.h"
 #include "tests/support/temp_dir.h"
 #include "tests/unit/journal/outbox_steps.h"
 #include "tests/unit/store/full_disk.h"

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "agent/journal/journal_db.h"
+#include "agent/storage/journal/journal_db.h"
 
 namespace muster::journal {
 

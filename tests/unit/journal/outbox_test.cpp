@@ -1,5 +1,5 @@
 // Tests the outbox, which stores pending hook deliveries in the journal.
-#include "agent/history/outbox.h"
+#include "agent/features/history/outbox.h"
 
 #include <catch2/catch.hpp>
 #include <filesystem>

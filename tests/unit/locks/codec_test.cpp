@@ -1,10 +1,10 @@
 #include <catch2/catch.hpp>
 
-#include "agent/election/bootstrap.h"
-#include "agent/locks/extension.h"
-#include "agent/locks/jobs.h"
-#include "agent/locks/messages.h"
-#include "agent/locks/table_transfer.h"
+#include "agent/core/election/bootstrap.h"
+#include "agent/features/locks/extension.h"
+#include "agent/features/locks/jobs.h"
+#include "agent/features/locks/messages.h"
+#include "agent/features/locks/table_transfer.h"
 
 using namespace muster;
 using namespace muster::locks;

@@ -1,4 +1,4 @@
-#include "agent/locks/holder.h"
+#include "agent/features/locks/holder.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,6 +1,6 @@
 #include <catch2/catch.hpp>
 
-#include "agent/locks/jobs.h"
+#include "agent/features/locks/jobs.h"
 
 TEST_CASE("judge_claim: a daily job runs once a day while its hosts change their offsets") {
     using namespace muster::locks;

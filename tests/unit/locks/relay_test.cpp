@@ -1,4 +1,4 @@
-#include "agent/locks/relay.h"
+#include "agent/features/locks/relay.h"
 
 #include <algorithm>
 #include <catch2/catch.hpp>

@@ -1,4 +1,4 @@
-#include "agent/locks/server.h"
+#include "agent/features/locks/server.h"
 
 #include <catch2/catch.hpp>
 #include <memory>

@@ -1,5 +1,5 @@
 // Tests logging in journald's native protocol.
-#include "agent/log/journald.h"
+#include "agent/platform/log/journald.h"
 
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -11,7 +11,7 @@
 #include <cstring>
 #include <map>
 
-#include "agent/log/log.h"
+#include "agent/platform/log/log.h"
 
 using namespace muster;
 

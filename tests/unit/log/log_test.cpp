@@ -1,4 +1,4 @@
-#include "agent/log/log.h"
+#include "agent/platform/log/log.h"
 
 #include <fcntl.h>
 #include <unistd.h>

@@ -1,4 +1,4 @@
-#include "agent/log/rate_limiter.h"
+#include "agent/platform/log/rate_limiter.h"
 
 #include <catch2/catch.hpp>
 #include <vector>

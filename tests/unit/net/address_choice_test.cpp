@@ -1,7 +1,7 @@
 // The choice of the advertised address on hosts that have several.
 #include <catch2/catch.hpp>
 
-#include "agent/net/route.h"
+#include "agent/platform/net/route.h"
 
 using namespace muster;
 

@@ -1,9 +1,9 @@
-#include "agent/net/advertise_address.h"
+#include "agent/platform/net/advertise_address.h"
 
 #include <algorithm>
 #include <catch2/catch.hpp>
 
-#include "agent/net/interfaces.h"
+#include "agent/platform/net/interfaces.h"
 
 using namespace muster;
 using net::AdvertiseReason;

@@ -2,7 +2,7 @@
 #include <catch2/catch.hpp>
 #include <utility>
 
-#include "agent/net/route.h"
+#include "agent/platform/net/route.h"
 
 using namespace muster;
 

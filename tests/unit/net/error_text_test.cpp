@@ -1,4 +1,4 @@
-#include "agent/net/error_text.h"
+#include "agent/platform/net/error_text.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "agent/net/host_port.h"
+#include "agent/platform/net/host_port.h"
 
 #include <catch2/catch.hpp>
 

@@ -7,8 +7,8 @@
 #include <chrono>
 #include <functional>
 
-#include "agent/net/timer.h"
-#include "agent/os/clock.h"
+#include "agent/platform/net/timer.h"
+#include "agent/platform/os/clock.h"
 
 namespace muster::test {
 

@@ -1,4 +1,4 @@
-#include "agent/net/mdns_link.h"
+#include "agent/platform/net/mdns_link.h"
 
 #include <catch2/catch.hpp>
 

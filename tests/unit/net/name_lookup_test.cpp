@@ -1,4 +1,4 @@
-#include "agent/net/name_lookup.h"
+#include "agent/platform/net/name_lookup.h"
 
 #include <catch2/catch.hpp>
 

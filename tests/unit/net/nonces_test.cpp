@@ -1,4 +1,4 @@
-#include "agent/net/nonces.h"
+#include "agent/platform/net/nonces.h"
 
 #include <catch2/catch.hpp>
 #include <set>

@@ -1,4 +1,4 @@
-#include "agent/net/resolver.h"
+#include "agent/platform/net/resolver.h"
 
 #include <pthread.h>
 

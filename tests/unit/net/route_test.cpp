@@ -1,9 +1,9 @@
-#include "agent/net/route.h"
+#include "agent/platform/net/route.h"
 
 #include <algorithm>
 #include <catch2/catch.hpp>
 
-#include "agent/net/interfaces.h"
+#include "agent/platform/net/interfaces.h"
 
 using namespace muster;
 using net::AdvertiseFacts;

@@ -1,4 +1,4 @@
-#include "agent/net/seed.h"
+#include "agent/platform/net/seed.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,6 +1,6 @@
 // Tests Streams on real loopback sockets. The tests advance a fake clock instead of waiting for
 // deadlines.
-#include "agent/net/streams.h"
+#include "agent/platform/net/streams.h"
 
 #include <algorithm>
 #include <asio/ip/tcp.hpp>

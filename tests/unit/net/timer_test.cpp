@@ -1,4 +1,4 @@
-#include "agent/net/timer.h"
+#include "agent/platform/net/timer.h"
 
 #include <catch2/catch.hpp>
 

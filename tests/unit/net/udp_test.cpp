@@ -1,4 +1,4 @@
-#include "agent/net/udp.h"
+#include "agent/platform/net/udp.h"
 
 #include <catch2/catch.hpp>
 #include <memory>

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <catch2/catch.hpp>
 
-#include "agent/node/node.h"
+#include "agent/core/node/node.h"
 #include "swim/wire/codec.h"
 #include "tests/support/allocations.h"
 

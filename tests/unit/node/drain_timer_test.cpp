@@ -1,5 +1,5 @@
 // Tests when a drain expires.
-#include "agent/node/drain_timer.h"
+#include "agent/core/node/drain_timer.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "agent/node/leader_requests.h"
+#include "agent/core/node/leader_requests.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,6 +1,6 @@
 // Tests a single Node: complete requests, and the glue between SWIM and the Serf layer. Tests with
 // several nodes are in tests/sim.
-#include "agent/node/node.h"
+#include "agent/core/node/node.h"
 
 #include <catch2/catch.hpp>
 

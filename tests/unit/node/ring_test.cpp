@@ -1,11 +1,11 @@
 // Tests drains, rings and ring status queries on one node (docs/ring.md).
 #include <catch2/catch.hpp>
 
-#include "agent/cluster/tags/muster_tag.h"
-#include "agent/node/internal_responder.h"
-#include "agent/node/node.h"
-#include "agent/node/ring_updater.h"
-#include "agent/ring/rings.h"
+#include "agent/core/cluster/tags/muster_tag.h"
+#include "agent/core/node/internal_responder.h"
+#include "agent/core/node/node.h"
+#include "agent/core/node/ring_updater.h"
+#include "agent/core/ring/rings.h"
 
 using namespace muster;
 using namespace std::chrono_literals;

@@ -1,13 +1,13 @@
 // Tests what a snapshot saves and how it is restored: first the individual rules, then restarts of
 // a whole node.
-#include "agent/node/snapshot.h"
+#include "agent/core/node/snapshot.h"
 
 #include <catch2/catch.hpp>
 #include <limits>
 
-#include "agent/cluster/user_events/user_event.h"
-#include "agent/cluster/wire/messages.h"
-#include "agent/node/node.h"
+#include "agent/core/cluster/user_events/user_event.h"
+#include "agent/core/cluster/wire/messages.h"
+#include "agent/core/node/node.h"
 #include "swim/wire/codec.h"
 #include "swim/wire/packet.h"
 #include "swim/wire/stream.h"

@@ -1,4 +1,4 @@
-#include "agent/os/clock.h"
+#include "agent/platform/os/clock.h"
 
 #include <catch2/catch.hpp>
 #include <deque>

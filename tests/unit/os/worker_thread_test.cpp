@@ -1,4 +1,4 @@
-#include "agent/os/worker_thread.h"
+#include "agent/platform/os/worker_thread.h"
 
 #include <catch2/catch.hpp>
 #include <condition_variable>

@@ -1,5 +1,5 @@
 // Tests the input, output and exit of real child processes.
-#include "agent/process/child.h"
+#include "agent/platform/process/child.h"
 
 #include <fcntl.h>
 #include <linux/filter.h>
@@ -23,7 +23,7 @@
 #include <utility>
 #include <vector>
 
-#include "agent/process/tail.h"
+#include "agent/platform/process/tail.h"
 #include "tests/support/temp_dir.h"
 
 namespace muster::process {

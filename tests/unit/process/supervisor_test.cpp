@@ -1,6 +1,6 @@
 // Tests real processes that run under a lease. All of them must be dead when the lease expires,
 // even if the guard or the supervisor is killed.
-#include "agent/process/supervisor.h"
+#include "agent/platform/process/supervisor.h"
 
 #include <poll.h>
 #include <sys/prctl.h>
@@ -11,10 +11,10 @@
 #include <csignal>
 #include <string>
 
-#include "agent/os/clock.h"
-#include "agent/process/command_cgroup.h"
-#include "agent/process/descendants.h"
-#include "agent/process/stop_recipients.h"
+#include "agent/platform/os/clock.h"
+#include "agent/platform/process/command_cgroup.h"
+#include "agent/platform/process/descendants.h"
+#include "agent/platform/process/stop_recipients.h"
 
 namespace muster::process {
 namespace {

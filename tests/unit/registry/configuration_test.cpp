@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <catch2/catch.hpp>
 
-#include "daemon/config/import_consul.h"
 #include "daemon/config/load.h"
+#include "daemon/import/import_consul.h"
 
 using namespace muster;
 

@@ -1,10 +1,10 @@
-#include "agent/registry/registry.h"
+#include "agent/frontends/registry/registry.h"
 
 #include <catch2/catch.hpp>
 
-#include "agent/registry/definition.h"
-#include "agent/registry/mapping.h"
-#include "agent/services/foreign_name.h"
+#include "agent/features/services/foreign_name.h"
+#include "agent/frontends/registry/definition.h"
+#include "agent/frontends/registry/mapping.h"
 
 using namespace muster;
 using namespace std::chrono_literals;

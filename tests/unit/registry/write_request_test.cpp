@@ -1,4 +1,4 @@
-#include "agent/consul/write_request.h"
+#include "agent/frontends/consul/write_request.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "agent/ring/diff.h"
+#include "agent/core/ring/diff.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "agent/ring/member_set.h"
+#include "agent/core/ring/member_set.h"
 
 #include <catch2/catch.hpp>
 

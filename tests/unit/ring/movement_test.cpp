@@ -2,7 +2,7 @@
 // moves"). The bound on a share is four standard deviations: 4/sqrt(448), just under 19% of 1/N.
 #include <catch2/catch.hpp>
 
-#include "agent/ring/diff.h"
+#include "agent/core/ring/diff.h"
 #include "tests/unit/ring/naive.h"
 
 using namespace muster;

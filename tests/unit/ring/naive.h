@@ -1,5 +1,5 @@
 // A direct implementation of docs/ring.md: a sorted set of points with linear search, using only
-// integers. The tests compare agent/ring with it on random members.
+// integers. The tests compare agent/core/ring with it on random members.
 #pragma once
 
 #include <algorithm>
@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "agent/ring/hash.h"
-#include "agent/ring/ring.h"
+#include "agent/core/ring/hash.h"
+#include "agent/core/ring/ring.h"
 #include "swim/base/random.h"
 
 namespace muster::ring::test {

@@ -1,5 +1,5 @@
 // Compares the ring with the naive implementation on random members and keys.
-#include "agent/ring/ring.h"
+#include "agent/core/ring/ring.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "agent/ring/settings.h"
+#include "agent/core/ring/settings.h"
 
 #include <catch2/catch.hpp>
 #include <functional>

@@ -1,4 +1,4 @@
-#include "agent/ring/status.h"
+#include "agent/core/ring/status.h"
 
 #include <catch2/catch.hpp>
 

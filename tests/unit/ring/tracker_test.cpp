@@ -1,9 +1,9 @@
 // Tests when a ring applies membership changes. Each deadline is checked from both sides.
-#include "agent/ring/tracker.h"
+#include "agent/core/ring/tracker.h"
 
 #include <catch2/catch.hpp>
 
-#include "agent/ring/rings.h"
+#include "agent/core/ring/rings.h"
 #include "swim/base/random.h"
 
 using namespace muster;

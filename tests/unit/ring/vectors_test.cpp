@@ -4,7 +4,7 @@
 #include <fstream>
 #include <nlohmann/json.hpp>
 
-#include "agent/ring/diff.h"
+#include "agent/core/ring/diff.h"
 #include "tests/support/vectors.h"
 #include "tests/unit/ring/naive.h"
 

@@ -1,8 +1,8 @@
-#include "agent/services/announcer.h"
+#include "agent/features/services/announcer.h"
 
 #include <catch2/catch.hpp>
 
-#include "agent/services/marks.h"
+#include "agent/features/services/marks.h"
 using namespace muster;
 using namespace muster::services;
 using namespace std::chrono_literals;

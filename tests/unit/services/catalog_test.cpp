@@ -1,8 +1,8 @@
-#include "agent/services/catalog.h"
+#include "agent/features/services/catalog.h"
 
 #include <catch2/catch.hpp>
 
-#include "agent/ring/settings.h"
+#include "agent/core/ring/settings.h"
 
 using namespace muster;
 using namespace muster::services;

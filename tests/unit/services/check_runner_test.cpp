@@ -1,4 +1,4 @@
-#include "agent/services/runner/check_runner.h"
+#include "agent/features/services/runner/check_runner.h"
 
 #include <asio/ip/tcp.hpp>
 #include <catch2/catch.hpp>

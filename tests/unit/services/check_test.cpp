@@ -1,4 +1,4 @@
-#include "agent/services/check.h"
+#include "agent/features/services/check.h"
 
 #include <catch2/catch.hpp>
 #include <set>

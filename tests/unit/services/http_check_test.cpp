@@ -1,8 +1,8 @@
-#include "agent/services/http_check.h"
+#include "agent/features/services/http_check.h"
 
 #include <catch2/catch.hpp>
 
-#include "agent/services/runner/http_response.h"
+#include "agent/features/services/runner/http_response.h"
 
 using namespace muster;
 using namespace muster::services;

@@ -1,4 +1,4 @@
-#include "agent/services/local_instances.h"
+#include "agent/features/services/local_instances.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,11 +1,11 @@
-#include "agent/services/picker.h"
+#include "agent/features/services/picker.h"
 
 #include <algorithm>
 #include <catch2/catch.hpp>
 #include <deque>
 #include <set>
 
-#include "agent/ring/rendezvous.h"
+#include "agent/core/ring/rendezvous.h"
 #include "swim/base/hash.h"
 
 using namespace muster;

@@ -1,8 +1,8 @@
-#include "agent/services/routing_view.h"
+#include "agent/features/services/routing_view.h"
 
 #include <catch2/catch.hpp>
 
-#include "agent/services/picker.h"
+#include "agent/features/services/picker.h"
 #include "tests/support/sample_cluster.h"
 
 namespace muster::services {

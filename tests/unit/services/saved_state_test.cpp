@@ -1,6 +1,6 @@
 #include <catch2/catch.hpp>
 
-#include "agent/services/local_instances.h"
+#include "agent/features/services/local_instances.h"
 
 using namespace muster;
 using namespace muster::services;

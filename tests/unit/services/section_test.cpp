@@ -1,10 +1,10 @@
-#include "agent/services/section.h"
+#include "agent/features/services/section.h"
 
 #include <catch2/catch.hpp>
 
-#include "agent/cluster/tags/muster_tag.h"
-#include "agent/data/tag.h"
-#include "agent/services/roster.h"
+#include "agent/core/cluster/tags/muster_tag.h"
+#include "agent/features/data/tag.h"
+#include "agent/features/services/roster.h"
 
 using namespace muster;
 using namespace muster::services;

@@ -1,4 +1,4 @@
-#include "agent/history/service_changes.h"
+#include "agent/features/history/service_changes.h"
 
 #include <catch2/catch.hpp>
 

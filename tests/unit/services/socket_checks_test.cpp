@@ -1,4 +1,4 @@
-#include "agent/services/runner/socket_checks.h"
+#include "agent/features/services/runner/socket_checks.h"
 
 #include <asio/ip/tcp.hpp>
 #include <catch2/catch.hpp>

@@ -1,4 +1,4 @@
-#include "agent/store/data_dir.h"
+#include "agent/storage/store/data_dir.h"
 
 #include <sys/wait.h>
 #include <unistd.h>

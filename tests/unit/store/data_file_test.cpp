@@ -1,11 +1,11 @@
-#include "agent/store/data_file.h"
+#include "agent/storage/store/data_file.h"
 
 #include <catch2/catch.hpp>
 #include <fstream>
 #include <future>
 #include <iterator>
 
-#include "agent/data/values.h"
+#include "agent/features/data/values.h"
 #include "tests/support/temp_dir.h"
 
 namespace muster::store::data_file_test {

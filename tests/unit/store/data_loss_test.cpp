@@ -2,13 +2,13 @@
 #include <filesystem>
 #include <fstream>
 
-#include "agent/store/election_store.h"
-#include "agent/store/loss_log.h"
-#include "agent/store/sqlite.h"
-#include "agent/store/state_db.h"
-#include "agent/store/state_rows.h"
-#include "agent/store/store.h"
-#include "agent/store/write_throttle.h"
+#include "agent/storage/store/election_store.h"
+#include "agent/storage/store/loss_log.h"
+#include "agent/storage/store/sqlite.h"
+#include "agent/storage/store/state_db.h"
+#include "agent/storage/store/state_rows.h"
+#include "agent/storage/store/store.h"
+#include "agent/storage/store/write_throttle.h"
 #include "tests/support/temp_dir.h"
 #include "tests/unit/store/failing_read.h"
 #include "tests/unit/store/full_disk.h"

@@ -1,5 +1,5 @@
 // Tests that election.state keeps every acknowledged write through crashes and disk faults.
-#include "agent/store/election_file.h"
+#include "agent/storage/store/election_file.h"
 
 #include <fcntl.h>
 #include <sys/resource.h>

@@ -1,5 +1,5 @@
 // The keyring's file on a real file system.
-#include "agent/store/keyring_file.h"
+#include "agent/storage/store/keyring_file.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>

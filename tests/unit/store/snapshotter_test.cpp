@@ -1,10 +1,10 @@
 // Tests the final write at shutdown, when the store's callbacks no longer run, and callers that
 // wait for a stalled write.
-#include "agent/store/snapshotter.h"
+#include "agent/storage/store/snapshotter.h"
 
 #include <catch2/catch.hpp>
 
-#include "agent/node/node.h"
+#include "agent/core/node/node.h"
 #include "swim/wire/codec.h"
 #include "swim/wire/message.h"
 #include "tests/support/temp_dir.h"

@@ -1,5 +1,5 @@
 // Tests state.db on a real disk: round trips, corruption and write failures.
-#include "agent/store/state_db.h"
+#include "agent/storage/store/state_db.h"
 
 #include <sqlite3.h>
 #include <unistd.h>

@@ -1,4 +1,4 @@
-#include "agent/store/write_throttle.h"
+#include "agent/storage/store/write_throttle.h"
 
 #include <catch2/catch.hpp>
 

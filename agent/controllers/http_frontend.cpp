@@ -1,0 +1,147 @@
+#include "agent/controllers/http_frontend.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <span>
+#include <utility>
+
+#include "agent/frontends/consul/server/api.h"
+#include "agent/frontends/http/site.h"
+#include "agent/platform/os/descriptor_limit.h"
+#include "agent/platform/os/random.h"
+#include "agent/platform/os/socket.h"
+
+namespace muster {
+
+namespace {
+
+// Descriptors that HTTP clients may not use: they are for gossip, API clients, files and hooks.
+constexpr std::size_t reserved_descriptors = 768;
+constexpr std::size_t min_http_clients = 16;
+
+api::Access read_only_access() {
+    return {.denial = "HTTP access is read-only"};
+}
+
+}  // namespace
+
+Result<void> HttpFrontend::start(api::Server& api_server) {
+    if (!config_.http_socket.empty()) {
+        Result<http::Site> site =
+            command_socket_.open(config_.http_socket, config_.api.mode, api_server);
+        if (!site)
+            return site.error();
+        add(*std::move(site));
+    }
+    const bool has_reads = config_.http || !config_.http_socket.empty();
+    const http::Config http_config = settings();
+    if (auto result = add_consul(api_server); !result)
+        return result;
+
+    if (!has_reads && !has_sites_ && !config_.dns.enabled())
+        return {};
+    http::Server::Descriptors descriptors{};
+    descriptors.fill(-1);
+    for (int& descriptor : std::span(descriptors).first(has_reads ? descriptors.size() : 0)) {
+        Result<os::Descriptor> connection = api_server.connect(read_only_access());
+        if (!connection)
+            return connection.error();
+        descriptor = connection->release();
+    }
+    dns::Config dns_config = config_.dns;
+    dns_config.seed = os::random_number();
+    if (auto result = server_.start(http_config, descriptors, dns_config); !result)
+        return result;
+    log_addresses();
+    return {};
+}
+
+void HttpFrontend::stop() {
+    command_socket_.remove();
+    server_.stop();
+}
+
+std::size_t HttpFrontend::reserve_clients(std::size_t requested, std::size_t descriptors_each) {
+    const std::size_t taken = reserved_descriptors + client_descriptors_;
+    const std::size_t limit =
+        os::raise_descriptor_limit(requested * descriptors_each + taken + api::Limits().waiters);
+    const std::size_t clients = std::min(
+        requested, std::max((limit - std::min(limit, taken)) / descriptors_each, min_http_clients));
+    if (clients < requested) {
+        log_.warn("HTTP is limited to " + std::to_string(clients) +
+                  " concurrent clients because the file descriptor limit is " +
+                  std::to_string(limit) + " (raise LimitNOFILE or ulimit -n)");
+    }
+    client_descriptors_ += clients * descriptors_each;
+    return clients;
+}
+
+void HttpFrontend::add(http::Site site) {
+    site.options.max_connections =
+        reserve_clients(site.options.max_connections, site.descriptors_per_client);
+    server_.add(std::move(site));
+    has_sites_ = true;
+}
+
+Result<void> HttpFrontend::add_consul(api::Server& api_server) {
+    if (!config_.consul.enabled())
+        return {};
+    consul::Config consul_config = config_.consul;
+    consul_config.datacenter = config_.dns.datacenter;
+    Result<http::Site> site = consul::open_site(consul_config, config_.registration);
+    if (!site)
+        return site.error();
+    const std::size_t writers = config_.registration.enabled() ? consul::write_connections : 0;
+    for (std::size_t i = 0; i < consul::read_connections + writers; ++i) {
+        api::Access access = read_only_access();
+        access.may_register = i >= consul::read_connections;
+        Result<os::Descriptor> connection = api_server.connect(access);
+        if (!connection)
+            return connection.error();
+        site->connections.push_back(*std::move(connection));
+    }
+    const Endpoint bound = os::local_endpoint(site->socket.get());
+    log_.info("serving Consul's discovery API at http://" + bound.to_string() + "/");
+    if (!bound.is_loopback()) {
+        log_.warn("Consul's API is open to other hosts: anyone who can reach " + bound.to_string() +
+                  " can read members, services and their tags");
+    }
+    add(*std::move(site));
+    return {};
+}
+
+http::Config HttpFrontend::settings() {
+    http::Config result = config_.http.value_or(http::Config{});
+    if (config_.http)
+        result.max_connections = reserve_clients(result.max_connections);
+    result.post = loop_.poster();
+    result.routing_table = [this] { return routes_.table(); };
+    result.warn = [this](const std::string& text) {
+        loop_.post([this, text] { notices_.write({Notice::Level::Warning, text}); });
+    };
+    if (std::error_code ignored;
+        !result.files.empty() && !std::filesystem::is_directory(result.files, ignored)) {
+        log_.warn("the web page is disabled: " + result.files +
+                  " is not a directory (see http_files)");
+    }
+    return result;
+}
+
+void HttpFrontend::log_addresses() {
+    if (!config_.http_socket.empty())
+        log_.info("serving commands over HTTP on " + config_.http_socket);
+    if (config_.http) {
+        const std::string address = server_.bound().to_string();
+        log_.info("serving HTTP at http://" + address + "/");
+        if (!server_.bound().is_loopback()) {
+            log_.warn("HTTP is open to other hosts without authentication: anyone who can reach " +
+                      address + " can read members, tags and history");
+        }
+    }
+    if (config_.dns.enabled()) {
+        log_.info("serving DNS for " + config_.dns.domain + " at " +
+                  server_.dns_bound().to_string());
+    }
+}
+
+}  // namespace muster

@@ -1,0 +1,124 @@
+#include "agent/core/cluster/user_events/event_buffers.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "agent/core/cluster/config.h"
+#include "agent/core/cluster/queries/internal_queries.h"
+
+namespace muster::cluster {
+
+void witness_unused(LamportClock& clock, LamportTime time, bool joining) {
+    if (time > 0 && time != max_lamport_time && (joining || is_credible(clock.time(), time)))
+        clock.witness(time - 1);
+}
+
+// The weight limit allows one event of maximum size in every slot.
+EventBuffers::EventBuffers(std::size_t event_buffer, std::size_t query_buffer)
+    : seen_(event_buffer),
+      events_(event_buffer, event_buffer * (sizeof(EventKey) + user_event_size_ceiling)),
+      queries_(query_buffer) {
+    event_clock_.increment();
+    query_clock_.increment();
+}
+
+bool EventBuffers::record_event(LamportTime ltime, BytesView name, BytesView payload) {
+    const bool fits = name.size() + payload.size() <= user_event_size_ceiling;
+    if (!fits || !is_credible(event_clock_.time(), ltime))
+        return false;
+    event_clock_.witness(ltime);
+    seen_.advance(event_clock_.time());
+    const EventDigest digest = digest_of(ltime, name, payload);
+    if (events_.insert(event_clock_.time(), ltime, {Bytes(name), Bytes(payload)}) !=
+        Events::Verdict::New) {
+        seen_.add_rejected(digest);
+        return false;
+    }
+    // An event of the previous run is buffered for push/pulls, but is not delivered again.
+    if (!seen_.add(digest))
+        return false;
+    ++accepted_events_;
+    return true;
+}
+
+bool EventBuffers::receive(const UserEvent& event) {
+    return record_event(event.ltime, event.name, event.payload.value_or(BytesView()));
+}
+
+bool EventBuffers::receive(const Query& query) {
+    if (!is_credible(query_clock_.time(), query.ltime))
+        return false;
+    query_clock_.witness(query.ltime);
+    if (query.name != beacon_query)
+        persistent_query_time_ = std::max(persistent_query_time_, after(query.ltime));
+    return queries_.insert(query_clock_.time(), query.ltime, query.id) == Queries::Verdict::New;
+}
+
+void EventBuffers::witness(LamportTime events, LamportTime queries, bool joining) {
+    witness_unused(event_clock_, events, joining);
+    seen_.start(event_clock_.time());
+    seen_.advance(event_clock_.time());
+    const LamportTime before = query_clock_.time();
+    witness_unused(query_clock_, queries, joining);
+    if (query_clock_.time() != before)
+        persistent_query_time_ = query_clock_.time();
+}
+
+void EventBuffers::merge(const PushPull& state, std::vector<IncomingEvent>& new_events) {
+    for (const PushPull::Slot& slot : state.events) {
+        for (const PushPull::Event& event : slot.events) {
+            if (record_event(slot.ltime, event.name, event.payload)) {
+                new_events.push_back(
+                    {slot.ltime, Bytes(event.name), Bytes(event.payload), /*coalesce=*/false});
+            }
+        }
+    }
+}
+
+// Without `saved`, this is Serf's rule (docs/protocol/serf.md section 12).
+void EventBuffers::restore(const Clocks& clocks, const std::optional<SavedEvents>& saved,
+                           const std::vector<IncomingEvent>& delivered) {
+    query_clock_.witness(clocks.query);
+    persistent_query_time_ = query_clock_.time();
+    queries_.ignore_before(after(clocks.query));
+    event_clock_.witness(clocks.event);
+    if (saved) {
+        event_clock_.witness(before(saved->clock));
+        events_.ignore_before(saved->oldest);
+        seen_.restore(*saved, clocks.event);
+    } else {
+        events_.ignore_before(after(clocks.event));
+        seen_.skip_to(after(clocks.event));
+    }
+    // Add all of these first, so that none counts as missed when a later one advances the clock.
+    for (const IncomingEvent& event : delivered)
+        seen_.add(digest_of(event.ltime, event.name, event.payload));
+    for (const IncomingEvent& event : delivered)
+        record_event(event.ltime, event.name, event.payload);
+}
+
+void EventBuffers::ignore_events_before(LamportTime ltime) {
+    if (ltime != max_lamport_time) {
+        events_.ignore_before(ltime);
+        seen_.skip_to(ltime);
+    }
+}
+
+void EventBuffers::fill(PushPull& state) const {
+    state.event_ltime = event_clock_.time();
+    state.query_ltime = query_clock_.time();
+    const auto& slots = events_.slots();
+    state.slots = slots.size();
+    for (std::size_t i = 0; i < slots.size(); ++i) {
+        if (slots[i].items.empty())
+            continue;
+        PushPull::Slot slot;
+        slot.position = i;
+        slot.ltime = slots[i].ltime;
+        for (const EventKey& event : slots[i].items)
+            slot.events.push_back({event.name, event.payload});
+        state.events.push_back(std::move(slot));
+    }
+}
+
+}  // namespace muster::cluster

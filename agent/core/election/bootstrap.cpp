@@ -1,0 +1,479 @@
+#include "agent/core/election/bootstrap.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace muster::election {
+
+namespace {
+
+constexpr Duration bootstrap_delay = std::chrono::seconds(3);
+constexpr Duration attempt_timeout = std::chrono::seconds(3);
+constexpr Duration prepare_retry_interval = std::chrono::milliseconds(500);
+constexpr Duration outcome_retry_interval = std::chrono::seconds(1);
+constexpr unsigned max_backoff_doublings = 6;
+
+std::vector<Bytes> sorted(std::vector<Bytes> names) {
+    std::sort(names.begin(), names.end());
+    return names;
+}
+
+std::vector<Bytes> sorted_names(const std::vector<Voter>& voters) {
+    std::vector<Bytes> names;
+    names.reserve(voters.size());
+    for (const Voter& voter : voters)
+        names.push_back(voter.name);
+    return sorted(std::move(names));
+}
+
+bool is_listed(const Config& config, const Bytes& name) {
+    return config.list.empty() ||
+           std::find(config.list.begin(), config.list.end(), name) != config.list.end();
+}
+
+// Returns true for a dead member of the cluster that this node was reset out of. The operator has
+// abandoned that cluster, so it is not one to join, and the member's `expect` does not count.
+bool is_abandoned(const HardState& state, const MemberHint& member) {
+    return !member.alive && member.tag.cluster != no_cluster &&
+           state.forsaken == member.tag.cluster;
+}
+
+bool matches_config(const Config& config, const Record& plan) {
+    if (!config.list.empty())
+        return sorted_names(plan.voters) == sorted(config.list);
+    return config.expect != 0 && plan.voters.size() == config.expect;
+}
+
+// Returns the voters of a new cluster: the configured list, or else the `expect` candidates with
+// the lowest names. Returns an empty list if a bootstrap is not possible, or if another node must
+// coordinate it. The coordinator is the participant with the lowest name.
+std::vector<Voter> initial_voters(const Config& config, const HardState& state,
+                                  const GossipHints& hints) {
+    const std::size_t needed = config.bootstrap_size();
+    if (!config.candidate || state.record || state.prepared || config.cluster || needed == 0)
+        return {};
+    std::vector<Voter> voters{{config.name, state.id, config.priority}};
+    for (const auto& [name, member] : hints.members()) {
+        const CandidateTag& tag = member.tag;
+        if (!tag.candidate || name == config.name || is_abandoned(state, member))
+            continue;
+        if (tag.cluster != no_cluster)
+            return {};  // there is a cluster to join
+        const bool listed = is_listed(config, name);
+        if (listed && tag.expect != config.expect)
+            return {};  // the candidates disagree on the number of voters
+        if (member.alive && !member.leaving && listed)
+            voters.push_back({name, tag.id, tag.priority});
+    }
+    std::sort(voters.begin(), voters.end(),
+              [](const Voter& a, const Voter& b) { return a.name < b.name; });
+    if (voters.size() < needed || voters.front().name != config.name)
+        return {};
+    voters.resize(needed);
+    return voters;
+}
+
+// Returns a participant with the id that it has until the decision, or null if that is unknown. The
+// plan of a recovery contains new ids, so the old one comes from the record.
+const Voter* current_identity(const HardState& state, const PreparedBootstrap& prepared,
+                              const Voter& participant) {
+    return prepared.recover ? state.record->voter_named(participant.name) : &participant;
+}
+
+// Checks that this node can take part in the attempt.
+Result<void> check_prepare(const Config& config, const HardState& state,
+                           const BootstrapPrepare& request, bool isolated) {
+    if (state.prepared && state.prepared->attempt != request.attempt) {
+        return Error{"it is locked to an attempt by " + state.prepared->founder_name +
+                     " (if that host lost its state, run `muster leader reset` on " + config.name +
+                     ")"};
+    }
+    const Voter* self = request.plan.voter_named(config.name);
+    if (self == nullptr)
+        return Error{"it is not among the proposed voters"};
+    if (request.recover) {
+        if (!state.record || state.record->cluster != request.plan.cluster)
+            return Error{"it is not a voter of that cluster"};
+        // With the same id, this node could vote twice in one term.
+        if (self->id == state.id)
+            return Error{"the recovery does not assign it a new id"};
+        if (isolated)
+            return {};
+        return Error{
+            "it is in contact with a leader or a majority, or its lease promise has not expired"};
+    }
+    if (state.record)
+        return Error{"it already belongs to a voter set"};
+    if (!config.candidate || config.cluster || self->id != state.id)
+        return Error{"it is not the expected candidate"};
+    if (!matches_config(config, request.plan))
+        return Error{"it expects a different number or list of voters"};
+    return {};
+}
+
+}  // namespace
+
+bool Bootstrap::is_bootstrap_message(const Body& body) {
+    return std::holds_alternative<BootstrapPrepare>(body) ||
+           std::holds_alternative<BootstrapPrepareResponse>(body) ||
+           std::holds_alternative<BootstrapCommit>(body) ||
+           std::holds_alternative<BootstrapCommitResponse>(body) ||
+           std::holds_alternative<Cancel>(body) ||
+           std::holds_alternative<BootstrapOutcomeRequest>(body);
+}
+
+bool Bootstrap::matches_attempt(const HardState& state, const Body& body) {
+    const auto is_ours = [&state](ClusterId attempt) {
+        return attempt != no_cluster &&
+               (attempt == state.decided || (state.prepared && state.prepared->attempt == attempt));
+    };
+    if (const auto* decision = std::get_if<BootstrapCommit>(&body))
+        return is_ours(decision->attempt);
+    if (const auto* ack = std::get_if<BootstrapCommitResponse>(&body))
+        return is_ours(ack->attempt);
+    const auto* query = std::get_if<BootstrapOutcomeRequest>(&body);
+    return query != nullptr && is_ours(query->attempt);
+}
+
+bool Bootstrap::is_coordinator(const HardState& state) {
+    return state.prepared && state.prepared->founder == state.id;
+}
+
+std::string Bootstrap::blocked_reason(const Config& config, const HardState& state,
+                                      const GossipHints& hints) {
+    if (state.record || config.cluster)
+        return {};
+    if (state.prepared)
+        return "waiting for the voters to confirm the attempt by " + state.prepared->founder_name;
+    // All candidates are compared with this node or, if it is not a candidate, with the first one.
+    Bytes reference = config.candidate ? "this host" : "";
+    std::size_t expect = config.expect;
+    std::size_t present = config.candidate ? 1 : 0;
+    bool some_may_lead = config.candidate && config.priority > 0;
+    for (const auto& [name, member] : hints.members()) {
+        const CandidateTag& tag = member.tag;
+        if (!tag.candidate || name == config.name || is_abandoned(state, member))
+            continue;
+        if (tag.cluster != no_cluster)
+            return {};
+        if (!is_listed(config, name))
+            continue;
+        if (reference.empty()) {
+            reference = name;
+            expect = tag.expect;
+        }
+        if (tag.expect != expect) {
+            std::string text = name;
+            text += member.alive ? " expects " : " (which is down) expects ";
+            text += tag.expect == 0 ? "an unspecified number of" : std::to_string(tag.expect);
+            text += " voters, but " + reference + " expects ";
+            text += expect == 0 ? "an unspecified number" : std::to_string(expect);
+            return text;
+        }
+        present += member.alive && !member.leaving ? 1 : 0;
+        some_may_lead = some_may_lead || tag.priority > 0;
+    }
+    const std::size_t needed = config.list.empty() ? expect : config.list.size();
+    if (reference.empty())
+        return {};
+    if (needed == 0)
+        return "the number of voters is not configured (see musterd --expect)";
+    if (present >= needed && !some_may_lead)
+        return "no voter can lead: all have priority 0 (raise election.priority on one)";
+    return present < needed
+               ? std::to_string(present) + " of " + std::to_string(needed) + " voters are present"
+               : "all " + std::to_string(needed) + " voters are present and about to bootstrap";
+}
+
+// ---- Timers ----
+
+void Bootstrap::reschedule(TimePoint now, const Config& config, const HardState& state,
+                           const GossipHints& hints) {
+    if (!joined_ || initial_voters(config, state, hints).empty()) {
+        complete_since_ = never;
+        begin_at_ = never;
+        return;
+    }
+    if (complete_since_ == never)
+        complete_since_ = now;
+    begin_at_ = std::max(complete_since_ + bootstrap_delay, not_before_);
+}
+
+TimePoint Bootstrap::next_deadline(const HardState& state) const {
+    TimePoint next = retransmit_at_;
+    if (is_coordinator(state))
+        next = std::min(next, timeout_at_);
+    return state.prepared || state.record ? next : std::min(next, begin_at_);
+}
+
+bool Bootstrap::is_due(TimePoint now, const HardState& state) const {
+    return !state.prepared && !state.record && now >= begin_at_;
+}
+
+bool Bootstrap::timed_out(TimePoint now, const HardState& state) const {
+    return is_coordinator(state) && now >= timeout_at_;
+}
+
+std::vector<Envelope> Bootstrap::retransmit(TimePoint now, const Config& config,
+                                            const HardState& state) {
+    if (now < retransmit_at_)
+        return {};
+    if (is_coordinator(state))
+        return send_prepares(now, state);
+    if (state.prepared)
+        return query_outcome(now, config, state);
+    if (state.record)
+        return repeat_decision(now, state);
+    stop_timers();
+    return {};
+}
+
+void Bootstrap::reset() {
+    Bootstrap fresh;
+    fresh.joined_ = joined_;
+    *this = std::move(fresh);
+}
+
+// ---- As the coordinator ----
+
+std::optional<PreparedBootstrap> Bootstrap::plan_bootstrap(const Config& config,
+                                                           const HardState& state,
+                                                           const GossipHints& hints,
+                                                           Random& random) {
+    PreparedBootstrap prepared;
+    prepared.attempt = ClusterId{random.next() | 1U};
+    prepared.founder = state.id;
+    prepared.founder_name = config.name;
+    prepared.plan.cluster = prepared.attempt;
+    prepared.plan.voters = initial_voters(config, state, hints);
+    prepared.plan.key = {1, 1};
+    prepared.plan.target = static_cast<std::uint8_t>(prepared.plan.voters.size());
+    prepared.plan.lease_ms = config.timing.lease_ms;
+    prepared.plan.drift_ppm = config.timing.drift_ppm;
+    if (!validate(prepared.plan) || !fits(prepared.plan))
+        return std::nullopt;
+    return prepared;
+}
+
+Result<PreparedBootstrap> Bootstrap::plan_recovery(const Config& config, const HardState& state,
+                                                   const GossipHints& hints,
+                                                   const std::vector<Bytes>& names,
+                                                   Random& random) {
+    PreparedBootstrap prepared;
+    prepared.attempt = ClusterId{random.next() | 1U};
+    prepared.recover = true;
+    prepared.founder = state.id;
+    prepared.founder_name = config.name;
+    prepared.plan = *state.record;
+    prepared.plan.voters.clear();
+    prepared.plan.annex.reset();  // so that an older version responds, and can be named
+    for (const Bytes& name : names) {
+        const Voter* voter = state.record->voter_named(name);
+        if (voter == nullptr) {
+            return Error{name +
+                         " is not a voter of this cluster (if all voters are lost, run `muster "
+                         "leader reset` on each spare to bootstrap a new cluster)"};
+        }
+        // Prefer the priority from gossip: the operator may have raised it for this recovery.
+        const MemberHint* member = hints.find(name);
+        const bool same = member != nullptr && member->tag.id == voter->id;
+        prepared.plan.voters.push_back(
+            {name, VoterId{random.next() | 1U}, same ? member->tag.priority : voter->priority});
+    }
+    if (std::all_of(prepared.plan.voters.begin(), prepared.plan.voters.end(),
+                    [](const Voter& voter) { return voter.priority == 0; })) {
+        return Error{
+            "all listed voters have priority 0: raise election.priority on one and restart its "
+            "musterd"};
+    }
+    prepared.plan.target = static_cast<std::uint8_t>(std::min(names.size(), max_voters));
+    prepared.plan.added.reset();
+    prepared.plan.removed.reset();
+    prepared.plan.lease_before = 0;
+    if (prepared.plan.voter_named(config.name) == nullptr)
+        return Error{"this agent is not one of the listed voters: run the command on one of them"};
+    if (const Result<void> valid = validate(prepared.plan); !valid)
+        return valid.error();
+    return prepared;
+}
+
+std::vector<Envelope> Bootstrap::begin(TimePoint now, const HardState& state) {
+    begin_at_ = never;
+    timeout_at_ = now + attempt_timeout;
+    prepared_.clear();
+    term_floor_ = 0;
+    newest_record_.reset();
+    newest_complete_.reset();
+    outdated_.clear();
+    BootstrapPrepareResponse own;
+    own.term_floor = std::max(state.term, state.term_floor);
+    own.record = state.record;
+    own.annex_intact = !state.lacks_annex();
+    count_prepared(state.name, own);
+    return send_prepares(now, state);
+}
+
+std::vector<Envelope> Bootstrap::send_prepares(TimePoint now, const HardState& state) {
+    retransmit_at_ = now + prepare_retry_interval;
+    const PreparedBootstrap& prepared = *state.prepared;
+    std::vector<Envelope> messages;
+    for (const Voter& voter : prepared.plan.voters) {
+        if (has_prepared(voter.name))
+            continue;
+        if (const Voter* current = current_identity(state, prepared, voter)) {
+            messages.push_back(
+                {current->id, voter.name,
+                 BootstrapPrepare{prepared.attempt, prepared.recover, prepared.plan}});
+        }
+    }
+    return messages;
+}
+
+void Bootstrap::count_prepared(BytesView name, const BootstrapPrepareResponse& response) {
+    prepared_.emplace(name);
+    term_floor_ = std::max(term_floor_, response.term_floor);
+    if (!response.annex_intact.has_value())
+        outdated_ = name;
+    const std::optional<Record>& record = response.record;
+    if (!record)
+        return;
+    if (!newest_record_ || record->key > newest_record_->key)
+        newest_record_ = record;
+    if (!record->lacks_annex() && (!newest_complete_ || record->key > newest_complete_->key))
+        newest_complete_ = record;
+}
+
+bool Bootstrap::all_prepared(const Record& plan) const {
+    return std::all_of(plan.voters.begin(), plan.voters.end(),
+                       [this](const Voter& each) { return has_prepared(each.name); });
+}
+
+Result<Record> Bootstrap::decide(const PreparedBootstrap& prepared) const {
+    if (!prepared.recover || !newest_record_) {
+        Record record = prepared.plan;
+        record.key = {term_floor_ + 1, 1};
+        if (term_floor_ > 0)
+            record.after_reset = true;
+        return record;
+    }
+    Record record = *newest_record_;
+    const Term highest_term = std::max(term_floor_, newest_record_->key.term);
+    record.key = {highest_term + recovery_step, newest_record_->key.index + 1};
+    record.voters = prepared.plan.voters;
+    record.target = prepared.plan.target;
+    record.added.reset();
+    record.removed.reset();
+    record.lease_ms = newest_record_->requested_lease_ms();
+    record.lease_before = 0;
+    if (const Result<void> settled = settle_annex(record); !settled)
+        return settled.error();
+    return record;
+}
+
+// Gives a recovered record an annex that this node has and that all participants can store.
+Result<void> Bootstrap::settle_annex(Record& record) const {
+    if (record.lacks_annex()) {
+        const Record fallback = newest_complete_.value_or(Record{});
+        if (!fallback.annex || fallback.annex->hash != record.annex->hash) {
+            if (!accept_annex_loss_) {
+                return Error{
+                    "none of the listed voters has an intact copy of the newest annex: list a "
+                    "voter that has one, or use --accept-annex-loss (kept holds may end, and jobs "
+                    "may run twice)"};
+            }
+            record.extension = fallback.extension;
+            record.extension_entries = fallback.extension_entries;
+        }
+        record.annex = fallback.annex;
+    }
+    if (record.annex && !outdated_.empty())
+        return Error{outdated_ + " cannot store the annex: upgrade its musterd, or leave it out"};
+    return {};
+}
+
+std::vector<Envelope> Bootstrap::announce(TimePoint now, const Config& config,
+                                          const HardState& state, const Record& plan) {
+    timeout_at_ = never;
+    for (const Voter& voter : plan.voters)
+        if (voter.name != config.name)
+            unacked_.insert(voter.name);
+    return repeat_decision(now, state);
+}
+
+std::vector<Envelope> Bootstrap::repeat_decision(TimePoint now, const HardState& state) {
+    retransmit_at_ = unacked_.empty() ? never : now + outcome_retry_interval;
+    std::vector<Envelope> messages;
+    for (const Bytes& name : unacked_)
+        if (const Voter* voter = state.record->voter_named(name))
+            messages.push_back({voter->id, name, BootstrapCommit{state.decided, *state.record}});
+    return messages;
+}
+
+std::vector<Envelope> Bootstrap::cancel(TimePoint now, const Config& config, const HardState& state,
+                                        const PreparedBootstrap& prepared, Random& random) {
+    back_off(now, random);
+    std::vector<Envelope> messages;
+    for (const Voter& voter : prepared.plan.voters) {
+        const Voter* current = current_identity(state, prepared, voter);
+        if (voter.name != config.name && current != nullptr)
+            messages.push_back({current->id, voter.name, Cancel{prepared.attempt}});
+    }
+    return messages;
+}
+
+void Bootstrap::back_off(TimePoint now, Random& random) {
+    stop_timers();
+    const unsigned doublings = std::min(cancellations_++, max_backoff_doublings);
+    not_before_ = now + random.below(Duration(attempt_timeout * (1U << doublings)));
+    complete_since_ = never;
+}
+
+// ---- As a participant ----
+
+BootstrapPrepareResponse Bootstrap::respond(const Config& config, const HardState& state,
+                                            const BootstrapPrepare& request, bool isolated) {
+    BootstrapPrepareResponse response;
+    response.attempt = request.attempt;
+    const Result<void> agreed = check_prepare(config, state, request, isolated);
+    response.prepared = agreed.has_value();
+    if (!agreed)
+        response.reason = agreed.error().text;
+    response.term_floor = std::max(state.term, state.term_floor);
+    response.annex_intact = !state.lacks_annex();
+    if (response.prepared && request.recover)
+        response.record = state.record;
+    return response;
+}
+
+// Any node that has the decision returns it. A node that does not know the attempt returns Cancel,
+// but the participant obeys that only if it comes from the coordinator.
+std::optional<Body> Bootstrap::respond(const HardState& state,
+                                       const BootstrapOutcomeRequest& request) {
+    const bool decided = state.record && (state.decided == request.attempt ||
+                                          state.record->cluster == request.attempt);
+    if (decided)
+        return BootstrapCommit{request.attempt, *state.record};
+    if (!state.prepared || state.prepared->attempt != request.attempt)
+        return Cancel{request.attempt};
+    return std::nullopt;
+}
+
+void Bootstrap::await_outcome(TimePoint now) {
+    retransmit_at_ = now + outcome_retry_interval;
+}
+
+std::vector<Envelope> Bootstrap::query_outcome(TimePoint now, const Config& config,
+                                               const HardState& state) {
+    await_outcome(now);
+    const PreparedBootstrap& prepared = *state.prepared;
+    std::vector<Envelope> messages;
+    for (const Voter& voter : prepared.plan.voters) {
+        if (voter.name != config.name) {
+            const VoterId id = voter.name == prepared.founder_name ? prepared.founder : voter.id;
+            messages.push_back({id, voter.name, BootstrapOutcomeRequest{prepared.attempt}});
+        }
+    }
+    return messages;
+}
+
+}  // namespace muster::election

@@ -1,0 +1,139 @@
+#include "agent/core/election/leader_lease.h"
+
+#include <algorithm>
+#include <functional>
+
+#include "agent/core/election/timing.h"
+
+namespace muster::election {
+
+using std::chrono::milliseconds;
+
+void LeaderLease::digest(Duration horizon, Digest& digest) const {
+    digest.add(term_);
+    digest.add(seq_);
+    digest.add(committed);
+    digest.add(std::uint64_t{acquired});
+    if (!acquired && first_write_due != never)
+        digest.add_deadline(first_write_due);
+    digest.add_past_time(began_, 4 * horizon);
+    digest.add_past_time(last_round_, horizon);
+    digest.add_past_time(own_.sent, horizon);
+    for (const Round& round : rounds_)
+        if (round.seq != 0)
+            digest.add_past_time(round.sent, horizon);
+    for (const auto& [id, peer] : peers_) {
+        digest.add(id);
+        digest.add_past_time(peer.sent, horizon);
+        digest.add(peer.acked_seq);
+        digest.add(peer.key);
+    }
+}
+
+std::uint64_t LeaderLease::begin_round(TimePoint now, const Record& record) {
+    ++seq_;
+    last_round_ = now;
+    rounds_[seq_ % rounds_kept] = {seq_, now, record.requested_lease_ms()};
+    return seq_;
+}
+
+void LeaderLease::promised_self() {
+    own_ = rounds_[seq_ % rounds_kept];
+}
+
+void LeaderLease::on_sent(VoterId id, TimePoint now) {
+    const auto known = peers_.find(id);
+    if (known == peers_.end() && peers_.size() >= max_peers) {
+        peers_.erase(
+            std::min_element(peers_.begin(), peers_.end(), [](const auto& a, const auto& b) {
+                return a.second.last_sent_at < b.second.last_sent_at;
+            }));
+    }
+    Peer& peer = known == peers_.end() ? peers_[id] : known->second;
+    if (peer.sent_seq != 0 && peer.acked_seq < peer.sent_seq)
+        peer.steady_since = never;
+    peer.sent_seq = seq_;
+    peer.last_sent_at = now;
+}
+
+void LeaderLease::on_response(TimePoint now, VoterId id, const AppendResponse& response) {
+    const auto known = peers_.find(id);
+    const Round& round = rounds_[response.seq % rounds_kept];
+    if (known == peers_.end() || round.seq != response.seq || response.seq > known->second.sent_seq)
+        return;
+    Peer& peer = known->second;
+    peer.responded_at = now;
+    peer.key = std::max(peer.key, response.key);
+    if (response.seq < peer.acked_seq)
+        return;
+    peer.acked_seq = response.seq;
+    peer.ready = response.ready;
+    peer.wants = response.wants;
+    peer.departing = response.departing;
+    peer.held_off = response.held_off.value_or(false);
+    peer.supports_annex = response.supports_annex.value_or(false);
+    peer.wall = response.wall;
+    if (peer.steady_since == never)
+        peer.steady_since = now;
+    if (response.promised && round.sent >= peer.sent) {
+        peer.sent = round.sent;
+        peer.lease_ms = round.lease_ms;
+    }
+}
+
+TimePoint LeaderLease::end_for_set(const std::vector<Voter>& set, const Record& record,
+                                   VoterId self) const {
+    std::vector<TimePoint> ends;
+    const auto end = [&record](TimePoint sent, std::uint32_t lease_ms) {
+        const auto counted = milliseconds(std::min(lease_ms, record.counted_lease_ms()));
+        return sent == TimePoint::min() ? sent : sent + counted;
+    };
+    for (const Voter& voter : set) {
+        const Peer* known = peer(voter.id);
+        if (voter.id == self)
+            ends.push_back(end(own_.sent, own_.lease_ms));
+        else
+            ends.push_back(known == nullptr ? TimePoint::min() : end(known->sent, known->lease_ms));
+    }
+    const auto quorum_end = ends.begin() + static_cast<std::ptrdiff_t>(set.size() / 2);
+    std::nth_element(ends.begin(), quorum_end, ends.end(), std::greater<>());
+    return *quorum_end;
+}
+
+TimePoint LeaderLease::lease_end(const Record& record, VoterId self) const {
+    const TimePoint end = end_for_set(record.voters, record, self);
+    return record.in_flight() ? std::min(end, end_for_set(record.previous_voters(), record, self))
+                              : end;
+}
+
+bool LeaderLease::accepted(const Record& record, VoterId self, Key durable) const {
+    return record.key.term == term_ && durable == record.key && majority(record, [&](VoterId id) {
+               const Peer* known = peer(id);
+               return id == self || (known != nullptr && known->key == record.key);
+           });
+}
+
+const LeaderLease::Peer* LeaderLease::peer(VoterId id) const {
+    const auto found = peers_.find(id);
+    return found == peers_.end() ? nullptr : &found->second;
+}
+
+bool LeaderLease::responded_within(VoterId id, TimePoint now, Duration within) const {
+    const Peer* known = peer(id);
+    return known != nullptr && known->responded_at != TimePoint::min() &&
+           now - known->responded_at <= within;
+}
+
+std::vector<VoterId> LeaderLease::answering(const Record& record, VoterId self,
+                                            TimePoint now) const {
+    std::vector<VoterId> ids;
+    for (const Voter& voter : record.voters) {
+        if (voter.id == self ||
+            responded_within(voter.id, now, 2 * renewal_interval(record.counted_lease_ms()))) {
+            ids.push_back(voter.id);
+        }
+    }
+    return ids;
+}
+
+}  // namespace muster::election

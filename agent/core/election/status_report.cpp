@@ -1,0 +1,140 @@
+#include "agent/core/election/status_report.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace muster::election {
+
+namespace {
+
+using std::chrono::milliseconds;
+
+std::vector<StrandedStandby> stranded_standbys(const StatusContext& context) {
+    const HardState& state = context.ballot.state;
+    if (context.lease)
+        return context.standbys.reported(context.now, context.handover.held_names(context.now));
+    std::vector<StrandedStandby> own;
+    for (Bytes& name : context.standbys.stranded(context.now, state.term))
+        own.push_back({std::move(name), context.config.name});
+    return own;
+}
+
+void fill_voter_status(const StatusContext& context, LeaderStatus& status) {
+    const HardState& state = context.ballot.state;
+    const Record& record = *state.record;
+    const ObservedLeader& observed = context.lookup.observed();
+    status.cluster = record.cluster;
+    status.version = record.key.index;
+    status.target = record.target;
+    status.needed = static_cast<std::uint8_t>(record.voters.size() / 2 + 1);
+    // Use the last leader's list of responding voters until a successor could have been elected.
+    const bool recent = observed.term != 0 && context.now - observed.seen_at <
+                                                  3 * milliseconds(record.requested_promise_ms());
+    const std::vector<VoterId> answering =
+        context.lease ? context.lease->answering(record, state.id, context.now)
+        : recent      ? observed.answering
+                      : std::vector<VoterId>();
+    bool some_may_lead = false;
+    for (const Voter& voter : record.voters) {
+        const bool reachable =
+            voter.id == state.id || (!context.lease && context.campaign.reached(voter.id)) ||
+            std::find(answering.begin(), answering.end(), voter.id) != answering.end();
+        status.voters.push_back({voter.name, reachable, voter.id});
+        status.reachable = static_cast<std::uint8_t>(status.reachable + (reachable ? 1 : 0));
+        some_may_lead = some_may_lead || (reachable && voter.priority > 0);
+    }
+    if (context.is_leader) {
+        status.leader = context.config.name;
+        status.self = true;
+        status.term = context.lease->term();
+        status.lease_ms =
+            static_cast<std::uint32_t>(std::chrono::floor<milliseconds>(
+                                           context.lease->lease_end(record, state.id) - context.now)
+                                           .count());
+    } else if (!context.lease && context.now < context.ballot.promise().until &&
+               observed.term != 0 && observed.id != state.id &&
+               observed.term == context.ballot.promise().term) {
+        status.leader = observed.name;
+        status.term = observed.term;
+        status.age_ms = age_in_ms(context.now, observed.seen_at);
+        status.lease_ms =
+            std::min(context.ballot.promise_left_ms(context.now), record.counted_lease_ms());
+    } else if (status.reachable >= status.needed && context.awaits_annex) {
+        status.reason =
+            "this voter lacks the annex (if no voter has an intact copy, see `muster voters "
+            "recover --help`)";
+    } else if (status.reachable >= status.needed && some_may_lead) {
+        status.reason = "an election is in progress";
+    } else {
+        status.reason = std::to_string(status.reachable) + " of " +
+                        std::to_string(record.voters.size()) + " voters reachable" +
+                        (some_may_lead ? "" : ", and none of them can lead (priority 0)");
+        // A node that is not voting sends no pre-votes, so it cannot tell who is missing.
+        for (const LeaderStatus::VoterStatus& each : status.voters)
+            if (!each.reachable && context.can_vote)
+                status.missing.push_back(each.name);
+    }
+}
+
+}  // namespace
+
+LeaderStatus leader_status(const StatusContext& context) {
+    const HardState& state = context.ballot.state;
+    LeaderStatus status;
+    status.mode = context.mode;
+    if (status.mode == Mode::View) {
+        if (const MemberHint* winner = context.hints.bully_leader()) {
+            status.leader = winner->name;
+            status.self = winner->name == context.config.name;
+        }
+        return status;
+    }
+    if (status.mode == Mode::Off)
+        return status;
+    status.fenced = true;
+    const ClusterId ours = state.record ? state.record->cluster : no_cluster;
+    status.conflict = context.lookup.other_clusters(context.now, ours);
+    if (context.is_voter) {
+        fill_voter_status(context, status);
+        if (status.leader)
+            status.stranded = stranded_standbys(context);
+    } else {
+        context.lookup.fill_non_voter_status(context.now, context.config, state, context.hints,
+                                             status);
+    }
+    return status;
+}
+
+LeaderResponse leader_response(const StatusContext& context, VoterId to,
+                               const LeaderRequest& request) {
+    const HardState& state = context.ballot.state;
+    const LeaderStatus status = leader_status(context);
+    LeaderResponse response;
+    response.seq = request.seq;
+    if (status.leader && status.term) {
+        response.leader = status.self ? state.id : context.lookup.observed().id;
+        response.leader_term = *status.term;
+        response.leader_name = *status.leader;
+        response.self = status.self;
+        response.age_ms = status.age_ms;
+    }
+    if (response.self)
+        response.locks = true;
+    for (const LeaderStatus::VoterStatus& voter : status.voters) {
+        response.voters.push_back(voter.name);
+        if (voter.reachable)
+            response.answering.push_back(voter.name);
+    }
+    // Nine long names do not fit twice, and the recipient would drop the message. It is better that
+    // it learns the leader and takes a voter or two for unreachable.
+    if (response.voters.size() >= max_voters) {
+        const Header header{state.record->cluster, state.id, context.config.name, to, state.term};
+        while (!response.answering.empty() &&
+               encode(Message{header, response}).size() > max_message_size) {
+            response.answering.pop_back();
+        }
+    }
+    return response;
+}
+
+}  // namespace muster::election

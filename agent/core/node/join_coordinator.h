@@ -1,0 +1,139 @@
+// JoinCoordinator tracks whether this node has found its cluster, and runs everything that looks
+// for other members:
+//
+//     Joins         joins of the configured seeds, or of addresses that a client specified
+//     Rejoin        finding the members of the previous run after a restart
+//     NodeRename    the leave of the previous name after a rename
+//
+// It also reconnects to the failed members that answer a ping again, and routes the result of each
+// ping and push/pull to the one that started it. Pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "agent/core/cluster/cluster.h"
+#include "agent/core/node/effects.h"
+#include "agent/core/node/joins.h"
+#include "agent/core/node/node_rename.h"
+#include "agent/core/node/rejoin.h"
+#include "agent/core/node/snapshot.h"
+#include "agent/core/node/snapshot_tracker.h"
+#include "swim/base/random.h"
+#include "swim/swim.h"
+
+namespace muster {
+
+class JoinCoordinator {
+public:
+    // How long a node that finds no peer withholds its view.
+    static constexpr Duration max_join_wait = std::chrono::seconds(10);
+
+    JoinCoordinator(bool has_seeds, swim::Swim& swim, cluster::Cluster& cluster,
+                    SnapshotTracker& snapshot_tracker);
+
+    void start(TimePoint now) { wait_ends_ = now + max_join_wait; }
+    void tick(TimePoint now, Effects& effects);
+    TimePoint next_deadline() const;
+
+    // ---- restart ----
+
+    // Starts to announce that the name saved in `snapshot` has left.
+    void retire_previous_name(TimePoint now, const Snapshot& snapshot, swim::Output& wire);
+    // Starts to look, in random order, for the `members` that were present when the previous run
+    // ended. `had_peers` is true if that run knew any other member.
+    void rejoin(TimePoint now, const std::vector<cluster::SavedMember>& members, bool had_peers,
+                Random& random, swim::Output& wire);
+    // Replaces rejoin() after a graceful leave. Keeps `members` for the snapshot only.
+    void skip_rejoin(std::vector<cluster::SavedMember> members, Effects& effects);
+
+    // ---- joins ----
+
+    // See Node::join() and Node::seeds_resolved().
+    void join(TimePoint now, RequestId request, std::span<const Endpoint> peers, bool replay,
+              Effects& effects);
+    void join_seeds(TimePoint now, std::span<const Endpoint> seeds, bool unresolved,
+                    Effects& effects);
+
+    // ---- output of the layers ----
+
+    // Merges the user states that push/pulls have received into the cluster layer.
+    void merge_user_states(TimePoint now, const std::vector<swim::UserState>& states,
+                           cluster::Output& cluster_out);
+    void on_push_pull_result(TimePoint now, const swim::PushPullResult& result,
+                             cluster::Output& cluster_out, Effects& effects);
+    void on_ping_result(TimePoint now, const swim::PingResult& ping, Effects& effects);
+    void on_member_left(TimePoint now, const Endpoint& endpoint) {
+        joins_.on_member_left(now, endpoint);
+    }
+    // Broadcasts the leave of the previous name if it is due.
+    void maybe_announce_rename(TimePoint now, cluster::Output& cluster_out, swim::Output& wire) {
+        rename_.maybe_announce_leave(now, cluster_out, wire);
+    }
+
+    // ---- accessors ----
+
+    // Returns true if there are seeds or saved members to join. It stays true if none of them
+    // responds at first, because they are retried.
+    bool has_join_targets() const { return has_seeds_ || rejoin_.had_targets(); }
+    // Returns true once the node has met another member, or a join had no address to contact.
+    bool first_join_done() const { return first_join_done_; }
+    // Like first_join_done(), but stays false until the peer's Lamport clocks have been merged. In
+    // a large cluster, they are merged after a push/pull other than a join has completed.
+    bool has_peer_clocks() const {
+        return has_merged_state_ || (first_join_done_ && !state_follows_);
+    }
+    // Returns true once the node has a peer's member list, or if it knows of no cluster. A node
+    // that left and has no seeds still knows of one, because its peers may have it as their seed.
+    bool has_joined() const;
+    // Returns true if clients may use the node's view of services. That is so once it has joined,
+    // if it is its own only seed and remembers no peer, or after max_join_wait. A new node that
+    // still waits for its seeds and offers no service has nothing to serve.
+    bool serves_view() const;
+    // Returns true if this run did not look for its saved members because of a graceful leave.
+    bool rejoin_skipped() const { return rejoin_skipped_; }
+    // Returns the members of the cluster that a previous run left. They stay in the snapshot, and
+    // the leave stays in force across restarts, until this node meets another member.
+    const std::vector<cluster::SavedMember>& left_behind() const { return left_behind_; }
+    const std::vector<RequestDone::Failure>& unreachable_seeds() const {
+        return joins_.unreachable_seeds();
+    }
+    // These count the push/pulls that were not part of a join, rejoin or reconnect.
+    std::uint64_t push_pulls() const { return push_pulls_; }
+    std::uint64_t push_pulls_failed() const { return push_pulls_failed_; }
+
+private:
+    struct Seeds {
+        std::vector<Endpoint> addresses;
+        bool unresolved = false;
+    };
+
+    bool remembers_peers() const;
+    void join_waiting_seeds(TimePoint now, Effects& effects);
+
+    const bool has_seeds_;
+    swim::Swim& swim_;
+    cluster::Cluster& cluster_;
+    SnapshotTracker& snapshot_tracker_;
+    Joins joins_;
+    Rejoin rejoin_;
+    NodeRename rename_;
+    std::vector<cluster::SavedMember> left_behind_;
+    // After a restart the seeds wait briefly for the rejoin, which usually makes them unnecessary.
+    // Otherwise every restart in the cluster would load the same few hosts.
+    std::optional<Seeds> waiting_seeds_;
+    TimePoint seeds_wait_until_{};
+    TimePoint wait_ends_ = never;
+    bool has_waited_ = false;
+    bool rejoin_skipped_ = false;
+    bool has_met_peer_ = false;  // has exchanged state with another member, whichever side began
+    bool first_join_done_ = false;
+    bool state_follows_ = false;     // a push/pull has completed before its user state was merged
+    bool has_merged_state_ = false;  // this run has merged another member's user state
+    std::uint64_t push_pulls_ = 0;
+    std::uint64_t push_pulls_failed_ = 0;
+};
+
+}  // namespace muster

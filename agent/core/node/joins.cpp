@@ -1,0 +1,137 @@
+#include "agent/core/node/joins.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace muster {
+
+namespace {
+
+// A join keeps one batch of push/pulls in flight, and adds another after each interval.
+constexpr std::size_t join_batch_size = 8;
+constexpr Duration join_batch_interval = std::chrono::milliseconds(100);
+// No batch is added beyond this many streams in all joins, because each needs a descriptor.
+constexpr std::size_t max_join_streams = 256;
+
+bool is_alive(const swim::Swim& swim, const Endpoint& address) {
+    const swim::Member* member = swim.table().find_by_address(address, swim.self().name);
+    return member != nullptr && member->state == swim::State::Alive &&
+           member->endpoint.plain() == address.plain();
+}
+
+}  // namespace
+
+void Joins::start(TimePoint now, Options options, std::span<const Endpoint> peers,
+                  Effects& effects) {
+    Join join;
+    join.options = options;
+    join.announce = options.request.has_value() || !has_joined_;
+    join.done.request = options.request.value_or(0);
+    if (auto allowed = cluster_.check_join(); !allowed) {
+        join.done.error = allowed.error().text;
+        finish(now, std::move(join), effects);
+        return;
+    }
+    const Endpoint self = swim_.local_endpoint().plain();
+    for (const Endpoint& peer : peers) {
+        const auto& known = join.waiting;
+        if (peer.plain() != self && std::find(known.begin(), known.end(), peer) == known.end())
+            join.waiting.push_back(peer);
+    }
+    if (!options.request)
+        seeds_.assign(join.waiting.begin(), join.waiting.end());
+    if (!options.request && has_joined_)
+        std::erase_if(join.waiting, [&](const Endpoint& seed) { return is_alive(swim_, seed); });
+    join.next_batch = now + join_batch_interval;
+    advance(now, running_.emplace(++last_key_, std::move(join)).first, join_batch_size, effects);
+}
+
+TimePoint Joins::batch_due(const Join& join) const {
+    const bool has_room = streams_.size() + join_batch_size <= max_join_streams;
+    return has_room && !join.waiting.empty() ? join.next_batch : never;
+}
+
+void Joins::tick(TimePoint now, Effects& effects) {
+    for (auto next = running_.begin(); next != running_.end();) {
+        const auto position = next++;
+        Join& join = position->second;
+        if (now >= batch_due(join)) {
+            join.next_batch = now + join_batch_interval;
+            advance(now, position, join.in_flight + join_batch_size, effects);
+        }
+    }
+}
+
+TimePoint Joins::next_deadline() const {
+    TimePoint next = never;
+    for (const auto& [key, join] : running_)
+        next = std::min(next, batch_due(join));
+    return next;
+}
+
+void Joins::on_member_left(TimePoint now, const Endpoint& endpoint) {
+    const bool is_seed = std::any_of(seeds_.begin(), seeds_.end(), [&](const Endpoint& seed) {
+        return seed.plain() == endpoint.plain();
+    });
+    if (is_seed)
+        cluster_.seeds_tried(now, /*any_unreachable=*/true);
+}
+
+bool Joins::skips_old_events(swim::StreamId id) const {
+    const auto stream = streams_.find(id);
+    return stream != streams_.end() && !running_.at(stream->second).options.replay;
+}
+
+void Joins::advance(TimePoint now, Running::iterator position, std::size_t limit,
+                    Effects& effects) {
+    Join& join = position->second;
+    while (!join.waiting.empty() && join.in_flight < limit) {
+        const auto id = swim_.push_pull(now, join.waiting.front(), /*join=*/true, effects.wire);
+        streams_.emplace(id, position->first);
+        join.waiting.pop_front();
+        ++join.in_flight;
+    }
+    if (join.in_flight == 0) {
+        finish(now, std::move(join), effects);
+        running_.erase(position);
+    }
+}
+
+bool Joins::on_push_pull_result(TimePoint now, const swim::PushPullResult& result,
+                                cluster::Output& cluster_out, Effects& effects) {
+    const auto stream = streams_.find(result.id);
+    if (stream == streams_.end())
+        return false;
+    const auto position = running_.find(stream->second);
+    streams_.erase(stream);
+    Join& join = position->second;
+    --join.in_flight;
+    if (!result.error.empty()) {
+        join.done.failures.push_back({result.peer, result.error});
+    } else if (join.done.succeeded++ == 0) {
+        cluster_.joined(now, join.announce, cluster_out);
+        has_joined_ = true;
+    }
+    advance(now, position, join_batch_size, effects);
+    return true;
+}
+
+void Joins::finish(TimePoint now, Join join, Effects& effects) {
+    const bool has_failures = !join.done.failures.empty() || join.options.unresolved;
+    has_ended_ = has_ended_ || join.done.succeeded > 0 || !has_failures;
+    if (join.options.request) {
+        if (join.done.error.empty() && join.done.succeeded == 0 && !join.done.failures.empty())
+            join.done.error = "no member was reached";
+        effects.done.push_back(std::move(join.done));
+        return;
+    }
+    const auto level = join.done.succeeded > 0 ? Notice::Level::Info : Notice::Level::Warning;
+    for (const RequestDone::Failure& failure : join.done.failures) {
+        effects.notices.push_back(
+            {level, "cannot join " + failure.peer.to_string() + ": " + failure.error});
+    }
+    unreachable_seeds_ = std::move(join.done.failures);
+    cluster_.seeds_tried(now, join.options.unresolved || !unreachable_seeds_.empty());
+}
+
+}  // namespace muster

@@ -1,0 +1,84 @@
+// Joins runs the joins that are in progress (docs/protocol/serf.md section 10.4). A join does a
+// push/pull with each of its addresses, a limited number at a time, and has one outcome. While
+// addresses stay silent, it starts further batches, so that they do not delay a live one.
+//
+// A join is either requested by a client or made to the configured seeds. Concurrent joins are
+// independent. Pure.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <span>
+
+#include "agent/core/cluster/cluster.h"
+#include "agent/core/node/effects.h"
+#include "swim/swim.h"
+
+namespace muster {
+
+class Joins {
+public:
+    Joins(swim::Swim& swim, cluster::Cluster& cluster) : swim_(swim), cluster_(cluster) {}
+
+    struct Options {
+        // For a join of the seeds this is nullopt, and failures are logged instead of returned.
+        std::optional<RequestId> request;
+        // Also deliver the user events from before the join. A node that is already in a cluster
+        // wants them, because it has missed them.
+        bool replay = false;
+        bool unresolved = false;  // some seed did not resolve
+    };
+    // Starts a join. Skips this node's own address and duplicates. Once the node has joined, it
+    // also skips the seeds that are live members.
+    void start(TimePoint now, Options options, std::span<const Endpoint> peers, Effects& effects);
+    // Starts the batches that are due.
+    void tick(TimePoint now, Effects& effects);
+    TimePoint next_deadline() const;
+    // Records that the node has found the members of its previous run.
+    void note_rejoined() { has_joined_ = true; }
+    // Returns true if the push/pull belongs to a join without `replay`. REQUIRES: it has not ended.
+    bool skips_old_events(swim::StreamId id) const;
+    // Returns true once any join has ended that reached a member or had no address to contact.
+    bool has_ended() const { return has_ended_; }
+    // Returns the seeds that could not be joined on the last attempt, with their errors.
+    const std::vector<RequestDone::Failure>& unreachable_seeds() const {
+        return unreachable_seeds_;
+    }
+    // Reports that a member has left `endpoint`. If that is a seed's address, the seeds are retried
+    // until it responds. The next agent there may have only itself as a seed, and then cannot find
+    // the cluster.
+    void on_member_left(TimePoint now, const Endpoint& endpoint);
+    // Handles the result of a push/pull. Returns false if it does not belong to a join.
+    bool on_push_pull_result(TimePoint now, const swim::PushPullResult& result,
+                             cluster::Output& cluster_out, Effects& effects);
+
+private:
+    struct Join {
+        Options options;
+        bool announce = false;  // broadcast a join intent; true for the first join and for requests
+        std::deque<Endpoint> waiting;
+        std::size_t in_flight = 0;
+        TimePoint next_batch;
+        RequestDone done;
+    };
+    using Running = std::map<std::uint64_t, Join>;
+
+    TimePoint batch_due(const Join& join) const;
+    // Starts push/pulls until `limit` of this join's are in flight. Finishes it if none is left.
+    void advance(TimePoint now, Running::iterator position, std::size_t limit, Effects& effects);
+    void finish(TimePoint now, Join join, Effects& effects);
+
+    swim::Swim& swim_;
+    cluster::Cluster& cluster_;
+    Running running_;
+    std::uint64_t last_key_ = 0;
+    std::map<swim::StreamId, std::uint64_t> streams_;  // values are keys of running_
+    bool has_joined_ = false;
+    bool has_ended_ = false;
+    std::vector<Endpoint> seeds_;  // as of the last attempt
+    std::vector<RequestDone::Failure> unreachable_seeds_;
+};
+
+}  // namespace muster

@@ -1,0 +1,94 @@
+#include "agent/core/node/node_stats.h"
+
+#include <algorithm>
+
+#include "agent/core/cluster/cluster.h"
+#include "agent/core/ring/hash.h"
+#include "swim/swim.h"
+
+namespace muster {
+
+NodeStats membership_stats(TimePoint now, const swim::Swim& swim, const cluster::Cluster& cluster) {
+    const auto& members = cluster.members();
+    const auto& sender = swim.sender();
+    NodeStats stats;
+    stats.members = members.table().size();
+    stats.alive = members.count_reported(cluster::Status::Alive);
+    stats.leaving = members.count_reported(cluster::Status::Leaving);
+    stats.left = members.count_reported(cluster::Status::Left);
+    stats.failed = members.count_reported(cluster::Status::Failed);
+    // A held-out member is already counted as failed, so it does not count as a suspect.
+    const auto& suspects = swim.table().suspects();
+    stats.suspect = static_cast<std::size_t>(
+        std::count_if(suspects.begin(), suspects.end(), [&](const swim::Member* suspect) {
+            const cluster::Member* member = members.find(suspect->name);
+            return member != nullptr && !member->held;
+        }));
+    stats.health = swim.health();
+    stats.member_time = cluster.member_time();
+    stats.event_time = cluster.event_time();
+    stats.query_time = cluster.query_time();
+    stats.member_queue = sender.queued();
+    stats.intent_queue = sender.queued(swim::Tier::Intent);
+    stats.query_queue = sender.queued(swim::Tier::Query);
+    stats.event_queue = sender.queued(swim::Tier::Event);
+    for (std::size_t i = 0; i < swim::reject_reason_count; ++i)
+        stats.rejected[i] = swim.rejected(static_cast<swim::RejectReason>(i));
+    stats.stalls = swim.stalls();
+    stats.packets_in = swim.packets_in();
+    stats.bytes_in = swim.bytes_in();
+    stats.packets_out = sender.packets();
+    stats.bytes_out = sender.bytes();
+    stats.probes = swim.prober().counts();
+    stats.repair = swim.repair_status(now);
+    stats.slowdown = swim.slowdown();
+    stats.sweeps = swim.sweeps();
+    stats.messages_in = swim.messages_in();
+    stats.messages_out = sender.counts();
+    stats.failures_refuted = cluster.flap_damper().recoveries();
+    stats.refutations = swim.refutations();
+    stats.missed_events = cluster.missed_events();
+    stats.beacon_due = cluster.beacon_due();
+    return stats;
+}
+
+ProbePaths count_probe_paths(TimePoint now, const swim::Swim& swim) {
+    constexpr Duration recent = std::chrono::minutes(10);
+    constexpr Duration direct_gap = std::chrono::minutes(1);
+    ProbePaths paths;
+    for (const auto& member : swim.table().entries()) {
+        const swim::LastHeard& acks = member->last_heard;
+        const auto last = std::max({acks.direct(), acks.relayed(), acks.streamed()});
+        if (!member->is_live() || member->name == swim.self().name)
+            continue;
+        ++paths.others;
+        if (!last || now - *last > recent)
+            continue;
+        ++paths.responded;
+        if (!acks.direct() || *last - *acks.direct() >= direct_gap)
+            ++(last == acks.streamed() ? paths.streamed : paths.relayed);
+    }
+    return paths;
+}
+
+// The members' hashes are summed, so that the order of iteration does not matter.
+std::uint64_t hash_alive_members(const cluster::Cluster& cluster) {
+    std::uint64_t sum = 0;
+    Bytes record;
+    for (const auto& [name, member] : cluster.members().table()) {
+        if (cluster::reported_status(member) != cluster::Status::Alive)
+            continue;
+        record.clear();
+        for (const BytesView part :
+             {BytesView(name), member.endpoint.ip(), BytesView(member.meta)}) {
+            ring::append_u32(part.size(), record);
+            record += part;
+        }
+        ring::append_u16(member.endpoint.port(), record);
+        ring::append_u32(member.incarnation, record);
+        sum += ring::xxh3_64(record);
+    }
+    return sum;
+}
+
+}  // namespace muster

@@ -1,0 +1,41 @@
+// RingUpdater keeps the node's hash rings in step with the member list. Pure.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "agent/core/cluster/membership/members.h"
+#include "agent/core/ring/change.h"
+#include "agent/core/ring/rings.h"
+#include "agent/core/ring/settings.h"
+
+namespace muster {
+
+class RingUpdater {
+public:
+    explicit RingUpdater(const cluster::Members& members) : members_(members) {}
+
+    // Creates the rings. With `wait_for_join` they stay empty until the first join is done, or
+    // times out. Otherwise a node that has not joined yet would own every key.
+    void start(TimePoint now, const std::vector<ring::RingSettings>& settings, bool wait_for_join);
+    // Passes a member's current status and tags to every ring. REQUIRES: started.
+    // `held_out` is for this node's own hold, which the member list does not show.
+    void update_member(TimePoint now, BytesView name, bool held_out);
+    // Applies the changes that have settled and appends them to `changes`. The two flags come from
+    // JoinCoordinator. REQUIRES: started.
+    void tick(TimePoint now, bool first_join_done, bool has_join_targets,
+              std::vector<ring::Change>& changes);
+    TimePoint next_deadline() const { return rings_ ? rings_->next_deadline() : never; }
+
+    // REQUIRES: started.
+    const ring::Rings& rings() const;
+    // Aborts if an invariant is broken.
+    void check(TimePoint now) const;
+
+private:
+    const cluster::Members& members_;
+    std::optional<ring::Rings> rings_;  // nullopt before start()
+    bool first_join_reported_ = false;
+};
+
+}  // namespace muster

@@ -1,0 +1,49 @@
+#include "agent/core/node/start_roster.h"
+
+#include <utility>
+
+#include "agent/core/node/election_driver.h"
+#include "agent/features/data/publisher.h"
+
+namespace muster {
+namespace {
+
+services::Room room_at_start(const NodeConfig& config) {
+    const Bytes muster_tag = ElectionDriver::longest_muster_tag(config.election);
+    return {tags_at_start(config.tags, config.snapshot.live_tags, muster_tag), muster_tag,
+            config.extra_instances};
+}
+
+// Older versions saved no roster, and gave every instance a tag.
+Bytes saved_roster(const Snapshot& snapshot) {
+    if (!snapshot.roster.empty() || !snapshot.checks)
+        return snapshot.roster;
+    std::vector<services::Offer> offers;
+    for (const services::SavedInstance& instance : snapshot.checks->instances)
+        offers.push_back({instance.tag});
+    return services::Roster().with(std::move(offers), {}).save();
+}
+
+}  // namespace
+
+services::Roster roster_at_start(const NodeConfig& config,
+                                 const std::vector<services::Offer>& offers) {
+    services::Room room = room_at_start(config);
+    for (const auto& [key, value] : services::reserved_names(offers))
+        room.tags.erase(key);
+    services::Roster kept =
+        services::Roster(config.seed, saved_roster(config.snapshot)).with(offers, room);
+    if (kept.check_tags(room) && (!config.snapshot.left || kept.check_section(room)))
+        return kept;
+    return services::Roster(config.seed).with(offers, room);
+}
+
+Result<void> check_offers_at_start(const NodeConfig& config,
+                                   const std::vector<services::Offer>& offers) {
+    const services::Roster roster = roster_at_start(config, offers);
+    if (auto result = roster.check_tags(room_at_start(config)); !result)
+        return result;
+    return data::check_size(roster.section().size());
+}
+
+}  // namespace muster

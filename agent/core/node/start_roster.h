@@ -1,0 +1,20 @@
+// Decides how a node announces its instances when it starts. Pure.
+#pragma once
+
+#include <vector>
+
+#include "agent/core/node/node.h"
+#include "agent/features/services/roster.h"
+
+namespace muster {
+
+// Returns the roster of `offers`. They keep the tags and slots of the previous run, unless those
+// tags no longer fit. After a leave, they also give up tags to make room for extra instances.
+services::Roster roster_at_start(const NodeConfig& config,
+                                 const std::vector<services::Offer>& offers);
+
+// Returns an error if `offers` exceed a limit, or displace a tag that the node would start with.
+Result<void> check_offers_at_start(const NodeConfig& config,
+                                   const std::vector<services::Offer>& offers);
+
+}  // namespace muster

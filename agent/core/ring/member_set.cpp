@@ -1,0 +1,113 @@
+#include "agent/core/ring/member_set.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "agent/core/ring/hash.h"
+
+namespace muster::ring {
+namespace {
+
+bool by_name(const Member& a, const Member& b) {
+    return a.name < b.name;
+}
+
+void normalize(std::vector<Member>& members) {
+    std::erase_if(members, [](const Member& member) {
+        return member.name.size() > max_text_size || member.zone.size() > max_text_size;
+    });
+    if (!std::is_sorted(members.begin(), members.end(), by_name))
+        std::stable_sort(members.begin(), members.end(), by_name);
+    std::size_t kept = 0;
+    for (std::size_t i = 0; i < members.size(); ++i) {
+        if (i + 1 < members.size() && members[i + 1].name == members[i].name)
+            continue;
+        if (kept != i)
+            members[kept] = std::move(members[i]);
+        ++kept;
+    }
+    members.resize(kept);
+}
+
+std::uint64_t fingerprint_of(const Placement& placement, const std::vector<Member>& members) {
+    Bytes input = "muster-ring-1\n";
+    input.push_back(static_cast<char>(placement.algorithm));
+    append_u32(placement.vnodes, input);
+    append_u32(members.size(), input);
+    for (const Member& member : members) {
+        append_u16(member.name.size(), input);
+        input += member.name;
+        append_u32(member.weight, input);
+        append_u16(member.zone.size(), input);
+        input += member.zone;
+    }
+    return xxh3_64(input);
+}
+
+}  // namespace
+
+const char* to_string(Algorithm algorithm) {
+    return algorithm == Algorithm::Vnodes ? "vnodes" : "rendezvous";
+}
+
+std::optional<std::uint32_t> parse_weight(BytesView text) {
+    if (text.empty() || text.size() > 3)
+        return std::nullopt;
+    std::uint32_t weight = 0;
+    for (const char c : text) {
+        if (c < '0' || c > '9')
+            return std::nullopt;
+        weight = weight * 10 + static_cast<std::uint32_t>(c - '0');
+    }
+    return weight <= max_weight ? std::optional(weight) : std::nullopt;
+}
+
+Member member_of(BytesView name, const cluster::Tags& tags, const MemberTags& tag_names,
+                 bool drained) {
+    Member member;
+    member.name = name;
+    if (const auto zone = tags.find(tag_names.zone); zone != tags.end())
+        member.zone = zone->second;
+    if (const auto weight_tag = tags.find(tag_names.weight); weight_tag != tags.end()) {
+        const auto weight = parse_weight(weight_tag->second);
+        member.weight = weight.value_or(1);
+        member.bad_weight = !weight.has_value();
+    }
+    if (drained)
+        member.weight = 0;
+    return member;
+}
+
+MemberSet::MemberSet(Placement placement, std::vector<Member> members)
+    : placement_(placement), members_(std::move(members)) {
+    if (placement_.algorithm == Algorithm::Rendezvous)
+        placement_.vnodes = 0;
+    normalize(members_);
+    for (const Member& member : members_)
+        total_weight_ += member.weight;
+    fingerprint_ = fingerprint_of(placement_, members_);
+}
+
+std::uint32_t MemberSet::find(BytesView name) const {
+    const auto at = std::lower_bound(
+        members_.begin(), members_.end(), name,
+        [](const Member& member, BytesView target) { return member.name < target; });
+    return at != members_.end() && at->name == name
+               ? static_cast<std::uint32_t>(at - members_.begin())
+               : no_rank;
+}
+
+std::size_t MemberSet::memory() const {
+    const std::size_t inline_capacity = Bytes().capacity();  // small-string capacity
+    std::size_t bytes = sizeof(MemberSet) + members_.capacity() * sizeof(Member);
+    for (const Member& member : members_)
+        for (const Bytes* text : {&member.name, &member.zone})
+            bytes += text->capacity() > inline_capacity ? text->capacity() + 1 : 0;
+    return bytes;
+}
+
+std::string fingerprint_text(std::uint64_t fingerprint) {
+    return hex16(fingerprint);
+}
+
+}  // namespace muster::ring

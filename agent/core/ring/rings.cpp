@@ -1,0 +1,60 @@
+#include "agent/core/ring/rings.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "swim/base/assert.h"
+
+namespace muster::ring {
+
+Rings::Rings(std::vector<RingSettings> settings, TimePoint start_time) : start_time_(start_time) {
+    if (settings.empty())
+        settings.emplace_back();
+    for (RingSettings& each : settings)
+        trackers_.emplace_back(std::move(each), start_time);
+}
+
+void Rings::update_member(TimePoint now, BytesView name, Eligibility eligibility,
+                          const cluster::Tags& tags, bool drained) {
+    for (Tracker& tracker : trackers_)
+        tracker.update_member(now, name, eligibility, tags, drained);
+}
+
+void Rings::on_join_finished() {
+    waiting_for_join_ = false;
+    for (Tracker& tracker : trackers_)
+        tracker.on_join_finished();
+}
+
+void Rings::tick(TimePoint now, std::vector<Change>& ring_changes) {
+    waiting_for_join_ = waiting_for_join_ && now < start_time_ + startup_period;
+    if (waiting_for_join_)
+        return;
+    for (Tracker& tracker : trackers_)
+        tracker.tick(now, ring_changes);
+}
+
+TimePoint Rings::next_deadline() const {
+    if (waiting_for_join_)
+        return start_time_ + startup_period;
+    TimePoint next = never;
+    for (const Tracker& tracker : trackers_)
+        next = std::min(next, tracker.next_deadline());
+    return next;
+}
+
+const Tracker* Rings::find(BytesView name) const {
+    const auto found =
+        std::find_if(trackers_.begin(), trackers_.end(),
+                     [name](const Tracker& tracker) { return tracker.settings().name == name; });
+    return found == trackers_.end() ? nullptr : &*found;
+}
+
+void Rings::check(TimePoint now) const {
+    if (waiting_for_join_)
+        return;
+    for (const Tracker& tracker : trackers_)
+        tracker.check(now);
+}
+
+}  // namespace muster::ring

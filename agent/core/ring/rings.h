@@ -1,0 +1,42 @@
+// Rings holds one Tracker (agent/core/ring/tracker.h) for each of an agent's rings and forwards
+// membership changes to all of them. It performs no I/O and is not thread-safe.
+#pragma once
+
+#include <vector>
+
+#include "agent/core/ring/tracker.h"
+
+namespace muster::ring {
+
+class Rings {
+public:
+    // Creates the default ring if `settings` is empty.
+    // REQUIRES: the settings are valid, have distinct names and number at most max_rings.
+    Rings(std::vector<RingSettings> settings, TimePoint start_time);
+
+    // Reports a member's current state to every ring. `tags` is read only for Eligible and
+    // HeldOut.
+    void update_member(TimePoint now, BytesView name, Eligibility eligibility,
+                       const cluster::Tags& tags, bool drained);
+    // Keeps all rings empty until on_join_finished() is called or startup_period has passed. An
+    // agent that has not joined yet knows only itself and would otherwise own every key.
+    void wait_for_join() { waiting_for_join_ = true; }
+    bool waits_for_join() const { return waiting_for_join_; }
+    // Call when this agent's first join has succeeded or failed, or if there is no member to join.
+    void on_join_finished();
+
+    void tick(TimePoint now, std::vector<Change>& ring_changes);
+    TimePoint next_deadline() const;
+
+    // Returns the trackers in configuration order. Never empty.
+    const std::vector<Tracker>& all() const { return trackers_; }
+    const Tracker* find(BytesView name) const;
+    void check(TimePoint now) const;
+
+private:
+    std::vector<Tracker> trackers_;
+    TimePoint start_time_;
+    bool waiting_for_join_ = false;
+};
+
+}  // namespace muster::ring

@@ -1,0 +1,202 @@
+#include "agent/features/data/fetcher.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "agent/features/data/messages.h"
+
+namespace muster::data {
+namespace {
+
+constexpr Duration first_backoff = std::chrono::milliseconds(50);
+// The last document of a failed member may exist nowhere.
+constexpr Duration max_orphan_backoff = std::chrono::minutes(10);
+// With more sections due than this, one member is asked for all of them before their owners are.
+constexpr std::size_t bulk_threshold = 16;
+// An owner whose last request failed gets one request for this many to other members.
+constexpr unsigned relay_turns_after_error = 3;
+// An owner that refuses connections is usually restarting, which is faster than a slow member.
+constexpr unsigned misses_before_slow_relay = 8;
+// After a failed request, a member is asked only for its own document for this long.
+constexpr Duration relay_pause = std::chrono::seconds(30);
+
+}  // namespace
+
+void Fetcher::set_peer(TimePoint now, const Bytes& name, Presence presence) {
+    if (presence == Presence::Absent) {
+        peers_.erase(name);
+        return;
+    }
+    Peer& peer = peers_[name];
+    if (std::exchange(peer.presence, presence) >= presence)
+        return;
+    // The member has joined or refuted a suspicion, so earlier failures no longer count.
+    peer = Peer{.presence = presence};
+    for (const Part part : all_parts) {
+        if (const auto found = wanted_.find({part, name}); found != wanted_.end()) {
+            found->second = Wanted{.since = now};
+            expedite(now, found->second);
+        }
+    }
+}
+
+void Fetcher::want(TimePoint now, const SectionId& id) {
+    expedite(now, wanted_.try_emplace(id, Wanted{.since = now}).first->second);
+}
+
+// Sections share one random delay, so that they can share a request.
+void Fetcher::expedite(TimePoint now, Wanted& wanted) {
+    // An owner can serve this many members at once.
+    constexpr std::size_t max_members_without_jitter = 10;
+    if (round_ < now) {
+        round_ = now;
+        if (member_count_ > max_members_without_jitter)
+            round_ += random_.below(jitter_per_member * static_cast<int>(member_count_));
+    }
+    wanted.misses = 0;
+    wanted.due = std::min(wanted.due, round_);
+    wake_ = std::min(wake_, wanted.due);
+}
+
+std::optional<Fetch> Fetcher::next(TimePoint now) {
+    if (now < next_deadline())
+        return std::nullopt;
+    const std::vector<const SectionId*> due = collect_due(now);
+    const Bytes* relay = due.empty() ? nullptr : choose_relay(now);
+    std::vector<SectionId> batch;
+    for (const SectionId* id : due) {
+        const auto owner = peers_.find(id->second);
+        if (relay != nullptr && is_relay_turn(*id, peers_.at(*relay), due.size())) {
+            if (batch.size() < max_request_entries)
+                batch.push_back(*id);
+        } else if (owner == peers_.end()) {
+            back_off(now, *id, {});
+        } else if (batch.empty() && !(owner->second.is_slow() && is_asking_slow_peer_)) {
+            return start(now, owner->first, {*id});
+        }
+    }
+    if (relay == nullptr || batch.empty())
+        return std::nullopt;
+    return start(now, *relay, std::move(batch));
+}
+
+// Returns the sections that are due, and sets wake_ for the others. Service sections come first,
+// but a section that has waited for a whole timeout precedes them, so that none starves.
+std::vector<const SectionId*> Fetcher::collect_due(TimePoint now) {
+    std::vector<std::pair<TimePoint, const SectionId*>> ranked;
+    wake_ = never;
+    for (const auto& [id, wanted] : wanted_) {
+        const Duration penalty =
+            id.first == Part::UserValues ? max_fetch_timeout : Duration::zero();
+        if (wanted.due > now)
+            wake_ = std::min(wake_, wanted.due);
+        else if (!in_flight_.contains(id))
+            ranked.emplace_back(wanted.due + penalty, &id);
+    }
+    std::stable_sort(ranked.begin(), ranked.end(),
+                     [](const auto& a, const auto& b) { return a.first < b.first; });
+    std::vector<const SectionId*> due(ranked.size());
+    std::transform(ranked.begin(), ranked.end(), due.begin(),
+                   [](const auto& each) { return each.second; });
+    return due;
+}
+
+// Returns a random member to ask for the documents of others, or null. Half of the choices are
+// among the members that have answered, because few have after a start.
+const Bytes* Fetcher::choose_relay(TimePoint now) {
+    std::vector<const Bytes*> usable;
+    std::vector<const Bytes*> proven;
+    for (const auto& [name, peer] : peers_) {
+        if (peer.presence != Presence::Alive || now < peer.avoid_until ||
+            (peer.is_slow() && is_asking_slow_peer_)) {
+            continue;
+        }
+        usable.push_back(&name);
+        if (peer.has_answered)
+            proven.push_back(&name);
+    }
+    const auto& choices = !proven.empty() && random_.chance(0.5) ? proven : usable;
+    return choices.empty() ? nullptr : choices[random_.below(choices.size())];
+}
+
+bool Fetcher::is_relay_turn(const SectionId& id, const Peer& relay, std::size_t due) const {
+    const auto owner = peers_.find(id.second);
+    const Wanted& wanted = wanted_.at(id);
+    if (owner == peers_.end())
+        return true;
+    if (relay.is_slow() && !owner->second.is_slow() && wanted.misses < misses_before_slow_relay)
+        return false;
+    if (!owner->second.error.empty())
+        return wanted.relay_turns < relay_turns_after_error;
+    const bool in_bulk = due > bulk_threshold && relay.has_answered;
+    return wanted.relay_turns == 0 &&
+           (wanted.has_asked_owner || in_bulk || owner->second.presence == Presence::Suspect);
+}
+
+Fetch Fetcher::start(TimePoint now, const Bytes& peer, std::vector<SectionId> sections) {
+    const Peer& target = peers_.at(peer);
+    ++running_;
+    is_asking_slow_peer_ = is_asking_slow_peer_ || target.is_slow();
+    in_flight_.insert(sections.begin(), sections.end());
+    wake_ = now;  // more may be due
+    return {peer, std::move(sections), now, target.timeout};
+}
+
+void Fetcher::succeeded(TimePoint now, const Fetch& fetch, const std::vector<bool>& received) {
+    finish(now, fetch, {});
+    for (std::size_t i = 0; i < received.size(); ++i)
+        if (received[i])
+            cancel(fetch.sections[i]);
+        else
+            back_off(now, fetch.sections[i], fetch.peer);
+}
+
+void Fetcher::failed(TimePoint now, const Fetch& fetch, const std::string& error) {
+    finish(now, fetch, error);
+    for (const SectionId& id : fetch.sections)
+        back_off(now, id, fetch.peer);
+}
+
+void Fetcher::finish(TimePoint now, const Fetch& fetch, const std::string& error) {
+    --running_;
+    if (fetch.timeout > min_fetch_timeout)
+        is_asking_slow_peer_ = false;
+    for (const SectionId& id : fetch.sections)
+        in_flight_.erase(id);
+    wake_ = now;
+    if (const auto found = peers_.find(fetch.peer); found != peers_.end()) {
+        Peer& peer = found->second;
+        peer.timeout = std::clamp(2 * (now - fetch.started), min_fetch_timeout, max_fetch_timeout);
+        peer.has_answered = error.empty();
+        peer.avoid_until = error.empty() ? now : now + relay_pause;
+        peer.error = error;
+    }
+}
+
+void Fetcher::back_off(TimePoint now, const SectionId& id, const Bytes& asked) {
+    const auto found = wanted_.find(id);
+    if (found == wanted_.end())
+        return;
+    Wanted& wanted = found->second;
+    const bool asked_owner = asked == id.second;
+    wanted.has_asked_owner = wanted.has_asked_owner || asked_owner;
+    wanted.relay_turns = asked_owner ? 0 : wanted.relay_turns + 1;
+    const Duration limit = peers_.contains(id.second) ? max_fetch_backoff : max_orphan_backoff;
+    wanted.due = now + std::min(first_backoff * (1U << std::min(wanted.misses++, 16U)), limit);
+    wake_ = std::min(wake_, wanted.due);
+}
+
+TimePoint Fetcher::waiting_since(const Bytes& member) const {
+    TimePoint since = never;
+    for (const Part part : all_parts)
+        if (const auto found = wanted_.find({part, member}); found != wanted_.end())
+            since = std::min(since, found->second.since);
+    return since;
+}
+
+std::string Fetcher::last_error(const Bytes& member) const {
+    const auto found = peers_.find(member);
+    return found == peers_.end() ? std::string() : found->second.error;
+}
+
+}  // namespace muster::data

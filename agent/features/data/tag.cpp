@@ -1,0 +1,67 @@
+#include "agent/features/data/tag.h"
+
+#include <algorithm>
+
+#include "agent/core/cluster/tags/muster_tag.h"
+#include "swim/base/base64.h"
+#include "swim/base/hash.h"
+
+namespace muster::data {
+namespace {
+
+constexpr char tag_format = '1';
+constexpr std::size_t checksum_size = 5;
+static_assert(tag_base_size == 1 + (2 * sizeof(Hash) + checksum_size) / 3 * 4);
+
+void append_big_endian(std::uint64_t number, std::size_t size, Bytes& out) {
+    while (size-- > 0)
+        out.push_back(static_cast<char>(number >> (8 * size)));
+}
+
+Hash hash_at(BytesView bytes, std::size_t offset) {
+    Hash hash = 0;
+    for (const char c : bytes.substr(offset, sizeof(Hash)))
+        hash = hash << 8U | octet(c);
+    return hash;
+}
+
+}  // namespace
+
+Hash hash_of(BytesView section) {
+    return section.empty() ? 0 : std::max<Hash>(xxh3_64(section), 1);
+}
+
+Bytes encode_tag(BytesView member, const Tag& tag) {
+    Bytes packed;
+    append_big_endian(tag.services, sizeof(Hash), packed);
+    append_big_endian(tag.values, sizeof(Hash), packed);
+    append_big_endian(xxh3_64(packed + Bytes(member)), checksum_size, packed);
+    Bytes value(1, tag_format);
+    base64::encode(packed, value);
+    return value + tag.health;
+}
+
+std::optional<Tag> decode_tag(BytesView member, BytesView value) {
+    Bytes packed;
+    if (value.size() < tag_base_size || !base64::decode(value.substr(1, tag_base_size - 1), packed))
+        return std::nullopt;
+    Tag tag{hash_at(packed, 0), hash_at(packed, sizeof(Hash)), Bytes(value.substr(tag_base_size))};
+    if (encode_tag(member, tag) != value)
+        return std::nullopt;
+    return tag;
+}
+
+std::optional<Tag> find_tag(BytesView member, const cluster::Tags& tags) {
+    const auto found = tags.find(tag_name);
+    if (found == tags.end() || !cluster::has_muster_tag(tags))
+        return std::nullopt;
+    return decode_tag(member, found->second);
+}
+
+std::optional<Tag> find_tag_in_meta(BytesView member, BytesView meta) {
+    if (meta.find(tag_name) == BytesView::npos)
+        return std::nullopt;
+    return find_tag(member, cluster::decode_tags(meta));
+}
+
+}  // namespace muster::data

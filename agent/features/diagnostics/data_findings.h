@@ -1,0 +1,23 @@
+// The rules of `muster doctor` that concern member data and extra instances. Pure.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "agent/features/data/document.h"
+#include "agent/frontends/api/protocol/status.h"
+
+namespace muster::diagnostics {
+
+struct DataFacts {
+    data::Status status = {};
+    TimePoint now = {};
+    std::string store_error = {};  // empty if writes succeed
+    // By ring, the members that have extra instances of its service.
+    std::map<Bytes, std::vector<Bytes>> ignored_by_rings = {};
+};
+
+std::vector<api::Finding> data_findings(const DataFacts& facts);
+
+}  // namespace muster::diagnostics

@@ -1,0 +1,47 @@
+#include "agent/features/diagnostics/decrypt_failures.h"
+
+#include <algorithm>
+
+#include "agent/features/events/log_lines.h"
+
+namespace muster::diagnostics {
+
+void DecryptFailures::record_failure(TimePoint now, const Endpoint& from) {
+    const auto found = std::find_if(senders_.begin(), senders_.end(),
+                                    [&](const Sender& sender) { return sender.from == from; });
+    if (found != senders_.end()) {
+        // Restart the count if the entry has expired.
+        found->packets = now - found->last > decrypt_failure_ttl ? 1 : found->packets + 1;
+        found->last = now;
+        return;
+    }
+    if (senders_.size() < max_decrypt_failure_senders) {
+        senders_.push_back({from, 1, now});
+        return;
+    }
+    *std::min_element(senders_.begin(), senders_.end(), [](const Sender& a, const Sender& b) {
+        return a.last < b.last;
+    }) = {from, 1, now};
+}
+
+void DecryptFailures::record_success(const Endpoint& from) {
+    std::erase_if(senders_, [&](const Sender& sender) { return sender.from == from; });
+}
+
+std::vector<RecentSender> recent_senders(const DecryptFailures& failures, TimePoint now,
+                                         std::span<const MemberView> members) {
+    std::vector<RecentSender> all;
+    for (const DecryptFailures::Sender& sender : failures.senders()) {
+        if (now - sender.last > decrypt_failure_ttl)
+            continue;
+        const auto member = std::find_if(
+            members.begin(), members.end(),
+            [&](const MemberView& view) { return view.endpoint.plain() == sender.from.plain(); });
+        const bool is_member = member != members.end();
+        const std::string name = is_member ? " (" + events::quote_name(member->name) + ")" : "";
+        all.push_back({sender.from.ip_text() + name, sender.packets, is_member});
+    }
+    return all;
+}
+
+}  // namespace muster::diagnostics

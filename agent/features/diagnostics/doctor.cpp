@@ -1,0 +1,747 @@
+#include "agent/features/diagnostics/doctor.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "agent/features/events/log_lines.h"
+#include "agent/platform/format/duration.h"
+#include "agent/platform/format/escape.h"
+
+namespace muster::diagnostics {
+
+namespace {
+
+// The order of the warnings in `muster info`, which differs from that of the findings.
+enum class Rank : std::uint8_t { Address, Socket, Keys, Health, Partition, Disk, Hooks, Log };
+
+struct Report {
+    void add(api::Finding finding) { findings.push_back(std::move(finding)); }
+    void warn(Rank rank, std::string text) { warnings.emplace(rank, std::move(text)); }
+
+    std::vector<api::Finding> findings;
+    std::multimap<Rank, std::string> warnings;  // equal ranks keep their order
+};
+
+// This many recent suspicions of this agent indicate a real problem.
+constexpr std::uint64_t min_refutations = 3;
+// The network is suspect if a third of at least this many probes failed.
+constexpr std::uint64_t min_probes = 20;
+constexpr std::uint64_t probe_failure_divisor = 3;
+// Acks from this many members, or from all, show whether the problem is local or remote.
+constexpr std::size_t min_responders = 5;
+constexpr std::uint64_t min_stalls = 3;
+constexpr std::uint64_t min_push_pulls = 4;
+constexpr std::uint64_t min_unsent_packets = 3;
+// What a full packet takes of the receive buffer: 2,304 bytes of the doubled size.
+constexpr std::uint64_t buffer_per_packet = 1152;
+constexpr Duration stalled_vote_write = std::chrono::seconds(5);
+constexpr Duration long_stall = std::chrono::seconds(1);
+
+std::string join_names(const std::vector<std::string>& items) {
+    std::string text;
+    for (const std::string& name : items)
+        text += (text.empty() ? "" : ", ") + name;
+    return text;
+}
+
+std::string rounded(Duration time) {
+    return format::duration_to_string(std::chrono::floor<std::chrono::milliseconds>(time));
+}
+
+void check_connectivity(const Facts& facts, Report& out) {
+    const std::string advice =
+        "check for a network partition (run muster reachability here and on another host); "
+        "run muster force-leave NAME for members that are gone permanently, but look at "
+        "muster services first, because instances that still accept connections get traffic "
+        "until then";
+    if (facts.missing_since) {
+        out.warn(Rank::Partition, *facts.missing_since);
+        out.add(
+            {"fewer than half of the known members are reachable", *facts.missing_since, advice});
+    } else if (is_cut_off(facts.connectivity)) {
+        const bool is_isolated = facts.connectivity == swim::Connectivity::Isolated;
+        const std::string problem =
+            is_isolated ? "this agent is isolated" : "this agent is in a minority";
+        const std::string evidence = is_isolated ? "no other member answers its pings"
+                                                 : "most members do not answer its pings";
+        out.warn(Rank::Partition, problem + ": " + evidence);
+        out.add({problem, evidence + ", so either they are down or it is cut off", advice});
+    }
+}
+
+void check_congestion(const Facts& facts, Report& out) {
+    if (facts.slowdown == 1)
+        return;
+    const std::string problem = "this agent has slowed down";
+    out.warn(Rank::Health, problem + ": the network may be congested, or this host overloaded");
+    out.add({problem,
+             "the acks of several members were late, or the agent stalled; it probes, gossips and "
+             "detects failures " +
+                 std::to_string(facts.slowdown) + " times more slowly for now",
+             "check the network for congestion and this host for CPU starvation; if the round "
+             "trips are always this long, set profile = \"wan\" on all hosts"});
+}
+
+void check_held_out(const Facts& facts, Report& out) {
+    if (!facts.held_out)
+        return;
+    const Facts::HeldOut& hold = *facts.held_out;
+    const std::string problem = "this agent is held out: the other members list it as failed";
+    const auto remaining = std::chrono::ceil<std::chrono::seconds>(hold.remaining);
+    out.warn(Rank::Partition, problem);
+    out.add({problem,
+             cluster::describe(hold.reason) + (" (reported by " + join_names(hold.reported_by)) +
+                 "); it is not ready and owns no ring keys",
+             "the hold ends in " + format::duration_to_string(remaining) +
+                 " if the problem does not recur; to end it now, run muster release"});
+}
+
+void check_seeds(const Facts& facts, Report& out) {
+    const std::string prefix = facts.alone ? "this agent is alone: " : "";
+    for (const std::string& seed : facts.unresolved_seeds) {
+        out.add({prefix + "a seed's name cannot be resolved", seed,
+                 "check name resolution on this host (getent hosts NAME), or correct `join`; "
+                 "the lookup is retried, and known members are not affected"});
+    }
+    for (const std::string& seed : facts.unreachable_seeds) {
+        out.add({prefix + "a seed could not be joined", seed,
+                 "check that an agent is running there, that its port is open for UDP and TCP, "
+                 "and that both agents have the same keys and label; the join is retried"});
+    }
+    if (!facts.mdns_problem.empty()) {
+        out.add({prefix + "mDNS discovery is not finding agents", facts.mdns_problem,
+                 "check that the agents have the same `discover` name, that their network carries "
+                 "multicast, and that UDP port 5353 is open; otherwise set `join`"});
+    }
+    if (facts.left_without_seeds) {
+        out.add({"this agent is alone and is not trying to rejoin",
+                 "it left its cluster gracefully before it was restarted, and has no seeds",
+                 "run muster join ADDRESS with any member's address; to rejoin automatically, set "
+                 "`join` or "
+                 "`cluster.rejoin_after_leave`"});
+    }
+    if (!facts.own_seed.empty()) {
+        out.add({"this agent is alone: every seed is its own advertised address",
+                 facts.own_seed + " is not an address of this host",
+                 "if `advertise` was copied from another host, remove or correct it (musterd "
+                 "--advertise "
+                 "ADDR[:PORT]); otherwise add another member to `join`"});
+    }
+}
+
+// Reports when most members that acknowledge probes do so only indirectly or over TCP. A single
+// such member is a matter for `muster explain`.
+void check_udp(const Facts& facts, Report& out) {
+    const ProbePaths& paths = facts.paths;
+    if (paths.responded < std::min(paths.others, min_responders))
+        return;
+    if (paths.streamed > 0 && 2 * paths.streamed > paths.responded) {
+        out.add({"UDP probes fail, but TCP works",
+                 std::to_string(paths.streamed) + " of " +
+                     format::pluralize(paths.responded, "member", "members") +
+                     " answered recent probes only over TCP",
+                 "open UDP port " + std::to_string(facts.bind.port()) +
+                     " in both directions on all hosts, check the MTU, and check that other "
+                     "members can reach " +
+                     facts.advertise.plain().to_string() +
+                     " (behind NAT, set musterd --advertise)"});
+    } else if (paths.relayed + paths.streamed > 0 &&
+               2 * (paths.relayed + paths.streamed) > paths.responded) {
+        out.add({"direct UDP probes to most members time out",
+                 std::to_string(paths.relayed + paths.streamed) + " of " +
+                     format::pluralize(paths.responded, "member", "members") +
+                     " answered recent probes only indirectly, late or over TCP",
+                 "check for high latency, asymmetric routes, and firewall rules that allow UDP in "
+                 "only one direction"});
+    }
+}
+
+void check_mtu(const Facts& facts, Report& out) {
+    if (!facts.large_packet_loss)
+        return;
+    const swim::LargePacketLoss& loss = *facts.large_packet_loss;
+    constexpr std::size_t fits_ipv6_minimum = 1200;  // with all headers, in an MTU of 1,280
+    const std::size_t budget =
+        loss.lost_size > fits_ipv6_minimum ? fits_ipv6_minimum : loss.delivered_size;
+    out.add({"large UDP packets are lost, so gossip often needs repair",
+             events::quote_name(loss.peer) + " answered every ping of " +
+                 std::to_string(loss.delivered_size) + " bytes and none of " +
+                 std::to_string(loss.lost_size),
+             "set `swim.packet_budget = " + std::to_string(budget) +
+                 "` on all hosts and restart them, or let IP fragments and ICMP pass on the path "
+                 "with the small MTU"});
+}
+
+// Most distributions grant less than the agent requests, and small clusters never notice. So the
+// size is reported only if packets were dropped, or if one packet from each member would not fit.
+void check_receive_buffer(const Facts& facts, Report& out) {
+    const Facts::Socket& socket = facts.socket;
+    const bool is_capped = socket.granted_buffer < socket.requested_buffer;
+    const std::string size = "the UDP receive buffer has " +
+                             std::to_string(socket.granted_buffer / 1024) + " KiB instead of the " +
+                             std::to_string(socket.requested_buffer / 1024) + " KiB requested";
+    const std::string raise =
+        "run sysctl -w net.core.rmem_max=" + std::to_string(socket.requested_buffer) +
+        ", add that setting to /etc/sysctl.d, and restart musterd";
+    if (facts.recent.packets_dropped > 0) {
+        const std::string dropped =
+            "the kernel dropped " +
+            format::pluralize(facts.recent.packets_dropped, "incoming packet", "incoming packets") +
+            " recently";
+        out.warn(Rank::Socket, dropped + " (see `muster doctor`)");
+        out.add({"packets arrive faster than this agent reads them",
+                 is_capped ? dropped + "; " + size : dropped,
+                 is_capped ? raise
+                           : "check this host for CPU starvation, and find what floods UDP port " +
+                                 std::to_string(facts.bind.port())});
+    } else if (is_capped && socket.members * buffer_per_packet > socket.granted_buffer) {
+        out.warn(Rank::Socket, size + " (see `muster doctor`)");
+        out.add({"the receive buffer is too small for this cluster",
+                 size + "; it cannot hold one packet from each of " +
+                     std::to_string(socket.members) + " members",
+                 raise});
+    }
+}
+
+void check_send_errors(const Facts& facts, Report& out) {
+    // check_address_family() explains the errors for members of another family.
+    const bool is_explained = !facts.other_family_members.empty() &&
+                              facts.socket.send_error_to.is_ipv4() != facts.uses_ipv4();
+    if (facts.recent.packets_unsent < min_unsent_packets || is_explained)
+        return;
+    const std::string evidence = std::to_string(facts.recent.packets_unsent) +
+                                 " packets could not be sent recently; " + facts.socket.send_error;
+    out.warn(Rank::Socket, evidence);
+    out.add({"this host refuses to send some of this agent's packets", evidence,
+             facts.socket.send_advice});
+}
+
+void check_tcp(const Facts& facts, Report& out) {
+    const HealthCounters& recent = facts.recent;
+    if (recent.push_pulls < min_push_pulls ||
+        3 * recent.push_pulls_failed < 2 * recent.push_pulls ||
+        recent.probes_failed * probe_failure_divisor >= recent.probes) {
+        return;
+    }
+    out.add({"push/pull over TCP fails, but probes succeed",
+             std::to_string(recent.push_pulls_failed) + " of " +
+                 format::pluralize(recent.push_pulls, "push/pull", "push/pulls") +
+                 " failed recently",
+             "open TCP port " + std::to_string(facts.bind.port()) +
+                 " in both directions on all hosts; push/pull recovers lost updates and heals "
+                 "partitions"});
+}
+
+void check_address_family(const Facts& facts, Report& out) {
+    if (facts.other_family_members.empty())
+        return;
+    const std::string ours = facts.uses_ipv4() ? "IPv4" : "IPv6";
+    const std::string theirs = facts.uses_ipv4() ? "IPv6" : "IPv4";
+    // Both forms listen on both families. Each prefers to advertise the family in use now.
+    const std::string wildcard =
+        (facts.uses_ipv4() ? ":" : "[::]:") + std::to_string(facts.bind.port());
+    const std::string cause = facts.is_dual_stack() ? "this host has no " + theirs + " address"
+                                                    : "this agent is bound only to " + ours;
+    const std::string remedy =
+        facts.is_dual_stack()
+            ? "give this host an " + theirs + " address"
+            : "bind this agent to both families (musterd --bind " + wildcard + ")";
+    out.add({"members advertise " + theirs + " addresses, but " + cause,
+             join_names(facts.other_family_members),
+             remedy + ", or make those members advertise an " + ours +
+                 " address (musterd --advertise)"});
+}
+
+void check_refutations(const Facts& facts, Report& out) {
+    const HealthCounters& recent = facts.recent;
+    if (recent.refutations < min_refutations)
+        return;
+    const bool probes_fail =
+        recent.probes > 0 && recent.probes_failed * probe_failure_divisor >= recent.probes;
+    out.add({probes_fail
+                 ? "other members keep suspecting this agent, and many of its own probes fail"
+                 : "other members keep suspecting this agent",
+             "it refuted " + format::pluralize(recent.refutations, "suspicion", "suspicions") +
+                 " recently; " + std::to_string(recent.probes_failed) + " of its own " +
+                 format::pluralize(recent.probes, "probe", "probes") + " failed",
+             "check that other members can reach " + facts.advertise.plain().to_string() +
+                 " over UDP (musterd --advertise), and check this host for packet loss and CPU "
+                 "starvation"});
+}
+
+void check_probe_failures(const Facts& facts, Report& out) {
+    const HealthCounters& recent = facts.recent;
+    if (recent.probes < min_probes ||
+        recent.probes_failed * probe_failure_divisor < recent.probes ||
+        recent.refutations >= min_refutations) {
+        return;
+    }
+    out.add({"many of this agent's probes fail",
+             std::to_string(recent.probes_failed) + " of " +
+                 format::pluralize(recent.probes, "probe", "probes") + " failed recently",
+             "check this host's network for packet loss, and check whether members are down "
+             "(muster members)"});
+}
+
+void check_stalls(const Facts& facts, Report& out) {
+    if (facts.recent.stalls < min_stalls && facts.worst_lag < long_stall)
+        return;
+    out.add({"this agent has stalled",
+             format::pluralize(facts.recent.stalls, "recent stall", "recent stalls") +
+                 "; the worst event loop lag was " + rounded(facts.worst_lag),
+             "check this host for high load, CPU limits on the service (CPUQuota), swapping and "
+             "virtual machine pauses"});
+}
+
+void check_health_score(const Facts& facts, Report& out) {
+    if (facts.health == 0)
+        return;
+    const std::string score =
+        "this agent's health score is " + std::to_string(facts.health) + " (0 is healthy)";
+    out.warn(Rank::Health, score + ": it may be losing packets or be short of CPU");
+    out.add({score,
+             "the score rises when this agent stalls, is suspected or gets no answer to probes; a "
+             "higher score slows its failure detection",
+             "the score falls as probes succeed; if it stays high, check this host's load and "
+             "network"});
+}
+
+void check_keys(const Facts& facts, Report& out) {
+    for (const RecentSender& sender : facts.decrypt_failures) {
+        const std::string packets = format::pluralize(sender.packets, "packet", "packets");
+        if (sender.is_member) {
+            out.warn(Rank::Keys, packets + " from " + sender.description +
+                                     " could not be decrypted: check its keyring");
+        }
+        out.add({"packets from " + sender.description + " cannot be decrypted",
+                 packets + " matched no key in this agent's keyring",
+                 "compare the keys on both hosts (muster keys status, or the keyring files), and "
+                 "check that the sender encrypts"});
+    }
+    for (const std::string& warning : facts.key_warnings)
+        out.warn(Rank::Keys, warning);
+}
+
+void check_rpc_token(const Facts& facts, Report& out) {
+    if (!facts.rpc_without_token)
+        return;
+    const std::string evidence =
+        "rpc_addr " + facts.rpc_without_token->to_string() + " has no token";
+    const std::string problem = "every local user can read the cluster key";
+    out.warn(Rank::Keys, evidence + ": " + problem + " (set rpc_auth)");
+    out.add({problem, evidence,
+             "set `rpc_auth` or remove `rpc_addr`, and restart musterd; if this host has untrusted "
+             "users, also run muster keys rotate"});
+}
+
+void check_advertise_address(const Facts& facts, Report& out) {
+    if (facts.advertise_warning.empty())
+        return;
+    out.warn(Rank::Address, facts.advertise_warning);
+    out.add({"other members may be unable to reach this agent's advertised address",
+             facts.advertise_warning,
+             "advertise a reachable address (musterd --advertise ADDR[:PORT])"});
+}
+
+void check_duplicate_address(const Facts& facts, Report& out) {
+    for (const std::string& name : facts.members_at_own_address) {
+        out.add({name + " and this agent advertise the same address",
+                 facts.advertise.plain().to_string(),
+                 "if `advertise` was copied from one host to the other, remove or correct it "
+                 "(musterd --advertise ADDR[:PORT])"});
+    }
+}
+
+void check_missing_voters(const Facts& facts, Report& out) {
+    if (!facts.reduced_quorum)
+        return;
+    const Facts::ReducedQuorum& found = *facts.reduced_quorum;
+    const std::size_t reachable = found.voters - found.missing_voters.size();
+    out.add(
+        {format::pluralize(found.missing_voters.size(), "voter is", "voters are") + " unreachable" +
+             (reachable == found.needed ? ": one more failure loses the quorum" : ""),
+         std::to_string(reachable) + " of " + format::pluralize(found.voters, "voter", "voters") +
+             " reachable, " + std::to_string(found.needed) + " needed; degraded since " +
+             found.since + "; unreachable: " + join_names(found.missing_voters),
+         "start each one, or run muster doctor there if it is running; if one is gone permanently, "
+         "run "
+         "muster voters replace OLD NEW on the leader"});
+}
+
+void check_leader(const Facts& facts, Report& out) {
+    if (!facts.no_leader)
+        return;
+    const Facts::NoLeader& found = *facts.no_leader;
+    if (found.awaiting_bootstrap) {
+        out.add({"there is no leader: the voter set is not bootstrapped",
+                 found.reason + " (since " + found.since + ")",
+                 facts.voter_count.configured == 1 && facts.alone
+                     ? "start a seed, or remove `join` on this host and restart musterd"
+                     : "start every voter with --voter and the same --expect; they bootstrap once "
+                       "all of "
+                       "them have joined"});
+        return;
+    }
+    if (found.missing_voters.empty()) {
+        out.add({"this agent finds no leader", found.reason + " (since " + found.since + ")",
+                 "see \"There is no leader\" in docs/guides/troubleshoot.md; check that UDP passes "
+                 "between this host and the voters, and run muster doctor on "
+                 "each voter"});
+        return;
+    }
+    if (2 * found.missing_voters.size() < found.voters) {
+        out.add({"no leader can be elected: no reachable voter may lead",
+                 found.reason + "; unreachable: " + join_names(found.missing_voters),
+                 "start an unreachable voter that has a priority above 0"});
+        return;
+    }
+    out.add({"no leader can be elected: too many voters are unreachable",
+             "no election possible since " + found.since + "; " +
+                 std::to_string(found.missing_voters.size()) + " of " +
+                 format::pluralize(found.voters, "voter", "voters") +
+                 " unreachable: " + join_names(found.missing_voters),
+             "check this host's network, and start them with their data directories; if a majority "
+             "is gone permanently, see muster voters recover in docs/guides/maintain.md"});
+}
+
+void check_voter_count(const Facts& facts, Report& out) {
+    const Facts::VoterCount& count = facts.voter_count;
+    const std::size_t wanted = std::max(count.target, count.configured);
+    if (count.actual == 0 || count.actual >= wanted)
+        return;
+    const bool is_target = count.target == wanted;
+    out.add(
+        {"there are fewer voters than configured",
+         "the cluster has " + format::pluralize(count.actual, "voter", "voters") +
+             (is_target ? ", but its target is " : ", but this agent expects ") +
+             std::to_string(wanted),
+         std::string(
+             "start spares with --voter, and run muster voters add NAME on the leader; or lower ") +
+             (is_target ? "the target with muster voters target"
+                        : "`expect` or shorten `election.voters`, and restart musterd")});
+}
+
+void check_rings(const Facts& facts, Report& out) {
+    for (const Facts::Ring& each : facts.rings) {
+        if (each.owners >= each.replicas)
+            continue;
+        out.add({"ring " + each.name +
+                     (each.owners == 0 ? " has no owner" : " has fewer owners than replicas"),
+                 format::pluralize(each.replicas, "replica", "replicas") + " configured; " +
+                     format::pluralize(each.members, "live member matches", "live members match") +
+                     " the ring, " + std::to_string(each.members - each.owners) +
+                     " of them drained or of weight 0",
+                 "start or undrain members that have the ring's tags and service, or correct its "
+                 "[[ring]] table"});
+    }
+}
+
+void check_reload(const Facts& facts, Report& out) {
+    if (!facts.reload_error.empty()) {
+        out.add(
+            {"the last reload failed, so the previous configuration is in use", facts.reload_error,
+             "correct the configuration and run muster reload; until then, a restart may fail"});
+    }
+    if (!facts.needs_restart.empty()) {
+        out.add({"changed settings are not in effect", join_names(facts.needs_restart),
+                 "restart musterd"});
+    }
+}
+
+void check_stranded_commands(const Facts& facts, Report& out) {
+    for (const Facts::StrandedCommand& command : facts.stranded_commands) {
+        out.add({"the command " + command.name + " is running nowhere",
+                 "it is waiting on " + command.standby + ", but the leader " + command.leader +
+                     " does not run it",
+                 "start it on " + command.leader + ", or run muster leader transfer " +
+                     command.standby + " there, which also moves the leader's other commands"});
+    }
+}
+
+void check_voter_clusters(const Facts& facts, Report& out) {
+    for (const std::string& other : facts.other_clusters) {
+        out.add({"the members have more than one voter set", "found " + other,
+                 "choose the cluster to keep, and on each voter of the others run muster leader "
+                 "reset"});
+    }
+}
+
+void check_locks(const Facts& facts, Report& out) {
+    for (api::Finding& finding : lock_findings(facts.locks))
+        out.add(std::move(finding));
+}
+
+void check_member_data(const Facts& facts, Report& out) {
+    for (api::Finding& finding : data_findings(facts.member_data))
+        out.add(std::move(finding));
+}
+
+void check_name_conflicts(const Facts& facts, Report& out) {
+    for (const Facts::Conflict& conflict : facts.conflicts) {
+        out.add({conflict.own ? "another host uses this agent's name, " + conflict.name
+                              : "two hosts use the name " + conflict.name,
+                 conflict.other + " recently claimed the name of " + conflict.ours,
+                 conflict.own ? "rename one of the two hosts (musterd --node NAME)"
+                              : "if both hosts are running, rename one (musterd --node NAME); if "
+                                "the host moved or was "
+                                "replaced, wait: the new address is accepted about two minutes "
+                                "after the old one fails"});
+    }
+}
+
+void check_missed_events(const Facts& facts, Report& out) {
+    if (facts.missed_events > 0) {
+        out.warn(Rank::Partition,
+                 "this agent has missed at least " +
+                     format::pluralize(facts.missed_events, "user event", "user events") +
+                     " (see the gaps in `muster history`)");
+    }
+    if (facts.recent.missed_events == 0)
+        return;
+    out.add({"this agent has missed user events",
+             "at least " + format::pluralize(facts.recent.missed_events, "event", "events") +
+                 " recently did not arrive before the event buffer overflowed",
+             "if this agent was down or cut off, send the events that it needs again; otherwise "
+             "send fewer or smaller events, because gossip has limited capacity and Serf agents do "
+             "not rate-limit events"});
+}
+
+void check_clock(const Facts& facts, Report& out) {
+    if (!facts.clock_step)
+        return;
+    const bool forward = *facts.clock_step > Duration::zero();
+    out.add({"this host's wall clock was stepped",
+             std::string("it jumped ") + (forward ? "forward" : "back") + " by " +
+                 rounded(forward ? *facts.clock_step : -*facts.clock_step) + " in the last hour",
+             "configure time synchronization (chrony, systemd-timesyncd) to slew the clock; steps "
+             "affect "
+             "history timestamps, but not membership"});
+}
+
+void check_data_loss(const Facts& facts, Report& out) {
+    if (!facts.data_losses.empty())
+        out.warn(Rank::Disk, "this agent has lost stored data (see `muster doctor`)");
+    for (const std::string& loss : facts.data_losses) {
+        out.add({"this agent has lost stored data", loss,
+                 "check the disk and restore what was lost (see docs/state.md); then acknowledge "
+                 "the loss by removing " +
+                     facts.data_loss_file});
+    }
+}
+
+void check_disk(const Facts& facts, Report& out) {
+    const std::string check = "check the free space and permissions of the data directory";
+    if (!facts.store_error.empty()) {
+        out.warn(Rank::Disk,
+                 facts.store_error + ": retrying; a restart would lose the unsaved state");
+        out.add({"this agent cannot save its state", facts.store_error,
+                 check + "; until a write succeeds, a restart loses the unsaved state"});
+    }
+    if (!facts.vote_error.empty()) {
+        out.warn(Rank::Disk, facts.vote_error + ": this agent does not vote until it is restarted");
+        out.add({"this agent does not vote", facts.vote_error,
+                 check + ", then restart musterd; until then it does not count toward the quorum"});
+    }
+    if (facts.vote_write_age >= stalled_vote_write) {
+        out.add({"this agent cannot store its votes",
+                 "a write to election.state has been stalled for " + rounded(facts.vote_write_age),
+                 "check the disk; the agent votes again once the write completes"});
+    }
+    if (!facts.journal_error.empty()) {
+        out.warn(Rank::Disk, facts.journal_error + ": retrying; new history is buffered in memory");
+        out.add(
+            {"the history cannot be written", facts.journal_error,
+             check +
+                 "; until a write succeeds, a limited number of changes is buffered in memory"});
+    }
+    if (facts.journal_lost > 0) {
+        out.warn(Rank::Disk, format::pluralize(facts.journal_lost, "change is", "changes are") +
+                                 " missing from the history because writes were slow or failed");
+    }
+    if (facts.log_dropped > 0) {
+        out.warn(Rank::Log, format::pluralize(facts.log_dropped, "log line was", "log lines were") +
+                                " dropped because the log reader was too slow");
+    }
+    if (facts.recent.journal_lost > 0) {
+        out.add({"changes are missing from the history",
+                 format::pluralize(facts.recent.journal_lost, "recent change", "recent changes") +
+                     " could not be written",
+                 "check whether the disk is slow or full; the member list is not affected"});
+    }
+    if (facts.recent.log_dropped > 0) {
+        out.add({"log lines were dropped",
+                 format::pluralize(facts.recent.log_dropped, "line", "lines") + " dropped recently",
+                 "check why the log reader (journald or a pipe) is slow"});
+    }
+}
+
+void check_hooks(const Facts& facts, Report& out) {
+    for (const hooks::HookStatus& hook : facts.hooks) {
+        if (hook.breaker != hooks::CircuitBreaker::State::Closed) {
+            out.warn(
+                Rank::Hooks,
+                "hook " + hook.name + " keeps failing (" + hook.last_why +
+                    "): it is stopped, and its events stay queued (see `muster hooks status`)");
+            out.add({"hook " + hook.name + " is stopped because it keeps failing",
+                     hook.last_why + "; " + format::pluralize(hook.waiting, "event", "events") +
+                         " queued",
+                     "fix its command (muster hooks test " + hook.name +
+                         " shows the output); the agent retries the queued events"});
+        }
+        if (hook.dead > 0) {
+            out.warn(Rank::Hooks, "hook " + hook.name + " has " +
+                                      format::pluralize(hook.dead, "dead letter", "dead letters") +
+                                      " (see `muster hooks list --dead`)");
+            out.add({"hook " + hook.name + " has dead letters",
+                     format::pluralize(hook.dead, "event", "events") + " failed on every attempt" +
+                         (hook.last_why.empty() ? "" : "; last error: " + hook.last_why),
+                     "list them with muster hooks list --dead " + hook.name +
+                         ", fix the hook, then run muster hooks replay " + hook.name + " --all"});
+        }
+        if (hook.unreported > 0) {
+            out.add({"hook " + hook.name + " has missed events",
+                     format::pluralize(hook.unreported, "event", "events") +
+                         " dropped because its queue was full",
+                     "make the hook faster, or raise its `concurrency` or `queue` setting"});
+        }
+    }
+}
+
+void check_hook_conditions(const Facts& facts, Report& out) {
+    using Only = hooks::Spec::Only;
+    for (const hooks::Spec& spec : facts.hook_specs) {
+        const std::string problem = "hook " + spec.name + " can never run";
+        if (facts.election_is_off && (spec.only == Only::Leader || spec.only == Only::Quorum)) {
+            out.add({problem, "its `only` needs the election, which is off on this agent",
+                     "change `only` or `election.mode`"});
+        } else if (facts.lacks_voters && spec.only == Only::Quorum) {
+            out.add({problem, "it needs a quorum, but this agent uses no voters",
+                     R"(add voters (musterd --voter), or set only = "majority")"});
+        }
+    }
+}
+
+// Reports events that have waited for longer than the hook's settings explain.
+void check_hook_backlogs(const Facts& facts, Report& out) {
+    for (std::size_t i = 0; i < std::min(facts.hooks.size(), facts.hook_specs.size()); ++i) {
+        const hooks::HookStatus& hook = facts.hooks[i];
+        const hooks::Spec& spec = facts.hook_specs[i];
+        const Duration normal =
+            spec.timeout + spec.batch + spec.debounce + hooks::max_wait_for_leader;
+        if (hook.oldest <= normal || hook.waiting <= hook.running ||
+            hook.breaker != hooks::CircuitBreaker::State::Closed) {
+            continue;
+        }
+        out.add({"hook " + hook.name + " is falling behind",
+                 format::pluralize(hook.waiting, "event", "events") + " queued, the oldest for " +
+                     rounded(hook.oldest) + "; " + std::to_string(hook.running) + " running",
+                 "see muster hooks status; repair a command that hangs or fails, or raise its "
+                 "`concurrency`"});
+    }
+}
+
+std::string advice_for_check(const Facts& facts, const api::CheckInfo& check,
+                             const std::string& name) {
+    if (check.kind == "attached")
+        return "start it with muster service run " + name;
+    if (check.kind == "ttl")
+        return "have it run muster service pass " + name + " before its ttl expires";
+    std::string advice = "start or repair the service, or correct its [[provide]] table";
+    if (facts.is_sandboxed && check.kind == "command") {
+        advice +=
+            "; if the command works in your shell, the unit's sandbox is the likely cause: it "
+            "allows no sudo, home directories, shared /tmp or view of other users' processes (see "
+            "systemctl cat musterd, or report from outside it with check = \"ttl\")";
+    }
+    return advice;
+}
+
+void check_services(const Facts& facts, Report& out) {
+    for (const api::InstanceInfo& instance : facts.instances) {
+        if (!instance.check)
+            continue;
+        const api::CheckInfo& check = *instance.check;
+        const std::string name = cluster::InstanceName{instance.service, instance.id}.to_string();
+        if (instance.endpoint().is_loopback() && !facts.advertise.is_loopback()) {
+            out.add(
+                {"service " + name + " has a loopback address",
+                 "clients on other hosts are sent to " + instance.endpoint().to_string() +
+                     ", which is their own host",
+                 "remove its `address`; to run only the check on loopback, use `check_address`"});
+        }
+        if (check.drained) {
+            out.add({"service " + name + " is drained", "it gets no traffic",
+                     "when it is ready, run muster service undrain " + name});
+        } else if (check.up_in) {
+            out.add({"service " + name + " is still announced as down",
+                     "its check passes again, but failed recently; it is announced as up in " +
+                         rounded(*check.up_in),
+                     "if this recurs, find out why the check fails (see the agent's log)"});
+        } else if (!check.passing) {
+            const std::string last = check.output.empty() ? "failed" : check.output;
+            out.add({"service " + name + " is down on this host",
+                     check.kind + " check: " + (check.checked_ns ? last : "no result yet"),
+                     advice_for_check(facts, check, name)});
+        }
+    }
+}
+
+Report apply_rules(const Facts& facts) {
+    Report out;
+    for (const auto rule : {check_seeds,
+                            check_stalls,
+                            check_advertise_address,
+                            check_duplicate_address,
+                            check_address_family,
+                            check_receive_buffer,
+                            check_send_errors,
+                            check_udp,
+                            check_mtu,
+                            check_tcp,
+                            check_refutations,
+                            check_probe_failures,
+                            check_congestion,
+                            check_health_score,
+                            check_held_out,
+                            check_connectivity,
+                            check_keys,
+                            check_rpc_token,
+                            check_leader,
+                            check_missing_voters,
+                            check_voter_count,
+                            check_stranded_commands,
+                            check_voter_clusters,
+                            check_locks,
+                            check_name_conflicts,
+                            check_missed_events,
+                            check_clock,
+                            check_data_loss,
+                            check_disk,
+                            check_reload,
+                            check_member_data,
+                            check_services,
+                            check_rings,
+                            check_hook_conditions,
+                            check_hook_backlogs,
+                            check_hooks}) {
+        rule(facts, out);
+    }
+    return out;
+}
+
+}  // namespace
+
+std::vector<api::Finding> diagnose(const Facts& facts) {
+    return apply_rules(facts).findings;
+}
+
+std::vector<std::string> warnings(const Facts& facts) {
+    Report report = apply_rules(facts);
+    std::vector<std::string> all;
+    for (auto& [rank, text] : report.warnings)
+        all.push_back(std::move(text));
+    return all;
+}
+
+}  // namespace muster::diagnostics

@@ -1,0 +1,121 @@
+#include "agent/features/diagnostics/lock_findings.h"
+
+#include <chrono>
+
+#include "agent/features/events/log_lines.h"
+#include "agent/features/history/describe.h"
+#include "agent/platform/format/duration.h"
+#include "agent/platform/format/escape.h"
+
+namespace muster::diagnostics {
+
+namespace {
+
+constexpr Duration lock_problem_lifetime = std::chrono::minutes(10);
+constexpr std::size_t max_remembered_losses = 100;
+// A host that reboots leaves first, so a member that has left is reported only after this time.
+constexpr Duration reboot_time = std::chrono::minutes(10);
+
+void check_keeper(const LockFacts::Keeper& keeper, std::vector<api::Finding>& out) {
+    using cluster::Status;
+    if (keeper.status == Status::Alive || keeper.status == Status::Leaving ||
+        (keeper.status == Status::Left && keeper.status_age < reboot_time)) {
+        return;
+    }
+    const std::string lock = events::quote_name(keeper.lock);
+    const std::string member = events::quote_name(keeper.member);
+    const std::string ago =
+        format::duration_to_string(std::chrono::floor<std::chrono::seconds>(keeper.status_age)) +
+        " ago";
+    const std::string state = keeper.status == Status::None   ? " is not a known member"
+                              : keeper.status == Status::Left ? " left " + ago
+                                                              : " failed " + ago;
+    out.push_back({"the lock " + lock + " is kept by " + member + ", which is down",
+                   member + state + "; a kept hold never expires",
+                   "if the host is rebooting, wait; otherwise repair it, or run muster unlock " +
+                       lock + " --member " + member});
+}
+
+void check_lock_capacity(const locks::Stats& table, std::vector<api::Finding>& out) {
+    const auto check = [&out](std::size_t used, std::size_t limit, const char* finding,
+                              const char* unit, const char* remedy) {
+        if (used * 8 >= limit * 7) {
+            out.push_back(
+                {finding,
+                 std::to_string(used) + " of " + std::to_string(limit) + " " + unit + " are in use",
+                 remedy});
+        }
+    };
+    check(table.holders + table.waiters, locks::max_entries, "the lock table is nearly full",
+          "entries", "see muster locks, and reduce the number of holders and waiters");
+    check(table.kept, locks::max_kept, "the limit on kept holds is nearly reached", "kept holds",
+          "see muster locks, and end those that are not needed with muster unlock");
+    check(table.jobs, locks::max_jobs, "the limit on muster once jobs is nearly reached", "entries",
+          "see muster jobs, and remove those that are not needed; an entry is reused after its job "
+          "has missed two periods");
+    check(table.record_bytes, locks::max_record_bytes, "the voters' record is nearly full", "bytes",
+          "run muster voters enable-annex on the leader, or use fewer keys with muster run --once");
+}
+
+void check_lock_losses(const std::vector<history::LockEvent>& losses,
+                       std::vector<api::Finding>& out) {
+    if (losses.empty())
+        return;
+    const history::LockEvent& last = losses.back();
+    out.push_back(
+        {"clients of this agent have lost locks",
+         (losses.size() >= max_remembered_losses ? "at least " : "") +
+             format::pluralize(losses.size(), "hold", "holds") +
+             " in the last 10 minutes; most recently, a client " +
+             history::describe_lock_change(history::change_of(last), events::quote_name(last.name)),
+         last.reason == history::lock_expired
+             ? "find out why the client was killed or paused; others waited for its TTL"
+             : "check muster leader, and that UDP reaches the leader; a longer --ttl "
+               "survives longer outages"});
+}
+
+}  // namespace
+
+std::vector<api::Finding> lock_findings(const LockFacts& facts) {
+    std::vector<api::Finding> out;
+    if (!facts.unserved.empty()) {
+        out.push_back({"this cluster cannot serve locks", facts.unserved,
+                       "locks need voters (musterd --voter), and all of them must run a version "
+                       "that has locks; see docs/locks.md"});
+    }
+    if (!facts.refusal.empty()) {
+        out.push_back({"the leader recently refused a request for a lock or a job", facts.refusal,
+                       "see muster locks, and the limits in docs/locks.md"});
+    }
+    for (const LockFacts::Keeper& keeper : facts.keepers)
+        check_keeper(keeper, out);
+    check_lock_capacity(facts.table, out);
+    check_lock_losses(facts.losses, out);
+    return out;
+}
+
+void RecentLockProblems::on_reply(TimePoint now, const locks::Reply& reply) {
+    if (reply.reason == locks::Reason::NoVoters || reply.reason == locks::Reason::OldVoters)
+        unserved_ = {now + lock_problem_lifetime, reply.error};
+    else if (reply.state != locks::State::Unavailable)
+        unserved_ = {};
+    if (reply.state == locks::State::Refused && reply.reason != locks::Reason::Invalid)
+        refusal_ = {now + lock_problem_lifetime, reply.error};
+}
+
+void RecentLockProblems::on_loss(TimePoint now, const history::LockEvent& loss) {
+    if (losses_.size() >= max_remembered_losses)
+        losses_.pop_front();
+    losses_.push_back({now + lock_problem_lifetime, loss});
+}
+
+LockFacts RecentLockProblems::facts(TimePoint now) const {
+    LockFacts found{.unserved = now < unserved_.until ? unserved_.value : "",
+                    .refusal = now < refusal_.until ? refusal_.value : ""};
+    for (const auto& [until, loss] : losses_)
+        if (now < until)
+            found.losses.push_back(loss);
+    return found;
+}
+
+}  // namespace muster::diagnostics

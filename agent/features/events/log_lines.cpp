@@ -1,0 +1,136 @@
+#include "agent/features/events/log_lines.h"
+
+#include <algorithm>
+
+#include "agent/features/history/describe.h"
+
+namespace muster::events {
+
+namespace {
+
+using swim::Cause;
+using swim::CauseKind;
+
+bool is_plain(char c) {
+    return octet(c) > ' ' && c != '\'' && c != ',' && octet(c) != 0x7f;
+}
+
+std::string quote_names(const std::vector<Bytes>& names) {
+    std::string text;
+    for (const Bytes& name : names)
+        text += (text.empty() ? "" : ", ") + quote_name(name);
+    return text;
+}
+
+std::string name_or_self(BytesView name, BytesView self) {
+    return quote_name(name.empty() ? self : name);
+}
+
+// Returns a description of `cause`, or an empty string if it needs none.
+std::string reason(const Cause& cause, BytesView self) {
+    switch (cause.kind) {
+        case CauseKind::ProbeFailed:
+        case CauseKind::TimedOut: {
+            std::string text = "no answer to probes from " + name_or_self(cause.by, self);
+            if (!cause.others.empty())
+                text += ", confirmed by " + quote_names(cause.others);
+            return text;
+        }
+        case CauseKind::Accused:
+            return cause.by.empty() ? "" : "reported by " + quote_name(cause.by);
+        case CauseKind::DeclaredDead:
+            return "reported by " + name_or_self(cause.by, self);
+        case CauseKind::PushPull:
+            return cause.by.empty() ? "learned by push/pull"
+                                    : "learned by push/pull with " + quote_name(cause.by);
+        case CauseKind::Refuted:
+            return "it refuted the suspicion";
+        case CauseKind::Relapsing:
+            return "held out because it keeps refuting suspicions, which indicates packet loss";
+        case CauseKind::CrashLoop:
+            return "held out because it keeps restarting (crash loop)";
+        case CauseKind::Left:
+            return "it shut down before its leave intent arrived";
+        case CauseKind::Alive:
+        case CauseKind::Updated:
+        case CauseKind::Reaped:
+            break;
+    }
+    return {};
+}
+
+std::string update_phrase(const MemberEvent& event) {
+    const std::string tags =
+        history::describe_metadata_change(event.tags_before, event.tags, event.name);
+    return tags.empty() ? "was updated (address " + event.endpoint.to_string() + ")" : tags;
+}
+
+std::string with_reason(const std::string& text, const std::string& why) {
+    return why.empty() ? text : text + ": " + why;
+}
+
+}  // namespace
+
+std::string quote_name(BytesView name) {
+    if (!name.empty() && std::all_of(name.begin(), name.end(), is_plain))
+        return std::string(name);
+    return "'" + std::string(name) + "'";
+}
+
+std::string describe(const MemberEvent& event, BytesView self) {
+    std::string member = "member " + quote_name(event.name);
+    const std::string why = reason(event.cause, self);
+    const std::string incarnation = " (incarnation " + std::to_string(event.incarnation) + ")";
+    switch (event.kind) {
+        case MemberEvent::Kind::Join:
+            if (event.from == cluster::Status::None)
+                return member + " joined at " + event.endpoint.to_string();
+            return member + " rejoined at " + event.endpoint.to_string() +
+                   " (previous status: " + cluster::to_string(event.from) + ")";
+        case MemberEvent::Kind::Leave:
+            if (event.from == cluster::Status::Failed)
+                return member + " left (previous status: failed)";
+            return member + " left";
+        case MemberEvent::Kind::Failed:
+            if (event.from == cluster::Status::Left)
+                return member + " failed: it rejoined but is held out";
+            return with_reason(member + " failed", why);
+        case MemberEvent::Kind::Update:
+            return member + " " + update_phrase(event);
+        case MemberEvent::Kind::Reap:
+            return member + " was removed from the member list (previous status: " +
+                   cluster::to_string(event.from) + ")";
+        case MemberEvent::Kind::Suspect:
+            return with_reason(member + " is suspected", why);
+        case MemberEvent::Kind::Cleared:
+            return with_reason(member + " is no longer suspected", why) + incarnation;
+    }
+    return member;
+}
+
+std::string describe(const NameConflict& conflict, BytesView self) {
+    const std::string name = quote_name(conflict.name);
+    if (conflict.name == self) {
+        return "name conflict: the host at " + conflict.other.to_string() +
+               " also uses this agent's name " + name + "; this agent is at " +
+               conflict.ours.to_string() + " (rename one of them with --node)";
+    }
+    return "name conflict: " + conflict.ours.to_string() + " and " + conflict.other.to_string() +
+           " both use the name " + name +
+           "; ignoring the second (rename it with --node, or wait if it replaces the first)";
+}
+
+LogFields log_fields_of(const history::Change& change) {
+    LogFields fields;
+    fields.event = history::to_string(change.kind);
+    fields.member = change.subject;
+    if (history::is_member_event(change.kind)) {
+        fields.from = history::to_string(change.from);
+        fields.to = history::to_string(change.to);
+    } else if (history::is_leader_event(change.kind) && change.term() != 0) {
+        fields.term = change.term();
+    }
+    return fields;
+}
+
+}  // namespace muster::events

@@ -1,0 +1,99 @@
+// Value types of the outbox, which records the hooks that have yet to run for each change. A change
+// and its outbox rows are written in one transaction, so neither exists without the other. Pure.
+//
+// A delivery stays pending until it succeeds or its last attempt fails. It then becomes a dead
+// letter, which the operator can inspect and replay. A change that has a delivery is kept beyond
+// the history's retention limit.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "agent/features/history/change.h"
+#include "swim/base/bytes.h"
+
+namespace muster::history {
+
+// The outbox's view of a hook.
+struct HookRoute {
+    std::string hook;       // the hook's name
+    std::size_t queue = 0;  // maximum pending deliveries; any more are counted and dropped
+    // Returns whether the hook should run for a change. Called on the journal's thread.
+    std::function<bool(const Change&)> matches;
+};
+using HookRoutes = std::vector<HookRoute>;
+
+inline bool has_route(const HookRoutes& routes, std::string_view hook) {
+    return std::any_of(routes.begin(), routes.end(),
+                       [&](const HookRoute& route) { return route.hook == hook; });
+}
+
+struct Delivery {
+    std::string hook;
+    std::uint64_t seq = 0;
+    // Copied from the change, for ordering. A hook's deliveries with the same subject run serially.
+    Kind kind = Kind::Start;
+    Bytes subject;
+    std::int64_t event_ns = 0;  // Unix time of the change
+    unsigned attempts = 0;      // attempts started so far
+    std::int64_t next_ns = 0;   // earliest Unix time of the next attempt; 0 means immediately
+    // The operator requested a replay, which overrides the hook's `only` condition. The flag does
+    // not survive a restart of the agent.
+    bool is_replay = false;
+    // A member's address and tags, only for comparing. Empty if unknown, as after a restart.
+    Bytes details = {};
+};
+
+// The outcome of a delivery. Recording it is idempotent.
+struct DeliveryOutcome {
+    enum class Type : std::uint8_t {
+        Done,      // remove it
+        Retry,     // store attempts and next_ns, before an attempt and after it has failed
+        Dead,      // make it a dead letter; uses attempts, status, why and output
+        Dropped,   // the operator discarded a dead or pending delivery
+        Replayed,  // the operator replayed a dead letter; resets attempts and runs immediately
+    };
+    std::string hook;
+    std::uint64_t seq = 0;
+    Type type = Type::Done;
+    unsigned attempts = 0;
+    std::int64_t next_ns = 0;
+    int status = 0;        // exit status of the last attempt, as a shell reports it
+    std::string why = {};  // human-readable: "exit code 3", "timed out after 60s"
+    Bytes output = {};     // the tail of the hook's output
+    std::int64_t at_ns = 0;
+};
+
+// A delivery whose last attempt failed.
+struct DeadLetter {
+    Delivery delivery;
+    int status = 0;
+    std::string why;
+    Bytes output;            // kept only for the newest max_outputs dead letters
+    std::int64_t at_ns = 0;  // when it became a dead letter
+};
+inline constexpr std::size_t max_dead_letters = 1000;  // per hook; the oldest are deleted
+inline constexpr std::size_t max_outputs = 100;        // outputs take most of the space
+
+// The number of changes that a hook lost to a full queue since it was last notified of a gap.
+struct Overflow {
+    std::string hook;
+    std::uint64_t lost = 0;
+};
+
+// What one append to the journal added to the outbox.
+struct AppendResult {
+    std::uint64_t newest = 0;  // the last change stored so far, by this append or an earlier one
+    std::vector<Delivery> deliveries;
+    // The new total of each hook that lost changes in this append. An entry with a total of 0 means
+    // that the hook is being notified of its earlier losses, and precedes any new total.
+    std::vector<Overflow> overflows;
+};
+
+}  // namespace muster::history

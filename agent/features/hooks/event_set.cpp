@@ -1,0 +1,145 @@
+#include "agent/features/hooks/event_set.h"
+
+#include <algorithm>
+#include <string>
+
+#include "agent/platform/format/escape.h"
+#include "agent/platform/format/input.h"
+#include "agent/platform/format/suggest.h"
+
+namespace muster::hooks {
+
+namespace {
+
+using history::Kind;
+using history::KindInfo;
+
+// Returns every filter that takes no name, wildcards first.
+std::vector<std::string> known_filters() {
+    std::vector<std::string> known{"*", "all"};
+    for (const KindInfo& info : history::all_kinds())
+        known.emplace_back(info.name);
+    known.emplace_back("query");
+    return known;
+}
+
+Error unknown_event_error(std::string_view filter) {
+    const std::vector<std::string> known = known_filters();
+    std::string text = "unknown event '" + format::printable(filter) + "' (";
+    if (const std::string suggestion = format::closest_match(format::keyword(filter), known);
+        !suggestion.empty()) {
+        text += "did you mean '" + suggestion + "'? ";
+    }
+    text += "valid events: ";
+    for (const std::string& name : known)
+        text += name + ", ";
+    return Error{text + "user:NAME or query:NAME)"};
+}
+
+}  // namespace
+
+void EventSet::Names::add(std::string_view name) {
+    if (name.empty()) {
+        all = true;
+        listed.clear();
+        return;
+    }
+    const auto position = std::lower_bound(listed.begin(), listed.end(), name);
+    if (!all && (position == listed.end() || *position != name))
+        listed.emplace(position, name);
+}
+
+bool EventSet::Names::contains(BytesView name) const {
+    return all || std::binary_search(listed.begin(), listed.end(), name);
+}
+
+std::vector<std::string> EventSet::split(std::string_view text) {
+    return format::split_list(text);
+}
+
+Result<EventSet> EventSet::parse(std::string_view text) {
+    return parse(split(text));
+}
+
+Result<EventSet> EventSet::parse(const std::vector<std::string>& filters) {
+    if (filters.empty()) {
+        return Error{
+            "no events given (list event names, or use '*' for Serf's events or 'all' for every "
+            "event)"};
+    }
+    if (filters.size() > max_filters) {
+        return Error{std::to_string(filters.size()) + " events given, but the limit is " +
+                     std::to_string(max_filters) + " (use 'all' for every event)"};
+    }
+    EventSet events;
+    for (const std::string& filter : filters)
+        if (!events.add(filter))
+            return unknown_event_error(filter);
+    return events;
+}
+
+bool EventSet::add(std::string_view filter) {
+    const std::size_t colon = filter.find(':');
+    const std::string type = format::keyword(filter.substr(0, colon));
+    if (type == "user" || type == "query") {
+        (type == "user" ? user_events_ : queries_)
+            .add(colon == std::string_view::npos ? "" : filter.substr(colon + 1));
+        return true;
+    }
+    if (colon != std::string_view::npos)
+        return false;
+    if (type == "*" || type == "all") {
+        for (const KindInfo& info : history::all_kinds()) {
+            const bool selected = type == "all" || info.streams == history::Streams::Serf;
+            if (selected && info.kind != Kind::UserEvent)
+                kinds_ |= history::bit_of(info.kind);
+        }
+        user_events_.add({});
+        queries_.add({});
+        return true;
+    }
+    history::KindBits selected = 0;
+    for (const KindInfo& info : history::all_kinds()) {
+        const std::string_view name = info.name;
+        if (type.ends_with("-*") ? name.starts_with(type.substr(0, type.size() - 1)) : name == type)
+            selected |= history::bit_of(info.kind);
+    }
+    kinds_ |= selected;
+    return selected != 0;
+}
+
+bool EventSet::contains(history::Kind kind, BytesView subject) const {
+    if (kind == Kind::UserEvent)
+        return user_events_.contains(subject);
+    return (kinds_ & history::bit_of(kind)) != 0;
+}
+
+bool EventSet::awaits(const history::Change& change) const {
+    const bool has_service_events =
+        contains(Kind::ServiceUp, {}) || contains(Kind::ServiceDown, {});
+    return contains(change.kind, change.subject) ||
+           (has_service_events && history::is_member_event(change.kind));
+}
+
+std::optional<Kind> EventSet::sample_kind() const {
+    for (const KindInfo& info : history::all_kinds())
+        if ((kinds_ & history::bit_of(info.kind)) != 0)
+            return info.kind;
+    return std::nullopt;
+}
+
+std::optional<Bytes> EventSet::Names::sample(BytesView fallback) const {
+    if (all)
+        return Bytes(fallback);
+    return listed.empty() ? std::nullopt : std::optional(listed.front());
+}
+
+bool EventSet::contains_query(BytesView name) const {
+    return queries_.contains(name);
+}
+
+bool EventSet::has_queries() const {
+    return queries_.all || !queries_.listed.empty();
+}
+
+}  // namespace muster::hooks

@@ -1,0 +1,119 @@
+#include "agent/features/hooks/filter.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "agent/core/cluster/tags/tags.h"
+#include "agent/features/history/member_snapshot.h"
+#include "agent/platform/format/escape.h"
+#include "agent/platform/format/utf8_regex.h"
+
+namespace muster::hooks {
+
+namespace {
+
+using format::Utf8Regex;
+using history::Change;
+using history::Kind;
+
+// Starts the names of the user events that agents send to each other.
+constexpr std::string_view internal_event_prefix = "muster:";
+
+}  // namespace
+
+struct Filter::Expressions {
+    std::string hook;
+    EventSet on;
+    // For a Serf event handler, its filters as written. It gets only internal events named there.
+    std::optional<std::vector<std::string>> serf_filters;
+    Spec::Whose whose = Spec::Whose::Anybody;
+    Bytes self;
+    std::optional<Utf8Regex> member;  // nullopt matches any name
+    std::vector<std::pair<Bytes, Utf8Regex>> tags;
+
+    bool matches_user_event(BytesView name) const {
+        return !serf_filters || !name.starts_with(internal_event_prefix) ||
+               std::count(serf_filters->begin(), serf_filters->end(), "user:" + Bytes(name)) > 0;
+    }
+
+    bool matches_name(BytesView name) const {
+        if (whose != Spec::Whose::Anybody && (name == self) != (whose == Spec::Whose::Self))
+            return false;
+        return !member || member->matches(name);
+    }
+
+    bool matches_tags(BytesView encoded) const {
+        if (tags.empty())
+            return true;
+        const cluster::Tags member_tags =
+            encoded.empty() ? cluster::Tags() : cluster::decode_tags(encoded);
+        return std::all_of(tags.begin(), tags.end(), [&](const auto& rule) {
+            const auto tag = member_tags.find(rule.first);
+            return rule.second.matches(tag != member_tags.end() ? BytesView(tag->second)
+                                                                : BytesView());
+        });
+    }
+};
+
+Filter::Filter(std::shared_ptr<const Expressions> expressions)
+    : expressions_(std::move(expressions)) {}
+
+Result<Filter> Filter::compile(const Spec& spec, Bytes self) {
+    constexpr auto full_match = Utf8Regex::Matching::FullMatch;
+    if (spec.tags.size() > format::max_tag_regexes) {
+        return Error{"tags: " + std::to_string(spec.tags.size()) +
+                     " regexes given, but the limit is " + std::to_string(format::max_tag_regexes)};
+    }
+    auto expressions = std::make_shared<Expressions>();
+    expressions->hook = spec.name;
+    expressions->on = spec.on;
+    if (spec.serf)
+        expressions->serf_filters = EventSet::split(spec.on_text);
+    expressions->whose = spec.whose;
+    expressions->self = std::move(self);
+    if (!spec.member.empty()) {
+        Result<Utf8Regex> compiled = Utf8Regex::compile("the name", spec.member, full_match);
+        if (!compiled)
+            return Error{"member: " + compiled.error().text};
+        expressions->member = *std::move(compiled);
+    }
+    for (const auto& [tag, text] : spec.tags) {
+        Result<Utf8Regex> compiled =
+            Utf8Regex::compile("tag '" + format::printable(tag) + "'", text, full_match);
+        if (!compiled)
+            return Error{"tags: " + compiled.error().text};
+        expressions->tags.emplace_back(tag, *std::move(compiled));
+    }
+    return Filter(std::move(expressions));
+}
+
+bool Filter::matches(const Change& change) const {
+    const Expressions& rules = *expressions_;
+    if (!rules.on.contains(change.kind, change.subject))
+        return false;
+    if (change.kind == Kind::UserEvent)
+        return rules.matches_user_event(change.subject);
+    if (change.kind == Kind::Gap)
+        return change.subject.empty() || change.subject == rules.hook;
+    if (change.kind == Kind::Conflict)
+        return rules.matches_name(change.subject);
+    if (!history::is_member_event(change.kind) && !history::is_service_event(change.kind))
+        return true;
+    if (!rules.matches_name(change.subject))
+        return false;
+    return rules.matches_tags(change.tags) ||
+           (change.tags_before && history::is_live(change.from) &&
+            rules.matches_tags(*change.tags_before));
+}
+
+bool Filter::may_match(const Change& change) const {
+    return expressions_->on.awaits(change);
+}
+
+bool Filter::matches_query(BytesView name) const {
+    return expressions_->on.contains_query(name);
+}
+
+}  // namespace muster::hooks

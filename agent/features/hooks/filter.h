@@ -1,0 +1,36 @@
+// Filter decides whether a change matches a hook's `on`, `whose`, `member` and `tags` settings.
+// Regexes run on RE2, with size limits.
+//
+// `member` and `whose` apply to member events and name conflicts. `tags` applies only to member
+// events, because a conflict carries no tags. It also matches the tags that a live member had
+// before the change, so a hook learns when a member stops matching.
+//
+// Thread safety: immutable, and safe to use from any thread.
+#pragma once
+
+#include <memory>
+
+#include "agent/features/history/change.h"
+#include "agent/features/hooks/spec.h"
+#include "swim/base/result.h"
+
+namespace muster::hooks {
+
+class Filter {
+public:
+    // Compiles the filters of `spec`. An error starts with the offending key, as in "member: ...".
+    static Result<Filter> compile(const Spec& spec, Bytes self);
+
+    // The member filters pass every change that is not about a member.
+    bool matches(const history::Change& change) const;
+    // Also covers the events that follow from `change`. Checks only `on`, and runs no regex.
+    bool may_match(const history::Change& change) const;
+    bool matches_query(BytesView name) const;
+
+private:
+    struct Expressions;
+    explicit Filter(std::shared_ptr<const Expressions> expressions);
+    std::shared_ptr<const Expressions> expressions_;
+};
+
+}  // namespace muster::hooks

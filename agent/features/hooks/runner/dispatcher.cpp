@@ -1,0 +1,564 @@
+#include "agent/features/hooks/runner/dispatcher.h"
+
+#include <algorithm>
+#include <iterator>
+#include <set>
+#include <string_view>
+#include <utility>
+
+#include "agent/features/hooks/net_change.h"
+#include "agent/features/hooks/runner/command.h"
+#include "agent/storage/journal/journal.h"
+
+namespace muster::hooks {
+
+namespace {
+
+// A hook may answer this many queries at once even if its concurrency is lower. Unlike events,
+// queries cannot wait in the journal.
+constexpr std::size_t min_query_concurrency = 16;
+// Must stay below the journal's limit on pending reads.
+constexpr std::size_t max_concurrent_reads = 16;
+constexpr Duration max_test_timeout = std::chrono::seconds(60);
+
+std::string seconds_text(Duration duration) {
+    return std::to_string(std::chrono::ceil<std::chrono::seconds>(duration).count()) + " s";
+}
+
+std::string failure_reason(const process::ProcessPool::Completion& completion, Duration timeout) {
+    if (completion.timed_out)
+        return "timed out after " + seconds_text(timeout);
+    return process::describe_failure(completion.end);
+}
+
+RunResult to_run_result(const process::ProcessPool::Completion& completion, Duration timeout) {
+    RunResult result;
+    result.why = failure_reason(completion, timeout);
+    result.ok = result.why.empty();
+    result.status = completion.end.status;
+    result.output = completion.end.output;
+    return result;
+}
+
+}  // namespace
+
+Dispatcher::Dispatcher(os::Clock& clock, journal::Journal& journal, Dependencies deps,
+                       std::uint64_t seed)
+    : clock_(clock), journal_(journal), deps_(std::move(deps)), scheduler_(seed) {}
+
+Dispatcher::~Dispatcher() = default;
+
+Scheduler::Timestamp Dispatcher::timestamp() const {
+    const TimePoint now = clock_.now();
+    return {now, clock_.wall(now)};
+}
+
+// ---- configuration and loading ----
+
+Result<void> Dispatcher::open(const std::vector<Spec>& specs) {
+    if (auto result = processes_.open(); !result)
+        return result;
+    if (auto result = configure(specs); !result)
+        return result;
+    journal_.on_put([this](const history::AppendResult& written) { on_journal_write(written); });
+    load();
+    return {};
+}
+
+Result<std::vector<Filter>> Dispatcher::compile_filters(const std::vector<Spec>& specs) const {
+    std::vector<Filter> filters;
+    const Bytes self = deps_.caller().name;
+    for (const Spec& spec : specs) {
+        Result<Filter> filter = Filter::compile(spec, self);
+        if (!filter)
+            return Error{"hook " + spec.name + ": " + filter.error().text};
+        filters.push_back(*std::move(filter));
+    }
+    return filters;
+}
+
+Result<void> Dispatcher::configure(const std::vector<Spec>& specs) {
+    const Result<std::vector<Filter>> filters = compile_filters(specs);
+    if (!filters)
+        return filters.error();
+    std::map<std::string, Hook> hooks;
+    auto routes = std::make_shared<history::HookRoutes>();
+    for (std::size_t i = 0; i < specs.size(); ++i) {
+        const Spec& spec = specs[i];
+        const Filter& filter = (*filters)[i];
+        routes->push_back({spec.name, spec.queue, [filter](const history::Change& change) {
+                               return filter.matches(change);
+                           }});
+        const auto known = hooks_.find(spec.name);
+        hooks.emplace(spec.name, Hook{std::make_shared<Spec>(spec), filter,
+                                      known == hooks_.end() ? 0 : known->second.running_queries});
+    }
+    specs_ = specs;
+    hooks_ = std::move(hooks);
+    scheduler_.configure(specs);
+    journal_.set_routes(std::move(routes));
+    journal_.flush(clock_.now());
+    return {};
+}
+
+std::vector<std::string> Dispatcher::describe_changes(const std::vector<Spec>& specs) const {
+    std::vector<std::string> descriptions;
+    for (const Spec& spec : specs) {
+        const auto known = hooks_.find(spec.name);
+        if (known == hooks_.end())
+            descriptions.push_back("hook \"" + spec.name + "\" added");
+        else if (!(*known->second.spec == spec))
+            descriptions.push_back("hook \"" + spec.name + "\" changed");
+    }
+    for (const Spec& known : specs_) {
+        const bool stays = std::any_of(specs.begin(), specs.end(),
+                                       [&](const Spec& spec) { return spec.name == known.name; });
+        if (!stays)
+            descriptions.push_back("hook \"" + known.name + "\" removed");
+    }
+    return descriptions;
+}
+
+// Loads the pending deliveries from the journal. No hook runs until then, to keep the order.
+void Dispatcher::load() {
+    loading_ = Loading::InProgress;
+    journal_id_ = journal_.journal_id();
+    written_while_loading_.clear();
+    journal_.overflows([this](const Result<std::vector<history::Overflow>>& overflows) {
+        for (const history::Overflow& each :
+             overflows ? *overflows : std::vector<history::Overflow>()) {
+            scheduler_.set_lost_count(each.hook, each.lost);
+        }
+    });
+    journal_.waiting([this](const Result<std::vector<history::Delivery>>& waiting) {
+        if (!waiting) {
+            loading_ = Loading::Needed;  // retry after the next write
+            return;
+        }
+        on_loaded(*waiting);
+    });
+}
+
+void Dispatcher::on_loaded(const std::vector<history::Delivery>& waiting) {
+    loading_ = Loading::Done;
+    Scheduler::Actions out;
+    std::set<std::pair<std::string, std::uint64_t>> known;
+    for (const history::Delivery& delivery : waiting) {
+        known.emplace(delivery.hook, delivery.seq);
+        scheduler_.add(timestamp(), delivery, out);
+    }
+    // Deliveries written during the load may be in both lists.
+    for (const history::Delivery& delivery : std::exchange(written_while_loading_, {}))
+        if (known.emplace(delivery.hook, delivery.seq).second)
+            scheduler_.add(timestamp(), delivery, out);
+    apply(std::move(out));
+    tick(clock_.now());
+}
+
+void Dispatcher::on_journal_write(const history::AppendResult& written) {
+    if (loading_ == Loading::Needed)
+        return load();
+    if (loading_ == Loading::InProgress) {
+        written_while_loading_.insert(written_while_loading_.end(), written.deliveries.begin(),
+                                      written.deliveries.end());
+        return;
+    }
+    // The journal was replaced, and its pending deliveries were lost with it.
+    if (journal_.journal_id() != journal_id_) {
+        starts_.clear();
+        scheduler_.configure({});
+        scheduler_.configure(specs_);
+        return load();
+    }
+    Scheduler::Actions out;
+    for (const history::Overflow& each : written.overflows)
+        scheduler_.set_lost_count(each.hook, each.lost);
+    for (const history::Delivery& delivery : written.deliveries)
+        scheduler_.add(timestamp(), delivery, out);
+    apply(std::move(out));
+    tick(clock_.now());
+}
+
+// ---- running deliveries ----
+
+void Dispatcher::tick(TimePoint now) {
+    if (finished_)
+        return;
+    processes_.tick(now);
+    // Return the queued runs to the scheduler, which checks `only` again once the journal works.
+    if (!journal_.last_error().empty())
+        for (const Scheduler::Start& start : std::exchange(starts_, {}))
+            requeue(start);
+    // Start nothing while the journal is failing, because the outcome could not be recorded.
+    if (loading_ == Loading::Done && scheduler_.has_work() && journal_.last_error().empty())
+        apply(scheduler_.tick(timestamp(), deps_.conditions()));
+}
+
+TimePoint Dispatcher::next_deadline() const {
+    if (finished_)
+        return never;
+    const bool paused = loading_ != Loading::Done || !journal_.last_error().empty();
+    return paused ? processes_.next_deadline()
+                  : std::min(processes_.next_deadline(), scheduler_.next_deadline(clock_.now()));
+}
+
+void Dispatcher::on_readable() {
+    processes_.on_readable(clock_.now());
+    tick(clock_.now());
+}
+
+void Dispatcher::apply(Scheduler::Actions actions) {
+    for (const Notice& warning : actions.warnings)
+        deps_.log.write(warning);
+    for (history::DeliveryOutcome& outcome : actions.outcomes)
+        journal_.record_outcome(std::move(outcome));
+    for (const std::string& hook : actions.resync)
+        journal_.resync(hook);
+    for (const Scheduler::Start& start : actions.starts)
+        record_attempts(start, start.attempt);
+    if (!actions.outcomes.empty() || !actions.resync.empty())
+        journal_.flush(clock_.now());
+    starts_.insert(starts_.end(), std::make_move_iterator(actions.starts.begin()),
+                   std::make_move_iterator(actions.starts.end()));
+    start_pending();
+}
+
+// An attempt is counted when it starts, so a hook that ends the agent does not run forever.
+void Dispatcher::record_attempts(const Scheduler::Start& start, unsigned attempts) {
+    if (!start.counts_as_attempt)
+        return;
+    for (const std::uint64_t seq : start.seqs) {
+        journal_.record_outcome({.hook = start.spec->name,
+                                 .seq = seq,
+                                 .type = history::DeliveryOutcome::Type::Retry,
+                                 .attempts = attempts});
+    }
+}
+
+// Reads the changes of queued runs and starts them. The journal rejects too many concurrent reads,
+// so further runs wait until a read completes. The read follows the write of the attempt count.
+void Dispatcher::start_pending() {
+    // A read can complete synchronously. Guard against recursion.
+    if (std::exchange(starting_, true))
+        return;
+    while (pending_reads_ < max_concurrent_reads && !starts_.empty() && !finished_ &&
+           journal_.flush_outcomes(clock_.now())) {
+        const Scheduler::Start start = std::move(starts_.front());
+        starts_.pop_front();
+        ++pending_reads_;
+        journal_.changes(start.seqs, [this, start](const auto& found) {
+            --pending_reads_;
+            if (finished_)
+                return;
+            if (!found)
+                on_start_failed(start, "cannot read its event: " + found.error().text);
+            else if (!journal_.last_error().empty())  // the attempt count was not stored
+                requeue(start);
+            else
+                prepare_call(start, filter_changes(start, *found));
+            start_pending();
+        });
+    }
+    starting_ = false;
+}
+
+// Returns the changes that still match the hook, and skips the rest. A reload that narrows a filter
+// also applies to pending deliveries.
+std::vector<history::Change> Dispatcher::filter_changes(const Scheduler::Start& start,
+                                                        std::vector<history::Change> changes) {
+    const std::string& name = start.spec->name;
+    const auto hook = hooks_.find(name);
+    if (hook == hooks_.end())
+        return {};
+    std::vector<std::uint64_t> unmatched;
+    std::erase_if(changes, [&](const history::Change& change) {
+        // A hook always receives its own resync, whatever its filter.
+        const bool is_resync = change.kind == history::Kind::Gap && change.subject == name;
+        if (is_resync || hook->second.filter.matches(change))
+            return false;
+        unmatched.push_back(change.seq);
+        return true;
+    });
+    if (unmatched.empty())
+        return changes;
+    if (!std::exchange(hook->second.logged_unmatched, true)) {
+        deps_.log(
+            Notice::Level::Warning,
+            "hook " + name + ": dropping queued change " + std::to_string(unmatched.front()) +
+                " and any others that no longer match its configuration (see `muster history`)",
+            name);
+    }
+    apply(scheduler_.skip_deliveries(timestamp(), start.run, unmatched));
+    return changes;
+}
+
+// Merges the changes or adds the member list, and then invokes the hook.
+void Dispatcher::prepare_call(const Scheduler::Start& start, std::vector<history::Change> changes) {
+    if (start.merge && !changes.empty()) {
+        changes = net_changes(changes, hooks_.at(start.spec->name).filter);
+        // A call has one kind. A member's differs only if the operator dropped its deciding event.
+        if (changes.size() > 1) {
+            std::erase_if(changes,
+                          [&](const history::Change& each) { return each.kind != start.kind; });
+        }
+    }
+    if (changes.empty())  // all were filtered out or dropped
+        return on_run_finished(start.run, {.ok = true, .ran = false});
+    Call call;
+    call.changes = std::move(changes);
+    if (start.kind != history::Kind::Start && start.kind != history::Kind::Gap)
+        return invoke(start, std::move(call));
+    history::PointInTime latest;
+    latest.seq = journal_.newest();
+    journal_.read(latest, [this, start,
+                           call](const Result<history::PastSnapshot>& recorded) mutable {
+        if (finished_)
+            return;
+        if (!recorded)
+            return on_start_failed(start, "cannot read the member list: " + recorded.error().text);
+        call.members = history::with_recorded_members(deps_.members(), recorded->members);
+        invoke(start, std::move(call));
+    });
+}
+
+void Dispatcher::invoke(const Scheduler::Start& start, Call call) {
+    call.attempt = start.attempt;
+    call.journal_id = journal_.journal_id();
+    const Duration timeout = start.spec->timeout;
+    const Result<void> outcome =
+        run(*start.spec, make_invocation(call, *start.spec, deps_.caller()), timeout,
+            [this, run = start.run, timeout](const process::ProcessPool::Completion& result) {
+                on_run_finished(run, to_run_result(result, timeout));
+            });
+    if (!outcome)
+        on_start_failed(start, "cannot be started: " + outcome.error().text);
+}
+
+void Dispatcher::requeue(const Scheduler::Start& start) {
+    record_attempts(start, start.attempt - 1);
+    scheduler_.requeue(clock_.now(), start.run);
+}
+
+void Dispatcher::on_start_failed(const Scheduler::Start& start, const std::string& why) {
+    record_attempts(start, start.attempt - 1);
+    on_run_finished(start.run, {.ran = false, .why = why});
+}
+
+void Dispatcher::on_run_finished(Scheduler::RunId run, const RunResult& result) {
+    apply(scheduler_.on_run_finished(timestamp(), run, result));
+    tick(clock_.now());
+}
+
+Result<void> Dispatcher::run(const Spec& spec, Invocation invocation, Duration timeout,
+                             process::ProcessPool::Done done) {
+    const auto log_output = [this, name = spec.name, done = std::move(done)](
+                                const process::ProcessPool::Completion& completion) {
+        if (!completion.end.output.empty()) {
+            deps_.log(Notice::Level::Debug, "hook " + name + " wrote: " + completion.end.output,
+                      name);
+        }
+        done(completion);
+    };
+    return processes_.start(make_command(spec, std::move(invocation)), clock_.now(), timeout,
+                            log_output);
+}
+
+void Dispatcher::stop_batching() {
+    scheduler_.stop_batching();
+    tick(clock_.now());
+}
+
+bool Dispatcher::awaits(const history::Change& change) const {
+    return std::any_of(hooks_.begin(), hooks_.end(),
+                       [&](const auto& hook) { return hook.second.filter.may_match(change); });
+}
+
+bool Dispatcher::is_busy() const {
+    return !hooks_.empty() && (!journal_.is_idle() || processes_.count() > 0 ||
+                               (journal_.last_error().empty() && scheduler_.is_busy()));
+}
+
+void Dispatcher::finish() {
+    finished_ = true;
+}
+
+// ---- queries ----
+
+// A query, shared by the hooks that run for it.
+struct Dispatcher::OpenQuery {
+    using Kind = cluster::QueryOutcome::Kind;
+
+    void note(Kind kind, const std::string& hook, const std::string& why) {
+        if (kind > outcome.kind)
+            outcome = {kind, "hook " + hook + ": " + why, outcome.is_final};
+    }
+
+    cluster::IncomingQuery query;
+    cluster::QueryOutcome outcome;
+    std::size_t running = 0;
+    bool answered = false;
+};
+
+void Dispatcher::handle_query(const cluster::IncomingQuery& query, bool has_client) {
+    if (finished_)
+        return;
+    const char* const no_hook =
+        has_client ? "no hook handles this query, and no subscribed client responded"
+                   : "no hook handles this query";
+    const auto open = std::make_shared<OpenQuery>(
+        OpenQuery{query, {OpenQuery::Kind::NoHook, no_hook, /*is_final=*/!has_client}});
+    for (auto& [name, hook] : hooks_)
+        if (hook.filter.matches_query(query.name))
+            run_query_hook(hook, open);
+    decline_if_unanswered(*open);
+}
+
+void Dispatcher::run_query_hook(Hook& hook, const std::shared_ptr<OpenQuery>& open) {
+    const Spec& spec = *hook.spec;
+    const cluster::IncomingQuery& query = open->query;
+    const auto skip = [&](const std::string& why) {
+        scheduler_.count_query(spec.name, std::nullopt);
+        open->note(OpenQuery::Kind::Skipped, spec.name, "skipped because " + why);
+    };
+    if (spec.only != Spec::Only::Always && !may_run(spec.only, deps_.conditions()))
+        return skip("its `only` condition does not hold");
+    const Duration time_left = query.deadline - clock_.now();
+    if (time_left <= Duration::zero())
+        return skip("the query has expired");
+    if (hook.running_queries >= std::max<std::size_t>(spec.concurrency, min_query_concurrency)) {
+        const std::string why =
+            "it is already handling " + std::to_string(hook.running_queries) + " queries";
+        deps_.log(Notice::Level::Warning,
+                  "hook " + spec.name + " skipped query " + query.name + ": " + why, spec.name);
+        return skip(why);
+    }
+    const QueryCall call{query.name, query.payload, query.source, query.ltime, time_left};
+    const Duration timeout = std::min(time_left, spec.timeout);
+    const auto on_done = [this, open, name = spec.name,
+                          timeout](const process::ProcessPool::Completion& completion) {
+        const auto found = hooks_.find(name);
+        if (found != hooks_.end() && found->second.running_queries > 0)
+            --found->second.running_queries;
+        --open->running;
+        on_query_hook_finished(name, *open, to_run_result(completion, timeout));
+        decline_if_unanswered(*open);
+    };
+    if (auto started = run(spec, make_invocation(call, spec, deps_.caller()), timeout, on_done);
+        !started) {
+        return on_query_hook_finished(
+            spec.name, *open, {.ran = false, .why = "cannot be started: " + started.error().text});
+    }
+    ++hook.running_queries;
+    ++open->running;
+}
+
+void Dispatcher::on_query_hook_finished(const std::string& name, OpenQuery& open,
+                                        RunResult result) {
+    if (!result.ok) {
+        open.note(OpenQuery::Kind::Failed, name, result.why);
+    } else if (result.output.empty()) {
+        open.note(OpenQuery::Kind::NoOutput, name, "succeeded without output");
+    } else if (const Result<void> sent = deps_.respond(open.query.handle, result.output)) {
+        open.answered = true;
+    } else {
+        // After the other errors, the query has expired or has a response, so no outcome is sent.
+        result = {.why = sent.error().text};
+        open.note(OpenQuery::Kind::TooLarge, name, result.why);
+    }
+    scheduler_.count_query(name, result);
+    if (!result.ok) {
+        deps_.log(Notice::Level::Warning,
+                  "hook " + name + " did not answer query " + open.query.name + ": " + result.why,
+                  name);
+    }
+}
+
+void Dispatcher::decline_if_unanswered(const OpenQuery& open) const {
+    if (open.running == 0 && !open.answered)
+        deps_.decline(open.query.handle, open.outcome);
+}
+
+// ---- operator commands ----
+
+std::vector<HookStatus> Dispatcher::status() const {
+    std::vector<HookStatus> all = scheduler_.status(clock_.now());
+    for (HookStatus& hook : all) {
+        hook.dead = journal_.dead_letters(hook.name);
+        hook.running += hooks_.at(hook.name).running_queries;
+    }
+    return all;
+}
+
+// Builds the input for a test run: an event that the hook subscribes to, about this agent.
+Invocation Dispatcher::make_test_invocation(const Spec& spec, const Caller& caller) const {
+    constexpr BytesView test_name = "test";
+    Call call;
+    history::Change& change = call.changes.emplace_back();
+    change.wall_ns = timestamp().wall_ns;
+    change.cause = "test";
+    call.journal_id = "test";
+    const std::optional<history::Kind> kind = spec.on.sample_kind();
+    if (!kind) {
+        if (const std::optional<Bytes> name = spec.on.sample_query(test_name)) {
+            return make_invocation(QueryCall{*name, {}, caller.name, 0, max_test_timeout}, spec,
+                                   caller);
+        }
+        change.kind = history::Kind::UserEvent;
+        change.subject = spec.on.sample_user_event(test_name).value_or(Bytes(test_name));
+        return make_invocation(call, spec, caller);
+    }
+    change.kind = *kind;
+    const history::MemberSnapshot members = deps_.members();
+    change.subject = caller.name;
+    if (const auto self = members.find(caller.name); self != members.end()) {
+        change.endpoint = self->second.endpoint;
+        change.tags = self->second.tags;
+        change.incarnation = self->second.incarnation;
+    }
+    change.from = change.to = history::MemberState::Alive;
+    if (history::is_service_event(change.kind))
+        change.payload = test_name;
+    if (history::is_job_event(change.kind))
+        change.payload = std::exchange(change.subject, test_name);
+    if (history::is_lock_event(change.kind)) {
+        change.subject = test_name;
+        change.payload = "0";  // no lock has this token
+    }
+    if (change.kind == history::Kind::Start || change.kind == history::Kind::Gap)
+        call.members = members;
+    return make_invocation(call, spec, caller);
+}
+
+void Dispatcher::test(const std::string& name,
+                      const std::function<void(const Result<HookTest>&)>& done) {
+    const auto found = hooks_.find(name);
+    if (found == hooks_.end())
+        return done(Error{"no hook named " + name + " (see `muster hooks list`)"});
+    const Spec& spec = *found->second.spec;
+    const Caller caller = deps_.caller();
+    const Duration timeout = std::min(spec.timeout, max_test_timeout);
+    const auto on_done = [done, timeout](const process::ProcessPool::Completion& result) {
+        done(HookTest{result.end.status, failure_reason(result, timeout), result.end.output});
+    };
+    if (auto outcome = run(spec, make_test_invocation(spec, caller), timeout, on_done); !outcome)
+        done(Error{"hook " + name + " cannot be started: " + outcome.error().text});
+}
+
+void Dispatcher::replay(const std::string& hook, std::uint64_t seq) {
+    journal_.record_outcome({.hook = hook,
+                             .seq = seq,
+                             .type = history::DeliveryOutcome::Type::Replayed,
+                             .at_ns = timestamp().wall_ns});
+    journal_.flush(clock_.now());
+}
+
+void Dispatcher::drop(const std::string& hook, std::uint64_t seq) {
+    scheduler_.drop(hook, seq);
+    journal_.record_outcome({.hook = hook,
+                             .seq = seq,
+                             .type = history::DeliveryOutcome::Type::Dropped,
+                             .at_ns = timestamp().wall_ns});
+    journal_.flush(clock_.now());
+}
+
+}  // namespace muster::hooks

@@ -1,0 +1,497 @@
+#include "agent/features/hooks/scheduler.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "agent/features/hooks/delivery_queue.h"
+#include "swim/base/assert.h"
+
+namespace muster::hooks {
+
+namespace {
+
+enum class Verdict : std::uint8_t { Run, Wait, Skip };
+
+Verdict evaluate(Spec::Only only, const Conditions& conditions, bool wait_expired) {
+    switch (only) {
+        case Spec::Only::Always:
+            return Verdict::Run;
+        case Spec::Only::Leader:
+            if (conditions.is_leader)
+                return Verdict::Run;
+            return conditions.leader_known || wait_expired ? Verdict::Skip : Verdict::Wait;
+        case Spec::Only::Quorum:
+            return conditions.quorum ? Verdict::Run : Verdict::Skip;
+        case Spec::Only::Majority:
+            break;
+    }
+    if (!conditions.majority || (conditions.isolated && wait_expired))
+        return Verdict::Skip;
+    return conditions.isolated ? Verdict::Wait : Verdict::Run;
+}
+
+// The pause after a run could not be started. It is shorter than any retry delay, so other pending
+// deliveries are tried before that one.
+constexpr Duration start_backoff = std::chrono::milliseconds(500);
+
+// A delivery may be interrupted this often even if its hook has fewer retries, so that an ordinary
+// restart does not lose it.
+constexpr unsigned min_interrupted_attempts = 3;
+
+// Returns whether the agent exited during the delivery's last allowed attempt. A failed attempt
+// would have stored the time of its retry.
+bool is_interrupted_for_good(const history::Delivery& delivery, const Spec& spec) {
+    const unsigned allowed = std::max(min_interrupted_attempts, spec.serf ? 0 : spec.retries + 1);
+    return delivery.next_ns == 0 && delivery.attempts >= allowed;
+}
+
+std::string dead_letter_text(std::uint64_t seq, unsigned attempts) {
+    return "; change " + std::to_string(seq) + " became a dead letter after " +
+           std::to_string(attempts) + (attempts == 1 ? " attempt" : " attempts") +
+           " (see `muster hooks list --dead`, then `muster hooks replay`)";
+}
+
+// Returns whether all Serf handlers for member events handle the same ones. If not, one handler may
+// act on a failure, so another must not skip the recovery.
+bool handlers_share_member_events(const std::vector<Spec>& specs) {
+    std::set<history::KindBits> sets;
+    for (const Spec& spec : specs) {
+        history::KindBits kinds = 0;
+        for (const history::KindInfo& info : history::all_kinds())
+            if (info.category == history::Category::Member && spec.on.contains(info.kind, {}))
+                kinds |= history::bit_of(info.kind);
+        if (spec.serf && kinds != 0)
+            sets.insert(kinds);
+    }
+    return sets.size() <= 1;
+}
+
+// Limits the work of one tick behind a slow handler. The earliest event is in the oldest batch,
+// which has far fewer groups than this, so some handler can always run.
+constexpr std::size_t max_groups_examined = 32;
+
+std::string seconds_text(Duration duration) {
+    return std::to_string(std::chrono::ceil<std::chrono::seconds>(duration).count()) + " s";
+}
+
+}  // namespace
+
+bool may_run(Spec::Only only, const Conditions& conditions) {
+    return evaluate(only, conditions, /*wait_expired=*/true) == Verdict::Run;
+}
+
+Duration retry_delay(unsigned attempts, Random& random) {
+    constexpr Duration max_delay = std::chrono::seconds(300);
+    Duration delay = std::chrono::seconds(1);
+    for (unsigned i = 1; i < attempts && delay < max_delay; ++i)
+        delay *= 4;
+    delay = std::min(delay, max_delay);
+    return delay * 3 / 4 + random.below(delay / 2);
+}
+
+struct Scheduler::HookState {
+    explicit HookState(const Spec& spec) : queue(spec) { stats.name = spec.name; }
+
+    DeliveryQueue queue;
+    CircuitBreaker breaker;
+    HookStatus stats;
+    DeliveryQueue::GroupId last_trial = 0;
+    DeliveryQueue::GroupId on_trial = 0;         // the running trial, or 0
+    TimePoint wait_deadline = never;             // end of the wait for a leader or a majority
+    TimePoint backoff_until = TimePoint::min();  // set after a failure to start
+    bool resyncing = false;
+};
+
+Scheduler::Scheduler(std::uint64_t seed) : random_(seed) {}
+Scheduler::~Scheduler() = default;
+
+Scheduler::HookState* Scheduler::find(const std::string& hook) const {
+    const auto found = std::find_if(hooks_.begin(), hooks_.end(), [&](const auto& each) {
+        return each->queue.spec().name == hook;
+    });
+    return found == hooks_.end() ? nullptr : found->get();
+}
+
+bool Scheduler::has_hook(const std::string& hook) const {
+    return find(hook) != nullptr;
+}
+
+void Scheduler::configure(const std::vector<Spec>& specs) {
+    std::vector<std::unique_ptr<HookState>> hooks;
+    for (const Spec& spec : specs) {
+        const auto found = std::find_if(hooks_.begin(), hooks_.end(), [&](const auto& each) {
+            return each && each->queue.spec().name == spec.name;
+        });
+        if (found == hooks_.end()) {
+            hooks.push_back(std::make_unique<HookState>(spec));
+            continue;
+        }
+        hooks.push_back(std::move(*found));
+        // A changed hook may have been fixed, so try it at once.
+        if (!(hooks.back()->queue.spec() == spec)) {
+            hooks.back()->breaker = CircuitBreaker();
+            hooks.back()->on_trial = 0;
+            hooks.back()->queue.set_spec(spec);
+        }
+    }
+    hooks_ = std::move(hooks);
+    const bool may_cancel = handlers_share_member_events(specs);
+    for (const auto& hook : hooks_)
+        hook->queue.set_may_cancel(may_cancel);
+    std::erase_if(running_, [&](const auto& run) { return !has_hook(run.second.hook); });
+}
+
+void Scheduler::add(Timestamp timestamp, const history::Delivery& delivery, Actions& out) {
+    HookState* const hook = find(delivery.hook);
+    if (hook == nullptr)
+        return;
+    if (is_interrupted_for_good(delivery, hook->queue.spec())) {
+        const std::string why = "the agent exited while the hook was running";
+        ++hook->stats.given_up;
+        out.outcomes.push_back({.hook = delivery.hook,
+                                .seq = delivery.seq,
+                                .type = history::DeliveryOutcome::Type::Dead,
+                                .attempts = delivery.attempts,
+                                .why = why,
+                                .at_ns = timestamp.wall_ns});
+        out.warnings.push_back({Notice::Level::Warning,
+                                "hook " + delivery.hook + ": " + why +
+                                    dead_letter_text(delivery.seq, delivery.attempts),
+                                delivery.hook + ":dead"});
+        return;
+    }
+    // The wall clock may have been stepped, so cap the wait at the longest possible retry delay.
+    constexpr Duration max_delay = std::chrono::seconds(375);
+    const Duration delay = delivery.next_ns == 0
+                               ? Duration::zero()
+                               : std::clamp(Duration(delivery.next_ns - timestamp.wall_ns),
+                                            Duration::zero(), max_delay);
+    std::vector<std::uint64_t> replaced;
+    hook->queue.add(timestamp.monotonic, delivery, delay, replaced);
+    skip(*hook, replaced, timestamp, out);
+}
+
+void Scheduler::skip(HookState& hook, const std::vector<std::uint64_t>& seqs, Timestamp timestamp,
+                     Actions& out) {
+    hook.stats.skipped += seqs.size();
+    for (const std::uint64_t seq : seqs) {
+        out.outcomes.push_back({.hook = hook.stats.name,
+                                .seq = seq,
+                                .type = history::DeliveryOutcome::Type::Done,
+                                .at_ns = timestamp.wall_ns});
+    }
+}
+
+void Scheduler::set_lost_count(const std::string& name, std::uint64_t lost) {
+    HookState* const hook = find(name);
+    if (hook == nullptr)
+        return;
+    hook->stats.lost += lost - std::min(lost, hook->stats.unreported);
+    hook->stats.unreported = lost;
+    hook->resyncing = hook->resyncing && lost > 0;
+}
+
+void Scheduler::drop(const std::string& name, std::uint64_t seq) {
+    if (HookState* const hook = find(name))
+        (void)hook->queue.drop(seq);
+}
+
+Scheduler::Actions Scheduler::skip_deliveries(Timestamp timestamp, RunId run,
+                                              const std::vector<std::uint64_t>& seqs) {
+    Actions out;
+    const auto found = running_.find(run);
+    if (found == running_.end())
+        return out;
+    HookState* const hook = find(found->second.hook);
+    MUSTER_ASSERT(hook != nullptr);
+    for (const std::uint64_t seq : seqs)
+        (void)hook->queue.drop(seq);
+    skip(*hook, seqs, timestamp, out);
+    return out;
+}
+
+// Returns the next group that a Serf handler may run. A member must wait while another handler has
+// an earlier event about it. Such members are split off, because two calls could otherwise wait for
+// each other.
+std::optional<std::uint64_t> Scheduler::next_in_handler_order(HookState& handler) const {
+    DeliveryQueue::GroupId after = 0;
+    for (std::size_t examined = 0; examined < max_groups_examined; ++examined) {
+        const auto id = handler.queue.next(after);
+        if (!id || *id <= after)
+            break;
+        const auto& merged = handler.queue.group(*id).merged;
+        std::vector<Bytes> blocked;
+        for (const auto& member : merged) {
+            const auto is_earlier = [&](const auto& other) {
+                return other.get() != &handler && other->queue.spec().serf &&
+                       other->queue.has_event_before(member.first, member.second.back().seq);
+            };
+            if (std::any_of(hooks_.begin(), hooks_.end(), is_earlier))
+                blocked.push_back(member.first);
+        }
+        if (blocked.empty())
+            return id;
+        if (blocked.size() < merged.size())
+            return handler.queue.split_off(*id, blocked);
+        after = *id;
+    }
+    return std::nullopt;
+}
+
+void Scheduler::tick_hook(Timestamp timestamp, const Conditions& conditions, HookState& hook,
+                          Actions& out) {
+    hook.queue.promote_due(timestamp.monotonic);
+    if (hook.stats.unreported > 0 && !hook.resyncing &&
+        hook.queue.waiting() <= hook.queue.spec().queue / 2) {
+        hook.resyncing = true;
+        out.resync.push_back(hook.stats.name);
+    }
+    hook.wait_deadline = never;
+    if (timestamp.monotonic < hook.backoff_until)
+        return;
+    hook.backoff_until = TimePoint::min();
+    const CircuitBreaker::State state = hook.breaker.state(timestamp.monotonic);
+    const bool trial = state == CircuitBreaker::State::HalfOpen;
+    // Nothing else starts during a trial. Runs from before the breaker opened may take long and
+    // prove nothing, so the trial does not wait for them.
+    while (state != CircuitBreaker::State::Open && !(trial && hook.on_trial != 0) &&
+           hook.queue.running() < hook.queue.spec().concurrency) {
+        // Each trial takes a different delivery, so one that always fails cannot keep the breaker
+        // open.
+        const auto id = hook.queue.spec().serf ? next_in_handler_order(hook)
+                                               : hook.queue.next(trial ? hook.last_trial : 0);
+        if (!id)
+            break;
+        const DeliveryQueue::Group& group = hook.queue.group(*id);
+        const TimePoint deadline = group.added + max_wait_for_leader;
+        const Verdict verdict = group.is_replay ? Verdict::Run
+                                                : evaluate(hook.queue.spec().only, conditions,
+                                                           timestamp.monotonic >= deadline);
+        if (verdict == Verdict::Wait) {
+            hook.wait_deadline = deadline;
+            break;
+        }
+        if (verdict == Verdict::Skip) {
+            skip(hook, group.seqs, timestamp, out);
+            hook.queue.finish(*id);
+            continue;
+        }
+        if (trial)
+            hook.last_trial = hook.on_trial = *id;
+        hook.queue.mark_running(*id);
+        running_[++last_run_] = {hook.stats.name, *id};
+        out.starts.push_back({.run = last_run_,
+                              .spec = hook.queue.shared_spec(),
+                              .kind = group.kind,
+                              .seqs = group.seqs,
+                              .attempt = group.attempts + 1,
+                              .merge = !group.merged.empty(),
+                              .counts_as_attempt = !trial});
+    }
+}
+
+Scheduler::Actions Scheduler::tick(Timestamp timestamp, const Conditions& conditions) {
+    Actions out;
+    // Close all batches first, because a skipped event may unblock another handler.
+    for (const auto& hook : hooks_) {
+        std::vector<std::uint64_t> coalesced;
+        hook->queue.close_batch(timestamp.monotonic, coalesced);
+        skip(*hook, coalesced, timestamp, out);
+    }
+    for (const auto& hook : hooks_)
+        tick_hook(timestamp, conditions, *hook, out);
+    return out;
+}
+
+void Scheduler::handle_failure(Timestamp timestamp, HookState& hook, std::uint64_t id,
+                               const RunResult& result, Actions& out) {
+    const Spec& spec = hook.queue.spec();
+    const DeliveryQueue::Group& group = hook.queue.group(id);
+    const std::vector<std::uint64_t> seqs = group.seqs;
+    const bool counts_as_attempt =
+        result.ran && hook.breaker.state(timestamp.monotonic) == CircuitBreaker::State::Closed;
+    const bool should_log = result.ran || hook.backoff_until == TimePoint::min();
+    const bool affects_breaker =
+        hook.breaker.state(timestamp.monotonic) != CircuitBreaker::State::HalfOpen ||
+        id == hook.last_trial;
+    if (!result.ran)
+        hook.backoff_until = timestamp.monotonic + start_backoff;
+    else if (affects_breaker)
+        hook.breaker.record_failure(timestamp.monotonic, id);
+    hook.stats.failed += result.ran ? 1 : 0;
+    hook.stats.last_status = result.status;
+    hook.stats.last_why = result.why;
+    std::string warning = "hook " + spec.name + ": " + result.why;
+    const bool stopped = hook.breaker.state(timestamp.monotonic) == CircuitBreaker::State::Open;
+    const unsigned attempts = group.attempts + (counts_as_attempt ? 1 : 0);
+    history::DeliveryOutcome outcome{.hook = spec.name,
+                                     .type = history::DeliveryOutcome::Type::Retry,
+                                     .attempts = attempts,
+                                     .status = result.status,
+                                     .why = result.why,
+                                     .at_ns = timestamp.wall_ns};
+    if (seqs.empty()) {
+        hook.queue.finish(id);
+    } else if (counts_as_attempt && attempts > spec.retries) {
+        outcome.type = history::DeliveryOutcome::Type::Dead;
+        outcome.output = result.output;
+        hook.stats.given_up += seqs.size();
+        warning += dead_letter_text(seqs.front(), attempts);
+        hook.queue.finish(id);
+    } else {
+        const Duration delay = retry_delay(std::max(1U, attempts), random_);
+        outcome.next_ns = timestamp.wall_ns + delay.count();
+        const Duration until_trial =
+            stopped ? hook.breaker.open_until() - timestamp.monotonic : Duration::zero();
+        warning += "; retrying change " + std::to_string(seqs.front()) + " in " +
+                   seconds_text(std::max(delay, until_trial));
+        hook.queue.postpone(id, timestamp.monotonic + delay, attempts);
+    }
+    if (should_log) {  // log only the first of several failures to start
+        // The log's limit on retries must not suppress a dead letter.
+        const bool is_dead = outcome.type == history::DeliveryOutcome::Type::Dead;
+        out.warnings.push_back({Notice::Level::Warning, std::move(warning),
+                                is_dead ? spec.name + ":dead" : spec.name});
+    }
+    if (stopped && counts_as_attempt) {
+        out.warnings.push_back({Notice::Level::Warning,
+                                "hook " + spec.name + " keeps failing: it is stopped for " +
+                                    seconds_text(hook.breaker.open_until() - timestamp.monotonic) +
+                                    ", and its events stay queued",
+                                spec.name});
+    }
+    // The journal needs an update only if the attempt count changed.
+    if (!counts_as_attempt)
+        return;
+    for (const std::uint64_t seq : seqs) {
+        outcome.seq = seq;
+        out.outcomes.push_back(outcome);
+    }
+}
+
+Scheduler::Actions Scheduler::on_run_finished(Timestamp timestamp, RunId run,
+                                              const RunResult& result) {
+    Actions out;
+    const auto found = running_.find(run);
+    if (found == running_.end())
+        return out;
+    const Running entry = std::move(found->second);
+    running_.erase(found);
+    HookState* const hook = find(entry.hook);
+    MUSTER_ASSERT(hook != nullptr);
+    if (entry.group == hook->on_trial)
+        hook->on_trial = 0;
+    // As in Serf, a handler's exit status has no effect. Many exit with 1 for events they ignore.
+    const bool is_final = result.ok || (result.ran && hook->queue.spec().serf);
+    if (!is_final) {
+        handle_failure(timestamp, *hook, entry.group, result, out);
+        return out;
+    }
+    if (!result.ok) {
+        ++hook->stats.failed;
+        hook->stats.last_status = result.status;
+        hook->stats.last_why = result.why;
+        out.warnings.push_back(
+            {Notice::Level::Warning, "hook " + entry.hook + ": " + result.why, entry.hook});
+    } else if (result.ran) {
+        if (hook->breaker.state(timestamp.monotonic) != CircuitBreaker::State::Closed) {
+            out.warnings.push_back(
+                {Notice::Level::Warning, "hook " + entry.hook + " recovered", entry.hook});
+        }
+        hook->breaker.record_success();
+        hook->last_trial = 0;
+        ++hook->stats.done;
+    }
+    for (const std::uint64_t seq : hook->queue.group(entry.group).seqs) {
+        out.outcomes.push_back({.hook = entry.hook,
+                                .seq = seq,
+                                .type = history::DeliveryOutcome::Type::Done,
+                                .at_ns = timestamp.wall_ns});
+    }
+    hook->queue.finish(entry.group);
+    return out;
+}
+
+void Scheduler::count_query(const std::string& name, const std::optional<RunResult>& result) {
+    HookState* const hook = find(name);
+    if (hook == nullptr)
+        return;
+    if (!result) {
+        ++hook->stats.skipped;
+    } else if (result->ok) {
+        ++hook->stats.done;
+    } else {
+        ++hook->stats.failed;
+        hook->stats.last_status = result->status;
+        hook->stats.last_why = result->why;
+    }
+}
+
+void Scheduler::requeue(TimePoint now, RunId run) {
+    const auto entry = running_.extract(run);
+    if (entry.empty())
+        return;
+    HookState* const hook = find(entry.mapped().hook);
+    MUSTER_ASSERT(hook != nullptr);
+    const DeliveryQueue::GroupId id = entry.mapped().group;
+    if (id == hook->on_trial)
+        hook->on_trial = 0;
+    if (hook->queue.group(id).seqs.empty())
+        hook->queue.finish(id);
+    else
+        hook->queue.postpone(id, now, hook->queue.group(id).attempts);
+}
+
+TimePoint Scheduler::next_deadline(TimePoint now) const {
+    TimePoint next = never;
+    for (const auto& hook : hooks_) {
+        next = std::min(next, hook->queue.next_deadline());
+        if (hook->queue.waiting() > 0)
+            next = std::min(next, hook->wait_deadline);
+        if (now < hook->backoff_until && hook->queue.next())
+            next = std::min(next, hook->backoff_until);
+        if (hook->breaker.state(now) == CircuitBreaker::State::Open && hook->queue.waiting() > 0)
+            next = std::min(next, hook->breaker.open_until());
+    }
+    return next;
+}
+
+void Scheduler::stop_batching() {
+    for (const auto& hook : hooks_)
+        hook->queue.stop_batching();
+}
+
+bool Scheduler::is_busy() const {
+    return std::any_of(hooks_.begin(), hooks_.end(), [](const auto& hook) {
+        const bool is_free = hook->wait_deadline == never &&
+                             hook->backoff_until == TimePoint::min() &&
+                             hook->breaker.state(TimePoint::min()) == CircuitBreaker::State::Closed;
+        return hook->queue.running() > 0 || (is_free && hook->queue.next());
+    });
+}
+
+bool Scheduler::has_work() const {
+    return std::any_of(hooks_.begin(), hooks_.end(), [](const auto& hook) {
+        return hook->queue.waiting() > 0 || (hook->stats.unreported > 0 && !hook->resyncing);
+    });
+}
+
+std::vector<HookStatus> Scheduler::status(TimePoint now) const {
+    std::vector<HookStatus> all;
+    for (const auto& hook : hooks_) {
+        HookStatus one = hook->stats;
+        one.on = hook->queue.spec().on_text;
+        one.waiting = hook->queue.waiting();
+        one.running = hook->queue.running();
+        one.breaker = hook->breaker.state(now);
+        if (one.breaker == CircuitBreaker::State::Open)
+            one.opens_in = hook->breaker.open_until() - now;
+        if (const auto oldest = hook->queue.oldest())
+            one.oldest = now - *oldest;
+        all.push_back(std::move(one));
+    }
+    return all;
+}
+
+}  // namespace muster::hooks

@@ -1,0 +1,174 @@
+// Scheduler decides which hook runs when. It handles ordering, concurrency, batching, retries and
+// dead letters. Pure: it knows deliveries by sequence number, and the caller reports each run's
+// result.
+//
+// Invariants, per hook:
+// - Deliveries with the same subject run in sequence order, also within a call. They never overlap
+//   unless they are in the same call.
+// - A delivery that waits for a retry blocks only deliveries with the same subject, and a resync.
+// - At most Spec::concurrency calls run at once.
+// - Every added delivery is still pending, was dropped, or got exactly one final outcome (Done or
+//   Dead).
+// - Only a crash undoes an outcome. The delivery then runs again.
+//
+// Across Serf handlers, the events about one member run in sequence order.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "agent/features/history/outbox.h"
+#include "agent/features/hooks/circuit_breaker.h"
+#include "agent/features/hooks/spec.h"
+#include "swim/base/notice.h"
+#include "swim/base/random.h"
+#include "swim/base/time.h"
+
+namespace muster::hooks {
+
+// The result of `muster hooks test`.
+struct HookTest {
+    int status = 0;
+    std::string why;  // empty on success
+    Bytes output;     // the tail of the output
+};
+
+// The cluster state that Spec::only is checked against.
+struct Conditions {
+    bool is_leader = false;
+    bool leader_known = false;
+    bool quorum = false;
+    bool majority = false;  // at least half of the known members are alive
+    // No member has responded recently, so `majority` may be stale. It will soon be clear.
+    bool isolated = false;
+
+    bool operator==(const Conditions&) const = default;
+};
+
+// Returns whether `only` allows a run right now. Used for queries, which cannot wait for a leader.
+bool may_run(Spec::Only only, const Conditions& conditions);
+
+// The result of one run.
+struct RunResult {
+    bool ok = false;
+    // False if no process was started. With `ok`, no deliveries were left to run. Without it,
+    // starting failed, which does not count against the hook.
+    bool ran = true;
+    int status = 0;
+    std::string why = {};  // human-readable; empty if ok
+    Bytes output = {};
+};
+
+struct HookStatus {
+    std::string name;
+    std::string on;
+    std::size_t dead = 0;     // current dead letters; filled in from the journal, not by Scheduler
+    std::size_t waiting = 0;  // includes running deliveries
+    std::size_t running = 0;
+    std::uint64_t done = 0;      // successful runs since the agent started
+    std::uint64_t failed = 0;    // failed runs
+    std::uint64_t given_up = 0;  // deliveries moved to the dead letters
+    // Deliveries rejected by Spec::only, superseded by a later event, or not matching after a
+    // reload.
+    std::uint64_t skipped = 0;
+    std::uint64_t lost = 0;        // events dropped because the queue was full
+    std::uint64_t unreported = 0;  // lost events not yet reported to the hook
+    CircuitBreaker::State breaker = CircuitBreaker::State::Closed;
+    Duration opens_in{};   // time until an open breaker allows a trial
+    Duration oldest{};     // age of the oldest pending delivery
+    int last_status = 0;   // exit status of the last failed run
+    std::string last_why;  // empty if no run has failed
+};
+
+class Scheduler {
+public:
+    using RunId = std::uint64_t;
+    struct Timestamp {
+        TimePoint monotonic;
+        std::int64_t wall_ns = 0;  // Unix time
+    };
+    // A request to run a hook for the changes in `seqs`, which all have the same kind once merged.
+    struct Start {
+        RunId run = 0;
+        std::shared_ptr<const Spec> spec;
+        history::Kind kind{};
+        std::vector<std::uint64_t> seqs;  // never empty
+        unsigned attempt = 1;
+        bool merge = false;  // pass the changes through net_changes()
+        // The caller must store `attempt` before it starts the process. False for a trial run.
+        bool counts_as_attempt = true;
+    };
+    struct Actions {
+        std::vector<Start> starts;
+        std::vector<history::DeliveryOutcome> outcomes;  // to be written to the journal
+        std::vector<std::string> resync;                 // hooks to notify of lost events
+        std::vector<Notice> warnings;                    // to be logged
+    };
+
+    // `seed` seeds the retry jitter.
+    explicit Scheduler(std::uint64_t seed);
+    ~Scheduler();
+
+    // Replaces the set of hooks. A hook whose name is unchanged keeps its pending deliveries. Those
+    // of removed hooks are discarded. Runs in progress continue.
+    void configure(const std::vector<Spec>& specs);
+
+    // Adds a delivery, or ignores it if the hook is unknown. Deliveries must be added in sequence
+    // order. Appends an outcome to `out` for each delivery that this one supersedes. A delivery
+    // whose last allowed attempt was interrupted by the agent's exit becomes a dead letter.
+    void add(Timestamp timestamp, const history::Delivery& delivery, Actions& out);
+    // Sets how many events the hook has lost to a full queue since its last resync. The count is 0
+    // once the resync has been queued.
+    void set_lost_count(const std::string& name, std::uint64_t lost);
+    // Removes a delivery at the operator's request.
+    void drop(const std::string& name, std::uint64_t seq);
+
+    // Removes `seqs` from a started run and marks them as done.
+    [[nodiscard]] Actions skip_deliveries(Timestamp timestamp, RunId run,
+                                          const std::vector<std::uint64_t>& seqs);
+
+    [[nodiscard]] Actions tick(Timestamp timestamp, const Conditions& conditions);
+    [[nodiscard]] Actions on_run_finished(Timestamp timestamp, RunId run, const RunResult& result);
+    // Counts a run for a query, or a skip if `result` is nullopt. It does not affect the breaker.
+    void count_query(const std::string& name, const std::optional<RunResult>& result);
+    // Takes back a run that was not started. It keeps its place in the order and its attempt count.
+    void requeue(TimePoint now, RunId run);
+    TimePoint next_deadline(TimePoint now) const;
+    // Stops waiting for batches to fill. Call when the agent is shutting down.
+    void stop_batching();
+    bool is_busy() const;   // a hook is running or could start now
+    bool has_work() const;  // a delivery or a resync is pending
+
+    std::vector<HookStatus> status(TimePoint now) const;
+    bool has_hook(const std::string& hook) const;
+
+private:
+    struct HookState;
+    HookState* find(const std::string& hook) const;
+    static void skip(HookState& hook, const std::vector<std::uint64_t>& seqs, Timestamp timestamp,
+                     Actions& out);
+    void handle_failure(Timestamp timestamp, HookState& hook, std::uint64_t id,
+                        const RunResult& result, Actions& out);
+    std::optional<std::uint64_t> next_in_handler_order(HookState& handler) const;
+    void tick_hook(Timestamp timestamp, const Conditions& conditions, HookState& hook,
+                   Actions& out);
+
+    std::vector<std::unique_ptr<HookState>> hooks_;
+    struct Running {
+        std::string hook;
+        std::uint64_t group;
+    };
+    std::map<RunId, Running> running_;
+    RunId last_run_ = 0;
+    Random random_;
+};
+
+// Returns the delay after `attempts` failed attempts: 1 s, 4 s, 16 s, 64 s, 256 s, then 300 s, each
+// with 25% jitter.
+Duration retry_delay(unsigned attempts, Random& random);
+
+}  // namespace muster::hooks

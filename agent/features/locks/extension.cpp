@@ -1,0 +1,249 @@
+#include "agent/features/locks/extension.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "agent/core/election/bootstrap.h"
+#include "agent/features/locks/tuple_codec.h"
+#include "swim/base/hash.h"
+
+namespace muster::locks {
+
+static_assert(max_record_bytes == election::max_extended_size);
+
+// The value of "h". Every recovery begins a new epoch, whichever version performs it, because it
+// adds Bootstrap::recovery_step to the term.
+struct StampedCovers {
+    std::uint64_t epoch = 0;
+    Bytes covers;
+};
+
+// The value of "j": one string, in which each job takes job_size bytes.
+struct PackedJobs {
+    std::vector<Job> jobs;
+};
+
+namespace {
+
+constexpr std::uint8_t longest_cover = max_ttl_ms / 1000;
+constexpr std::size_t job_size = 6 + 4 + 4 + 4;
+
+std::uint64_t epoch_of(const election::Record& record) {
+    return record.key.term / election::Bootstrap::recovery_step;
+}
+
+void append_big_endian(std::uint64_t number, unsigned size, Bytes& out) {
+    for (; size > 0; --size)
+        out.push_back(static_cast<char>(number >> (8 * (size - 1))));
+}
+
+std::uint64_t take_big_endian(unsigned size, BytesView& bytes) {
+    std::uint64_t number = 0;
+    for (const char byte : bytes.substr(0, size))
+        number = (number << 8U) | octet(byte);
+    bytes.remove_prefix(size);
+    return number;
+}
+
+bool is_valid_hold(const KeptHold& hold) {
+    return !hold.name.empty() && hold.name.size() <= max_name_size &&
+           hold.member.size() <= election::max_name && hold.slot < max_limit && hold.limit > 0 &&
+           hold.limit <= max_limit;
+}
+
+// Each row of the annex is a tuple that begins with its kind.
+enum class RowKind : std::uint8_t { Job = 1, KeptHold = 2 };
+constexpr std::size_t longest_row = 40 + max_name_size + election::max_name;
+static_assert(longest_row <= election::max_row_size &&
+              (max_jobs + max_kept) * (longest_row + 1) < election::max_annex_size);
+
+election::AnnexPtr make_annex(const Extension& extension) {
+    std::vector<Bytes> rows;
+    rows.reserve(extension.jobs.size() + extension.kept.size());
+    for (const Job& job : extension.jobs) {
+        encode_tuple(rows.emplace_back(), RowKind::Job, job.hash, job.start, job.end, job.claimant,
+                     job.name, job.member);
+    }
+    for (const KeptHold& hold : extension.kept) {
+        encode_tuple(rows.emplace_back(), RowKind::KeptHold, hold.name, hold.member, hold.slot,
+                     hold.limit, hold.token, hold.since);
+    }
+    return election::Annex::from_rows(std::move(rows));
+}
+
+template <class... T>
+bool decode_row(BytesView row, RowKind expected, T&... values) {
+    swim::Scratch scratch;
+    swim::MsgpackReader reader(row, scratch);
+    RowKind kind{};
+    return decode_tuple(reader, kind, values...) && kind == expected;
+}
+
+// Skips the rows that no leader can have written, so that the next annex is within its limits.
+void read_annex(const election::Annex& annex, Extension& extension) {
+    for (const BytesView row : annex.rows()) {
+        Job job;
+        KeptHold hold;
+        if (decode_row(row, RowKind::Job, job.hash, job.start, job.end, job.claimant, job.name,
+                       job.member)) {
+            if (job.name.size() <= max_name_size && job.member.size() <= election::max_name &&
+                extension.jobs.size() < max_jobs) {
+                extension.jobs.push_back(std::move(job));
+            }
+        } else if (decode_row(row, RowKind::KeptHold, hold.name, hold.member, hold.slot, hold.limit,
+                              hold.token, hold.since) &&
+                   is_valid_hold(hold) && extension.kept.size() < max_kept) {
+            extension.kept.push_back(std::move(hold));
+        }
+    }
+}
+
+}  // namespace
+
+static void encode_value(const StampedCovers& value, Bytes& out) {
+    encode_tuple(out, value.epoch, value.covers);
+}
+
+static bool decode_value(swim::MsgpackReader& reader, StampedCovers& value) {
+    return decode_tuple(reader, value.epoch, value.covers) && value.covers.size() == bucket_count &&
+           std::all_of(value.covers.begin(), value.covers.end(),
+                       [](char cover) { return octet(cover) <= longest_cover; });
+}
+
+static void encode_value(const Mark& value, Bytes& out) {
+    encode_tuple(out, value.term, value.epoch, value.voters);
+}
+
+static bool decode_value(swim::MsgpackReader& reader, Mark& value) {
+    return decode_tuple(reader, value.term, value.epoch, value.voters);
+}
+
+static void encode_value(const KeptHold& value, Bytes& out) {
+    encode_tuple(out, value.name, value.member, value.slot, value.limit, value.token);
+}
+
+static bool decode_value(swim::MsgpackReader& reader, KeptHold& value) {
+    return decode_tuple(reader, value.name, value.member, value.slot, value.limit, value.token) &&
+           is_valid_hold(value);
+}
+
+static void encode_value(const PackedJobs& value, Bytes& out) {
+    swim::write_string_head(value.jobs.size() * job_size, out);
+    for (const Job& job : value.jobs) {
+        append_big_endian(job.hash, 6, out);
+        for (const std::uint32_t number : {job.start, job.end, job.claimant})
+            append_big_endian(number, 4, out);
+    }
+}
+
+static bool decode_value(swim::MsgpackReader& reader, PackedJobs& value) {
+    BytesView bytes;
+    if (!reader.read_string(bytes) || bytes.size() % job_size != 0)
+        return false;
+    while (!bytes.empty()) {
+        Job& job = value.jobs.emplace_back();
+        job.hash = take_big_endian(6, bytes);
+        for (std::uint32_t* number : {&job.start, &job.end, &job.claimant})
+            *number = static_cast<std::uint32_t>(take_big_endian(4, bytes));
+    }
+    return true;
+}
+
+std::size_t bucket_of(BytesView name) {
+    return xxh3_64(name) % bucket_count;
+}
+
+Entry to_entry(const KeptHold& hold, std::uint64_t wall) {
+    Entry entry{hold.name, hold.member, State::Kept, hold.limit, hold.slot, hold.token};
+    if (hold.since != 0 && wall != 0)
+        entry.age_ms = 1000 * (wall - std::min(wall, hold.since));
+    return entry;
+}
+
+StoredExtension read_extension(const election::Record& record) {
+    Bytes map;
+    swim::write_map(record.extension_entries, map);
+    map += record.extension;
+    election::FieldReader field(map);
+    std::optional<StampedCovers> stamped;
+    std::optional<std::vector<KeptHold>> kept;
+    std::optional<PackedJobs> packed;
+    std::optional<bool> no_annex;
+    std::optional<Mark> mark;
+    field("h", stamped);
+    field("m", mark);
+    field("p", kept);
+    field("j", packed);
+    field("N", no_annex);
+
+    StoredExtension stored;
+    Extension& extension = stored.extension;
+    field.rest(extension.unknown, extension.unknown_entries);
+    stored.present = stamped.has_value();
+    extension.covers.fill(longest_cover);
+    if (record.annex)
+        extension.annex = AnnexMode::Enabled;
+    if (record.annex && record.annex->content)
+        read_annex(*record.annex->content, extension);
+    if (!field.error().empty())
+        return stored;
+    if (stamped && stamped->epoch == epoch_of(record)) {
+        std::transform(stamped->covers.begin(), stamped->covers.end(), extension.covers.begin(),
+                       octet);
+    } else if (!stamped && epoch_of(record) == 0 && !record.after_reset) {
+        extension.covers.fill(0);
+    }
+    extension.mark = mark;
+    if (record.annex)
+        return stored;
+    if (kept)
+        extension.kept = std::move(*kept);
+    if (packed)
+        extension.jobs = std::move(packed->jobs);
+    if (no_annex.value_or(false))
+        extension.annex = AnnexMode::Disabled;
+    return stored;
+}
+
+// Replaces the entries in the record itself. An annex gets a placeholder with the longest hash.
+static election::Record with_entries(election::Record record, const Extension& extension) {
+    record.extension.clear();
+    record.extension_entries = extension.unknown_entries;
+    const auto add = [&record](const char* key, const auto& value) {
+        using election::encode_value;
+        swim::write_string(key, record.extension);
+        encode_value(value, record.extension);
+        ++record.extension_entries;
+    };
+    add("h",
+        StampedCovers{epoch_of(record), Bytes(extension.covers.begin(), extension.covers.end())});
+    if (extension.mark)
+        add("m", *extension.mark);
+    record.annex.reset();
+    if (extension.annex == AnnexMode::Enabled)
+        record.annex = election::AnnexRef{UINT64_MAX};
+    if (extension.annex == AnnexMode::Disabled)
+        add("N", true);
+    if (!record.annex && !extension.kept.empty())
+        add("p", extension.kept);
+    if (!record.annex && !extension.jobs.empty())
+        add("j", PackedJobs{extension.jobs});
+    record.extension += extension.unknown;
+    return record;
+}
+
+election::Record with_extension(election::Record record, const Extension& extension) {
+    record = with_entries(std::move(record), extension);
+    if (record.annex) {
+        record.annex->content = make_annex(extension);
+        record.annex->hash = record.annex->content->hash();
+    }
+    return record;
+}
+
+std::size_t size_with_extension(const election::Record& record, const Extension& extension) {
+    return election::greatest_size(with_entries(record, extension));
+}
+
+}  // namespace muster::locks

@@ -1,0 +1,87 @@
+// Relay passes the requests of this agent's clients to the leader, and repeats them until they are
+// answered or time out. It keeps nothing between requests, so a restart of the agent costs its
+// clients no lease.
+//
+// INVARIANT: every request gets exactly one reply. Pure.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "agent/features/locks/messages.h"
+#include "agent/features/locks/request.h"
+#include "swim/base/random.h"
+#include "swim/base/request.h"
+#include "swim/base/time.h"
+
+namespace muster::locks {
+
+class Relay {
+public:
+    // Messages are appended to `out` and replies to `replies`. Both must outlive the relay. A
+    // request that times out has Reason::NoLeader and no error text, which the owner knows better.
+    Relay(Random random, std::vector<Outgoing>& out, std::vector<Reply>& replies)
+        : random_(random), out_(out), replies_(replies) {}
+
+    void submit(TimePoint now, RequestId id, const Request& request);
+    void on_response(TimePoint now, std::uint64_t seq, const Response& response);
+    void on_not_leader(TimePoint now, std::uint64_t seq);
+    void on_turn(TimePoint now, std::uint64_t seq, const Turn& turn);
+
+    // Sets the leader that serves locks, and sends it all pending requests if it has changed. An
+    // empty name means that none is known.
+    void set_leader(TimePoint now, const Bytes& name, election::Term term);
+    // Reports the newest term that is known. It starts a search if the leader's term is older.
+    void on_term(TimePoint now, election::Term term);
+
+    // Sets the size of the cluster. In a larger one, each member asks less often who leads.
+    void set_members(std::size_t members) { members_ = members; }
+
+    // Repeats and times out requests. Returns true if the owner should ask the voters who leads.
+    bool tick(TimePoint now);
+    TimePoint next_deadline() const;
+    bool idle() const { return pending_.empty(); }
+
+private:
+    struct Pending {
+        RequestId id = 0;
+        Body body;
+        TimePoint deadline = never;
+        TimePoint resend_at = never;
+        bool answered = false;              // since it was last sent
+        std::optional<Response> last = {};  // an answer that is withheld from the client
+        std::vector<Entry> entries = {};    // the pages of a listing so far
+        std::vector<JobEntry> jobs = {};
+        std::optional<Body> next =
+            {};                 // the request, while `body` asks whether the leader knows it
+        bool prompted = false;  // by a Turn
+    };
+    using Requests = std::map<std::uint64_t, Pending>;  // by sequence number
+
+    void start(TimePoint now, Pending pending);
+    void send(TimePoint now, std::uint64_t seq, Pending& pending);
+    void cancel(RequestId id);
+    static bool advance(TimePoint now, Pending& pending, const Response& response);
+    bool withhold(TimePoint now, Pending& pending, const Response& response);
+    void finish(Pending& pending, const Response& response);
+    void time_out(Pending& pending);
+    void search(TimePoint now);
+    Duration lookup_interval(TimePoint now);
+
+    Random random_;
+    std::vector<Outgoing>& out_;
+    std::vector<Reply>& replies_;
+    Requests pending_;
+    TimePoint next_due_ = never;  // no request is due before this time
+    std::size_t members_ = 0;
+    Bytes leader_;
+    election::Term term_ = 0;
+    election::Term newest_term_ = 0;
+    // While the leader is unknown or does not answer: since when, and when to ask the voters next.
+    TimePoint searching_since_ = never;
+    TimePoint lookup_at_ = never;
+};
+
+}  // namespace muster::locks

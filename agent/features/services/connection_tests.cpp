@@ -1,0 +1,73 @@
+#include "agent/features/services/connection_tests.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace muster::services {
+
+namespace {
+
+// Returns the pause before the next test, given how long the result has been the same. A server
+// logs or counts each connection that it accepts, so a passing one is tested less often.
+Duration pause_after(bool connected, Duration unchanged) {
+    using namespace std::chrono_literals;
+    if (!connected && unchanged > 10min)
+        return 1min;
+    return std::clamp<Duration>(unchanged, 1s, connected ? 10s : 3s);
+}
+
+}  // namespace
+
+void ConnectionTests::set_targets(const std::set<Endpoint>& endpoints, TimePoint first_test) {
+    const auto is_dropped = [&](const auto& each) { return !endpoints.contains(each.first); };
+    std::erase_if(targets_, is_dropped);
+    std::erase_if(results_, is_dropped);
+    for (const Endpoint& endpoint : endpoints)
+        targets_.try_emplace(endpoint, Target{first_test});
+}
+
+std::vector<Endpoint> ConnectionTests::start_due(TimePoint now) {
+    std::vector<std::pair<TimePoint, Endpoint>> due;
+    for (const auto& [endpoint, target] : targets_)
+        if (target.due <= now && !running_.contains(endpoint))
+            due.emplace_back(target.due, endpoint);
+    std::sort(due.begin(), due.end());
+    due.resize(std::min(due.size(), max_running - running_.size()));
+    std::vector<Endpoint> started;
+    started.reserve(due.size());
+    for (const auto& each : due)
+        started.push_back(*running_.insert(each.second).first);
+    return started;
+}
+
+bool ConnectionTests::finish(TimePoint now, const Endpoint& endpoint, bool connected) {
+    running_.erase(endpoint);
+    const auto found = targets_.find(endpoint);
+    if (found == targets_.end())
+        return false;
+    Target& target = found->second;
+    const auto [result, is_first] = results_.try_emplace(endpoint, connected);
+    const bool has_changed = is_first || std::exchange(result->second, connected) != connected;
+    if (has_changed)
+        target.changed_at = now;
+    target.due = now + pause_after(connected, now - target.changed_at);
+    return has_changed;
+}
+
+TimePoint ConnectionTests::next_deadline() const {
+    TimePoint next = never;
+    if (running_.size() < max_running) {
+        for (const auto& [endpoint, target] : targets_)
+            if (target.due < next && !running_.contains(endpoint))
+                next = target.due;
+    }
+    return next;
+}
+
+bool ConnectionTests::has_found_instance() const {
+    return results_.size() == targets_.size() &&
+           std::any_of(results_.begin(), results_.end(),
+                       [](const auto& each) { return each.second; });
+}
+
+}  // namespace muster::services

@@ -1,0 +1,44 @@
+// ConnectionTests decides when to open a TCP connection to each instance whose member is in doubt
+// (docs/routing.md, "When the agent is cut off"). Pure.
+#pragma once
+
+#include <chrono>
+#include <map>
+#include <set>
+#include <vector>
+
+#include "agent/features/services/catalog.h"
+#include "swim/base/time.h"
+
+namespace muster::services {
+
+class ConnectionTests {
+public:
+    static constexpr Duration timeout = std::chrono::seconds(2);
+    static constexpr std::size_t max_running = 64;
+
+    // Replaces the endpoints to test. Those that stay keep their results, and new ones are due at
+    // `first_test`.
+    void set_targets(const std::set<Endpoint>& endpoints, TimePoint first_test);
+    // Returns the endpoints to connect to now. The caller must call finish() for each.
+    std::vector<Endpoint> start_due(TimePoint now);
+    // Returns true if results() has changed.
+    bool finish(TimePoint now, const Endpoint& endpoint, bool connected);
+    TimePoint next_deadline() const;
+
+    const TestResults& results() const { return results_; }
+    // Returns true if every target has a result, and at least one has passed.
+    bool has_found_instance() const;
+
+private:
+    struct Target {
+        TimePoint due;
+        TimePoint changed_at = {};  // when its result last changed
+    };
+
+    std::map<Endpoint, Target> targets_;
+    std::set<Endpoint> running_;  // may include former targets
+    TestResults results_;
+};
+
+}  // namespace muster::services

@@ -1,0 +1,116 @@
+#include "agent/features/services/instance.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "agent/core/cluster/tags/muster_tag.h"
+#include "agent/features/data/tag.h"
+#include "agent/features/services/published.h"
+
+namespace muster::services {
+
+bool may_have_instances(const Host& host) {
+    return (host.status != cluster::Status::Left || host.departing) &&
+           (host.published || cluster::may_have_service_tags(host.tags));
+}
+
+bool is_reachable(const Endpoint& address) {
+    return !address.is_unspecified() && !address.is_wildcard();
+}
+
+Health own_health(bool drained, bool up, std::uint32_t weight) {
+    if (drained)
+        return Health::Drained;
+    if (!up)
+        return Health::Down;
+    return weight == 0 ? Health::ZeroWeight : Health::Healthy;
+}
+
+Health health_on(const Host& host, Health own) {
+    if (host.held_out)
+        return Health::HeldOut;
+    if (host.status == cluster::Status::Leaving)
+        return Health::Leaving;
+    if (host.status != cluster::Status::Alive)
+        return Health::Failed;
+    return own;
+}
+
+SplitTags split_tags(const Host& host) {
+    const auto tags = std::make_shared<cluster::Tags>(cluster::decode_tags(host.tags));
+    SplitTags split{cluster::service_tags(*tags), tags, cluster::is_drained(*tags)};
+    if (data::find_tag(host.name, *tags))
+        tags->erase(Bytes(data::tag_name));
+    if (auto counter = tags->extract(Bytes(cluster::service_counter_tag_name)))
+        split.counter = std::move(counter.mapped());
+    for (const ServiceTag& tag : split.services)
+        tags->erase(tag.name.tag_name());
+    return split;
+}
+
+const char* reason_name(Health health) {
+    switch (health) {
+        case Health::Healthy:
+            return "";
+        case Health::HeldOut:
+            return "held-out";
+        case Health::Failed:
+            return "failed";
+        case Health::Leaving:
+            return "leaving";
+        case Health::Drained:
+            return "drained";
+        case Health::Down:
+            return "down";
+        case Health::ZeroWeight:
+            return "zero-weight";
+    }
+    return "";
+}
+
+Instance instance_of(const Host& host, bool drained, const ServiceTag& tag) {
+    return {.name = tag.name,
+            .member = Bytes(host.name),
+            .endpoint = tag.endpoint(host.endpoint),
+            .weight = tag.weight,
+            .health = health_on(host, own_health(drained, tag.up, tag.weight)),
+            .suspect = host.suspect};
+}
+
+std::vector<Instance> instances_of(const Host& host) {
+    return instances_of(host,
+                        host.published ? host.published->extras() : std::vector<ServiceTag>());
+}
+
+std::vector<Instance> instances_of(const Host& host, const std::vector<ServiceTag>& extras) {
+    if (host.status == cluster::Status::Left || (extras.empty() && !may_have_instances(host)))
+        return {};
+    const SplitTags split = split_tags(host);
+    const auto by_name = [](const ServiceTag& a, const ServiceTag& b) { return a.name < b.name; };
+    std::vector<ServiceTag> all;
+    std::set_union(split.services.begin(), split.services.end(), extras.begin(), extras.end(),
+                   std::back_inserter(all), by_name);
+    std::vector<Instance> instances;
+    for (const ServiceTag& tag : all) {
+        Instance instance = instance_of(host, split.drained, tag);
+        instance.tags = split.others;
+        instance.extra =
+            !std::binary_search(split.services.begin(), split.services.end(), tag, by_name);
+        if (is_reachable(instance.endpoint))
+            instances.push_back(std::move(instance));
+    }
+    return instances;
+}
+
+bool serves(const Host& host, BytesView service, const cluster::Tags& required) {
+    const auto [first, last] =
+        host.published ? host.published->section.range(service) : Section().range(service);
+    if (first == last && host.tags.find(service) == BytesView::npos)
+        return false;
+    const std::vector<Instance> instances = instances_of(host);
+    return std::any_of(instances.begin(), instances.end(), [&](const Instance& each) {
+        return each.name.service == service && each.healthy() && each.has_tags(required);
+    });
+}
+
+}  // namespace muster::services

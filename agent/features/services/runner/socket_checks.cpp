@@ -1,0 +1,180 @@
+#include "agent/features/services/runner/socket_checks.h"
+
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <array>
+#include <asio/io_context.hpp>
+#include <asio/write.hpp>
+#include <cerrno>
+#include <utility>
+
+#include "agent/features/services/http_check.h"
+#include "agent/features/services/runner/http_response.h"
+#include "agent/platform/net/sockets.h"
+#include "agent/platform/os/descriptor.h"
+#include "swim/base/errno_text.h"
+
+namespace muster::services {
+
+// One connection. Its pending handlers own it. It never reads asynchronously, so that poll() can
+// take a result before the loop does.
+class SocketChecks::Run : public std::enable_shared_from_this<Run> {
+public:
+    Run(asio::io_context& io, const CheckSpec& spec, std::vector<Endpoint> targets, CheckDone done)
+        : socket_(io),
+          untried_(std::move(targets)),
+          request_(spec.kind == CheckKind::Http ? http_request(spec, untried_.front()) : ""),
+          done_(std::move(done)),
+          response_(spec) {}
+
+    // Connects to the next target.
+    void connect() {
+        target_ = untried_.front().plain();
+        untried_.erase(untried_.begin());
+        remote_ = {net::to_socket(target_, !target_.is_ipv4()).address, target_.port()};
+        // Asio would open the socket without SOCK_CLOEXEC.
+        os::Descriptor opened(::socket(remote_.protocol().family(), SOCK_STREAM | SOCK_CLOEXEC, 0));
+        if (!opened)
+            return try_next(errno);
+        std::error_code error;
+        socket_.assign(remote_.protocol(), opened.get(), error);
+        if (error)
+            return try_next(error.value());
+        (void)opened.release();
+        socket_.non_blocking(true, error);
+        socket_.async_connect(remote_, [self = shared_from_this(),
+                                        left = untried_.size()](const std::error_code& result) {
+            if (left == self->untried_.size())  // poll() may have moved on to the next target
+                self->on_connect(result.value());
+        });
+    }
+
+    void poll() {
+        if (connected_)
+            return read();
+        int failure = 0;
+        socklen_t size = sizeof failure;
+        (void)::getsockopt(socket_.native_handle(), SOL_SOCKET, SO_ERROR, &failure, &size);
+        std::error_code unconnected;
+        socket_.remote_endpoint(unconnected);
+        if (failure != 0 || !unconnected)
+            on_connect(failure);
+    }
+
+    // Reports `result`, unless one has been reported, and closes the connection.
+    void finish(std::optional<CheckResult> result) {
+        if (const CheckDone done = close())
+            done(std::move(result));
+    }
+
+    // Returns the callback, which this object will no longer call.
+    CheckDone close() {
+        std::error_code ignored;
+        socket_.close(ignored);
+        return std::exchange(done_, nullptr);
+    }
+
+private:
+    void try_next(int failure) {
+        if (untried_.empty())
+            return fail("connect to", failure);
+        std::error_code ignored;
+        socket_.close(ignored);
+        connected_ = false;
+        connect();
+    }
+
+    void on_connect(int failure) {
+        if (std::exchange(connected_, true) || !socket_.is_open())
+            return;
+        // If nothing listens on a local port in the ephemeral range, a socket can connect to
+        // itself.
+        if (std::error_code ignored; failure == 0 && socket_.local_endpoint(ignored) == remote_) {
+            socket_.set_option(asio::socket_base::linger(true, 0), ignored);  // frees the port
+            failure = ECONNREFUSED;
+        }
+        if (failure != 0)
+            return try_next(failure);
+        if (request_.empty())
+            return finish({{true, "connected to " + target_.to_string()}});
+        asio::async_write(
+            socket_, asio::buffer(request_),
+            [self = shared_from_this()](const std::error_code& error, std::size_t /*size*/) {
+                error ? self->fail("send to", error.value()) : self->await_response();
+            });
+    }
+
+    void await_response() {
+        if (!socket_.is_open())
+            return;
+        socket_.async_wait(asio::socket_base::wait_read,
+                           [self = shared_from_this()](const std::error_code& /*error*/) {
+                               self->read();
+                               self->await_response();
+                           });
+    }
+
+    void read() {
+        std::array<char, 4096> buffer{};
+        std::error_code error;
+        const std::size_t size = socket_.read_some(asio::buffer(buffer), error);
+        if (error == asio::error::would_block)
+            return;
+        if (error && error != asio::error::eof)
+            return fail("read from", error.value());
+        response_.feed({buffer.data(), size});
+        if (done_ && response_.result())
+            std::exchange(done_, nullptr)(response_.result());
+        if (response_.is_complete())
+            finish(std::nullopt);
+    }
+
+    void fail(const std::string& action, int error) {
+        finish(
+            {{false, "cannot " + action + " " + target_.to_string() + ": " + errno_text(error)}});
+    }
+
+    asio::ip::tcp::socket socket_;
+    std::vector<Endpoint> untried_;
+    Endpoint target_;
+    asio::ip::tcp::endpoint remote_;
+    const std::string request_;
+    CheckDone done_;  // null once it has been called
+    bool connected_ = false;
+    HttpResponse response_;
+};
+
+SocketChecks::~SocketChecks() {
+    for (const auto& [deadline, weak] : runs_)
+        if (const auto run = weak.lock())
+            run->close();
+}
+
+void SocketChecks::start(const CheckSpec& spec, std::vector<Endpoint> targets, TimePoint deadline,
+                         CheckDone done) {
+    const auto run = std::make_shared<Run>(io_, spec, std::move(targets), std::move(done));
+    runs_.emplace(deadline, run);
+    run->connect();
+}
+
+void SocketChecks::poll(TimePoint now) {
+    for (auto each = runs_.begin(); each != runs_.end() && each->first <= now; ++each)
+        if (const auto run = each->second.lock())
+            run->poll();
+}
+
+void SocketChecks::tick(TimePoint now) {
+    std::erase_if(runs_, [](const auto& each) { return each.second.expired(); });
+    while (!runs_.empty() && runs_.begin()->first <= now)
+        runs_.extract(runs_.begin()).mapped().lock()->finish(std::nullopt);
+}
+
+TimePoint SocketChecks::next_deadline() const {
+    for (const auto& [deadline, run] : runs_)
+        if (!run.expired())
+            return deadline;
+    return never;
+}
+
+}  // namespace muster::services

@@ -1,0 +1,39 @@
+#include "agent/features/services/spec.h"
+
+#include <algorithm>
+
+#include "agent/platform/format/input.h"
+
+namespace muster::services {
+
+const char* to_string(CheckKind kind) {
+    static constexpr const char* names[] = {"tcp", "http", "command", "ttl", "attached", "none"};
+    return names[static_cast<std::size_t>(kind)];
+}
+
+Bytes hide_secrets(const CheckSpec& spec, BytesView text) {
+    // Secrets may overlap, so all are marked before any is replaced.
+    std::vector<bool> is_secret(text.size());
+    const auto mark = [&](BytesView secret) {
+        if (secret.size() < 4)
+            return;
+        for (std::size_t at = 0; (at = text.find(secret, at)) != BytesView::npos;
+             at += secret.size()) {
+            std::fill_n(is_secret.begin() + static_cast<std::ptrdiff_t>(at), secret.size(), true);
+        }
+    };
+    for (const auto& [name, value] : spec.environment)
+        mark(value);
+    for (const auto& [name, value] : spec.headers)
+        if (format::keyword(name) != "host")
+            mark(value);
+    Bytes hidden;
+    for (std::size_t i = 0; i < text.size(); ++i)
+        if (!is_secret[i])
+            hidden += text[i];
+        else if (i == 0 || !is_secret[i - 1])
+            hidden += "***";
+    return hidden;
+}
+
+}  // namespace muster::services

@@ -1,0 +1,22 @@
+// What the local API needs to show and to reload the configuration.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "agent/frontends/api/protocol/status.h"
+#include "swim/base/result.h"
+
+namespace muster::api {
+
+class ConfigBackend {
+public:
+    virtual ~ConfigBackend() = default;
+
+    // Returns the configuration in effect, without secrets.
+    virtual const std::vector<ConfigEntry>& configuration() const = 0;
+    // Reads the configuration again and applies what can change at run time.
+    virtual Result<ReloadReply> reload() = 0;
+};
+
+}  // namespace muster::api

@@ -1,0 +1,27 @@
+// What the local API needs to read the history and to explain a member's state.
+#pragma once
+
+#include <functional>
+
+#include "agent/features/history/explain.h"
+#include "agent/features/history/query.h"
+#include "swim/base/bytes.h"
+#include "swim/base/result.h"
+
+namespace muster::api {
+
+class HistoryBackend {
+public:
+    virtual ~HistoryBackend() = default;
+
+    // Reads one page of changes from the journal.
+    virtual void changes(const history::Query& query,
+                         std::function<void(const Result<history::Page>&)> done) = 0;
+    // Reconstructs the member list at a point in the past.
+    virtual void members_at(const history::PointInTime& when,
+                            std::function<void(const Result<history::PastSnapshot>&)> done) = 0;
+    // Returns the agent's current knowledge of a member.
+    virtual history::LiveStatus live(const Bytes& member) const = 0;
+};
+
+}  // namespace muster::api

@@ -1,0 +1,117 @@
+// The journal's thread answers these requests, so only the requesting client waits.
+#include "agent/frontends/api/protocol/history.h"
+
+#include "agent/features/history/explain.h"
+#include "agent/frontends/api/handlers/all.h"
+#include "agent/frontends/api/handlers/member_list_cache.h"
+
+namespace muster::api {
+
+namespace {
+
+std::vector<history::ChangeRecord> records_of(const std::vector<history::Change>& changes) {
+    std::vector<history::ChangeRecord> records;
+    records.reserve(changes.size());
+    for (const history::Change& change : changes)
+        records.push_back(record_of(change));
+    return records;
+}
+
+void list_changes(Backend& backend, const HistoryRequest& request, const Call<HistoryReply>& call) {
+    history::Query query;
+    query.from = request.from;
+    query.since_ns = request.since_ns;
+    query.member = request.member;
+    if (request.limit != 0)
+        query.limit = request.limit;
+    backend.history.changes(query, call.then([call](const Result<history::Page>& page) {
+        if (!page)
+            return call.fail(history_unreadable(page.error()));
+        call.reply({records_of(page->changes), page->oldest, page->newest, page->next, page->more});
+    }));
+}
+
+cluster::Status status_of(history::MemberState state) {
+    switch (state) {
+        case history::MemberState::Alive:
+        case history::MemberState::Suspect:
+            return cluster::Status::Alive;
+        case history::MemberState::Left:
+            return cluster::Status::Left;
+        case history::MemberState::Failed:
+            return cluster::Status::Failed;
+        case history::MemberState::None:
+            break;
+    }
+    return cluster::Status::None;
+}
+
+void list_past_members(Backend& backend, const MembersAtRequest& request,
+                       const Call<MembersReply>& call) {
+    const auto done = [&backend, call](const Result<history::PastSnapshot>& past) {
+        if (!past)
+            return call.fail(history_unreadable(past.error()));
+        if (!past->unavailable_reason.empty())
+            return call.fail(past->unavailable_reason);
+        std::vector<MemberRecord> records;
+        records.reserve(past->members.size());
+        for (const auto& [name, entry] : past->members) {
+            records.push_back({.name = name,
+                               .endpoint = entry.endpoint,
+                               .tags = entry.tags,
+                               .versions = entry.versions,
+                               .status = status_of(entry.state),
+                               .suspect = entry.state == history::MemberState::Suspect,
+                               .incarnation = entry.incarnation,
+                               .since_ns = entry.since_ns,
+                               .self = name == backend.members.self()});
+        }
+        call.reply_encoded(encode_members(records, past->seq, call.caller().encoding()));
+    };
+    backend.history.members_at({.seq = request.seq, .wall_ns = request.time_ns.value_or(0)},
+                               call.then(done));
+}
+
+// A member that is still listed can be explained in part without the journal.
+void explain_member(Backend& backend, const ExplainRequest& request,
+                    const Call<ExplainReply>& call) {
+    history::Query query;
+    query.member = request.member;
+    query.limit = history::max_explained_changes;
+    query.newest = true;
+    const auto done = [&backend, call, member = request.member](const Result<history::Page>& page) {
+        std::optional<history::Explanation> explanation =
+            history::explain(member, page ? page->changes : std::vector<history::Change>(),
+                             backend.history.live(member),
+                             {.self = backend.members.self(),
+                              .now_ns = backend.status.wall_time(backend.status.now())});
+        if (!page && !explanation)
+            return call.fail(history_unreadable(page.error()));
+        if (!explanation) {
+            return call.fail("no member '" + format::printable(member) +
+                             "' in the member list or the history (see `muster members`)");
+        }
+        if (!page) {
+            explanation->sentences.push_back(
+                "The cause is unknown because the history cannot be read: " + page.error().text +
+                ".");
+        }
+        call.reply({explanation->member, explanation->status, explanation->since_ns,
+                    explanation->sentences, records_of(explanation->evidence)});
+    };
+    backend.history.changes(query, call.then(done));
+}
+
+}  // namespace
+
+Error history_unreadable(const Error& cause) {
+    return {"the history cannot be read: " + cause.text, ErrorCode::HistoryUnreadable};
+}
+
+void add_history_handlers(Router& router, Backend& backend) {
+    router.add(commands::history, list_changes, backend);
+    router.add(commands::members_at, list_past_members, backend);
+    router.add(commands::explain, explain_member, backend);
+}
+
+}  // namespace muster::api

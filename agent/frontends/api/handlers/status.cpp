@@ -1,0 +1,67 @@
+#include "agent/frontends/api/protocol/status.h"
+
+#include "agent/frontends/api/handlers/all.h"
+
+namespace muster::api {
+
+namespace {
+
+std::string encode_stats(const Stats& stats, const std::vector<std::string>& warnings,
+                         std::uint64_t index, format::Encoding encoding) {
+    std::string body;
+    const std::unique_ptr<format::Encoder> encoder = format::make_encoder(encoding, body);
+    encoder->begin_body(stats.size() + (encoder->extended() ? 2 : 0));
+    if (encoder->extended()) {
+        encoder->uint_field("Index", index);
+        encoder->text_list_field("Warnings", warnings);
+    }
+    for (const auto& [section, values] : stats) {
+        encoder->key(section);
+        encoder->text_map(std::vector<format::TextPair>(values.begin(), values.end()));
+    }
+    encoder->end_body();
+    return body;
+}
+
+// The sections that a Serf agent reports (docs/protocol/rpc.md section 4.13).
+bool is_serf_section(std::string_view name) {
+    return name == "agent" || name == "runtime" || name == "serf" || name == "tags" ||
+           name == "event_handlers";
+}
+
+void report_stats(Backend& backend, NoBody, const Call<StatsReply>& call) {
+    call.caller().yield();  // this counts all members
+    Stats stats = backend.status.stats();
+    if (!call.caller().extended() && call.caller().config().serf_stats)
+        std::erase_if(stats, [](const auto& section) { return !is_serf_section(section.first); });
+    call.reply_encoded(std::make_shared<std::string>(encode_stats(
+        stats, backend.status.warnings(), backend.members.index(), call.caller().encoding())));
+}
+
+void report_findings(StatusBackend& status, NoBody, const Call<DoctorReply>& call) {
+    call.caller().yield();  // this walks all members several times
+    call.reply({status.findings()});
+}
+
+void report_config(ConfigBackend& config, NoBody, const Call<ConfigReply>& call) {
+    call.reply({config.configuration()});
+}
+
+void reload_config(ConfigBackend& config, NoBody, const Call<ReloadReply>& call) {
+    const Result<ReloadReply> reloaded = config.reload();
+    reloaded ? call.reply(*reloaded) : call.fail(reloaded.error());
+}
+
+}  // namespace
+
+void add_status_handlers(Router& router, Backend& backend) {
+    router.add(commands::stats, report_stats, backend).error_body =
+        [&backend](format::Encoding encoding) {
+            return encode_stats({}, {}, backend.members.index(), encoding);
+        };
+    router.add(commands::doctor, report_findings, backend.status);
+    router.add(commands::config, report_config, backend.config);
+    router.add(commands::reload, reload_config, backend.config);
+}
+
+}  // namespace muster::api

@@ -1,0 +1,165 @@
+// A watch sends each change once and in order. It queues nothing: it keeps only its position, and
+// reads the next page of the journal when the client has room for it. If retention overtakes a slow
+// client, the client is told which changes it missed.
+#include "agent/frontends/api/protocol/watch.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "agent/frontends/api/handlers/all.h"
+#include "agent/frontends/api/handlers/read_limiter.h"
+#include "agent/frontends/api/protocol/errors.h"
+
+namespace muster::api {
+
+namespace {
+
+// The watches of one connection.
+class Watches final : public SessionState, public std::enable_shared_from_this<Watches> {
+public:
+    struct Watch {
+        std::uint64_t seq = 0;  // of its request and of its records
+        hooks::EventSet events;
+        std::string journal;          // the journal's id
+        std::uint64_t next = 1;       // the next change to examine
+        std::uint64_t remaining = 0;  // changes until it ends; 0 for no limit
+        std::uint64_t reported = 1;   // the position that the client knows
+        bool reading = false;
+    };
+
+    Watches(ReadLimiter& reader, Caller& caller) : reader_(&reader), caller_(&caller) {}
+
+    // Returns why there can be no new watch with this Seq, if so.
+    std::optional<std::string_view> check(std::uint64_t seq) const {
+        if (watches_.size() >= 8)
+            return "this connection has 8 watches, which is the limit: end one with `stop`";
+        const auto has_seq = [seq](const auto& watch) { return watch->seq == seq; };
+        if (std::any_of(watches_.begin(), watches_.end(), has_seq))
+            return errors::duplicate_stream;
+        return std::nullopt;
+    }
+    // REQUIRES: check() has passed, and the request has been answered.
+    void add(Watch watch, std::uint64_t newest) {
+        newest_ = newest;
+        watch.reported = watch.next;
+        read_page(watches_.emplace_back(std::make_shared<Watch>(std::move(watch))));
+    }
+
+    bool is_active() const override { return !watches_.empty(); }
+    void resume() override {
+        const std::vector<std::shared_ptr<Watch>> watches = watches_;  // one may end meanwhile
+        for (const std::shared_ptr<Watch>& watch : watches)
+            read_page(watch);
+    }
+    bool awaits(const history::Change& change) const override {
+        return std::any_of(watches_.begin(), watches_.end(),
+                           [&](const auto& watch) { return watch->events.awaits(change); });
+    }
+    void on_written(std::uint64_t newest) override {
+        newest_ = newest;
+        resume();
+    }
+    void stop(std::uint64_t seq) override {
+        std::erase_if(watches_, [seq](const auto& watch) { return watch->seq == seq; });
+    }
+
+private:
+    static constexpr std::uint64_t page_size = 64;
+    // The position is reported after this many filtered changes, so that a client that reconnects
+    // later asks for a change that is still retained.
+    static constexpr std::uint64_t report_interval = 256;
+
+    void read_page(const std::shared_ptr<Watch>& watch);
+    void send_page(const std::shared_ptr<Watch>& watch, const Result<history::Page>& page);
+    // Sends a record, after which the client knows that the watch continues at `next`.
+    void send(Watch& watch, const WatchRecord& record, std::uint64_t next) {
+        caller_->send_record(watch.seq, encode(record, caller_->encoding()), {});
+        watch.next = watch.reported = next;
+    }
+    void end(const Watch& watch, const Error& error) {
+        caller_->send_record(watch.seq, encode(NoBody{}, caller_->encoding()), error);
+        stop(watch.seq);
+    }
+
+    ReadLimiter* reader_;
+    Caller* caller_;
+    std::vector<std::shared_ptr<Watch>> watches_;
+    std::uint64_t newest_ = 0;
+};
+
+void Watches::read_page(const std::shared_ptr<Watch>& watch) {
+    if (watch->reading || watch->next > newest_ || caller_->sink().congested())
+        return;
+    watch->reading = true;
+    history::Query query;
+    query.from = watch->next;
+    query.limit = page_size;
+    query.is_watch = true;
+    reader_->read(query,
+                  [weak = weak_from_this(), weak_watch = std::weak_ptr(watch)](const auto& page) {
+                      const std::shared_ptr<Watches> self = weak.lock();
+                      const std::shared_ptr<Watch> still_running = weak_watch.lock();
+                      if (self && still_running)
+                          self->send_page(still_running, page);
+                  });
+}
+
+void Watches::send_page(const std::shared_ptr<Watch>& watch, const Result<history::Page>& page) {
+    watch->reading = false;
+    if (!page)
+        return end(*watch, page.error());
+    if (page->journal != watch->journal)
+        return end(*watch, {"the journal was replaced by a new one; start a new watch"});
+    newest_ = page->newest;
+    if (watch->next < page->oldest)
+        send(*watch, {.gap = WatchRecord::Gap{watch->next, page->oldest - 1}}, page->oldest);
+    for (const history::Change& change : page->changes) {
+        if (!watch->events.contains(change.kind, change.subject))
+            continue;
+        send(*watch, {.change = record_of(change)}, change.seq + 1);
+        if (watch->remaining != 0 && --watch->remaining == 0) {
+            send(*watch, {.next = watch->next, .done = true}, watch->next);
+            return stop(watch->seq);
+        }
+    }
+    watch->next = std::max(watch->next, page->next);
+    if (watch->next - watch->reported >= report_interval)
+        send(*watch, {.next = watch->next, .done = false}, watch->next);
+    read_page(watch);
+}
+
+// A client can be ahead of the journal if it received changes that the host then lost.
+std::uint64_t first_change(const std::optional<std::uint64_t>& from, const history::Page& page) {
+    if (!from)
+        return page.newest + 1;
+    return *from == 0 ? page.oldest : std::min(*from, page.newest + 1);
+}
+
+void start_watch(ReadLimiter& reader, const WatchRequest& request, const Call<WatchReply>& call) {
+    const Result<hooks::EventSet> events = watched_events(request.on);
+    if (!events)
+        return call.fail("watch: field On: " + events.error().text);
+    Watches& watches = *call.caller().state<Watches>(reader, call.caller());
+    const std::uint64_t seq = call.header().seq;
+    if (const auto error = watches.check(seq))
+        return call.fail(*error);
+    history::Query query;
+    query.from = request.from.value_or(0);
+    query.limit = 1;
+    reader.read(
+        query, call.then([&watches, call, seq, request, events](const Result<history::Page>& page) {
+            if (!page)
+                return call.fail(page.error());
+            const std::uint64_t from = first_change(request.from, *page);
+            call.reply({page->journal, from, page->oldest_under_id, page->newest});
+            watches.add({seq, *events, page->journal, from, request.limit}, page->newest);
+        }));
+}
+
+}  // namespace
+
+void add_watch_handler(Router& router, Backend& backend) {
+    router.add(commands::watch, start_watch, router.make<ReadLimiter>(backend.history));
+}
+
+}  // namespace muster::api

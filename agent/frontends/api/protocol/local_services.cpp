@@ -1,0 +1,49 @@
+#include "agent/frontends/api/protocol/local_services.h"
+
+#include "agent/features/services/description.h"
+
+namespace muster::api {
+
+Result<void> check_instance_name(const Bytes& name, const Bytes& id) {
+    if (auto result = cluster::validate_service_name(name); !result || id.empty())
+        return result;
+    return cluster::validate_service_name(id, "instance ID");
+}
+
+Result<void> check_port_or_weight(std::uint64_t port, std::uint64_t weight) {
+    if (port > 65535)
+        return Error{"field Port: expected 1 to 65535, got " + std::to_string(port)};
+    if (weight > cluster::max_service_weight)
+        return Error{"field Weight: expected 0 to 100, got " + std::to_string(weight)};
+    return {};
+}
+
+Result<void> ServiceAttachRequest::validate() const {
+    if (auto result = check_instance_name(name, id); !result)
+        return result;
+    if (auto result = services::validate({instance_tags, meta}); !result)
+        return result;
+    return check_port_or_weight(port, weight.value_or(1));
+}
+
+services::AttachTerms ServiceAttachRequest::terms() const {
+    services::AttachTerms all{.port = static_cast<std::uint16_t>(port),
+                              .description = {instance_tags, meta}};
+    if (weight)
+        all.weight = static_cast<std::uint32_t>(*weight);
+    return all;
+}
+
+Result<void> ServiceReportRequest::validate() const {
+    if (auto result = check_instance_name(name, id); !result)
+        return result;
+    if (!up)
+        return Error{"field Up is missing (true or false)"};
+    if (note.size() > max_note_size) {
+        return Error{"field Note: at most " + std::to_string(max_note_size) +
+                     " bytes are allowed, got " + std::to_string(note.size())};
+    }
+    return {};
+}
+
+}  // namespace muster::api

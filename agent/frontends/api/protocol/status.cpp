@@ -1,0 +1,95 @@
+#include "agent/frontends/api/protocol/status.h"
+
+#include <charconv>
+
+namespace muster::api {
+
+namespace {
+
+const format::TextMap& section_of(const StatsReply& reply, std::string_view name) {
+    static const format::TextMap none;
+    const auto found = reply.sections.find(name);
+    return found != reply.sections.end() ? found->second : none;
+}
+
+// Accepts only the canonical form, so that "007" stays text.
+std::optional<std::uint64_t> as_number(std::string_view text) {
+    std::uint64_t number = 0;
+    const auto result = std::from_chars(text.data(), text.data() + text.size(), number);
+    const bool complete = result.ec == std::errc() && result.ptr == text.data() + text.size();
+    const bool canonical = text.size() == 1 || !text.starts_with('0');
+    return complete && canonical ? std::optional(number) : std::nullopt;
+}
+
+void write_section(format::JsonEncoder& json, std::string_view name,
+                   const format::TextMap& section) {
+    // The values of these sections are text even if they look like numbers.
+    const bool is_text = name == "agent" || name == "tags" || name == "event_handlers" ||
+                         name == "view" || name == "ring_fingerprints";
+    json.key(name);
+    json.begin_map(0);
+    for (const auto& [key, value] : section)
+        if (const auto number = is_text ? std::nullopt : as_number(value))
+            json.uint_field(key, *number);
+        else
+            json.text_field(key, value);
+    json.end_map();
+}
+
+}  // namespace
+
+void StatsReply::read(RecordReader& reader) {
+    read_value(reader, "Index", index);
+    read_value(reader, "Warnings", warnings);
+    if (const Value::Map* entries = reader.record().map()) {
+        for (const Value::Field& entry : *entries)
+            if (entry.value.map() != nullptr)
+                reader.read(entry.key, sections[entry.key]);
+    }
+}
+
+std::string stat(const StatsReply& reply, std::string_view section, std::string_view key) {
+    const format::TextMap& values = section_of(reply, section);
+    const auto found = values.find(key);
+    return found != values.end() ? found->second : "";
+}
+
+std::optional<std::uint64_t> stat_number(const StatsReply& reply, std::string_view section,
+                                         std::string_view key) {
+    return as_number(stat(reply, section, key));
+}
+
+format::TextMap member_counts(const StatsReply& reply) {
+    if (const format::TextMap& counts = section_of(reply, "members"); !counts.empty())
+        return counts;
+    const auto all = stat_number(reply, "serf", "members");
+    const auto failed = stat_number(reply, "serf", "failed");
+    const auto left = stat_number(reply, "serf", "left");
+    if (!all || !failed || !left || *failed + *left > *all)
+        return {};
+    return {{"alive", std::to_string(*all - *failed - *left)},
+            {"failed", std::to_string(*failed)},
+            {"left", std::to_string(*left)}};
+}
+
+std::string to_json(const StatsReply& reply) {
+    return json_object([&](format::JsonEncoder& json) {
+        json_field(json, "node", stat(reply, "agent", "name"), Field::JsonNullIfEmpty);
+        json_field(json, "version", stat(reply, "runtime", "version"), Field::JsonNullIfEmpty);
+        json_field(json, "index", reply.index);
+        write_section(json, "members", member_counts(reply));
+        if (reply.sections.contains("rejected")) {
+            write_section(json, "rejected", section_of(reply, "rejected"));
+        } else {
+            json.key("rejected");
+            json.nil();
+        }
+        json_field(json, "health", stat_number(reply, "serf", "health_score"));
+        json_field(json, "warnings", reply.warnings.value_or(std::vector<Bytes>()));
+        for (const auto& [name, values] : reply.sections)
+            if (name != "members" && name != "rejected")
+                write_section(json, name, values);
+    });
+}
+
+}  // namespace muster::api

@@ -1,0 +1,83 @@
+// Commands about the agent itself: its counters, its problems and its configuration.
+#pragma once
+
+#include "agent/frontends/api/protocol/command.h"
+
+namespace muster::api {
+
+// Sections of name/value pairs. The optional fields are absent in a Serf agent's reply.
+struct StatsReply {
+    std::optional<std::uint64_t> index = {};
+    std::optional<std::vector<Bytes>> warnings = {};
+    std::map<Bytes, format::TextMap, std::less<>> sections = {};
+
+    void read(RecordReader& reader);
+};
+
+// Returns one value, or an empty string if the reply lacks it.
+std::string stat(const StatsReply& reply, std::string_view section, std::string_view key);
+std::optional<std::uint64_t> stat_number(const StatsReply& reply, std::string_view section,
+                                         std::string_view key);
+// Returns the number of members by status. For a Serf agent it derives them from its totals.
+format::TextMap member_counts(const StatsReply& reply);
+std::string to_json(const StatsReply& reply);
+
+// One problem that `muster doctor` reports.
+struct Finding {
+    std::string finding = {};
+    std::string evidence = {};
+    std::string remedy = {};
+
+    Fields fields() {
+        return {{"Finding", "finding", finding},
+                {"Evidence", "evidence", evidence},
+                {"Remedy", "remedy", remedy}};
+    }
+};
+
+struct DoctorReply {
+    std::vector<Finding> findings = {};
+
+    Fields fields() { return {{"Findings", "findings", findings}}; }
+};
+
+// The effective value of one option and its origin, as text for the operator.
+struct ConfigEntry {
+    std::string key = {};     // "bind", "swim.probe_interval", "tag.role", "hook.page"
+    std::string value = {};   // "" if unset; "(secret)" if redacted
+    std::string source = {};  // "default", "profile", "file", "environment", "flag"
+    std::string where = {};   // "FILE:LINE", the variable or the flag; "" for a default
+
+    Fields fields() {
+        return {{"Key", "key", key},
+                {"Value", "value", value},
+                {"Source", "source", source},
+                {"Where", "where", where}};
+    }
+    bool operator==(const ConfigEntry&) const = default;
+};
+
+struct ConfigReply {
+    std::vector<ConfigEntry> entries = {};
+
+    Fields fields() { return {{"Entries", entries}}; }
+};
+
+// The outcome of a reload, as human-readable phrases.
+struct ReloadReply {
+    std::vector<std::string> changed = {};        // now in effect
+    std::vector<std::string> needs_restart = {};  // in effect only after a restart
+
+    Fields fields() {
+        return {{"Changed", "changed", changed}, {"NeedsRestart", "needs_restart", needs_restart}};
+    }
+};
+
+namespace commands {
+inline constexpr Command<NoBody, StatsReply> stats{"stats", Read, Serf | WaitsForIndex};
+inline constexpr Command<NoBody, DoctorReply> doctor{"doctor", Read};
+inline constexpr Command<NoBody, ConfigReply> config{"config", Read};
+inline constexpr Command<NoBody, ReloadReply> reload{"reload", Write};
+}  // namespace commands
+
+}  // namespace muster::api

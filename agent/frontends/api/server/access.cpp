@@ -1,0 +1,23 @@
+#include "agent/frontends/api/server/access.h"
+
+#include <algorithm>
+
+namespace muster::api {
+
+Access unix_access(uid_t peer, uid_t owner, const std::vector<uid_t>& writers) {
+    Access access;
+    access.uid = peer;
+    access.json = true;
+    access.may_change = peer == 0 || peer == owner ||
+                        std::find(writers.begin(), writers.end(), peer) != writers.end();
+    if (!access.may_change) {
+        std::string allowed =
+            owner == 0 ? "only root, which runs musterd,"
+                       : "only root and uid " + std::to_string(owner) + ", which runs musterd,";
+        access.denial = std::move(allowed) + " may use this command, not uid " +
+                        std::to_string(peer) + " (use sudo)";
+    }
+    return access;
+}
+
+}  // namespace muster::api

@@ -1,0 +1,343 @@
+#include "agent/frontends/api/server/server.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <asio/io_context.hpp>
+#include <asio/ip/tcp.hpp>
+#include <asio/local/stream_protocol.hpp>
+#include <asio/steady_timer.hpp>
+#include <chrono>
+#include <list>
+#include <memory>
+#include <set>
+#include <utility>
+
+#include "agent/frontends/api/server/listeners.h"
+#include "agent/frontends/api/server/rpc_session.h"
+#include "agent/frontends/api/server/socket_connection.h"
+#include "agent/platform/os/clock.h"
+#include "agent/platform/os/socket.h"
+#include "swim/base/errno_text.h"
+
+namespace muster::api {
+
+namespace {
+
+using UnixProtocol = asio::local::stream_protocol;
+using Tcp = asio::ip::tcp;
+
+// How long to stop accepting after an error, such as running out of descriptors.
+constexpr auto accept_pause = std::chrono::milliseconds(100);
+
+bool is_lock_user(const ServerConfig& config, const PeerCredentials& peer) {
+    if (std::count(config.lock_users.begin(), config.lock_users.end(), peer.uid) > 0)
+        return true;
+    const std::vector<gid_t>& groups = peer.groups;
+    return std::find_first_of(groups.begin(), groups.end(), config.lock_groups.begin(),
+                              config.lock_groups.end()) != groups.end();
+}
+
+}  // namespace
+
+struct Server::Impl final : ConnectionOwner, events::Subscriber {
+    Impl(asio::io_context& io, Application served, ServerConfig settings)
+        : loop(io), application(std::move(served)), config(std::move(settings)) {}
+
+    ServerContext context() { return {application, config, stats}; }
+
+    template <class Acceptor>
+    void accept(Acceptor& acceptor, asio::steady_timer& pause);
+    void pause_accepting(asio::steady_timer& pause, std::function<void()> then) const;
+    // `peer` is null for a TCP client.
+    void admit(SocketConnection::Socket socket, const PeerCredentials* peer);
+    void begin(SocketConnection::Socket socket, Access access, SocketConnection::Client client);
+    void log(const Notice& notice) const;
+    std::size_t count_waiters() const;
+
+    // ConnectionOwner
+    std::span<char> read_buffer() override { return {buffer.get(), buffer_size}; }
+    void enforce_output_limit() override;
+    void ended(const std::shared_ptr<SocketConnection>& connection, const char* reason) override;
+
+    // Subscriber. Sessions only queue output in these calls, so no connection ends during them.
+    void on_event(const events::Event& event) override;
+    void on_view(std::uint64_t index) override;
+    void on_written(std::uint64_t newest) override;
+    bool wants_ring_changes() const override;
+    bool may_answer(BytesView query) const override;
+    bool awaits(const history::Change& change) const override;
+    void on_log(LogLevel level, std::int64_t wall_ns, std::string_view text) override;
+
+    asio::io_context& loop;
+    Application application;
+    ServerConfig config;
+    ServerStats stats;
+    // Left uninitialised, so that its unused pages are never touched.
+    static constexpr std::size_t buffer_size = 64 * 1024;
+    std::unique_ptr<char[]> buffer = std::make_unique_for_overwrite<char[]>(buffer_size);
+    UnixProtocol::acceptor unix_acceptor{loop};
+    Tcp::acceptor tcp_acceptor{loop};
+    asio::steady_timer unix_pause{loop};
+    asio::steady_timer tcp_pause{loop};
+    UnixListener unix_listener;
+    // Oldest first. Of two clients with equally much unread, enforce_output_limit() then drops the
+    // older one, not the one that has only just been sent its reply.
+    std::list<std::shared_ptr<SocketConnection>> connections;
+    bool subscribed = false;
+    // Completion handlers hold a weak pointer to this, which expires in stop().
+    std::shared_ptr<Impl*> self = std::make_shared<Impl*>(this);
+};
+
+Server::Server(asio::io_context& loop, Application application, ServerConfig config)
+    : impl_(std::make_unique<Impl>(loop, std::move(application), std::move(config))) {}
+
+Server::~Server() {
+    stop();
+}
+
+Result<void> Server::start() {
+    Impl& impl = *impl_;
+    if (!impl.config.path.empty()) {
+        Result<UnixListener> listener = listen_unix(impl.config.path, impl.config.mode, "--api");
+        if (!listener)
+            return listener.error();
+        impl.unix_listener = *listener;
+        impl.unix_acceptor.assign(UnixProtocol(), listener->descriptor);
+    }
+    if (impl.config.rpc) {
+        const Result<int> listener = listen_tcp(*impl.config.rpc, !impl.config.auth_key.empty());
+        if (!listener) {
+            stop();
+            return listener.error();
+        }
+        const bool v4 = os::local_endpoint(*listener).ip().size() == 4;
+        impl.tcp_acceptor.assign(v4 ? Tcp::v4() : Tcp::v6(), *listener);
+    }
+    if (impl.unix_acceptor.is_open())
+        impl.accept(impl.unix_acceptor, impl.unix_pause);
+    if (impl.tcp_acceptor.is_open())
+        impl.accept(impl.tcp_acceptor, impl.tcp_pause);
+    impl.application.events->subscribe(impl);
+    impl.subscribed = true;
+    return {};
+}
+
+void Server::stop() {
+    Impl& impl = *impl_;
+    impl.self.reset();
+    if (std::exchange(impl.subscribed, false))
+        impl.application.events->unsubscribe(impl);
+    if (impl.unix_acceptor.is_open())
+        remove_socket_file(impl.config.path, impl.unix_listener);
+    asio::error_code ignored;
+    impl.unix_acceptor.close(ignored);
+    impl.tcp_acceptor.close(ignored);
+    impl.unix_pause.cancel();
+    impl.tcp_pause.cancel();
+    for (const auto& connection : std::exchange(impl.connections, {}))
+        connection->close();
+}
+
+void Server::adopt(int descriptor, Access access) {
+    impl_->begin(UnixProtocol::socket(impl_->loop, UnixProtocol(), descriptor), std::move(access),
+                 SocketConnection::Client::InProcess);
+}
+
+Result<os::Descriptor> Server::connect(Access access) {
+    std::array<int, 2> ends{};
+    if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) != 0)
+        return Error{"cannot open an internal API connection: " + errno_text(errno)};
+    adopt(ends[0], std::move(access));
+    return os::Descriptor(ends[1]);
+}
+
+void Server::admit(os::Descriptor socket, const PeerCredentials& peer) {
+    UnixProtocol::socket client(impl_->loop);
+    asio::error_code error;
+    client.assign(UnixProtocol(), socket.get(), error);
+    if (error)
+        return;
+    socket.release();
+    impl_->admit(std::move(client), &peer);
+}
+
+void Server::flush() {
+    for (const auto& connection : impl_->connections)
+        connection->write_now();
+}
+
+std::vector<CommandSpec> Server::command_specs() const {
+    std::vector<CommandSpec> specs;
+    for (const Router* router :
+         {&std::as_const(impl_->application.router), &RpcSession::own_commands()}) {
+        for (const Route& route : router->routes())
+            specs.push_back(route.spec);
+    }
+    return specs;
+}
+
+ServerStats Server::stats() const {
+    ServerStats stats = impl_->stats;
+    stats.waiters = impl_->count_waiters();
+    stats.connections = impl_->connections.size();
+    return stats;
+}
+
+Endpoint Server::rpc_endpoint() const {
+    asio::ip::tcp::acceptor& acceptor = impl_->tcp_acceptor;
+    return acceptor.is_open() ? os::local_endpoint(acceptor.native_handle()) : Endpoint();
+}
+
+template <class Acceptor>
+void Server::Impl::accept(Acceptor& acceptor, asio::steady_timer& pause) {
+    acceptor.async_accept([this, alive = std::weak_ptr(self), &acceptor, &pause](
+                              asio::error_code error, auto socket) {
+        if (alive.expired())
+            return;
+        if (error && error != asio::error::connection_aborted) {
+            log({Notice::Level::Warning, "cannot accept an API client: " + error.message() +
+                                             " (check the file descriptor limit)"});
+            return pause_accepting(pause, [this, &acceptor, &pause] { accept(acceptor, pause); });
+        }
+        if (!error) {
+            constexpr bool is_local = std::is_same_v<Acceptor, UnixProtocol::acceptor>;
+            if constexpr (!is_local) {
+                asio::error_code ignored;
+                socket.set_option(Tcp::no_delay(true), ignored);
+                socket.set_option(Tcp::socket::keep_alive(true), ignored);
+                admit(std::move(socket), nullptr);
+            } else if (const std::optional<PeerCredentials> peer =
+                           peer_of(socket.native_handle())) {
+                admit(std::move(socket), &*peer);
+            }
+        }
+        accept(acceptor, pause);
+    });
+}
+
+void Server::Impl::pause_accepting(asio::steady_timer& pause, std::function<void()> then) const {
+    pause.expires_after(accept_pause);
+    pause.async_wait([alive = std::weak_ptr(self), then = std::move(then)](asio::error_code error) {
+        if (!error && !alive.expired())
+            then();
+    });
+}
+
+void Server::Impl::admit(SocketConnection::Socket socket, const PeerCredentials* peer) {
+    ++stats.accepted;
+    const std::size_t kept = peer != nullptr && peer->uid == 0 ? 0 : config.limits.kept_for_root;
+    const std::size_t open = connections.size() - count_waiters();
+    if (open + kept >= config.limits.connections) {
+        ++stats.refused["too-many-connections"];
+        return log({Notice::Level::Warning, "rejected an API client: " + std::to_string(open) +
+                                                " clients are connected, which is the limit"});
+    }
+    Access access;
+    if (peer != nullptr) {
+        access = unix_access(peer->uid, ::geteuid(), config.writers);
+        access.may_lock = !access.may_change && is_lock_user(config, *peer);
+        access.pid = peer->pid;
+    } else {
+        access.may_change = true;
+        access.needs_auth = !config.auth_key.empty();
+    }
+    begin(std::move(socket), std::move(access), SocketConnection::Client::Any);
+}
+
+void Server::Impl::begin(SocketConnection::Socket socket, Access access,
+                         SocketConnection::Client client) {
+    const auto connection = std::make_shared<SocketConnection>(std::move(socket), *this, context(),
+                                                               std::move(access), client);
+    connections.push_back(connection);
+    connection->start();
+}
+
+std::size_t Server::Impl::count_waiters() const {
+    const auto is_waiter = [](const auto& connection) { return connection->session().is_waiter(); };
+    return static_cast<std::size_t>(
+        std::count_if(connections.begin(), connections.end(), is_waiter));
+}
+
+void Server::Impl::enforce_output_limit() {
+    // The quick sum counts a shared body once per client, so it is an upper bound.
+    std::size_t all = 0;
+    for (const auto& connection : connections)
+        all += connection->queued();
+    if (all <= config.limits.held_bytes)
+        return;
+    all = 0;
+    std::size_t largest = 0;
+    std::shared_ptr<SocketConnection> slowest;
+    std::set<const Bytes*> counted;
+    for (const auto& connection : connections) {
+        const std::size_t held = connection->held(counted);
+        all += held;
+        if (held > largest) {
+            largest = held;
+            slowest = connection;
+        }
+    }
+    if (all > config.limits.held_bytes && largest < all)
+        slowest->end("unread");
+}
+
+void Server::Impl::ended(const std::shared_ptr<SocketConnection>& connection, const char* reason) {
+    connections.remove(connection);
+    if (reason == nullptr)
+        return;
+    ++stats.refused[reason];
+    const bool is_input = std::string_view(reason) == "half-request";
+    log({Notice::Level::Warning,
+         std::string("dropped an API client: it did not ") +
+             (is_input ? "finish its request" : "read its replies") + " in time",
+         reason});
+}
+
+void Server::Impl::log(const Notice& notice) const {
+    if (config.notice)
+        config.notice(notice);
+}
+
+void Server::Impl::on_event(const events::Event& event) {
+    EventRecord record(event, {os::wall_now(), application.now(), application.self()});
+    for (const auto& connection : connections)
+        connection->session().deliver(record);
+}
+
+void Server::Impl::on_view(std::uint64_t index) {
+    for (const auto& connection : connections)
+        connection->session().on_view(index);
+}
+
+void Server::Impl::on_written(std::uint64_t newest) {
+    for (const auto& connection : connections)
+        connection->session().on_written(newest);
+}
+
+bool Server::Impl::wants_ring_changes() const {
+    return std::any_of(connections.begin(), connections.end(), [](const auto& connection) {
+        return connection->session().wants_ring_changes();
+    });
+}
+
+bool Server::Impl::may_answer(BytesView query) const {
+    return std::any_of(connections.begin(), connections.end(), [query](const auto& connection) {
+        return connection->session().may_answer(query);
+    });
+}
+
+bool Server::Impl::awaits(const history::Change& change) const {
+    return std::any_of(connections.begin(), connections.end(), [&](const auto& connection) {
+        return connection->session().awaits(change);
+    });
+}
+
+void Server::Impl::on_log(LogLevel level, std::int64_t wall_ns, std::string_view text) {
+    MonitorRecord record({.level = level, .wall_ns = wall_ns, .text = text});
+    for (const auto& connection : connections)
+        connection->session().deliver(record);
+}
+
+}  // namespace muster::api

@@ -1,0 +1,64 @@
+// Server serves the local API: Serf's RPC and JSON lines on a Unix socket, and Serf's RPC over TCP
+// for Serf's own tools (docs/protocol/rpc.md).
+//
+// Whatever a client sends or fails to read costs a bounded amount of memory, and delays only its
+// own connection.
+//
+// Thread safety: call all methods on the thread that runs the io_context.
+#pragma once
+
+#include <memory>
+#include <optional>
+
+#include "agent/frontends/api/server/access.h"
+#include "agent/frontends/api/server/config.h"
+#include "agent/platform/os/descriptor.h"
+#include "swim/base/result.h"
+
+namespace asio {
+class io_context;
+}
+
+namespace muster::api {
+
+struct Application;
+struct CommandSpec;
+struct PeerCredentials;
+
+class Server {
+public:
+    // REQUIRES: `loop` and whatever `application` refers to outlive the server.
+    Server(asio::io_context& loop, Application application, ServerConfig config);
+    ~Server();
+
+    // Starts listening. Replaces the socket file of a daemon that has exited, but fails if a daemon
+    // still answers on it. Call it once.
+    Result<void> start();
+    // Closes all connections after a last attempt to write their output, and removes the socket
+    // file.
+    void stop();
+
+    // Serves a client within this process, over a connected stream socket. Takes ownership of
+    // `descriptor`. REQUIRES: start() has succeeded.
+    void adopt(int descriptor, Access access);
+    // Returns the client's non-blocking end of a new connection that is served as by adopt().
+    Result<os::Descriptor> connect(Access access);
+    // Serves a connected socket as if `peer` had connected to the Unix socket, with the same
+    // permissions and limits.
+    void admit(os::Descriptor socket, const PeerCredentials& peer);
+    // Writes the queued replies as far as that is possible without waiting. Call it only just
+    // before stop().
+    void flush();
+
+    std::vector<CommandSpec> command_specs() const;
+    ServerStats stats() const;
+    // Returns the TCP address, with the real port if 0 was configured. It is unspecified if TCP is
+    // off.
+    Endpoint rpc_endpoint() const;
+
+private:
+    struct Impl;
+    std::unique_ptr<Impl> impl_;
+};
+
+}  // namespace muster::api

@@ -1,0 +1,405 @@
+#include "agent/frontends/consul/render.h"
+
+#include <algorithm>
+#include <functional>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "agent/features/services/foreign_name.h"
+#include "agent/platform/format/encoder.h"
+#include "agent/platform/format/input.h"
+#include "swim/base/hash.h"
+
+namespace muster::consul {
+
+namespace {
+
+using format::JsonEncoder;
+
+// Returns a UUID that all agents derive alike. Traefik tells equal service IDs apart by it.
+std::string node_uuid(const Bytes& name) {
+    std::string id;
+    for (const char* const half : {"0", "1"}) {
+        const std::uint64_t hash = xxh3_64(half + name);
+        for (unsigned shift = 0; shift < 64; shift += 4)
+            id += "0123456789abcdef"[(hash >> shift) & 15U];
+    }
+    for (const std::size_t position : {8U, 13U, 18U, 23U})
+        id.insert(position, 1, '-');
+    return id;
+}
+
+void write_text_map(JsonEncoder& json, std::string_view key, const format::TextMap& map) {
+    json.key(key);
+    json.text_map(std::vector<format::TextPair>(map.begin(), map.end()));
+}
+
+template <class Write>
+void write_object(JsonEncoder& json, Write write) {
+    json.begin_map(0);
+    write();
+    json.end_map();
+}
+
+template <class Write>
+void write_object(JsonEncoder& json, std::string_view key, Write write) {
+    json.key(key);
+    write_object(json, write);
+}
+
+// Writes all fields but the service's name. Each key begins with `prefix`.
+void write_instance_fields(JsonEncoder& json, const Instance& instance, const std::string& prefix) {
+    json.text_field(prefix + "ID", instance.id);
+    json.text_list_field(prefix + "Tags", instance.tags);
+    write_text_map(json, prefix + "Meta", instance.meta);
+    json.text_field(prefix + "Address", instance.address);
+    json.uint_field(prefix + "Port", instance.port);
+    write_object(json, prefix + "Weights", [&] {
+        json.uint_field("Passing", instance.weight);
+        json.uint_field("Warning", instance.weight);
+    });
+    json.boolean_field(prefix + "EnableTagOverride", false);
+}
+
+struct CatalogRow {
+    const Indexed<Node>* node = nullptr;
+    std::optional<Indexed<Instance>> instance = {};  // nullopt in a list of nodes
+};
+
+// Finds the nodes and instances that match a selection. It holds only one service at a time.
+class RowFinder {
+public:
+    RowFinder(const Catalog& catalog, const Selection& selection,
+              std::function<void(CatalogRow)> on_row)
+        : catalog_(catalog), selection_(selection), on_row_(std::move(on_row)) {}
+
+    void find() const {
+        switch (selection_.route) {
+            case Route::CatalogService:
+            case Route::HealthService:
+            case Route::HealthChecks:
+                add_named_service();
+                break;
+            case Route::CatalogServices:
+                add_all_instances();
+                break;
+            case Route::CatalogNodes:
+                add_nodes();
+                break;
+            default:
+                add_nodes();
+                add_all_instances();
+        }
+    }
+
+private:
+    bool matches(const Node& node) const {
+        if (selection_.route == Route::CatalogNode || selection_.route == Route::HealthNode)
+            return node.name == selection_.name;
+        const auto& wanted = selection_.node_meta;
+        return std::all_of(wanted.begin(), wanted.end(), [&node](const auto& pair) {
+            const auto found = node.meta.find(pair.first);
+            return found != node.meta.end() && found->second == pair.second;
+        });
+    }
+
+    bool matches(const Instance& instance) const {
+        if (format::keyword(instance.service) != format::keyword(selection_.name))
+            return false;
+        if (selection_.route == Route::HealthChecks)
+            return true;
+        return std::all_of(selection_.tags.begin(), selection_.tags.end(), [&](const auto& wanted) {
+            return std::any_of(instance.tags.begin(), instance.tags.end(),
+                               [&](const Bytes& tag) { return format::keyword(tag) == wanted; });
+        });
+    }
+
+    void add_nodes() const {
+        for (const auto& [name, node] : catalog_.nodes())
+            if (matches(node.value))
+                on_row_({&node});
+    }
+
+    std::vector<Indexed<Instance>> instances_of(BytesView service) const {
+        return catalog_.instances(service, [this](const Node& node) { return matches(node); });
+    }
+
+    void add(Indexed<Instance> instance) const {
+        const Indexed<Node>& node = catalog_.nodes().at(instance.value.node);
+        on_row_({&node, std::move(instance)});
+    }
+
+    void add_named_service() const {
+        auto instances = instances_of(services::service_name_for(selection_.name));
+        std::erase_if(instances, [this](const auto& each) { return !matches(each.value); });
+        const bool only_passing = selection_.route == Route::HealthService && selection_.passing;
+        services::for_each_with_best_tier(
+            instances, [](const auto& /*each*/) { return 0; },
+            [](const auto& each) { return each.value.tier; },
+            [&](Indexed<Instance>& each, services::Tier best) {
+                each.value.apply_tier(best);
+                if (!only_passing || each.value.failure.empty())
+                    add(std::move(each));
+            });
+    }
+
+    void add_all_instances() const {
+        for (const BytesView service : catalog_.services())
+            for (Indexed<Instance>& instance : instances_of(service))
+                add(std::move(instance));
+    }
+
+    const Catalog& catalog_;
+    const Selection& selection_;
+    std::function<void(CatalogRow)> on_row_;
+};
+
+class RowWriter {
+public:
+    RowWriter(std::string& out, const Selection& selection, std::string_view datacenter)
+        : json_(out), selection_(selection), datacenter_(datacenter) {
+        if (selection_.route != Route::CatalogServices && selection_.route != Route::CatalogNode)
+            json_.begin_list(0);
+    }
+
+    void add(CatalogRow row) {
+        if (selection_.route == Route::CatalogServices) {
+            const Instance& instance = row.instance->value;
+            tags_by_service_[instance.service].insert(instance.tags.begin(), instance.tags.end());
+        } else if (selection_.route == Route::CatalogNode) {
+            node_rows_.push_back(std::move(row));
+        } else {
+            write_element(row);
+        }
+    }
+
+    void finish() {
+        if (selection_.route == Route::CatalogServices)
+            write_names();
+        else if (selection_.route == Route::CatalogNode)
+            write_node_services(node_rows_);
+        else
+            json_.end_list();
+    }
+
+private:
+    void write_element(const CatalogRow& row) {
+        switch (selection_.route) {
+            case Route::CatalogNodes:
+                return write_node(*row.node);
+            case Route::CatalogService:
+                return write_flat(row);
+            case Route::HealthService:
+                return write_health(row);
+            default:
+                return row.instance ? write_instance_check(row) : write_node_checks(*row.node);
+        }
+    }
+
+    void write_names() {
+        write_object(json_, [&] {
+            for (const auto& [name, tags] : tags_by_service_)
+                json_.text_list_field(name, std::vector(tags.begin(), tags.end()));
+        });
+    }
+
+    // The first row is the node, and the others are its instances.
+    void write_node_services(std::span<const CatalogRow> rows) {
+        if (rows.empty())
+            return json_.nil();
+        write_object(json_, [&] {
+            json_.key("Node");
+            write_node(*rows.front().node);
+            write_object(json_, "Services", [&] {
+                for (const CatalogRow& row : rows.subspan(1))
+                    write_instance(row.instance->value.id, *row.instance);
+            });
+        });
+    }
+
+    void write_flat(const CatalogRow& row) {
+        write_object(json_, [&] {
+            write_node_fields(row.node->value, "NodeMeta");
+            json_.text_field("ServiceName", row.instance->value.service);
+            write_instance_fields(json_, row.instance->value, "Service");
+            write_indexes(row.instance->indexes);
+        });
+    }
+
+    void write_health(const CatalogRow& row) {
+        write_object(json_, [&] {
+            json_.key("Node");
+            write_node(*row.node);
+            write_instance("Service", *row.instance);
+            json_.key("Checks");
+            json_.begin_list(0);
+            // A filter can make a reserve pass, and clients combine its checks with its node's.
+            write_node_checks(*row.node, row.instance->value.failure.empty());
+            write_instance_check(row);
+            json_.end_list();
+        });
+    }
+
+    void write_indexes(const Indexes& indexes) {
+        json_.uint_field("CreateIndex", indexes.created);
+        json_.uint_field("ModifyIndex", indexes.modified);
+    }
+
+    void write_node_fields(const Node& node, std::string_view meta_key) {
+        json_.text_field("ID", node_uuid(node.name));
+        json_.text_field("Node", node.name);
+        json_.text_field("Address", node.address);
+        json_.text_field("Datacenter", datacenter_);
+        write_text_map(json_, "TaggedAddresses", {{"lan", node.address}, {"wan", node.address}});
+        write_text_map(json_, meta_key, node.meta);
+    }
+
+    void write_node(const Indexed<Node>& node) {
+        write_object(json_, [&] {
+            write_node_fields(node.value, "Meta");
+            write_indexes(node.indexes);
+        });
+    }
+
+    void write_instance(std::string_view key, const Indexed<Instance>& instance) {
+        write_object(json_, key, [&] {
+            json_.text_field("Service", instance.value.service);
+            write_instance_fields(json_, instance.value, "");
+            write_indexes(instance.indexes);
+        });
+    }
+
+    void write_node_checks(const Indexed<Node>& node, bool is_serving = false) {
+        const Bytes& name = node.value.name;
+        write_check("serfHealth", "Serf Health Status",
+                    {.node = name, .failure = is_serving ? "" : node.value.failure}, node.indexes);
+        if (node.value.drained) {
+            write_check("_node_maintenance", "Node Maintenance Mode",
+                        {.node = name, .failure = "drained"}, node.indexes);
+        }
+    }
+
+    // The check has its instance's indexes. Traefik watches only the checks and the names, and
+    // would otherwise miss a new port.
+    void write_instance_check(const CatalogRow& row) {
+        const Instance& instance = row.instance->value;
+        write_check("service:" + instance.id, "Service '" + instance.service + "' check", instance,
+                    row.instance->indexes);
+    }
+
+    // For a node's check, `subject` has only `node` and `failure`.
+    void write_check(BytesView id, BytesView name, const Instance& subject,
+                     const Indexes& indexes) {
+        const std::string_view status = subject.failure.empty() ? "passing" : "critical";
+        if (selection_.route == Route::HealthState && selection_.name != "any" &&
+            selection_.name != status) {
+            return;
+        }
+        write_object(json_, [&] {
+            json_.text_field("Node", subject.node);
+            json_.text_field("CheckID", id);
+            json_.text_field("Name", name);
+            json_.text_field("Status", status);
+            json_.text_field("Notes", "");
+            json_.text_field("Output", subject.failure);
+            json_.text_field("ServiceID", subject.id);
+            json_.text_field("ServiceName", subject.service);
+            json_.text_list_field("ServiceTags", subject.tags);
+            write_indexes(indexes);
+        });
+    }
+
+    JsonEncoder json_;
+    const Selection& selection_;
+    std::string_view datacenter_;
+    std::map<Bytes, std::set<Bytes>> tags_by_service_;
+    std::vector<CatalogRow> node_rows_;
+};
+
+void write_agent_self(JsonEncoder& json, const services::RoutingTable::Member& self,
+                      std::string_view datacenter) {
+    const Node node = Node::of(self);
+    write_object(json, "Config", [&] {
+        json.text_field("Datacenter", datacenter);
+        json.text_field("NodeName", node.name);
+        json.text_field("NodeID", node_uuid(node.name));
+        json.boolean_field("Server", false);
+    });
+    write_object(json, "Member", [&] {
+        json.text_field("Name", node.name);
+        json.text_field("Addr", node.address);
+        json.uint_field("Port", self.endpoint.port());
+    });
+    write_text_map(json, "Meta", node.meta);
+}
+
+}  // namespace
+
+Distances distances_from(BytesView near, const api::CoordinatesReply& coordinates) {
+    const BytesView name = near == "_agent" ? BytesView(coordinates.self) : near;
+    const auto& all = coordinates.all;
+    const auto origin = std::find_if(all.begin(), all.end(),
+                                     [name](const auto& each) { return each.name == name; });
+    Distances distances{{Bytes(name), Duration::min()}};
+    if (origin != all.end())
+        for (const cluster::NamedCoordinate& each : all)
+            distances.emplace(each.name, cluster::distance(origin->coordinate, each.coordinate));
+    return distances;
+}
+
+std::string render_catalog(const Catalog& catalog, const Selection& selection,
+                           std::string_view datacenter, const Distances& distances) {
+    std::string body;
+    if (selection.route == Route::KeyValue)
+        return body;
+    RowWriter writer(body, selection, datacenter);
+    std::vector<CatalogRow> rows;  // only those that must be sorted
+    RowFinder(catalog, selection, [&](CatalogRow row) {
+        distances.empty() ? writer.add(std::move(row)) : rows.push_back(std::move(row));
+    }).find();
+    const auto distance_to = [&distances](const CatalogRow& row) {
+        const auto found = distances.find(row.node->value.name);
+        return found == distances.end() ? Duration::max() : found->second;
+    };
+    std::stable_sort(rows.begin(), rows.end(),
+                     [&](const auto& a, const auto& b) { return distance_to(a) < distance_to(b); });
+    for (CatalogRow& row : rows)
+        writer.add(std::move(row));
+    writer.finish();
+    return body;
+}
+
+std::string render_agent(Route route, const services::RoutingTable::Member& self,
+                         std::string_view datacenter) {
+    std::string body;
+    JsonEncoder json(body);
+    if (route == Route::AgentSelf) {
+        write_object(json, [&] { write_agent_self(json, self, datacenter); });
+    } else if (route == Route::Leader) {
+        // Clients ask for the leader to learn whether reads work, and every agent serves its own.
+        json.text(self.endpoint.to_string());
+    } else {
+        json.begin_list(1);
+        json.text(route == Route::Peers ? self.endpoint.to_string() : std::string(datacenter));
+        json.end_list();
+    }
+    return body;
+}
+
+std::string render_agent_services(const std::vector<api::InstanceInfo>& local) {
+    std::string body;
+    JsonEncoder json(body);
+    write_object(json, [&] {
+        for (const api::InstanceInfo& info : local) {
+            const Instance instance = Instance::of(info);
+            write_object(json, instance.id, [&] {
+                json.text_field("Service", instance.service);
+                write_instance_fields(json, instance, "");
+            });
+        }
+    });
+    return body;
+}
+
+}  // namespace muster::consul

@@ -1,0 +1,142 @@
+#include "agent/frontends/consul/server/reads.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "agent/frontends/consul/render.h"
+
+namespace muster::consul {
+
+namespace {
+
+// A query waits this long for a starting agent, because clients back off after an error.
+constexpr Duration startup_wait = std::chrono::seconds(5);
+constexpr Duration coordinates_ttl = std::chrono::seconds(1);
+// Bounds on the cache of bodies, whose keys come from clients.
+constexpr std::size_t max_cached_bodies = 1024;
+constexpr std::size_t max_cached_bytes = std::size_t{16} * 1024 * 1024;
+
+}  // namespace
+
+Reads::Reads(const http::SiteContext& context, std::string datacenter)
+    : clock_(context.clock),
+      client_(*context.clients.at(0)),
+      datacenter_(std::move(datacenter)),
+      feed_(context, *context.clients.at(1), [this] { tick(); }),
+      coordinates_([this](const auto& done) { client_.call(api::commands::coordinates, {}, done); },
+                   coordinates_ttl) {}
+
+void Reads::serve(Query query, const http::SharedExchange& exchange) {
+    if (query.selection.route == Route::AgentServices) {
+        local_queue_.push_back(exchange);
+        return fetch_local_services();
+    }
+    Waiting waiting{std::move(query), exchange, clock_.now()};
+    if (is_due(waiting, waiting.since))
+        return answer(waiting.query, exchange);
+    exchange->watch_client();
+    waiting_.push_back(std::move(waiting));
+}
+
+void Reads::tick() {
+    const TimePoint now = clock_.now();
+    for (auto each = waiting_.begin(); each != waiting_.end();) {
+        if (each->exchange->is_open()) {
+            if (!is_due(*each, now)) {
+                ++each;
+                continue;
+            }
+            answer(each->query, each->exchange);
+        }
+        each = waiting_.erase(each);
+    }
+}
+
+// Returns why the selection cannot be answered yet, or an empty string.
+std::string Reads::wait_reason(const Selection& selection) const {
+    if (!has_index(selection.route))
+        return feed_.self() ? "" : feed_.last_error();
+    if (selection.route == Route::KeyValue)
+        return {};
+    if (feed_.last_error().empty() && feed_.catalog().is_loading(selection))
+        return "the agent is still fetching the other members' services";
+    return feed_.last_error();
+}
+
+// A higher index than the current one is due too. It comes from another agent, or from a run before
+// the clock was set back, and might never be reached.
+bool Reads::is_due(const Waiting& waiting, TimePoint now) const {
+    const Query& query = waiting.query;
+    const Duration waited = now - waiting.since;
+    if (!wait_reason(query.selection).empty())
+        return waited >= std::min(query.wait, startup_wait);
+    return !has_index(query.selection.route) || waited >= query.wait ||
+           query.index != feed_.catalog().index(query.selection);
+}
+
+void Reads::answer(const Query& query, const http::SharedExchange& exchange) {
+    const Route route = query.selection.route;
+    if (const std::string reason = wait_reason(query.selection); !reason.empty())
+        return exchange->respond(error_response(http::unavailable, reason));
+    if (!has_index(route)) {
+        return exchange->respond(
+            http::make_response(render_agent(route, *feed_.self(), datacenter_)));
+    }
+    if (query.near.empty())
+        return exchange->respond(indexed_response(query.selection, cached_body(query.selection)));
+    coordinates_.get(clock_.now(), [this, query, exchange](const auto& all) {
+        // As in Consul, the list stays unsorted if coordinates are off.
+        const Distances distances = all ? distances_from(query.near, **all) : Distances();
+        Body body = std::make_shared<const std::string>(
+            render_catalog(feed_.catalog(), query.selection, datacenter_, distances));
+        exchange->respond(indexed_response(query.selection, std::move(body)));
+    });
+}
+
+http::Response Reads::indexed_response(const Selection& selection, Body body) const {
+    http::Response response{
+        .body = std::move(body),
+        .headers = {{"X-Consul-Index", std::to_string(feed_.catalog().index(selection))},
+                    {"X-Consul-Knownleader", "true"},
+                    {"X-Consul-Lastcontact", "0"}}};
+    if (selection.route == Route::KeyValue) {
+        response.status = http::not_found;
+        response.content_type = http::plain_text;
+    }
+    return response;
+}
+
+Reads::Body Reads::cached_body(const Selection& selection) {
+    const std::uint64_t index = feed_.catalog().index();
+    const bool is_current = std::exchange(bodies_index_, index) == index;
+    if (const auto found = bodies_.find(selection); is_current && found != bodies_.end())
+        return found->second;
+    if (!is_current || bodies_.size() >= max_cached_bodies || bodies_size_ >= max_cached_bytes) {
+        bodies_.clear();
+        bodies_size_ = 0;
+    }
+    Body body = std::make_shared<const std::string>(
+        render_catalog(feed_.catalog(), selection, datacenter_));
+    bodies_size_ += body->size();
+    return bodies_[selection] = std::move(body);
+}
+
+// Each client gets a list that was requested after its own request arrived, and so sees its writes.
+void Reads::fetch_local_services() {
+    if (local_queue_.empty() || std::exchange(fetching_local_, true))
+        return;
+    const auto respond =
+        [this, batch = std::exchange(local_queue_, {})](const Result<api::ServicesReply>& reply) {
+            const http::Response response =
+                reply ? http::make_response(render_agent_services(reply->instances))
+                      : error_response(http::unavailable, reply.error().text);
+            for (const http::SharedExchange& exchange : batch)
+                exchange->respond(response);
+            fetching_local_ = false;
+            fetch_local_services();
+        };
+    client_.call(api::commands::services, {.local = true}, respond);
+}
+
+}  // namespace muster::consul

@@ -1,0 +1,21 @@
+// Turns a write to the Consul API into a request to the local API, if the client may make it
+// (docs/consul-registration.md). Pure.
+#pragma once
+
+#include <variant>
+
+#include "agent/frontends/api/protocol/registrations.h"
+#include "agent/frontends/consul/request.h"
+#include "agent/frontends/registry/config.h"
+
+namespace muster::consul {
+
+// A response means that the write is refused.
+using Write = std::variant<http::Response, api::Registration, api::DeregisterRequest,
+                           api::MaintenanceRequest, api::CheckUpdateRequest>;
+
+bool is_write_path(std::string_view path);
+// REQUIRES: is_write_path(request.path)
+Write parse_write(const Request& request, const registry::Config& config);
+
+}  // namespace muster::consul

@@ -1,0 +1,121 @@
+#include "agent/frontends/http/command_handler.h"
+
+#include <event2/buffer.h>
+#include <event2/bufferevent.h>
+#include <event2/event.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <utility>
+
+#include "agent/frontends/http/commands_openapi.h"
+
+namespace muster::http {
+
+namespace {
+
+constexpr const char* handshake_line = R"({"Command":"handshake","Version":1,"ErrorCodes":true})"
+                                       "\n";
+
+}  // namespace
+
+ListenerOptions CommandHandler::listener_options() {
+    // A body can hold a member's 64 KiB of data even if JSON escapes every byte. There are more
+    // connections than the API has for clients and waiters, so waiters cannot block a renewal.
+    return {.methods = {"GET", "HEAD", "POST"},
+            .max_body_bytes = std::size_t{512} * 1024,
+            .max_connections = 1000,
+            .names = std::nullopt};
+}
+
+CommandHandler::CommandHandler(event_base* base, Handler& reads, CommandSpecs specs,
+                               Connect connect)
+    : base_(base), reads_(reads), specs_(std::move(specs)), connect_(std::move(connect)) {}
+
+void CommandHandler::serve(const SharedExchange& exchange) {
+    const std::string& path = exchange->target().path;
+    if (path.starts_with(commands_path) && path[commands_path.size()] == '/')
+        return serve_command(exchange, path.substr(commands_path.size() + 1));
+    if (exchange->method() == "POST")
+        return exchange->respond(wrong_method("GET, HEAD", "POST is only for /v1/commands/NAME"));
+    if (!exchange->body().empty()) {
+        return exchange->respond(error_response(
+            content_too_large, "only a command can have a body: put parameters in the URL"));
+    }
+    if (path == commands_path)
+        return exchange->respond(make_response(commands_openapi(specs_)));
+    exchange->watch_client();  // abandoned long polls must not use up the connections
+    reads_.serve(exchange);
+}
+
+void CommandHandler::serve_command(const SharedExchange& exchange, const std::string& name) {
+    const Result<api::CommandSpec> command = find_command(specs_, name);
+    if (!command)
+        return exchange->respond(command_error(not_found, command.error().text));
+    if (exchange->method() != "POST") {
+        Response response = command_error(method_not_allowed, "a command needs the method POST");
+        response.headers.emplace_back("Allow", "POST");
+        return exchange->respond(response);
+    }
+    if (!exchange->target().parameters.empty()) {
+        return exchange->respond(command_error(
+            bad_request, "a command takes no parameters in the URL: put them in a JSON body"));
+    }
+    const Result<std::string> line = command_line(*command, exchange->body());
+    if (!line)
+        return exchange->respond(command_error(bad_request, line.error().text));
+    if (auto result = start(exchange, *command, *line); !result)
+        exchange->respond(command_error(unavailable, result.error().text));
+}
+
+Result<void> CommandHandler::start(const SharedExchange& exchange, const api::CommandSpec& command,
+                                   const std::string& line) {
+    Result<os::Descriptor> socket = connect_(exchange->socket());
+    if (!socket)
+        return socket.error();
+    bufferevent* const connection =
+        bufferevent_socket_new(base_, socket->get(), BEV_OPT_CLOSE_ON_FREE);
+    if (connection == nullptr)
+        return Error{"the agent is out of memory"};
+    const int descriptor = socket->release();
+    calls_.push_front({this, command, exchange, Owned<bufferevent>(connection)});
+    Call& call = calls_.front();
+    call.position = calls_.begin();
+    const auto on_close = [](bufferevent*, std::int16_t, void* self) {
+        finish(*static_cast<Call*>(self),
+               command_error(unavailable,
+                             "the agent is stopping or has too many clients: retry later"));
+    };
+    bufferevent_setcb(
+        connection, [](bufferevent*, void* self) { read(*static_cast<Call*>(self)); }, nullptr,
+        on_close, &call);
+    bufferevent_enable(connection, EV_READ);
+    // Send at once, so that the command also runs for a client that does not await the response.
+    const std::string request = handshake_line + line;
+    const auto sent = static_cast<std::size_t>(
+        std::max<ssize_t>(0, ::send(descriptor, request.data(), request.size(), MSG_NOSIGNAL)));
+    if (sent < request.size())
+        bufferevent_write(connection, request.data() + sent, request.size() - sent);
+    exchange->watch_client([this, position = call.position] { calls_.erase(position); });
+    return {};
+}
+
+// The agent sends two lines: the reply to the handshake, and that to the command.
+void CommandHandler::read(Call& call) {
+    evbuffer* const input = bufferevent_get_input(call.connection.get());
+    std::string& text = call.received;
+    const std::size_t before = text.size();
+    text.resize(before + evbuffer_get_length(input));
+    evbuffer_remove(input, text.data() + before, text.size() - before);
+    const std::size_t second_line = text.find('\n') + 1;
+    if (text.ends_with('\n') && second_line < text.size())
+        finish(call, command_response(call.command, text.substr(second_line)));
+}
+
+void CommandHandler::finish(Call& call, const Response& response) {
+    call.exchange->respond(response);
+    call.owner->calls_.erase(call.position);
+}
+
+}  // namespace muster::http

@@ -1,0 +1,114 @@
+// The document nests more deeply than format::JsonEncoder allows. All of its names are literals
+// that need no escaping, so it is assembled as text.
+#include "agent/frontends/http/commands_openapi.h"
+
+namespace muster::http {
+
+namespace {
+
+using SchemaFields = std::vector<api::FieldType::Member>;
+
+void add_json_object(std::string& entries, std::string_view key, const std::string& content) {
+    entries.append(entries.empty() ? "\"" : ",\"").append(key).append("\":{");
+    entries.append(content).append("}");
+}
+
+std::string record_schema(const SchemaFields& fields, std::string properties = {});
+
+// Returns a schema without its braces, as the other functions here do.
+std::string value_schema(const api::FieldType& type, unsigned options) {
+    using Kind = api::FieldType::Kind;
+    switch (type.kind) {
+        case Kind::Text:
+            return R"("type":"string")";
+        case Kind::Boolean:
+            return R"("type":"boolean")";
+        case Kind::Unsigned:
+            return (options & api::Field::Decimal) != 0
+                       ? R"("type":"string","pattern":"^[0-9]+$")"
+                       : R"("type":"integer","format":"int64","minimum":0)";
+        case Kind::Signed:
+            return R"("type":"integer","format":"int64")";
+        case Kind::Number:
+            return R"("type":"number")";
+        case Kind::Nanoseconds:
+            return R"("type":"integer","format":"int64","description":"Nanoseconds")";
+        case Kind::Nullable:
+            return value_schema(type.element(), options) + R"(,"nullable":true)";
+        case Kind::List:
+            return R"("type":"array","items":{)" + value_schema(type.element(), options) + "}";
+        case Kind::Map:
+            return R"("type":"object","additionalProperties":{)" +
+                   value_schema(type.element(), options) + "}";
+        case Kind::Record:
+            return record_schema(type.members());
+        case Kind::Opaque:
+            break;
+    }
+    return R"("type":"object","additionalProperties":true,"description":"See api.md")";
+}
+
+std::string record_schema(const SchemaFields& fields, std::string properties) {
+    for (const api::FieldType::Member& field : fields) {
+        const api::FieldType type = field.type();
+        std::string schema = value_schema(type, field.options);
+        if (type.kind != api::FieldType::Kind::Nullable &&
+            (field.options & (api::Field::NullIfEmpty | api::Field::Payload)) != 0) {
+            schema += R"(,"nullable":true)";
+        }
+        add_json_object(properties, field.key, schema);
+        if (has_base64_form(field))
+            add_json_object(properties, std::string(field.key) + "Base64", schema);
+    }
+    return R"("type":"object","properties":{)" + properties + "}";
+}
+
+std::string reply_schema(const api::FieldType& type) {
+    if (type.kind != api::FieldType::Kind::Record)
+        return value_schema(type, 0);
+    return record_schema(type.members(), R"("Seq":{"type":"integer"},"Error":{"type":"string"},)"
+                                         R"("Code":{"type":"string"})");
+}
+
+std::string json_content(const std::string& schema) {
+    return R"("content":{"application/json":{"schema":{)" + schema + "}}}";
+}
+
+const char* permission_text(api::Permission permission) {
+    if (permission == api::Permission::Read)
+        return "all";
+    return permission == api::Permission::TakeLocks ? "change, or a lock user" : "change";
+}
+
+std::string post_operation(const api::CommandSpec& command) {
+    const std::string name(command.info->name);
+    const std::string request =
+        json_content(record_schema(body_fields(command)) + R"(,"additionalProperties":false)");
+    const std::string reply = json_content(R"("$ref":"#/components/schemas/)" + name + "-reply\"");
+    return R"("post":{"operationId":")" + name + R"(","description":"Permission: )" +
+           permission_text(command.info->permission) + R"(","requestBody":{)" + request +
+           R"(},"responses":{"200":{"description":"Success",)" + reply +
+           R"(},"default":{"description":"Failure; see Error, or State for a lock",)" + reply +
+           "}}}";
+}
+
+}  // namespace
+
+std::string commands_openapi(const CommandSpecs& specs) {
+    const std::string prefix = std::string(commands_path) + "/";
+    std::string paths;
+    std::string schemas;
+    for (const api::CommandSpec& command : specs) {
+        if (command.info->is(api::CommandInfo::PerConnection))
+            continue;
+        const std::string name(command.info->name);
+        add_json_object(paths, prefix + name, post_operation(command));
+        add_json_object(schemas, name + "-reply", reply_schema(command.reply()));
+    }
+    return R"({"openapi":"3.0.3","info":{"title":"muster commands","version":"1","description":)"
+           R"("Served on http_socket. api.md in the manual explains the fields and permissions."},)"
+           R"("paths":{)" +
+           paths + R"(},"components":{"schemas":{)" + schemas + "}}}\n";
+}
+
+}  // namespace muster::http

@@ -1,0 +1,100 @@
+#include "agent/frontends/registry/check_target.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <charconv>
+
+#include "agent/features/services/http_check.h"
+#include "agent/platform/format/escape.h"
+#include "agent/platform/format/input.h"
+
+namespace muster::registry {
+namespace {
+
+Bytes percent_decoded(BytesView text) {
+    Bytes out;
+    while (!text.empty()) {
+        std::uint8_t byte = 0;
+        const bool is_escape =
+            text[0] == '%' && text.size() >= 3 &&
+            std::from_chars(text.data() + 1, text.data() + 3, byte, 16).ptr == text.data() + 3;
+        out += is_escape ? static_cast<char>(byte) : text[0];
+        text.remove_prefix(is_escape ? 3 : 1);
+    }
+    return out;
+}
+
+std::string request_path(BytesView text) {
+    std::string path = text.starts_with('/') ? "" : "/";
+    for (const char c : text.substr(0, text.find('#')))
+        path += c == ' ' || octet(c) > 127 ? fmt::format("%{:02X}", octet(c)) : std::string(1, c);
+    return path;
+}
+
+void add_basic_authorization(BytesView credentials, services::HttpHeaders& headers) {
+    if (std::any_of(headers.begin(), headers.end(), [](const auto& each) {
+            return format::keyword(each.first) == "authorization";
+        })) {
+        return;
+    }
+    const bool has_password = credentials.find(':') != BytesView::npos;
+    std::string value = "Basic ";
+    format::append_base64(percent_decoded(credentials) + (has_password ? "" : ":"), value);
+    headers.emplace_back("Authorization", value);
+}
+
+}  // namespace
+
+bool is_dns_name(BytesView text) {
+    constexpr std::size_t max_size = 253;
+    const std::string name = format::keyword(text);
+    return name.size() == text.size() && name.size() <= max_size &&
+           name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.-_") == std::string::npos &&
+           name.find_first_not_of("0123456789.") != std::string::npos;
+}
+
+Result<void> set_host_and_port(BytesView text, std::uint16_t default_port,
+                               services::CheckSpec& check) {
+    const std::size_t colon = text.ends_with(']') ? BytesView::npos : text.rfind(':');
+    const BytesView host = text.substr(0, colon);
+    const std::uint64_t port = colon == BytesView::npos
+                                   ? default_port
+                                   : format::parse_uint(text.substr(colon + 1)).value_or(0);
+    if (port == 0 || port > 65535)
+        return Error{"its target needs a port from 1 to 65535, as in localhost:8080"};
+    check.port = static_cast<std::uint16_t>(port);
+    if (is_dns_name(host)) {
+        check.host = host;
+        return {};
+    }
+    const Result<Endpoint> ip = Endpoint::parse(host.empty() ? "0.0.0.0" : host, 0);
+    if (!ip || (!host.ends_with(']') && host.find(':') != BytesView::npos))
+        return Error{"its target needs a host such as 10.0.0.1, [::1] or web-1.example.org"};
+    const char* const loopback = ip->is_ipv4() ? "127.0.0.1" : "::1";
+    check.host = ip->is_wildcard() ? loopback : ip->ip_text();
+    return {};
+}
+
+Result<void> set_url(BytesView url, services::CheckSpec& check) {
+    const std::size_t scheme_size = url.find("://");
+    const std::string scheme = format::keyword(url.substr(0, scheme_size));
+    if (scheme_size == BytesView::npos || (scheme != "http" && scheme != "https"))
+        return Error{"HTTP must be a URL that starts with http:// or https://"};
+    check.tls = scheme == "https";
+    url.remove_prefix(scheme_size + 3);
+    BytesView authority = url.substr(0, url.find_first_of("/?#"));
+    check.path = request_path(url.substr(authority.size()));
+    if (check.path.size() > services::max_path_size || !services::is_http_path(check.path)) {
+        return Error{
+            fmt::format("the URL's path must have at most {} bytes and no control characters",
+                        services::max_path_size)};
+    }
+    if (const std::size_t at = authority.rfind('@'); at != BytesView::npos) {
+        add_basic_authorization(authority.substr(0, at), check.headers);
+        authority.remove_prefix(at + 1);
+    }
+    return set_host_and_port(authority, check.tls ? 443 : 80, check);
+}
+
+}  // namespace muster::registry

@@ -1,0 +1,171 @@
+#include "agent/frontends/registry/mapping.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "agent/features/services/foreign_name.h"
+#include "agent/features/services/http_check.h"
+#include "agent/frontends/registry/check_target.h"
+#include "agent/frontends/registry/object_reader.h"
+#include "agent/platform/format/input.h"
+
+namespace muster::registry {
+namespace {
+
+using services::CheckKind;
+using services::CheckSpec;
+using services::Spec;
+
+constexpr std::size_t max_check_text_size = 1024;
+constexpr Duration consul_timeout = std::chrono::seconds(10);
+constexpr Duration consul_script_timeout = std::chrono::seconds(30);
+
+// The result depends on nothing else, so the instance keeps its name across restarts.
+services::InstanceName instance_name_of(const api::Registration& registration) {
+    const Bytes& id = registration.effective_id();
+    services::InstanceName name{.service = services::service_name_for(registration.name)};
+    if (id != registration.name)
+        name.id = cluster::is_service_name(id) ? id : services::hashed_name(id);
+    return name;
+}
+
+Result<void> set_instance_address(BytesView text, Spec& spec) {
+    if (text.starts_with('[') && text.ends_with(']'))
+        text = text.substr(1, text.size() - 2);
+    if (const std::optional<Endpoint> ip = cluster::parse_service_address(text)) {
+        spec.address = *ip;
+    } else if (is_dns_name(text)) {
+        spec.description.host = text;
+    } else if (!text.empty()) {
+        return Error{"Address must be one host's IP address or name, without a port, got " +
+                     excerpt(text) + " (omit it to use this agent's address)"};
+    }
+    return {};
+}
+
+Result<void> set_http_request(const api::RegisteredCheck& check, CheckSpec& out) {
+    out.kind = CheckKind::Http;
+    out.headers.assign(check.headers.begin(), check.headers.end());
+    if (auto result = set_url(format::trim(check.http), out); !result)
+        return result;
+    if (!check.method.empty())
+        out.method = check.method;
+    for (char& c : out.method)
+        c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
+    if (!services::is_http_method(out.method))
+        return Error{"Method must be a word such as GET or HEAD, got " + excerpt(check.method)};
+    if (out.tls) {
+        out.tls_verify = !check.skip_verify;
+        out.server_name = check.server_name;
+    }
+    if (!out.server_name.empty() && !is_dns_name(out.server_name))
+        return Error{"TLSServerName must be a host name, got " + excerpt(out.server_name)};
+    return services::validate_headers(out.headers);
+}
+
+Result<void> add_checks(const api::Registration& registration, Spec& spec) {
+    if (registration.checks.size() > services::max_checks) {
+        return Error{fmt::format("a service can have at most {} checks, got {}",
+                                 services::max_checks, registration.checks.size())};
+    }
+    for (api::RegisteredCheck check : registration.checks) {
+        if (check.id.empty()) {
+            check.id = "service:" + registration.effective_id();
+            if (registration.checks.size() > 1)
+                check.id += ":" + std::to_string(spec.checks.size() + 1);
+        }
+        if (check.name.empty())
+            check.name = "Service '" + registration.name + "' check";
+        if (std::any_of(spec.checks.begin(), spec.checks.end(),
+                        [&check](const CheckSpec& each) { return each.id == check.id; })) {
+            return Error{"two checks have the CheckID " + excerpt(check.id)};
+        }
+        Result<CheckSpec> mapped = to_check_spec(check);
+        if (!mapped)
+            return Error{"check " + excerpt(check.id) + ": " + mapped.error().text};
+        spec.checks.push_back(*std::move(mapped));
+    }
+    return {};
+}
+
+}  // namespace
+
+Result<void> set_schedule(const api::RegisteredCheck& check, CheckSpec& out) {
+    if (check.interval <= Duration::zero())
+        return Error{"it needs an Interval, such as \"10s\""};
+    if (std::max(check.rise, check.fall) > services::max_streak) {
+        return Error{
+            fmt::format("SuccessBeforePassing and FailuresBeforeCritical must be at most {}",
+                        services::max_streak)};
+    }
+    out.interval = std::clamp(check.interval, services::min_interval, services::max_interval);
+    out.timeout = out.kind == CheckKind::Command ? consul_script_timeout : consul_timeout;
+    if (check.timeout > Duration::zero())
+        out.timeout = std::clamp(check.timeout, services::min_timeout, services::max_interval);
+    out.rise = std::max(1U, static_cast<unsigned>(check.rise));
+    out.fall = std::max(1U, static_cast<unsigned>(check.fall));
+    return {};
+}
+
+Result<CheckSpec> to_check_spec(const api::RegisteredCheck& check) {
+    const bool kinds[] = {!check.http.empty(), !check.tcp.empty(), check.ttl > Duration::zero()};
+    if (std::count(std::begin(kinds), std::end(kinds), true) != 1)
+        return Error{"it needs exactly one of HTTP, TCP and TTL"};
+    if (std::max({check.id.size(), check.name.size(), check.notes.size()}) > max_check_text_size) {
+        return Error{fmt::format("CheckID, Name and Notes can have at most {} bytes each",
+                                 max_check_text_size)};
+    }
+    CheckSpec out{.id = check.id,
+                  .name = check.name,
+                  .notes = check.notes,
+                  .starts_passing = check.starts_passing};
+    if (check.ttl > services::max_interval)
+        return Error{"TTL must be at most 24h"};
+    if (check.ttl > Duration::zero()) {
+        out.kind = CheckKind::Ttl;
+        out.ttl = std::max(check.ttl, services::min_interval);
+        return out;
+    }
+    Result<void> result = check.http.empty() ? set_host_and_port(format::trim(check.tcp), 0, out)
+                                             : set_http_request(check, out);
+    if (result)
+        result = set_schedule(check, out);
+    if (!result)
+        return result.error();
+    return out;
+}
+
+Result<Spec> to_spec(const api::Registration& registration) {
+    if (format::trim(registration.name).empty())
+        return Error{"the service needs a Name"};
+    if (registration.port == 0 || registration.port > 65535) {
+        return Error{
+            fmt::format("the service needs a Port from 1 to 65535, got {}", registration.port)};
+    }
+    if (registration.weight > cluster::max_service_weight) {
+        return Error{fmt::format(
+            "Weights.Passing must be at most {}, got {}: scale all of the service's weights",
+            cluster::max_service_weight, registration.weight)};
+    }
+    Spec spec{.name = instance_name_of(registration),
+              .port = static_cast<std::uint16_t>(registration.port),
+              .weight = std::max(1U, static_cast<std::uint32_t>(registration.weight)),
+              .description = {.tags = registration.tags, .meta = registration.meta},
+              .registered = true};
+    if (registration.name != spec.name.service)
+        spec.description.name = registration.name;
+    if (registration.effective_id() != spec.name.to_string())
+        spec.description.id = registration.effective_id();
+    Result<void> result = set_instance_address(format::trim(registration.address), spec);
+    if (result)
+        result = services::validate(spec.description);
+    if (result)
+        result = add_checks(registration, spec);
+    if (!result)
+        return result.error();
+    return spec;
+}
+
+}  // namespace muster::registry

@@ -1,0 +1,18 @@
+// Validates a registration and maps it onto an instance, with Consul's defaults
+// (docs/consul-registration.md). Pure.
+#pragma once
+
+#include "agent/features/services/spec.h"
+#include "agent/frontends/api/protocol/registrations.h"
+
+namespace muster::registry {
+
+// Returns the instance, with its checks in the same order. None of them runs a command. If the
+// address is a host name, the description has it and the caller must resolve it.
+Result<services::Spec> to_spec(const api::Registration& registration);
+
+Result<services::CheckSpec> to_check_spec(const api::RegisteredCheck& check);
+// Sets the interval, timeout, `rise` and `fall` of a polled check. `out.kind` must be set.
+Result<void> set_schedule(const api::RegisteredCheck& check, services::CheckSpec& out);
+
+}  // namespace muster::registry

@@ -1,0 +1,75 @@
+#include "agent/platform/os/replace_file.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
+#include <cstdlib>
+#include <memory>
+
+#include "agent/platform/os/descriptor.h"
+#include "swim/base/errno_text.h"
+
+namespace muster::os {
+
+namespace {
+
+// Resolves symbolic links, because rename() would replace the link instead of its target.
+std::string real_path(const std::string& path) {
+    const std::unique_ptr<char, void (*)(void*)> real(::realpath(path.c_str(), nullptr),
+                                                      &std::free);
+    return real ? real.get() : path;
+}
+
+std::string directory_of(const std::string& path) {
+    const std::size_t slash = path.rfind('/');
+    if (slash == std::string::npos)
+        return ".";
+    return slash == 0 ? "/" : path.substr(0, slash);
+}
+
+Result<void> write_new(const std::string& path, BytesView content, mode_t mode) {
+    ::unlink(path.c_str());  // may be left over from a crash
+    const Descriptor file(
+        ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, mode));
+    if (!file)
+        return Error{"cannot create " + path + ": " + errno_text(errno)};
+    if (!write_all(file.get(), content) || ::fsync(file.get()) != 0)
+        return Error{"cannot write " + path + ": " + errno_text(errno)};
+    return {};
+}
+
+}  // namespace
+
+Result<void> replace_file(const std::string& path, BytesView content, mode_t mode) {
+    const std::string target = real_path(path);
+    const std::string temp_path = target + ".new";
+    Result<void> result = write_new(temp_path, content, mode);
+    if (result && std::rename(temp_path.c_str(), target.c_str()) != 0)
+        result = Error{"cannot replace " + target + ": " + errno_text(errno)};
+    if (!result) {
+        ::unlink(temp_path.c_str());
+        return result;
+    }
+    return sync_replacement(target);
+}
+
+Result<void> sync_replacement(const std::string& target) {
+    const Descriptor directory(
+        ::open(directory_of(target).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (!directory || ::fsync(directory.get()) != 0) {
+        return Error{target +
+                     " was replaced, but the change may not survive a crash: " + errno_text(errno)};
+    }
+    return {};
+}
+
+Result<void> can_replace(const std::string& path) {
+    const std::string folder = directory_of(real_path(path));
+    if (::access(folder.c_str(), W_OK | X_OK) != 0)
+        return Error{"cannot write to " + folder + ": " + errno_text(errno)};
+    return {};
+}
+
+}  // namespace muster::os

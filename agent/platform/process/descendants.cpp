@@ -1,0 +1,140 @@
+#include "agent/platform/process/descendants.h"
+
+#include <dirent.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <charconv>
+#include <csignal>
+#include <cstdio>
+#include <fstream>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string_view>
+
+namespace muster::process {
+
+namespace {
+
+std::optional<pid_t> parse_pid(std::string_view text) {
+    pid_t value = 0;
+    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
+    if (error != std::errc{} || end == text.data())
+        return std::nullopt;
+    return value;
+}
+
+// Calls `visit` with the pid of each process.
+template <class Visitor>
+void for_each_process(Visitor visit) {
+    const std::unique_ptr<DIR, int (*)(DIR*)> proc(opendir("/proc"), &closedir);
+    // The stream is not shared. NOLINTNEXTLINE(concurrency-mt-unsafe)
+    while (const dirent* entry = proc ? readdir(proc.get()) : nullptr)
+        if (const std::optional<pid_t> pid = parse_pid(entry->d_name))
+            visit(*pid);
+}
+
+std::string stat_of(pid_t pid) {
+    const std::string path = "/proc/" + std::to_string(pid) + "/stat";
+    const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(path.c_str(), "re"),
+                                                               &std::fclose);
+    char text[512];
+    const std::size_t size = file ? std::fread(text, 1, sizeof text, file.get()) : 0;
+    return {text, size};
+}
+
+bool kernel_lists_children() {
+    return access("/proc/thread-self/children", R_OK) == 0;
+}
+
+std::vector<pid_t> listed_children(pid_t parent) {
+    const std::string tasks = "/proc/" + std::to_string(parent) + "/task/";
+    const std::unique_ptr<DIR, int (*)(DIR*)> threads(opendir(tasks.c_str()), &closedir);
+    std::vector<pid_t> children;
+    // The stream is not shared. NOLINTNEXTLINE(concurrency-mt-unsafe)
+    while (const dirent* thread = threads ? readdir(threads.get()) : nullptr) {
+        std::ifstream list(tasks + thread->d_name + "/children");
+        for (pid_t child = 0; list >> child;)
+            children.push_back(child);
+    }
+    return children;
+}
+
+// Unlike descendants_of(), this also finds a child that /proc hides from this user (hidepid).
+std::vector<pid_t> walk_children(const std::vector<pid_t>& excluded) {
+    std::set<pid_t> seen(excluded.begin(), excluded.end());
+    std::vector<pid_t> found{getpid()};
+    for (std::size_t next = 0; next < found.size(); ++next) {
+        for (const pid_t child : listed_children(found[next]))
+            if (seen.insert(child).second)
+                found.push_back(child);
+    }
+    found.erase(found.begin());
+    return found;
+}
+
+}  // namespace
+
+// The format is "pid (name) state ppid ...". The name ends at the last parenthesis.
+pid_t parent_in_stat(const std::string& stat) {
+    const std::size_t name_end = stat.rfind(')');
+    constexpr std::size_t state = 4;  // ") S "
+    if (name_end == std::string::npos || stat.size() < name_end + state)
+        return 0;
+    return parse_pid(std::string_view(stat).substr(name_end + state)).value_or(0);
+}
+
+std::vector<pid_t> children_of(pid_t parent) {
+    if (kernel_lists_children())
+        return listed_children(parent);
+    std::vector<pid_t> children;
+    for_each_process([&](pid_t pid) {
+        if (parent_in_stat(stat_of(pid)) == parent)
+            children.push_back(pid);
+    });
+    return children;
+}
+
+std::vector<pid_t> descendants_of(pid_t root, const std::vector<pid_t>& excluded) {
+    std::multimap<pid_t, pid_t> children;
+    for_each_process([&](pid_t pid) { children.emplace(parent_in_stat(stat_of(pid)), pid); });
+    std::vector<pid_t> found;
+    std::vector<pid_t> next{root};
+    while (!next.empty()) {
+        const auto [begin, end] = children.equal_range(next.back());
+        next.pop_back();
+        for (auto child = begin; child != end; ++child) {
+            if (std::find(excluded.begin(), excluded.end(), child->second) != excluded.end())
+                continue;
+            found.push_back(child->second);
+            next.push_back(child->second);
+        }
+    }
+    return found;
+}
+
+std::vector<pid_t> own_descendants(const std::vector<pid_t>& excluded) {
+    return kernel_lists_children() ? walk_children(excluded) : descendants_of(getpid(), excluded);
+}
+
+bool others_in_group(pid_t leader) {
+    bool found = false;
+    for_each_process([&](pid_t pid) {
+        if (found || pid == leader || getpgid(pid) != leader)
+            return;
+        const std::string stat = stat_of(pid);
+        found = stat.find(") Z", stat.rfind(')')) == std::string::npos && !stat.empty();
+    });
+    return found;
+}
+
+std::size_t signal_descendants(pid_t root, int signal, const std::vector<pid_t>& excluded) {
+    const std::vector<pid_t> all = descendants_of(root, excluded);
+    for (const pid_t pid : all)
+        kill(pid, signal);
+    return all.size();
+}
+
+}  // namespace muster::process

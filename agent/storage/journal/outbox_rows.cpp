@@ -1,0 +1,348 @@
+#include "agent/storage/journal/outbox_rows.h"
+#include "agent/storage/journal/journal_schema.h"
+
+#include <sqlite3.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace muster::journal {
+
+using history::Change;
+using store::Database;
+using store::Statement;
+
+namespace {
+
+constexpr char insert_delivery[] =
+    "INSERT OR REPLACE INTO deliveries (seq, hook, kind, subject, event, attempts, next)"
+    " VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)";
+#define DELIVERY_COLUMNS "seq, hook, kind, subject, event, attempts"
+// Selects each ring's last change in a table. The next change is compared with it, however old it
+// is.
+static_assert(static_cast<int>(history::Kind::Ring) == 16);
+#define LAST_OF_RINGS(table, condition) \
+    "SELECT max(seq) FROM " table " WHERE kind = 16" condition " GROUP BY subject"
+// True if a delivery or dead letter refers to this row of `held`, or it is a ring's last change.
+#define IS_NEEDED(seq)                                          \
+    "(EXISTS (SELECT 1 FROM deliveries AS d WHERE d.seq = " seq \
+    ") OR EXISTS (SELECT 1 FROM dead AS l WHERE l.seq = " seq   \
+    ") OR"                                                      \
+    " (held.kind = 16 AND " seq " IN (" LAST_OF_RINGS("held", "") ")))"
+
+bool insert(Statement& row, const history::Delivery& delivery) {
+    row.bind(1, to_column(delivery.seq)).bind(2, delivery.hook);
+    row.bind(3, static_cast<std::int64_t>(delivery.kind)).bind(4, delivery.subject);
+    row.bind(5, delivery.event_ns).bind(6, delivery.attempts).bind(7, delivery.next_ns);
+    return row.run();
+}
+
+// Decodes DELIVERY_COLUMNS. Returns nullopt if the kind is unknown.
+std::optional<history::Delivery> delivery_from(const Statement& row) {
+    const std::int64_t kind = row.number(2);
+    if (kind < 1 || kind > static_cast<std::int64_t>(history::last_kind))
+        return std::nullopt;
+    history::Delivery delivery;
+    delivery.seq = static_cast<std::uint64_t>(row.number(0));
+    delivery.hook = row.bytes(1);
+    delivery.kind = static_cast<history::Kind>(kind);
+    delivery.subject = row.bytes(3);
+    delivery.event_ns = row.number(4);
+    delivery.attempts = static_cast<unsigned>(row.number(5));
+    return delivery;
+}
+
+// Applies the outcomes of one batch, preparing each statement once.
+class OutcomeWriter {
+public:
+    OutcomeWriter(Database& db, HookCountMap& hook_counts, history::AppendResult& put)
+        : db_(db),
+          hook_counts_(hook_counts),
+          put_(put),
+          insert_(db.get(), insert_delivery),
+          remove_(db.get(), "DELETE FROM deliveries WHERE seq = ?1 AND hook = ?2"),
+          reschedule_(
+              db.get(),
+              "UPDATE deliveries SET attempts = ?3, next = ?4 WHERE seq = ?1 AND hook = ?2"),
+          insert_dead_(
+              db.get(),
+              "INSERT OR REPLACE INTO dead (seq, hook, kind, subject, event, attempts, at,"
+              " status, why, output) SELECT seq, hook, kind, subject, event, ?3, ?4, ?5, ?6, ?7"
+              " FROM deliveries WHERE seq = ?1 AND hook = ?2"),
+          find_dead_(db.get(),
+                     "SELECT " DELIVERY_COLUMNS " FROM dead WHERE seq = ?1 AND hook = ?2"),
+          remove_dead_(db.get(), "DELETE FROM dead WHERE seq = ?1 AND hook = ?2"),
+          // A future timestamp predates a backward clock step, so such rows count as oldest.
+          oldest_dead_(db.get(),
+                       "SELECT seq FROM dead WHERE hook = ?1 ORDER BY at <= ?2, at, seq LIMIT 1"),
+          clear_output_(db.get(),
+                        "UPDATE dead SET output = x'' WHERE hook = ?1 AND output != x'' AND seq IN"
+                        " (SELECT seq FROM dead WHERE hook = ?1 ORDER BY at > ?3, at DESC, seq DESC"
+                        " LIMIT -1 OFFSET ?2)"),
+          release_(db.get(), "DELETE FROM held WHERE seq = ?1 AND NOT " IS_NEEDED("?1")) {}
+
+    bool apply(const history::DeliveryOutcome& outcome) {
+        HookCounts& counts = hook_counts_[outcome.hook];
+        switch (outcome.type) {
+            case history::DeliveryOutcome::Type::Done:
+                return remove(outcome, counts) && release(outcome.seq);
+            case history::DeliveryOutcome::Type::Retry:
+                return bind_key(reschedule_, outcome)
+                    .bind(3, outcome.attempts)
+                    .bind(4, outcome.next_ns)
+                    .run();
+            case history::DeliveryOutcome::Type::Dead:
+                return move_to_dead(outcome, counts);
+            case history::DeliveryOutcome::Type::Dropped:
+                return remove(outcome, counts) && remove_dead(outcome.hook, outcome.seq, counts) &&
+                       release(outcome.seq);
+            case history::DeliveryOutcome::Type::Replayed:
+                return revive(outcome, counts);
+        }
+        return true;
+    }
+
+private:
+    static Statement& bind_key(Statement& row, const history::DeliveryOutcome& outcome) {
+        return row.bind(1, to_column(outcome.seq)).bind(2, outcome.hook);
+    }
+    std::size_t changed() const { return static_cast<std::size_t>(sqlite3_changes64(db_.get())); }
+
+    bool remove(const history::DeliveryOutcome& outcome, HookCounts& counts) {
+        if (!bind_key(remove_, outcome).run())
+            return false;
+        counts.waiting -= changed();
+        return true;
+    }
+
+    bool remove_dead(const std::string& hook, std::uint64_t seq, HookCounts& counts) {
+        if (!remove_dead_.bind(1, to_column(seq)).bind(2, hook).run())
+            return false;
+        counts.dead -= changed();
+        return true;
+    }
+
+    bool move_to_dead(const history::DeliveryOutcome& outcome, HookCounts& counts) {
+        bind_key(insert_dead_, outcome).bind(3, outcome.attempts).bind(4, outcome.at_ns);
+        insert_dead_.bind(5, outcome.status).bind(6, outcome.why).bind(7, outcome.output);
+        if (!insert_dead_.run())
+            return false;
+        counts.dead += changed();
+        // Only the latest dead letters keep their output.
+        if (!clear_output_.bind(1, outcome.hook)
+                 .bind(2, history::max_outputs)
+                 .bind(3, outcome.at_ns)
+                 .run()) {
+            return false;
+        }
+        return remove(outcome, counts) && trim_dead_letters(outcome, counts);
+    }
+
+    bool trim_dead_letters(const history::DeliveryOutcome& latest, HookCounts& counts) {
+        const std::string& hook = latest.hook;
+        while (counts.dead > history::max_dead_letters) {
+            if (!oldest_dead_.bind(1, hook).bind(2, latest.at_ns).step())
+                return false;
+            const auto seq = static_cast<std::uint64_t>(oldest_dead_.number(0));
+            oldest_dead_.reset();
+            if (!remove_dead(hook, seq, counts) || !release(seq))
+                return false;
+        }
+        return true;
+    }
+
+    bool revive(const history::DeliveryOutcome& outcome, HookCounts& counts) {
+        std::optional<history::Delivery> delivery;
+        if (bind_key(find_dead_, outcome).step())
+            delivery = delivery_from(find_dead_);
+        if (find_dead_.failed())
+            return false;
+        find_dead_.reset();
+        if (!delivery)
+            return true;
+        delivery->attempts = 0;
+        if (!remove_dead(outcome.hook, outcome.seq, counts) || !insert(insert_, *delivery))
+            return false;
+        ++counts.waiting;
+        delivery->is_replay = true;
+        put_.deliveries.push_back(*std::move(delivery));
+        return true;
+    }
+
+    bool release(std::uint64_t seq) { return release_.bind(1, to_column(seq)).run(); }
+
+    Database& db_;
+    HookCountMap& hook_counts_;
+    history::AppendResult& put_;
+    Statement insert_;
+    Statement remove_;
+    Statement reschedule_;
+    Statement insert_dead_;
+    Statement find_dead_;
+    Statement remove_dead_;
+    Statement oldest_dead_;
+    Statement clear_output_;
+    Statement release_;
+};
+
+template <class Set>
+bool read_numbers(Database& db, const char* sql, Set set) {
+    Statement row(db.get(), sql);
+    while (row.step())
+        set(std::string(row.bytes(0)), static_cast<std::uint64_t>(row.number(1)));
+    return !row.failed();
+}
+
+}  // namespace
+
+bool read_hook_counts(Database& db, HookCountMap& hook_counts) {
+    hook_counts.clear();
+    return read_numbers(
+               db, "SELECT hook, count(*) FROM deliveries GROUP BY hook",
+               [&](const std::string& hook, auto count) { hook_counts[hook].waiting = count; }) &&
+           read_numbers(
+               db, "SELECT hook, count(*) FROM dead GROUP BY hook",
+               [&](const std::string& hook, auto count) { hook_counts[hook].dead = count; }) &&
+           read_numbers(db, "SELECT hook, lost FROM overflows",
+                        [&](const std::string& hook, auto lost) { hook_counts[hook].lost = lost; });
+}
+
+bool prune_hooks(Database& db, const history::HookRoutes& routes,
+                 const std::set<std::string>& removed, HookCountMap& hook_counts) {
+    bool removed_any = false;
+    for (auto each = hook_counts.begin(); each != hook_counts.end();) {
+        const std::string& hook = each->first;
+        if (history::has_route(routes, hook) && !removed.contains(hook)) {
+            ++each;
+            continue;
+        }
+        for (const char* const sql :
+             {"DELETE FROM deliveries WHERE hook = ?1", "DELETE FROM dead WHERE hook = ?1",
+              "DELETE FROM overflows WHERE hook = ?1"}) {
+            Statement row(db.get(), sql);
+            if (!row.bind(1, hook).run())
+                return false;
+        }
+        removed_any = true;
+        each = hook_counts.erase(each);
+    }
+    return !removed_any || db.run("DELETE FROM held WHERE NOT " IS_NEEDED("held.seq"));
+}
+
+bool apply_outcomes(Database& db, const std::vector<history::DeliveryOutcome>& outcomes,
+                    HookCountMap& hook_counts, history::AppendResult& put) {
+    if (outcomes.empty())
+        return true;
+    OutcomeWriter writer(db, hook_counts, put);
+    return std::all_of(
+        outcomes.begin(), outcomes.end(),
+        [&](const history::DeliveryOutcome& outcome) { return writer.apply(outcome); });
+}
+
+DeliveryWriter::DeliveryWriter(Database& db, const history::HookRoutes* routes,
+                               HookCountMap& hook_counts, history::AppendResult& put)
+    : db_(db), hook_counts_(hook_counts), put_(put) {
+    if (routes == nullptr)
+        return;
+    for (const history::HookRoute& route : *routes)
+        slots_.push_back({&route, &hook_counts[route.hook]});
+}
+
+bool DeliveryWriter::add_for_matching(const Change& change) {
+    for (Slot& slot : slots_) {
+        if (!slot.route->matches(change))
+            continue;
+        if (slot.counts->waiting >= slot.route->queue) {
+            ++slot.counts->lost;
+            slot.lost = true;
+        } else if (!add_for_hook(change, slot.route->hook)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool DeliveryWriter::add_for_hook(const Change& change, const std::string& hook) {
+    if (!insert_)
+        insert_.emplace(db_, insert_delivery);
+    history::Delivery delivery;
+    delivery.hook = hook;
+    delivery.seq = change.seq;
+    delivery.kind = change.kind;
+    delivery.subject = change.subject;
+    delivery.event_ns = change.wall_ns;
+    if (history::is_member_event(change.kind))
+        delivery.details = change.endpoint.to_string() + ' ' + change.tags;
+    if (!insert(*insert_, delivery))
+        return false;
+    ++hook_counts_[hook].waiting;
+    put_.deliveries.push_back(std::move(delivery));
+    return true;
+}
+
+bool DeliveryWriter::take_lost(const std::string& hook, std::uint64_t& lost) {
+    lost = std::exchange(hook_counts_[hook].lost, 0);
+    for (Slot& slot : slots_)
+        slot.lost = slot.lost && slot.route->hook != hook;
+    if (lost == 0)
+        return true;
+    put_.overflows.push_back({hook, 0});
+    Statement row(db_.get(), "DELETE FROM overflows WHERE hook = ?1");
+    return row.bind(1, hook).run();
+}
+
+bool DeliveryWriter::write_lost_counts() {
+    for (const Slot& slot : slots_) {
+        if (!slot.lost)
+            continue;
+        Statement row(db_.get(), "INSERT OR REPLACE INTO overflows (hook, lost) VALUES (?1, ?2)");
+        if (!row.bind(1, slot.route->hook).bind(2, to_column(slot.counts->lost)).run())
+            return false;
+        put_.overflows.push_back({slot.route->hook, slot.counts->lost});
+    }
+    return true;
+}
+
+// Copying a change twice is harmless, because changes are immutable.
+bool hold_needed(Database& db, std::uint64_t last) {
+    Statement row(db.get(),
+                  "INSERT OR REPLACE INTO held SELECT * FROM changes WHERE seq IN"
+                  " (SELECT seq FROM deliveries WHERE seq <= ?1"
+                  "  UNION SELECT seq FROM dead WHERE seq <= ?1"
+                  "  UNION " LAST_OF_RINGS("changes", " AND seq <= ?1") ")");
+    return row.bind(1, to_column(last)).run() &&
+           db.run("DELETE FROM held WHERE NOT " IS_NEEDED("held.seq"));
+}
+
+bool read_waiting(Database& db, std::vector<history::Delivery>& out) {
+    Statement row(db.get(), "SELECT " DELIVERY_COLUMNS ", next FROM deliveries ORDER BY seq, hook");
+    while (row.step()) {
+        if (std::optional<history::Delivery> delivery = delivery_from(row)) {
+            delivery->next_ns = row.number(6);
+            out.push_back(*std::move(delivery));
+        }
+    }
+    return !row.failed();
+}
+
+bool read_dead(Database& db, const std::string& hook, std::vector<history::DeadLetter>& out) {
+    Statement row(db.get(), "SELECT " DELIVERY_COLUMNS
+                            ", at, status, why, output FROM dead"
+                            " WHERE ?1 = x'' OR hook = ?1 ORDER BY seq, hook");
+    row.bind(1, hook);
+    while (row.step()) {
+        std::optional<history::Delivery> delivery = delivery_from(row);
+        if (!delivery)
+            continue;
+        history::DeadLetter letter;
+        letter.delivery = *std::move(delivery);
+        letter.at_ns = row.number(6);
+        letter.status = static_cast<int>(row.number(7));
+        letter.why = row.bytes(8);
+        letter.output = row.bytes(9);
+        out.push_back(std::move(letter));
+    }
+    return !row.failed();
+}
+
+}  // namespace muster::journal

@@ -1,0 +1,84 @@
+#include "agent/storage/store/data_dir.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <system_error>
+#include <utility>
+
+#include "swim/base/errno_text.h"
+
+namespace muster::store {
+
+namespace {
+
+constexpr char hint[] = " (see --data-dir and --ephemeral)";
+
+// Returns the process id in the lock file, or "unknown". The file may have been edited by hand.
+std::string lock_holder(int fd) {
+    char text[16];
+    const ssize_t size = pread(fd, text, sizeof text, 0);
+    std::string pid(text, static_cast<std::size_t>(std::max<ssize_t>(size, 0)));
+    pid.erase(std::find_if(pid.begin(), pid.end(), [](char c) { return c < '0' || c > '9'; }),
+              pid.end());
+    return pid.empty() ? "unknown" : pid;
+}
+
+}  // namespace
+
+DataDir::DataDir(std::string path, int fd) : path_(std::move(path)), fd_(fd) {}
+
+DataDir::DataDir(DataDir&& other) noexcept
+    : path_(std::move(other.path_)), fd_(std::exchange(other.fd_, -1)) {}
+
+DataDir& DataDir::operator=(DataDir&& other) noexcept {
+    std::swap(path_, other.path_);
+    std::swap(fd_, other.fd_);
+    return *this;
+}
+
+DataDir::~DataDir() {
+    if (fd_ >= 0)
+        close(fd_);
+}
+
+bool DataDir::exists() const {
+    struct stat held{};
+    struct stat named{};
+    const bool deleted = fstat(fd_, &held) == 0 && held.st_nlink == 0;
+    const bool moved = stat(file("lock").c_str(), &named) != 0 && errno == ENOENT;
+    return !deleted && !moved;
+}
+
+Result<DataDir> DataDir::lock(const std::string& path) {
+    const std::string file = path + "/lock";
+    int fd = open(file.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    // On a read-only file system the existing file can still be locked.
+    if (fd < 0 && errno == EROFS)
+        fd = open(file.c_str(), O_RDONLY | O_CLOEXEC);
+    if (fd < 0 && errno == EACCES) {
+        return Error{"cannot open " + file + ": " + errno_text(errno) +
+                     " (if musterd ran here as another user, such as root, chown -R the directory "
+                     "to this user)"};
+    }
+    if (fd < 0)
+        return Error{"cannot open " + file + ": " + errno_text(errno) + hint};
+    DataDir directory(path, fd);
+    if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
+        if (errno != EWOULDBLOCK)
+            return Error{"cannot lock " + file + ": " + errno_text(errno) + hint};
+        return Error{"the data directory " + path + " is in use by another process (pid " +
+                     lock_holder(fd) + "; use a different --data-dir, or --ephemeral)"};
+    }
+    // Writing the pid fails on a full disk. The lock holds regardless.
+    const std::string pid = std::to_string(getpid()) + "\n";
+    if (ftruncate(fd, 0) == 0)
+        (void)!pwrite(fd, pid.data(), pid.size(), 0);
+    return directory;
+}
+
+}  // namespace muster::store

@@ -1,0 +1,55 @@
+// DataFile stores this member's keys and values in the file `member-data`. The file has one line
+// with its format and a checksum, and then the encoded section. Released versions ignore it.
+//
+// Writes run on a thread that exists only after the first one.
+//
+// Thread safety: call all methods on the event loop's thread.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "agent/platform/os/worker_thread.h"
+#include "swim/base/bytes.h"
+
+namespace muster::store {
+
+class DataFile {
+public:
+    // Schedules a function on the event loop. Must be callable from any thread.
+    using Post = std::function<void(std::function<void()>)>;
+    using DoneFn = std::function<void(const Result<void>&)>;
+
+    DataFile(Post post, DoneFn on_done) : post_(std::move(post)), on_done_(std::move(on_done)) {}
+
+    // Returns the stored section, which is empty if there is none. A damaged file is set aside. One
+    // that cannot be read or has a newer format is left alone, and all writes fail. With an empty
+    // `directory`, nothing is stored. Blocks on the disk. Call once, first.
+    Bytes open(const std::string& directory);
+    // Replaces the file. Calls `on_done` in a later iteration of the event loop.
+    // REQUIRES: no write is in progress.
+    void write(const Bytes& section);
+
+    // Returns why writes are failing, or an empty string if they succeed.
+    const std::string& last_error() const { return last_error_; }
+    // Describes the data that open() found to be lost. Returns an empty string if none was.
+    const std::string& loss() const { return loss_; }
+
+private:
+    Result<Bytes> load();
+    Result<void> start_worker();
+    void post_result(const Result<void>& result);
+
+    const Post post_;
+    const DoneFn on_done_;
+    std::string path_;
+    std::string marker_;
+    std::string last_error_;
+    std::string loss_;
+    bool is_unusable_ = false;
+    // Declared last so that it is destroyed first. Its thread calls into this object.
+    std::unique_ptr<os::WorkerThread> worker_;
+};
+
+}  // namespace muster::store

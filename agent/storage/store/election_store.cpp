@@ -1,0 +1,93 @@
+#include "agent/storage/store/election_store.h"
+
+#include <utility>
+
+#include "agent/platform/os/worker_thread.h"
+#include "agent/storage/store/election_file.h"
+#include "agent/storage/store/marker.h"
+#include "swim/base/assert.h"
+
+namespace muster::store {
+
+namespace {
+
+constexpr char file_name[] = "/election.state";
+// The node has only one write in progress at a time.
+constexpr std::size_t max_election_writes = 2;
+constexpr Duration election_flush_timeout = std::chrono::seconds(1);
+
+}  // namespace
+
+ElectionStore::ElectionStore(Post post, DoneFn on_done)
+    : post_(std::move(post)), on_done_(std::move(on_done)) {}
+
+ElectionStore::~ElectionStore() = default;
+
+Result<std::optional<election::LoadedState>> ElectionStore::open(const std::string& directory,
+                                                                 BytesView node_name,
+                                                                 bool candidate) {
+    using MaybeFound = std::optional<election::LoadedState>;
+    if (directory.empty())
+        return MaybeFound();
+    const std::string path = directory + file_name;
+    marker_ = directory + voter_marker;
+    const bool exists = ElectionFile::exists(path);
+    const auto check_for_loss = [&](bool has_state, bool is_damaged) {
+        if (!has_state && (is_damaged || may_exist(marker_))) {
+            loss_ = path + (exists ? " is empty or damaged" : " is missing") +
+                    "; this agent has lost its voter id and its votes (see `muster voters`)";
+        }
+        (void)set_marker(marker_, has_state);  // a disk that refuses this is reported by the writes
+    };
+    if (!candidate && !exists) {
+        check_for_loss(/*has_state=*/false, /*is_damaged=*/false);
+        return MaybeFound();
+    }
+    ElectionFile::Opened opened = ElectionFile::open(path, node_name);
+    if (opened.found.newer_version) {
+        return Error{
+            "cannot use " + path + ": its format is version " +
+            std::to_string(*opened.found.newer_version) +
+            ", but this musterd supports only versions 1 and 2 (run the musterd version that "
+            "wrote it, or use a different --data-dir)"};
+    }
+    // Only a candidate overwrites a damaged file. Any other agent would report it at every start.
+    check_for_loss(opened.has_state, opened.is_damaged && candidate);
+    if (!candidate && !opened.found.slot)
+        return MaybeFound();
+    if (opened.failure)
+        last_error_ = opened.failure->text;
+    file_ = std::move(opened.file);
+    worker_ = std::make_unique<os::WorkerThread>(
+        max_election_writes, [this](std::uint64_t ticket, const Result<void>& result) {
+            post_([this, ticket, result] {
+                if (!result)
+                    last_error_ = result.error().text;
+                on_done_(ticket, result);
+            });
+        });
+    return MaybeFound(std::move(opened.found));
+}
+
+void ElectionStore::write(election::Write&& write) {
+    const std::uint64_t ticket = write.ticket;
+    const bool submitted =
+        worker_->submit(ticket, [file = file_, marker = marker_, job = std::move(write)] {
+            Result<void> result;
+            if (job.annex)
+                result = file->write_annex(job.annex_slot, *job.annex);
+            if (result)
+                result = file->write(job.first, job.slot);
+            if (result)
+                (void)set_marker(marker, true);
+            return result;
+        });
+    MUSTER_ASSERT(submitted);
+}
+
+void ElectionStore::finish() {
+    if (worker_)
+        (void)worker_->flush(election_flush_timeout);
+}
+
+}  // namespace muster::store

@@ -1,0 +1,198 @@
+#include "daemon/import/import_consul.h"
+
+#include <set>
+#include <utility>
+
+#include "agent/features/services/foreign_name.h"
+#include "agent/frontends/registry/mapping.h"
+#include "daemon/import/consul_files.h"
+
+namespace muster {
+
+namespace {
+
+// Writes one [[provide]] table.
+class ProvideWriter {
+public:
+    // With `is_disabled`, the table is written as comments.
+    explicit ProvideWriter(bool is_disabled) : prefix_(is_disabled ? "#" : "") {}
+
+    std::string write(const services::Spec& spec) {
+        text_ = "\n" + prefix_ + "[[provide]]\n";
+        put("name", spec.name.service);
+        put("id", spec.name.id);
+        put("address",
+            spec.description.host.empty() ? spec.address.ip_text() : spec.description.host);
+        put<std::int64_t>("port", spec.port);
+        put<std::int64_t>("weight", spec.weight, 1);
+        put("tags", spec.description.tags);
+        put("meta", spec.description.meta);
+        if (spec.checks.empty())
+            put<std::string>("check", "none");
+        for (const services::CheckSpec& check : spec.checks) {
+            if (spec.checks.size() > 1) {
+                text_ += prefix_ + "[[provide.checks]]\n";
+                put("id", check.id);
+            }
+            write_check(check, spec);
+        }
+        return std::move(text_);
+    }
+
+private:
+    template <class T>
+    void put(const char* key, const T& value, const T& omitted = {}) {
+        if (value != omitted)
+            text_ += prefix_ + key + " = " + to_toml(value) + "\n";
+    }
+
+    void write_check(const services::CheckSpec& check, const services::Spec& spec) {
+        const services::CheckSpec defaults;
+        put<std::string>("check", check.kind_name());
+        if (check.port != 0) {
+            put("check_address", check.host, spec.address.ip_text());
+            put<std::int64_t>("check_port", check.port, spec.port);
+        }
+        put("path", check.path, defaults.path);
+        put("method", check.method, defaults.method);
+        put("headers", cluster::Tags(check.headers.begin(), check.headers.end()));
+        put("tls_verify", check.tls_verify, defaults.tls_verify);
+        put("tls_server_name", check.server_name);
+        put("run", check.arguments);
+        put("ttl", check.ttl);
+        put("interval", check.interval, defaults.interval);
+        put("timeout", check.timeout, defaults.timeout);
+        put<std::int64_t>("rise", check.rise, defaults.rise);
+        put<std::int64_t>("fall", check.fall, defaults.fall);
+    }
+
+    const std::string prefix_;
+    std::string text_;
+};
+
+// Converts services in turn, and appends their tables and messages to the result.
+class ConsulImporter {
+public:
+    explicit ConsulImporter(ImportResult& out) : out_(out) {}
+
+    void add(const ConsulService& service) {
+        label_ = service.label;
+        if (service.definition.is_proxy)
+            return note("not imported");
+        if (service.definition.service.port == 0)
+            return note("not imported: an instance needs a port");
+        const Result<services::Spec> spec = convert(service.definition);
+        if (!spec)
+            return out_.errors.push_back(label_ + spec.error().text);
+        const bool has_host_name = !spec->description.host.empty();
+        if (has_host_name) {
+            note("its table is commented out: replace the address " + spec->description.host +
+                 " with an IP address, or remove it if it is this host");
+        }
+        out_.toml += ProvideWriter(has_host_name).write(*spec);
+    }
+
+private:
+    void note(const std::string& text) { out_.notes.push_back(label_ + text); }
+
+    Result<services::Spec> convert(const registry::Definition& definition) {
+        api::Registration service = definition.service;
+        if (service.weight > cluster::max_service_weight) {
+            service.weight = cluster::max_service_weight;
+            note("its weight is lowered to 100: scale those of the other instances to match");
+        }
+        if (service.address == "localhost")
+            service.address = "127.0.0.1";
+        Result<services::Spec> spec = registry::to_spec(service);
+        if (!spec)
+            return spec;
+        choose_name(service, spec->name);
+        for (const registry::CheckDefinition& each : definition.checks) {
+            Result<services::CheckSpec> check = convert_check(each);
+            if (!check) {
+                return Error{"check " + std::to_string(spec->checks.size() + 1) + ": " +
+                             check.error().text};
+            }
+            check->id = each.check.id.empty() ? "" : services::service_name_for(each.check.id);
+            note_differences(each.check, *check, spec->name);
+            spec->checks.push_back(*std::move(check));
+        }
+        return spec;
+    }
+
+    // People will type this ID, so it has a hash only where it must.
+    void choose_name(const api::Registration& service, services::InstanceName& name) {
+        if (!name.id.empty())
+            name.id = services::service_name_for(service.id);
+        if (names_.contains(name))
+            name.id = services::hashed_name(service.effective_id());
+        names_.insert(name);
+        if (name.service != service.name) {
+            note("renamed to " + name.service +
+                 ": names have up to 32 characters of a-z, 0-9 and '-'");
+        }
+    }
+
+    Result<services::CheckSpec> convert_check(const registry::CheckDefinition& definition) {
+        if (definition.has_other_kind) {
+            note("a TCP check replaces the unsupported check");
+            if (definition.check.tcp.empty())
+                return services::CheckSpec();
+        }
+        if (definition.command.empty())
+            return registry::to_check_spec(definition.check);
+        services::CheckSpec check{.kind = services::CheckKind::Command,
+                                  .arguments = definition.command};
+        if (const auto result = registry::set_schedule(definition.check, check); !result)
+            return result.error();
+        return check;
+    }
+
+    void note_differences(const api::RegisteredCheck& given, const services::CheckSpec& check,
+                          const services::InstanceName& name) {
+        if (check.kind == services::CheckKind::Command) {
+            note(
+                "its command runs in the sandbox of musterd.service, and exit code 1 is a failure, "
+                "not a warning");
+        }
+        if (check.kind == services::CheckKind::Ttl) {
+            note("renew its TTL with `muster service pass " + name.to_string() +
+                 "`, not through the Consul API");
+        }
+        if (!check.headers.empty())
+            note("if its headers hold secrets, make the file readable only by musterd");
+        if (given.starts_passing)
+            note("status has no equivalent: the instance is down until its check passes");
+        if (given.deregister_after > Duration::zero())
+            note("deregister_critical_service_after has no equivalent: a declared instance stays");
+    }
+
+    ImportResult& out_;
+    std::string label_;
+    std::set<services::InstanceName> names_;
+};
+
+}  // namespace
+
+ImportResult import_consul(const std::vector<std::string>& paths, const ImportFileSystem& files) {
+    ImportResult result;
+    ConsulImporter importer(result);
+    for (const ConsulService& service : read_consul_files(paths, files, result))
+        importer.add(service);
+    if (result.errors.empty() && result.toml.empty())
+        result.errors.emplace_back("found no service definition to import");
+    if (const std::string extended = "extra_instances = true\n" + result.toml;
+        result.errors.empty() &&
+        generated_file_errors(result.toml) != generated_file_errors(extended)) {
+        result.toml = extended;
+        result.notes.emplace_back(
+            "extra_instances is set, because the instances do not all fit in the member's tags: it "
+            "needs a restart, and "
+            "older agents do not see extra instances");
+    }
+    result.toml.insert(
+        0, "# Generated by `musterd import-consul` from Consul's service definitions.\n");
+    return finish_import(std::move(result));
+}
+
+}  // namespace muster
