@@ -27,11 +27,9 @@ add_subdirectory(sim)
 # The agent: runs the node (runtime/) and serves the API from it (controllers/).
 add_library(muster_agent STATIC
     agent.cpp
-    controllers/command_socket.cpp
     controllers/config_reloader.cpp
     controllers/data_controller.cpp
     controllers/history_controller.cpp
-    controllers/http_frontend.cpp
     controllers/leader_controller.cpp
     controllers/lock_controller.cpp
     controllers/member_controller.cpp
@@ -53,6 +51,8 @@ add_library(muster_agent STATIC
     runtime/heap_trimmer.cpp
     runtime/hook_context.cpp
     runtime/keyring_updater.cpp
+    runtime/listeners/command_socket.cpp
+    runtime/listeners/http_frontend.cpp
     runtime/loss_reporter.cpp
     runtime/mdns_discovery.cpp
     runtime/node_driver.cpp

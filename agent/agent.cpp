@@ -7,7 +7,6 @@
 #include "agent/controllers/data_controller.h"
 #include "agent/controllers/history_controller.h"
 #include "agent/controllers/hook_controller.h"
-#include "agent/controllers/http_frontend.h"
 #include "agent/controllers/leader_controller.h"
 #include "agent/controllers/lock_controller.h"
 #include "agent/controllers/member_controller.h"
@@ -17,7 +16,7 @@
 #include "agent/controllers/service_controller.h"
 #include "agent/controllers/status_controller.h"
 #include "agent/core/node/election_driver.h"
-#include "agent/core/node/start_roster.h"
+#include "agent/features/services/driver/start_roster.h"
 #include "agent/frontends/api/handlers/all.h"
 #include "agent/frontends/api/server/server.h"
 #include "agent/platform/os/random.h"
@@ -29,6 +28,7 @@
 #include "agent/runtime/heap_trimmer.h"
 #include "agent/runtime/hook_context.h"
 #include "agent/runtime/keyring_updater.h"
+#include "agent/runtime/listeners/http_frontend.h"
 #include "agent/runtime/loss_reporter.h"
 #include "agent/runtime/node_driver.h"
 #include "agent/runtime/notice_log.h"
@@ -105,11 +105,11 @@ struct Agent::Impl {
     DataController member_data{loop, driver, data_writer};
     MessagingController messaging{loop, driver, keyring, barrier, config.event_limits};
     RingController rings{loop, driver, snapshotter, bus, log};
-    LeaderController leader{loop, driver, log, notices};
+    LeaderController leader{loop, driver, log, notices, health};
     LockController lock_relay{loop, driver, recorder, log};
     HistoryController history{loop.clock(), driver, journal, transport.decrypt_failures(),
                               config.node.cluster.forget_after};
-    HookController hooks{dispatcher, journal};
+    HookController hooks{dispatcher, journal, driver, discovery};
     ServiceController instances{loop, driver, checks, routes, barrier, os::random_number()};
     RegistrationController registrations{
         {loop, driver, checks, instances, snapshotter, barrier, notices.writer()},
@@ -135,10 +135,8 @@ struct Agent::Impl {
                              config.keyring_file,
                              losses.log(),
                              config.api,
-                             instances,
-                             lock_relay,
-                             member_data,
-                             reloader}};
+                             reloader,
+                             {&leader, &lock_relay, &member_data, &instances, &hooks}}};
     api::Backend backend{members,    messaging,   rings,        leader, history,
                          hooks,      reloader,    status,       bus,    instances,
                          lock_relay, member_data, registrations};
@@ -195,13 +193,12 @@ Result<void> Agent::Impl::start() {
     log_startup();
 
     const TimePoint now = loop.now();
-    status.set_start_time(now);
     discovery.start(now, config.discover);
     recorder.record_start(config.version);
     journal.reconcile_at(now + settling_time);
     losses.start();
     heap.start(now);
-    health.start(now + settling_time);
+    health.start(now, now + settling_time);
     driver.input(now, &Node::start);
     transport.start();
     return {};

@@ -24,6 +24,19 @@ public:
     virtual ExitStatus run(const Context& context) = 0;
 };
 
+// A command that starts by connecting to the agent.
+template <Result<Client> (Context::*Connect)() const>
+class ConnectingCommand : public Command {
+public:
+    ExitStatus run(const Context& context) final {
+        Result<Client> client = (context.*Connect)();
+        return client ? run_with(context, *client) : context.fail(client.error());
+    }
+    virtual ExitStatus run_with(const Context& context, Client& client) = 0;
+};
+using ClientCommand = ConnectingCommand<&Context::connect>;
+using MusterdCommand = ConnectingCommand<&Context::connect_to_musterd>;
+
 // The sections of `muster --help`, in their order.
 enum class Topic : std::uint8_t {
     Members,

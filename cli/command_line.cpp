@@ -11,6 +11,7 @@
 #include "agent/platform/format/escape.h"
 #include "agent/platform/format/suggest.h"
 #include "cli/help.h"
+#include "swim/base/lookup.h"
 
 namespace muster::cli {
 
@@ -225,9 +226,7 @@ public:
     std::variant<Invocation, Usage> parse();
 
 private:
-    bool is_mentioned(std::string_view word) const {
-        return std::find(arguments_.begin(), arguments_.end(), word) != arguments_.end();
-    }
+    bool is_mentioned(std::string_view word) const { return is_in(word, arguments_); }
     bool is_help_command() const { return is_mentioned("help") && app_.got_subcommand("help"); }
     void declare(const CommandSpec& spec);
     // Returns the innermost level that the arguments have reached.

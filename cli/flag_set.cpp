@@ -2,7 +2,6 @@
 
 #include <fmt/core.h>
 
-#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <cstdlib>
@@ -10,6 +9,7 @@
 #include <utility>
 
 #include "agent/platform/format/duration.h"
+#include "swim/base/lookup.h"
 
 namespace muster::cli {
 
@@ -142,7 +142,7 @@ Flag& Flag::one_of(std::vector<std::string> words) {
         return assign_word(format::keyword(text));
     };
     return check([words = std::move(words)](const std::string& text) -> std::string {
-        if (std::find(words.begin(), words.end(), format::keyword(text)) != words.end())
+        if (is_in(format::keyword(text), words))
             return {};
         std::string error = "expected ";
         for (const std::string& word : words)

@@ -5,6 +5,7 @@
 
 #include "agent/platform/format/input.h"
 #include "agent/platform/format/regex.h"
+#include "swim/base/lookup.h"
 
 namespace muster::cli {
 
@@ -39,8 +40,7 @@ std::string regex_hint(const std::string& regex) {
 }  // namespace
 
 bool is_member_status(std::string_view word) {
-    return word == "none" ||
-           std::find(listed_statuses.begin(), listed_statuses.end(), word) != listed_statuses.end();
+    return word == "none" || is_in(word, listed_statuses);
 }
 
 std::string parse_status_filter(const std::string& text, std::string& regex) {
@@ -50,11 +50,8 @@ std::string parse_status_filter(const std::string& text, std::string& regex) {
     std::string list = format::keyword(text);
     std::replace(list.begin(), list.end(), '|', ',');
     const std::vector<std::string> words = format::split_list(list);
-    if (std::all_of(words.begin(), words.end(), is_plain_word)) {
-        regex.clear();
-        for (const std::string& word : words)
-            regex += (regex.empty() ? "" : "|") + word;
-    }
+    if (std::all_of(words.begin(), words.end(), is_plain_word))
+        regex = format::join(words, "|");
     // Inside a group or a class, a word between two separators may be only a part of a status.
     const bool is_flat = text.find_first_of("([") == std::string::npos;
     for (const std::string& word : words)

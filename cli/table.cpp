@@ -28,10 +28,7 @@ std::string render_table(const std::vector<Row>& rows) {
 }
 
 std::string name_list(std::span<const Bytes> names) {
-    std::string text;
-    for (const Bytes& name : names)
-        text += (text.empty() ? "" : ", ") + format::printable(name);
-    return text;
+    return format::join(names, ", ", format::printable);
 }
 
 std::string tag_value_text(BytesView value) {

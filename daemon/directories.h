@@ -1,7 +1,6 @@
 // Creates the directories that the daemon needs before it starts.
 #pragma once
 
-#include <optional>
 #include <string>
 
 #include "swim/base/result.h"

@@ -96,10 +96,8 @@ Result<ReloadedConfig> reload_config(const std::vector<std::string>& arguments,
     }
     const LoadedConfig loaded = load(arguments, process_environment());
     if (!loaded.errors.empty()) {
-        std::string all;
-        for (const std::string& error : loaded.errors)
-            all += (all.empty() ? "" : "; ") + error;
-        return Error{"the configuration is invalid and was not applied: " + all};
+        return Error{"the configuration is invalid and was not applied: " +
+                     format::join(loaded.errors, "; ")};
     }
     for (const std::string& warning : loaded.warnings)
         log.warn(warning);

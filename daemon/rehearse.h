@@ -2,7 +2,6 @@
 // (agent/sim/scenarios.h). This file only validates the flags and prints progress and the report.
 #pragma once
 
-#include <cstdint>
 #include <string>
 
 #include "agent/sim/report.h"

@@ -10,7 +10,6 @@
 #include <array>
 #include <cstdint>
 #include <set>
-#include <string>
 #include <vector>
 
 #include "swim/base/bytes.h"

@@ -6,8 +6,6 @@
 // to gossip.
 #pragma once
 
-#include <vector>
-
 #include "swim/base/random.h"
 #include "swim/config.h"
 #include "swim/member_table.h"

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <limits>
-#include <utility>
 
 #include "swim/base/assert.h"
 #include "swim/formulas.h"

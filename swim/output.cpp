@@ -1,35 +1,13 @@
 #include "swim/output.h"
 
+#include "swim/base/lookup.h"
+
 namespace muster::swim {
 
 const char* to_string(CauseKind kind) {
-    switch (kind) {
-        case CauseKind::Alive:
-            return "alive";
-        case CauseKind::Refuted:
-            return "refuted";
-        case CauseKind::ProbeFailed:
-            return "probe-failed";
-        case CauseKind::Accused:
-            return "accused";
-        case CauseKind::TimedOut:
-            return "timed-out";
-        case CauseKind::DeclaredDead:
-            return "declared-dead";
-        case CauseKind::Left:
-            return "left";
-        case CauseKind::PushPull:
-            return "push-pull";
-        case CauseKind::Updated:
-            return "updated";
-        case CauseKind::Reaped:
-            return "reaped";
-        case CauseKind::Relapsing:
-            return "relapsing";
-        case CauseKind::CrashLoop:
-            return "crash-loop";
-    }
-    return "unknown";
+    return enum_name(
+        kind, {"alive", "refuted", "probe-failed", "accused", "timed-out", "declared-dead", "left",
+               "push-pull", "updated", "reaped", "relapsing", "crash-loop"});
 }
 
 void Output::clear() {

@@ -1,7 +1,5 @@
 #include "swim/precedence.h"
 
-#include <cstdint>
-
 namespace muster::swim {
 
 namespace {

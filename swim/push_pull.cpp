@@ -1,8 +1,6 @@
 #include "swim/push_pull.h"
 
-#include <algorithm>
 #include <iterator>
-#include <span>
 #include <utility>
 
 #include "swim/wire/codec.h"

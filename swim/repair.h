@@ -11,7 +11,6 @@
 
 #include <cstdint>
 #include <optional>
-#include <vector>
 
 #include "swim/base/token_bucket.h"
 #include "swim/config.h"

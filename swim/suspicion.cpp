@@ -1,7 +1,6 @@
 #include "swim/suspicion.h"
 
-#include <algorithm>
-
+#include "swim/base/lookup.h"
 #include "swim/formulas.h"
 
 namespace muster::swim {
@@ -10,8 +9,7 @@ Suspicion::Suspicion(TimePoint start, Limits limits, BytesView reporter)
     : start_(start), limits_(limits), reporters_{Bytes(reporter)}, expires_(expiry()) {}
 
 bool Suspicion::would_confirm(BytesView from) const {
-    return reporters_.size() <= limits_.confirmations &&
-           std::find(reporters_.begin(), reporters_.end(), from) == reporters_.end();
+    return reporters_.size() <= limits_.confirmations && !is_in(from, reporters_);
 }
 
 bool Suspicion::confirm(BytesView from) {

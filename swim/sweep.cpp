@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "swim/base/lookup.h"
+
 namespace muster::swim {
 
 namespace {
@@ -99,7 +101,7 @@ bool Sweep::ack(TimePoint now, std::uint32_t sequence, Output& out) {
 
 // A member that answers only over TCP shows that UDP is blocked or very lossy here.
 bool Sweep::stream_ack(TimePoint now, StreamId id, Output& out) {
-    if (std::find(streams_.begin(), streams_.end(), id) == streams_.end())
+    if (!is_in(id, streams_))
         return false;
     if (phase_ == Phase::Polling)
         abandon(now, out);

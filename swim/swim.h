@@ -21,7 +21,6 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
 
 #include "swim/address_change.h"
 #include "swim/address_change_retries.h"

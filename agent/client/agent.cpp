@@ -31,7 +31,7 @@ std::vector<Instance> to_instances(const std::vector<api::InstanceInfo>& records
         instance.port = static_cast<std::uint16_t>(read.port);
         instance.weight = static_cast<std::uint32_t>(read.weight);
         instance.healthy = read.healthy;
-        instance.reason = read.reason;
+        instance.reason = read.reason.text;
         if (read.tags)
             instance.tags.insert(read.tags->begin(), read.tags->end());
     }
@@ -86,7 +86,7 @@ std::vector<Member> Agent::members() {
         member.name = read.name;
         member.address = read.endpoint.ip_text();
         member.port = read.endpoint.port();
-        member.status = read.shown_status();
+        member.status = read.shown_status().text;
         member.tags.insert(read.tags.begin(), read.tags.end());
         member.self = read.self.value_or(false);
     }

@@ -1,7 +1,6 @@
 #include "agent/client/session.h"
 
 #include <sys/eventfd.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <cstdlib>

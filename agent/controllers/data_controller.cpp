@@ -4,6 +4,9 @@
 #include <utility>
 
 #include "agent/core/ring/rings.h"
+#include "agent/features/diagnostics/data_findings.h"
+#include "agent/features/services/driver/publication.h"
+#include "agent/features/services/driver/service_directory.h"
 
 namespace muster {
 
@@ -103,7 +106,8 @@ Result<api::DataReply> DataController::page(const api::DataRequest& request) con
         }
         const data::Section copy = member.data != nullptr ? member.data->values : data::Section();
         // A client reads its own writes before they are announced.
-        const BytesView section = member.self ? driver_.node().local_data() : copy.bytes();
+        const BytesView section =
+            member.self ? driver_.node().feature<Publication>().publisher().stored() : copy.bytes();
         Result<data::VersionedValues> decoded = data::decode_values(section);
         api::MemberData entry{.member = Bytes(member.name),
                               .status = to_string(member.status),
@@ -144,23 +148,24 @@ TimePoint DataController::next_deadline() const {
     return checked_index_ == driver_.node().index() ? waits_.front().deadline : loop_.now();
 }
 
-api::Stats::mapped_type DataController::stats() const {
-    const data::Status status = driver_.node().data_status();
-    return {{"documents", std::to_string(status.documents)},
-            {"local_bytes", std::to_string(status.local_size)},
-            {"cluster_bytes", std::to_string(status.cluster_size)},
-            {"max_cluster_bytes", std::to_string(status.max_cluster_size)},
-            {"stale", std::to_string(status.lagging.size())},
-            {"fetches", std::to_string(status.fetches)},
-            {"fetches_failed", std::to_string(status.fetches_failed)},
-            {"served", std::to_string(status.served)}};
+void DataController::add_stats(api::Stats& stats) const {
+    const data::Status status = data_status(driver_.node());
+    stats["data"] = {{"documents", std::to_string(status.documents)},
+                     {"local_bytes", std::to_string(status.local_size)},
+                     {"cluster_bytes", std::to_string(status.cluster_size)},
+                     {"max_cluster_bytes", std::to_string(status.max_cluster_size)},
+                     {"stale", std::to_string(status.lagging.size())},
+                     {"fetches", std::to_string(status.fetches)},
+                     {"fetches_failed", std::to_string(status.fetches_failed)},
+                     {"served", std::to_string(status.served)}};
 }
 
-diagnostics::DataFacts DataController::facts() const {
-    return {.status = driver_.node().data_status(),
-            .now = loop_.now(),
-            .store_error = writer_.last_error(),
-            .ignored_by_rings = extras_ignored_by_rings(driver_)};
+void DataController::add_findings(diagnostics::Report& report) const {
+    diagnose(diagnostics::DataFacts{.status = data_status(driver_.node()),
+                                    .now = loop_.now(),
+                                    .store_error = writer_.last_error(),
+                                    .ignored_by_rings = extras_ignored_by_rings(driver_)},
+             report);
 }
 
 }  // namespace muster

@@ -4,14 +4,13 @@
 
 #include <list>
 
-#include "agent/features/diagnostics/data_findings.h"
+#include "agent/controllers/status_source.h"
 #include "agent/frontends/api/backend/data.h"
-#include "agent/frontends/api/backend/status.h"
 #include "agent/runtime/data_writer.h"
 
 namespace muster {
 
-class DataController final : public api::DataBackend {
+class DataController final : public api::DataBackend, public StatusSource {
 public:
     DataController(const EventLoop& loop, const NodeDriver& driver, DataWriter& writer)
         : loop_(loop), driver_(driver), writer_(writer) {}
@@ -22,8 +21,8 @@ public:
     void tick(TimePoint now);
     TimePoint next_deadline() const;
 
-    api::Stats::mapped_type stats() const;
-    diagnostics::DataFacts facts() const;
+    void add_stats(api::Stats& stats) const override;
+    void add_findings(diagnostics::Report& report) const override;
 
 private:
     struct Wait {

@@ -3,16 +3,20 @@
 
 #include <utility>
 
+#include "agent/controllers/status_source.h"
+#include "agent/features/diagnostics/hook_findings.h"
 #include "agent/features/hooks/runner/dispatcher.h"
 #include "agent/frontends/api/backend/hooks.h"
+#include "agent/runtime/discovery.h"
 #include "agent/storage/journal/journal.h"
 
 namespace muster {
 
-class HookController final : public api::HookBackend {
+class HookController final : public api::HookBackend, public StatusSource {
 public:
-    HookController(hooks::Dispatcher& dispatcher, journal::Journal& journal)
-        : dispatcher_(dispatcher), journal_(journal) {}
+    HookController(hooks::Dispatcher& dispatcher, journal::Journal& journal,
+                   const NodeDriver& driver, const Discovery& discovery)
+        : dispatcher_(dispatcher), journal_(journal), driver_(driver), discovery_(discovery) {}
 
     const std::vector<hooks::Spec>& hook_specs() const override { return dispatcher_.specs(); }
     std::vector<hooks::HookStatus> hook_status() const override { return dispatcher_.status(); }
@@ -37,9 +41,24 @@ public:
         dispatcher_.test(hook, done);
     }
 
+    void add_warnings(diagnostics::Report& report) const override {
+        diagnose(diagnostics::HookFacts{.hooks = hook_status()}, report);
+    }
+    void add_findings(diagnostics::Report& report) const override {
+        const election::Mode mode = driver_.leader().mode;
+        // An agent that has not joined cannot tell whether there are voters.
+        const bool has_joined = driver_.reachability().alive > 1 || discovery_.has_no_peers();
+        diagnose(diagnostics::HookFacts{hook_status(), hook_specs(),
+                                        mode == election::Mode::View && has_joined,
+                                        mode == election::Mode::Off},
+                 report);
+    }
+
 private:
     hooks::Dispatcher& dispatcher_;
     journal::Journal& journal_;
+    const NodeDriver& driver_;
+    const Discovery& discovery_;
 };
 
 }  // namespace muster

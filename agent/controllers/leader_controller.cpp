@@ -1,13 +1,45 @@
 #include "agent/controllers/leader_controller.h"
 
+#include "agent/features/events/log_lines.h"
+
 namespace muster {
+namespace {
+
+std::vector<std::string> describe_voters(const Node& node, const std::vector<Bytes>& names) {
+    std::vector<std::string> texts;
+    for (const Bytes& name : names) {
+        const std::optional<MemberView> member = node.member(name);
+        std::string state = member ? to_string(member->status) : "not a member";
+        if (member && member->status == cluster::Status::Alive)
+            state += ", but not responding as a voter";
+        texts.push_back(events::quote_name(name) + " (" + state + ")");
+    }
+    return texts;
+}
+
+// Returns when the last of `names` failed or left, or nullopt unless all have. Members from the
+// snapshot are listed as failed since `started`, and do not count.
+std::optional<TimePoint> all_down_since(const Node& node, const std::vector<Bytes>& names,
+                                        TimePoint started) {
+    std::optional<TimePoint> since;
+    for (const Bytes& name : names) {
+        const std::optional<MemberView> member = node.member(name);
+        if (!member || member->status == cluster::Status::Alive || member->since <= started)
+            return std::nullopt;
+        since = std::max(since.value_or(started), member->since);
+    }
+    return since;
+}
+
+}  // namespace
 
 LeaderController::LeaderController(EventLoop& loop, NodeDriver& driver, Log& log,
-                                   NoticeLog& notices)
+                                   NoticeLog& notices, const HealthMonitor& health)
     : loop_(loop),
       driver_(driver),
       log_(log),
       notices_(notices),
+      health_(health),
       store_(loop.poster(), [this](std::uint64_t ticket, const Result<void>& result) {
           on_stored(ticket, result);
       }) {}
@@ -66,6 +98,55 @@ void LeaderController::on_stored(std::uint64_t ticket, const Result<void>& resul
     if (!result)
         notices_.write({Notice::Level::Error, result.error().text});
     driver_.input(loop_.now(), result ? &Node::stored : &Node::store_failed, ticket);
+}
+
+// A problem is reported once it has outlasted a restart or an election, or as soon as gossip
+// confirms what this voter observes.
+void LeaderController::add_quorum_facts(const election::LeaderStatus& status,
+                                        diagnostics::ElectionFacts& facts) const {
+    const Node& node = driver_.node();
+    const diagnostics::HealthWindow& window = health_.window();
+    const bool is_voter = is_voter_in(status, node.name());
+    const auto began = [&](std::optional<TimePoint> sampled, const std::vector<Bytes>& voters) {
+        return sampled || !is_voter ? sampled : all_down_since(node, voters, health_.started());
+    };
+    if (const auto since = began(window.leaderless_since(loop_.now()), status.missing);
+        since && lacks_leader(status)) {
+        const bool is_current = is_voter || status.awaiting_bootstrap;
+        facts.no_leader = {health_.time_of_day(*since), describe_voters(node, status.missing),
+                           status.voters.size(),
+                           is_current ? status.reason : health_.leaderless_reason().value_or(""),
+                           status.awaiting_bootstrap};
+        return;
+    }
+    const std::vector<Bytes> unreachable = unreachable_voters(status, node);
+    if (const auto since = began(window.voter_missing_since(loop_.now()), unreachable);
+        since && !unreachable.empty()) {
+        facts.reduced_quorum = {health_.time_of_day(*since), describe_voters(node, unreachable),
+                                status.voters.size(), status.needed};
+    }
+}
+
+void LeaderController::add_findings(diagnostics::Report& report) const {
+    diagnostics::ElectionFacts facts;
+    facts.is_alone = driver_.reachability().alive <= 1;
+    const election::LeaderStatus status = driver_.leader();
+    add_quorum_facts(status, facts);
+    facts.voter_count = {status.voters.size(), status.target,
+                         is_candidate() ? config_.bootstrap_size() : 0};
+    for (const election::StrandedStandby& standby : status.stranded) {
+        facts.stranded_commands.push_back({events::quote_name(standby.name),
+                                           events::quote_name(standby.voter),
+                                           events::quote_name(status.leader.value_or(""))});
+    }
+    for (const auto& other : status.conflict) {
+        facts.other_clusters.push_back("a voter set " +
+                                       (other.leader.empty()
+                                            ? "with no known leader"
+                                            : "led by " + events::quote_name(other.leader)) +
+                                       " in term " + std::to_string(other.term));
+    }
+    diagnose(facts, report);
 }
 
 }  // namespace muster

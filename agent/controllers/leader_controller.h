@@ -5,18 +5,22 @@
 #include <string>
 #include <utility>
 
+#include "agent/controllers/status_source.h"
+#include "agent/features/diagnostics/election_findings.h"
 #include "agent/frontends/api/backend/leader.h"
 #include "agent/platform/log/log.h"
 #include "agent/runtime/event_loop.h"
+#include "agent/runtime/health_monitor.h"
 #include "agent/runtime/node_driver.h"
 #include "agent/runtime/notice_log.h"
 #include "agent/storage/store/election_store.h"
 
 namespace muster {
 
-class LeaderController final : public api::LeaderBackend {
+class LeaderController final : public api::LeaderBackend, public StatusSource {
 public:
-    LeaderController(EventLoop& loop, NodeDriver& driver, Log& log, NoticeLog& notices);
+    LeaderController(EventLoop& loop, NodeDriver& driver, Log& log, NoticeLog& notices,
+                     const HealthMonitor& health);
 
     // Loads election.state into `config`, before the node is created from it.
     // REQUIRES: `directory` is locked by this process, or empty.
@@ -32,7 +36,6 @@ public:
     void finish() { store_.finish(); }
 
     bool is_candidate() const { return config_.candidate; }
-    std::size_t expected_voters() const { return is_candidate() ? config_.bootstrap_size() : 0; }
     // Returns why the state cannot be written, or an empty string if it can.
     const std::string& store_error() const { return store_.last_error(); }
     // Returns how long the write in progress has taken, or zero.
@@ -45,14 +48,18 @@ public:
     election::LeaderStatus leader() const override { return driver_.leader(); }
     void leader_request(const election::Request& request,
                         NodeDriver::Callback<election::Reply> done) override;
+    void add_findings(diagnostics::Report& report) const override;
 
 private:
+    void add_quorum_facts(const election::LeaderStatus& status,
+                          diagnostics::ElectionFacts& facts) const;
     void on_stored(std::uint64_t ticket, const Result<void>& result);
 
     const EventLoop& loop_;
     NodeDriver& driver_;
     Log& log_;
     NoticeLog& notices_;
+    const HealthMonitor& health_;
     election::Config config_;
     std::optional<TimePoint> writing_since_;
     store::ElectionStore store_;

@@ -1,10 +1,10 @@
 #include "agent/controllers/lock_controller.h"
 #include "agent/features/events/log_lines.h"
+#include "agent/features/locks/driver/lock_driver.h"
 #include "agent/frontends/api/protocol/locks.h"
 
 #include <algorithm>
 #include <chrono>
-#include <utility>
 
 namespace muster {
 
@@ -38,12 +38,12 @@ std::function<void()> LockController::lock_request(const locks::Request& request
         callback(reply);
     };
     const RequestId id =
-        driver_.submit<locks::Reply>(std::move(on_done), &Node::lock_request, request);
+        driver_.submit<locks::Reply>(std::move(on_done), &LockDriver::submit, request);
     // A connection may close while the node's effects are being performed, so cancel later.
     return [this, id, alive = std::weak_ptr(alive_)] {
         if (!alive.expired() && driver_.is_pending(id)) {
             loop_.post(
-                [this, id] { driver_.submit(nullptr, &Node::lock_request, locks::Cancel{id}); });
+                [this, id] { driver_.submit(nullptr, &LockDriver::submit, locks::Cancel{id}); });
         }
     };
 }
@@ -129,11 +129,11 @@ void LockController::report(TimePoint now, const std::optional<history::LockEven
         ++counters_.events_omitted;
 }
 
-api::Stats::mapped_type LockController::stats() const {
+void LockController::add_stats(api::Stats& stats) const {
     if (counters_.requests == 0 && driver_.leader().mode != election::Mode::Quorum)
-        return {};
-    const locks::Stats table = driver_.node().lock_stats(loop_.now());
-    api::Stats::mapped_type section;
+        return;
+    const locks::Stats table = driver_.node().feature<LockDriver>().stats(loop_.now());
+    api::Stats::mapped_type& section = stats["locks"];
     for (const auto& [key, value] : std::initializer_list<std::pair<const char*, std::uint64_t>>{
              {"held", tracker_.held()},
              {"requests", counters_.requests},
@@ -161,13 +161,12 @@ api::Stats::mapped_type LockController::stats() const {
              {"leader_tables_adopted", table.tables_adopted}}) {
         section[key] = std::to_string(value);
     }
-    return section;
 }
 
-diagnostics::LockFacts LockController::facts() const {
+void LockController::add_findings(diagnostics::Report& report) const {
     const TimePoint now = loop_.now();
     diagnostics::LockFacts found = problems_.facts(now);
-    found.table = driver_.node().lock_stats(now);
+    found.table = driver_.node().feature<LockDriver>().stats(now);
     for (const locks::Entry& hold : found.table.kept_holds) {
         const std::optional<MemberView> member = driver_.node().member(hold.member);
         found.keepers.push_back({.lock = hold.name,
@@ -175,7 +174,7 @@ diagnostics::LockFacts LockController::facts() const {
                                  .status = member ? member->status : cluster::Status::None,
                                  .status_age = member ? now - member->since : Duration()});
     }
-    return found;
+    diagnose(found, report);
 }
 
 }  // namespace muster

@@ -8,17 +8,17 @@
 #include <optional>
 #include <utility>
 
+#include "agent/controllers/status_source.h"
 #include "agent/features/diagnostics/lock_findings.h"
 #include "agent/features/history/lock_tracker.h"
 #include "agent/frontends/api/backend/locks.h"
-#include "agent/frontends/api/backend/status.h"
 #include "agent/runtime/event_loop.h"
 #include "agent/runtime/event_recorder.h"
 #include "agent/runtime/node_driver.h"
 
 namespace muster {
 
-class LockController final : public api::LockBackend {
+class LockController final : public api::LockBackend, public StatusSource {
 public:
     LockController(EventLoop& loop, NodeDriver& driver, EventRecorder& recorder, Log& log)
         : loop_(loop), driver_(driver), recorder_(recorder), log_(log) {}
@@ -29,10 +29,8 @@ public:
     void tick(TimePoint now);
     TimePoint next_deadline() const { return tracker_.next_deadline(); }
 
-    // Returns the `locks` section of `stats`. It is empty if the cluster has no voters and no
-    // client has made a request.
-    api::Stats::mapped_type stats() const;
-    diagnostics::LockFacts facts() const;
+    void add_stats(api::Stats& stats) const override;
+    void add_findings(diagnostics::Report& report) const override;
 
 private:
     struct Counters {

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "swim/base/lookup.h"
+
 namespace muster {
 
 namespace {
@@ -40,7 +42,7 @@ PendingJoin::PendingJoin(std::vector<net::Resolved> seeds,
         std::erase_if(seed.endpoints, is_self);
         seed_is_self_.push_back(found && seed.endpoints.empty());
         for (const Endpoint& endpoint : seed.endpoints)
-            if (std::find(peers_.begin(), peers_.end(), endpoint) == peers_.end())
+            if (!is_in(endpoint, peers_))
                 peers_.push_back(endpoint);
     }
 }

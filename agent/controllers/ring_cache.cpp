@@ -1,6 +1,7 @@
 #include "agent/controllers/ring_cache.h"
 
 #include <system_error>
+#include <thread>
 #include <utility>
 
 namespace muster {

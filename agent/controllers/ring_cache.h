@@ -12,8 +12,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <thread>
-#include <vector>
 
 #include "agent/core/ring/ring.h"
 #include "agent/frontends/api/backend/ring.h"

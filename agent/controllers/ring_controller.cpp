@@ -1,6 +1,5 @@
 #include "agent/controllers/ring_controller.h"
 
-#include <cstdio>
 #include <memory>
 #include <utility>
 
@@ -8,18 +7,9 @@
 #include "agent/core/ring/diff.h"
 #include "agent/core/ring/rings.h"
 #include "agent/platform/format/duration.h"
+#include "agent/platform/format/escape.h"
 
 namespace muster {
-
-namespace {
-
-std::string percent(double share) {
-    char text[32];
-    std::snprintf(text, sizeof text, "%.2f%%", 100 * share);
-    return text;
-}
-
-}  // namespace
 
 RingController::RingController(EventLoop& loop, NodeDriver& driver, store::Snapshotter& snapshotter,
                                events::EventBus& bus, Log& log)
@@ -56,7 +46,8 @@ void RingController::publish(const ring::Change& change) {
             return log_.warn("ring " + event->ring +
                              ": cannot publish the ring-changed event: " + outcome.error().text);
         }
-        log_.info("ring " + event->ring + ": " + percent(*event->moved) + " of the keys moved");
+        log_.info("ring " + event->ring + ": " + format::percent(*event->moved) +
+                  " of the keys moved");
         bus_.publish_event(*event);
     };
     submit(std::move(job));

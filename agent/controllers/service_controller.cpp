@@ -1,9 +1,14 @@
 #include "agent/controllers/service_controller.h"
 
+#include <sys/prctl.h>
+
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
+#include "agent/features/diagnostics/service_findings.h"
 #include "agent/features/services/announcer.h"
+#include "agent/features/services/driver/publication.h"
 
 namespace muster {
 
@@ -19,13 +24,14 @@ std::vector<api::InstanceInfo> ServiceController::local_instances() const {
     std::vector<api::InstanceInfo> all;
     for (const auto& [name, entry] : monitor_.instances().all()) {
         host.held_out = node.own_hold() && monitor_.is_offered_elsewhere(name.service);
-        const services::ServiceTag tag = entry.spec.tag(node.announcer().is_up(name));
+        const services::ServiceTag tag =
+            entry.spec.tag(node.feature<Publication>().announcer().is_up(name));
         const bool is_drained = node.draining() || monitor_.instances().is_drained(name);
         api::InstanceInfo& info =
             all.emplace_back(api::InstanceInfo::of(services::instance_of(host, is_drained, tag)));
         info.tags = node.tags();
         info.set_description(entry.spec.description);
-        info.extra = node.announcer().wanted().is_extra(name);
+        info.extra = node.feature<Publication>().announcer().wanted().is_extra(name);
         info.check = check_info(entry);
     }
     return all;
@@ -104,25 +110,36 @@ void ServiceController::report(const api::ServiceReportRequest& request,
 
 void ServiceController::when_announced(std::function<void()> done) {
     monitor_.publish();
-    const TimePoint due = driver_.node().announcer().next_deadline(TimePoint::min());
+    const TimePoint due =
+        driver_.node().feature<Publication>().announcer().next_deadline(TimePoint::min());
     if (due == never)
         done();
     else
         barrier_.at(std::max(due, loop_.now()), std::move(done));
 }
 
-api::Stats::mapped_type ServiceController::stats() const {
+void ServiceController::add_stats(api::Stats& stats) const {
     const auto& all = monitor_.instances().all();
-    const services::Announcer& announcer = driver_.node().announcer();
+    const services::Announcer& announcer = driver_.node().feature<Publication>().announcer();
     if (all.empty() && announcer.announcements() == 0)
-        return {};
+        return;
     const auto up = std::count_if(all.begin(), all.end(),
                                   [&](const auto& each) { return announcer.is_up(each.first); });
-    return {{"instances", std::to_string(all.size())},
-            {"up", std::to_string(up)},
-            {"checks_run", std::to_string(monitor_.counters().runs)},
-            {"checks_passed", std::to_string(monitor_.counters().passes)},
-            {"announcements", std::to_string(announcer.announcements())}};
+    stats["services"] = {{"instances", std::to_string(all.size())},
+                         {"up", std::to_string(up)},
+                         {"checks_run", std::to_string(monitor_.counters().runs)},
+                         {"checks_passed", std::to_string(monitor_.counters().passes)},
+                         {"announcements", std::to_string(announcer.announcements())}};
+}
+
+void ServiceController::add_findings(diagnostics::Report& report) const {
+    // For a unit without root, nearly every sandboxing option implies NoNewPrivileges.
+    // NOLINTNEXTLINE(concurrency-mt-unsafe): the environment does not change while the agent runs
+    const bool is_unit = std::getenv("INVOCATION_ID") != nullptr;
+    const bool is_sandboxed = is_unit && ::prctl(PR_GET_NO_NEW_PRIVS, 0, 0, 0, 0) == 1;
+    diagnose(diagnostics::ServiceFacts{local_instances(), is_sandboxed,
+                                       driver_.node().advertise().is_loopback()},
+             report);
 }
 
 }  // namespace muster

@@ -1,15 +1,15 @@
 // ServiceController serves the API's requests about this agent's instances and its routing table.
 #pragma once
 
+#include "agent/controllers/status_source.h"
 #include "agent/frontends/api/backend/services.h"
-#include "agent/frontends/api/backend/status.h"
 #include "agent/runtime/reply_barrier.h"
 #include "agent/runtime/route_monitor.h"
 #include "agent/runtime/service_monitor.h"
 
 namespace muster {
 
-class ServiceController final : public api::ServiceBackend {
+class ServiceController final : public api::ServiceBackend, public StatusSource {
 public:
     ServiceController(const EventLoop& loop, const NodeDriver& driver, ServiceMonitor& monitor,
                       RouteMonitor& routes, ReplyBarrier& barrier, std::uint64_t seed)
@@ -34,8 +34,8 @@ public:
                std::function<void(const Result<void>&)> done) override;
     void when_announced(std::function<void()> done) override;
 
-    // Returns the stats section `services`. It is empty if this agent has never had an instance.
-    api::Stats::mapped_type stats() const;
+    void add_stats(api::Stats& stats) const override;
+    void add_findings(diagnostics::Report& report) const override;
 
 private:
     api::CheckState check_state(const services::Check& check) const;

@@ -1,5 +1,7 @@
 #include "agent/controllers/stats.h"
 
+#include <sched.h>
+
 #include <algorithm>
 #include <string_view>
 
@@ -12,6 +14,12 @@ namespace muster {
 namespace {
 
 using Section = std::map<std::string, std::string>;
+
+unsigned usable_cpus() {
+    cpu_set_t set;
+    CPU_ZERO(&set);
+    return sched_getaffinity(0, sizeof set, &set) == 0 ? static_cast<unsigned>(CPU_COUNT(&set)) : 1;
+}
 
 // Returns the "serf" section, with Serf's key names (docs/protocol/rpc.md section 4.13).
 Section serf(const NodeStats& node, bool encrypted) {
@@ -70,27 +78,28 @@ Section streams(const net::StreamCounters& streams) {
     return section;
 }
 
-Section api_section(const StatsSource& source) {
-    Section section{{"connections", std::to_string(source.api.connections)},
-                    {"lock_waiters", std::to_string(source.api.waiters)},
-                    {"accepted", std::to_string(source.api.accepted)},
-                    {"requests", std::to_string(source.api.requests)},
-                    {"records_dropped", std::to_string(source.api.records_dropped)},
-                    {"path", source.api_path}};
-    if (!source.rpc.is_unspecified())
-        section["rpc_addr"] = source.rpc.to_string();
-    for (const auto& [reason, count] : source.api.refused)
+Section api_section(const StatusController::Sources& agent) {
+    const api::ServerStats api = agent.server->stats();
+    Section section{{"connections", std::to_string(api.connections)},
+                    {"lock_waiters", std::to_string(api.waiters)},
+                    {"accepted", std::to_string(api.accepted)},
+                    {"requests", std::to_string(api.requests)},
+                    {"records_dropped", std::to_string(api.records_dropped)},
+                    {"path", agent.api_path}};
+    if (!agent.server->rpc_endpoint().is_unspecified())
+        section["rpc_addr"] = agent.server->rpc_endpoint().to_string();
+    for (const auto& [reason, count] : api.refused)
         section["refused_" + reason] = std::to_string(count);
     return section;
 }
 
-Section store_section(const StatsSource& source) {
-    if (source.data_dir.empty())
+Section store_section(const store::Snapshotter& store) {
+    if (store.directory().empty())
         return {{"state", "ephemeral"}};
-    return {{"state", source.store_error.empty() ? "ok" : source.store_error},
-            {"path", source.data_dir},
-            {"writes", std::to_string(source.store_writes)},
-            {"failures", std::to_string(source.store_failures)}};
+    return {{"state", store.last_error().empty() ? "ok" : store.last_error()},
+            {"path", store.directory()},
+            {"writes", std::to_string(store.writes())},
+            {"failures", std::to_string(store.failures())}};
 }
 
 // Lists the Serf-style hooks, keyed by filter: "user:deploy", "member-join:".
@@ -201,13 +210,17 @@ Section loop_section(const diagnostics::LoopLag& lag, Duration worst) {
 
 }  // namespace
 
-api::Stats describe(const StatsSource& source) {
-    const NodeStats& node = source.node;
+api::Stats describe(const StatusController::Sources& agent, const AgentStatus& status) {
+    const net::AdvertiseChoice& advertise = agent.discovery.address().choice();
+    const Node& self = agent.driver.node();
+    const TimePoint now = agent.loop.now();
+    const NodeStats node = self.stats();
     api::Stats stats;
-    stats["agent"] = {{"name", std::string(source.name)},
-                      {"uptime", format::duration_to_string(
-                                     std::chrono::floor<std::chrono::seconds>(source.uptime))},
-                      {"log_lines_dropped", std::to_string(source.log_dropped)}};
+    stats["agent"] = {
+        {"name", std::string(self.name())},
+        {"uptime", format::duration_to_string(
+                       std::chrono::floor<std::chrono::seconds>(now - agent.health.started()))},
+        {"log_lines_dropped", std::to_string(agent.log.dropped())}};
     if (*build_commit() != '\0')
         stats["agent"]["commit"] = build_commit();
     // Serf's clients expect Go's runtime keys. muster has one event loop thread and no goroutines.
@@ -221,57 +234,52 @@ api::Stats describe(const StatsSource& source) {
                          "other"
 #endif
                         },
-                        {"version", "muster " + source.version},
+                        {"version", "muster " + agent.version},
                         {"max_procs", "1"},
                         {"goroutines", "0"},
-                        {"cpu_count", std::to_string(source.cpus)}};
-    stats["life"] = {{"joined", source.joined ? "true" : "false"},
-                     {"ending", source.ending ? "true" : "false"},
-                     {"drained", source.drained ? "true" : "false"},
-                     {"held_out", source.held_out ? "true" : "false"}};
-    stats["serf"] = serf(node, source.encrypted);
+                        {"cpu_count", std::to_string(usable_cpus())}};
+    stats["life"] = {{"joined", status.joined ? "true" : "false"},
+                     {"ending", status.shutting_down ? "true" : "false"},
+                     {"drained", self.draining() ? "true" : "false"},
+                     {"held_out", self.own_hold().has_value() ? "true" : "false"}};
+    stats["serf"] = serf(node, agent.seal.has_keys());
     Section& tags = stats["tags"];
-    for (const auto& [key, value] : source.tags)
+    for (const auto& [key, value] : self.tags())
         tags[key] = value;
-    stats["event_handlers"] = event_handlers(source.hooks);
+    stats["event_handlers"] = event_handlers(agent.hooks.specs());
     stats["members"] = {{"alive", std::to_string(node.alive)},
                         {"suspect", std::to_string(node.suspect)},
                         {"leaving", std::to_string(node.leaving)},
                         {"left", std::to_string(node.left)},
                         {"failed", std::to_string(node.failed)}};
     stats["rejected"] = rejected(node);
-    stats["address"] = {{"bind", source.bind.to_string()},
-                        {"advertise", source.advertise.endpoint.plain().to_string()},
-                        {"advertise_is", net::to_string(source.advertise.reason)}};
+    stats["address"] = {{"bind", agent.transport.bound().to_string()},
+                        {"advertise", advertise.endpoint.plain().to_string()},
+                        {"advertise_is", net::to_string(advertise.reason)}};
     stats["probing"] = probing(node);
     stats["repair"] = repair_section(node.repair.counts);
     stats["round_trips"] = round_trips(node.probes);
     stats["changes"] = changes(node);
     stats["messages"] = messages(node);
     stats["events"] = {{"missed", std::to_string(node.missed_events)}};
-    stats["view"] = {{"fingerprint", ring::fingerprint_text(source.view_fingerprint)}};
+    stats["view"] = {{"fingerprint", ring::fingerprint_text(self.view_fingerprint())}};
     if (node.beacon_due) {
-        const Duration behind = std::max(source.now - *node.beacon_due, Duration::zero());
+        const Duration behind = std::max(now - *node.beacon_due, Duration::zero());
         stats["view"]["behind_ms"] = std::to_string(behind / std::chrono::milliseconds(1));
     }
-    if (source.rings != nullptr)
-        add_ring_sections(*source.rings, stats);
-    if (!source.services.empty())
-        stats["services"] = source.services;
-    if (!source.locks.empty())
-        stats["locks"] = source.locks;
-    if (!source.member_data.empty())
-        stats["data"] = source.member_data;
-    stats["packets"] = packets(node, source.udp, source.receive_queue);
-    stats["streams"] = streams(source.streams);
-    stats["api"] = api_section(source);
-    stats["store"] = store_section(source);
-    stats["loop"] = loop_section(source.loop_lag, source.worst_lag);
-    stats["journal"] = {{"state", source.journal_error.empty() ? "ok" : source.journal_error},
-                        {"recorded", std::to_string(source.journal_recorded)},
-                        {"lost", std::to_string(source.journal_lost)},
-                        {"failures", std::to_string(source.journal_failures)},
-                        {"bytes", std::to_string(source.journal_bytes)}};
+    add_ring_sections(self.rings(), stats);
+    stats["packets"] =
+        packets(node, agent.transport.udp_counters(), agent.transport.receive_queue());
+    stats["streams"] = streams(agent.transport.stream_counters());
+    stats["api"] = api_section(agent);
+    stats["store"] = store_section(agent.snapshotter);
+    stats["loop"] = loop_section(agent.loop.lag(), agent.loop.lag().worst(now));
+    stats["journal"] = {
+        {"state", agent.journal.last_error().empty() ? "ok" : agent.journal.last_error()},
+        {"recorded", std::to_string(agent.journal.recorded())},
+        {"lost", std::to_string(agent.journal.lost())},
+        {"failures", std::to_string(agent.journal.failures())},
+        {"bytes", std::to_string(agent.journal.bytes())}};
     return stats;
 }
 

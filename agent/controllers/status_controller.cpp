@@ -1,16 +1,10 @@
 #include "agent/controllers/status_controller.h"
 
-#include <sched.h>
-#include <sys/prctl.h>
-
 #include <algorithm>
-#include <cstdlib>
-#include <utility>
 
 #include "agent/controllers/stats.h"
 #include "agent/core/ring/rings.h"
 #include "agent/features/events/log_lines.h"
-#include "agent/features/history/explain.h"
 #include "agent/platform/net/error_text.h"
 #include "agent/platform/net/interfaces.h"
 #include "agent/platform/os/replace_file.h"
@@ -18,18 +12,6 @@
 namespace muster {
 
 namespace {
-
-// For a unit without root, nearly every sandboxing option implies NoNewPrivileges.
-bool is_under_systemd_sandbox() {
-    // NOLINTNEXTLINE(concurrency-mt-unsafe): the environment does not change while the agent runs
-    return std::getenv("INVOCATION_ID") != nullptr && ::prctl(PR_GET_NO_NEW_PRIVS, 0, 0, 0, 0) == 1;
-}
-
-unsigned usable_cpus() {
-    cpu_set_t set;
-    CPU_ZERO(&set);
-    return sched_getaffinity(0, sizeof set, &set) == 0 ? static_cast<unsigned>(CPU_COUNT(&set)) : 1;
-}
 
 // Returns the live members that advertise this agent's address. A failed or left member does not
 // count, because this agent may have replaced it.
@@ -96,32 +78,6 @@ std::vector<diagnostics::Facts::Conflict> unresolved_conflicts(
     return unresolved;
 }
 
-std::vector<std::string> describe_voters(const Node& node, const std::vector<Bytes>& names) {
-    std::vector<std::string> texts;
-    for (const Bytes& name : names) {
-        const std::optional<MemberView> member = node.member(name);
-        std::string state = member ? to_string(member->status) : "not a member";
-        if (member && member->status == cluster::Status::Alive)
-            state += ", but not responding as a voter";
-        texts.push_back(events::quote_name(name) + " (" + state + ")");
-    }
-    return texts;
-}
-
-// Returns when the last of `names` failed or left, or nullopt unless all have. Members from the
-// snapshot are listed as failed since `started`, and do not count.
-std::optional<TimePoint> all_down_since(const Node& node, const std::vector<Bytes>& names,
-                                        TimePoint started) {
-    std::optional<TimePoint> since;
-    for (const Bytes& name : names) {
-        const std::optional<MemberView> member = node.member(name);
-        if (!member || member->status == cluster::Status::Alive || member->since <= started)
-            return std::nullopt;
-        since = std::max(since.value_or(started), member->since);
-    }
-    return since;
-}
-
 std::vector<diagnostics::Facts::Ring> ring_facts(const Node& node) {
     std::vector<diagnostics::Facts::Ring> rings;
     for (const ring::Tracker& tracker : node.rings().all()) {
@@ -162,46 +118,10 @@ AgentStatus StatusController::summary() const {
 }
 
 api::Stats StatusController::stats() const {
-    const Node& node = agent_.driver.node();
-    const AgentStatus status = summary();
-    return describe(StatsSource{.node = node.stats(),
-                                .udp = agent_.transport.udp_counters(),
-                                .receive_queue = agent_.transport.receive_queue(),
-                                .streams = agent_.transport.stream_counters(),
-                                .api = agent_.server->stats(),
-                                .advertise = agent_.discovery.address().choice(),
-                                .bind = agent_.transport.bound(),
-                                .rpc = agent_.server->rpc_endpoint(),
-                                .api_path = agent_.api_path,
-                                .data_dir = agent_.snapshotter.directory(),
-                                .store_error = agent_.snapshotter.last_error(),
-                                .store_writes = agent_.snapshotter.writes(),
-                                .store_failures = agent_.snapshotter.failures(),
-                                .journal_error = agent_.journal.last_error(),
-                                .journal_recorded = agent_.journal.recorded(),
-                                .journal_lost = agent_.journal.lost(),
-                                .journal_failures = agent_.journal.failures(),
-                                .journal_bytes = agent_.journal.bytes(),
-                                .log_dropped = agent_.log.dropped(),
-                                .loop_lag = agent_.loop.lag(),
-                                .worst_lag = agent_.loop.lag().worst(now()),
-                                .now = now(),
-                                .uptime = now() - started_,
-                                .name = node.name(),
-                                .version = agent_.version,
-                                .joined = status.joined,
-                                .ending = status.shutting_down,
-                                .drained = node.draining(),
-                                .held_out = node.own_hold().has_value(),
-                                .hooks = agent_.hooks.specs(),
-                                .tags = node.tags(),
-                                .cpus = usable_cpus(),
-                                .encrypted = agent_.seal.has_keys(),
-                                .view_fingerprint = node.view_fingerprint(),
-                                .rings = &node.rings(),
-                                .services = agent_.instances.stats(),
-                                .locks = agent_.locks.stats(),
-                                .member_data = agent_.member_data.stats()});
+    api::Stats all = describe(agent_, summary());
+    for (const StatusSource* feature : agent_.features)
+        feature->add_stats(all);
+    return all;
 }
 
 void StatusController::replay_log(events::Subscriber& subscriber) const {
@@ -210,24 +130,14 @@ void StatusController::replay_log(events::Subscriber& subscriber) const {
     });
 }
 
-// Returns "03:12" in UTC, preceded by the date if that is not today.
-std::string StatusController::time_of_day(TimePoint at) const {
-    constexpr std::size_t date_length = 10;
-    constexpr std::size_t minutes_end = 16;
-    const std::string text = history::timestamp_text(agent_.loop.clock().wall(at));
-    const std::string today = history::timestamp_text(agent_.loop.clock().wall(now()));
-    const std::size_t begin =
-        today.compare(0, date_length, text, 0, date_length) == 0 ? date_length + 1 : 0;
-    return text.substr(begin, minutes_end - begin);
-}
-
 std::optional<std::string> StatusController::partition_warning() const {
     const std::optional<TimePoint>& since = agent_.health.partitioned_since();
     if (!since)
         return std::nullopt;
     const events::Reachability reachability = agent_.driver.reachability();
     return std::to_string(reachability.alive) + " of " + std::to_string(reachability.known) +
-           " known members reachable (fewer than half since " + time_of_day(*since) + ")";
+           " known members reachable (fewer than half since " + agent_.health.time_of_day(*since) +
+           ")";
 }
 
 // ---- Facts for `muster info` and `muster doctor` ----
@@ -280,7 +190,6 @@ diagnostics::Facts StatusController::shared_facts() const {
     facts.data_loss_file = agent_.losses.path();
     facts.vote_error = agent_.leader.store_error();
     facts.journal_error = agent_.journal.last_error();
-    facts.hooks = agent_.hooks.status();
     return facts;
 }
 
@@ -290,28 +199,29 @@ std::vector<std::string> StatusController::warnings() const {
     facts.journal_lost = agent_.journal.lost();
     facts.log_dropped = agent_.log.dropped();
     facts.missed_events = agent_.driver.node().stats().missed_events;
-    return diagnostics::warnings(facts);
+    diagnostics::Report report;
+    diagnose(facts, report);
+    for (const StatusSource* feature : agent_.features)
+        feature->add_warnings(report);
+    return report.ranked_warnings();
 }
 
 std::vector<api::Finding> StatusController::findings() const {
     diagnostics::Facts facts = shared_facts();
     add_network_facts(facts);
-    add_election_facts(facts);
-    facts.instances = agent_.instances.local_instances();
-    facts.is_sandboxed = is_under_systemd_sandbox();
-    facts.locks = agent_.locks.facts();
-    facts.member_data = agent_.member_data.facts();
+    facts.vote_write_age = agent_.leader.write_age();
     if (agent_.driver.node().has_joined())
         facts.rings = ring_facts(agent_.driver.node());
-    facts.hook_specs = agent_.hooks.specs();
     facts.reload_error = agent_.reloader.last_error();
     facts.needs_restart = agent_.reloader.needs_restart();
     facts.worst_lag = agent_.loop.lag().worst(now());
-    if (const std::optional<diagnostics::HealthWindow::ClockStep> step =
-            agent_.health.window().clock_step(now())) {
+    if (const auto step = agent_.health.window().clock_step(now()))
         facts.clock_step = step->by;
-    }
-    return diagnostics::diagnose(facts);
+    diagnostics::Report report;
+    diagnose(facts, report);
+    for (const StatusSource* feature : agent_.features)
+        feature->add_findings(report);
+    return report.findings;
 }
 
 void StatusController::add_network_facts(diagnostics::Facts& facts) const {
@@ -333,55 +243,6 @@ void StatusController::add_network_facts(diagnostics::Facts& facts) const {
     facts.paths = node.probe_paths(now());
     facts.large_packet_loss = node.stats().repair.large_packet_loss;
     facts.conflicts = unresolved_conflicts(node, agent_.health.window().conflicts(now()));
-}
-
-// A problem is reported once it has outlasted a restart or an election, or as soon as gossip
-// confirms what this voter observes.
-void StatusController::add_quorum_facts(const election::LeaderStatus& status,
-                                        diagnostics::Facts& facts) const {
-    const Node& node = agent_.driver.node();
-    const diagnostics::HealthWindow& window = agent_.health.window();
-    const bool is_voter = is_voter_in(status, node.name());
-    const auto began = [&](std::optional<TimePoint> sampled, const std::vector<Bytes>& voters) {
-        return sampled || !is_voter ? sampled : all_down_since(node, voters, started_);
-    };
-    if (const auto since = began(window.leaderless_since(now()), status.missing);
-        since && lacks_leader(status)) {
-        const bool is_current = is_voter || status.awaiting_bootstrap;
-        facts.no_leader = {
-            time_of_day(*since), describe_voters(node, status.missing), status.voters.size(),
-            is_current ? status.reason : agent_.health.leaderless_reason().value_or(""),
-            status.awaiting_bootstrap};
-        return;
-    }
-    const std::vector<Bytes> unreachable = unreachable_voters(status, node);
-    if (const auto since = began(window.voter_missing_since(now()), unreachable);
-        since && !unreachable.empty()) {
-        facts.reduced_quorum = {time_of_day(*since), describe_voters(node, unreachable),
-                                status.voters.size(), status.needed};
-    }
-}
-
-void StatusController::add_election_facts(diagnostics::Facts& facts) const {
-    const election::LeaderStatus status = agent_.driver.leader();
-    add_quorum_facts(status, facts);
-    facts.voter_count = {status.voters.size(), status.target, agent_.leader.expected_voters()};
-    facts.vote_write_age = agent_.leader.write_age();
-    // An agent that has not joined cannot tell whether there are voters.
-    facts.lacks_voters = status.mode == election::Mode::View && summary().joined;
-    facts.election_is_off = status.mode == election::Mode::Off;
-    for (const election::StrandedStandby& standby : status.stranded) {
-        facts.stranded_commands.push_back({events::quote_name(standby.name),
-                                           events::quote_name(standby.voter),
-                                           events::quote_name(status.leader.value_or(""))});
-    }
-    for (const auto& other : status.conflict) {
-        facts.other_clusters.push_back("a voter set " +
-                                       (other.leader.empty()
-                                            ? "with no known leader"
-                                            : "led by " + events::quote_name(other.leader)) +
-                                       " in term " + std::to_string(other.term));
-    }
 }
 
 }  // namespace muster

@@ -1,5 +1,5 @@
-// StatusController collects facts from all parts of the agent for `muster info`, `muster doctor`
-// and the service manager. It changes nothing.
+// StatusController describes membership and the host for `muster info`, `muster doctor` and the
+// service manager, and adds what the features contribute. It changes nothing.
 #pragma once
 
 #include <optional>
@@ -8,12 +8,9 @@
 
 #include "agent/controllers/agent_status.h"
 #include "agent/controllers/config_reloader.h"
-#include "agent/controllers/data_controller.h"
 #include "agent/controllers/leader_controller.h"
-#include "agent/controllers/lock_controller.h"
-#include "agent/controllers/service_controller.h"
+#include "agent/controllers/status_source.h"
 #include "agent/features/diagnostics/doctor.h"
-#include "agent/frontends/api/backend/status.h"
 #include "agent/frontends/api/server/server.h"
 #include "agent/runtime/discovery.h"
 #include "agent/runtime/gossip_transport.h"
@@ -45,15 +42,12 @@ public:
         const std::string& keyring_file;
         const store::LossLog& losses;
         const api::ServerConfig& api_config;
-        const ServiceController& instances;
-        const LockController& locks;
-        const DataController& member_data;
         const ConfigReloader& reloader;
+        std::vector<const StatusSource*> features;  // in the order of their findings
     };
 
-    explicit StatusController(const Sources& sources) : agent_(sources) {}
+    explicit StatusController(Sources sources) : agent_(std::move(sources)) {}
 
-    void set_start_time(TimePoint started) { started_ = started; }
     AgentStatus summary() const;
     // Returns the warnings that concern the encryption settings. They are also logged at startup.
     std::vector<std::string> key_warnings() const;
@@ -68,17 +62,13 @@ public:
     void replay_log(events::Subscriber& subscriber) const override;
 
 private:
-    std::string time_of_day(TimePoint at) const;
     // Returns a text such as "3 of 10 known members reachable since 03:12", or nullopt if at least
     // half are reachable.
     std::optional<std::string> partition_warning() const;
     diagnostics::Facts shared_facts() const;
     void add_network_facts(diagnostics::Facts& facts) const;
-    void add_quorum_facts(const election::LeaderStatus& status, diagnostics::Facts& facts) const;
-    void add_election_facts(diagnostics::Facts& facts) const;
 
     const Sources agent_;
-    TimePoint started_{};
 };
 
 }  // namespace muster

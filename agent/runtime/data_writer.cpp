@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "agent/features/services/driver/publication.h"
 #include "agent/platform/format/escape.h"
 
 namespace muster {
@@ -48,7 +49,8 @@ void DataWriter::write(Bytes key, std::optional<Bytes> value, Done done) {
 }
 
 Result<Bytes> DataWriter::section_after(const Edit& edit) const {
-    Result<data::VersionedValues> current = data::decode_values(driver_.node().local_data());
+    Result<data::VersionedValues> current =
+        data::decode_values(driver_.node().feature<Publication>().publisher().stored());
     if (!current)
         return current.error();
     data::Values& values = current->values;
@@ -58,7 +60,7 @@ Result<Bytes> DataWriter::section_after(const Edit& edit) const {
         return Error{"this member has reached the limit of " + std::to_string(max_keys) +
                      " keys: delete one first"};
     }
-    return driver_.node().prepare_data(values);
+    return driver_.node().feature<Publication>().prepare_data(values);
 }
 
 // A completion may call write(), so each one runs after its edit has left the queue.
@@ -69,7 +71,8 @@ void DataWriter::start_next() {
         const Result<Bytes> section = section_after(edit);
         if (!section) {
             edit.done(section.error());
-        } else if (*section == driver_.node().local_data() && file_.last_error().empty()) {
+        } else if (*section == driver_.node().feature<Publication>().publisher().stored() &&
+                   file_.last_error().empty()) {
             edit.done(false);  // after an error, the file may differ from the node's data
         } else {
             active_ = Active{*section, loop_.now() + timeout, edit.done};
@@ -79,9 +82,10 @@ void DataWriter::start_next() {
 }
 
 void DataWriter::on_written(const Result<void>& result) {
-    const bool has_changed = result && active_->section != driver_.node().local_data();
+    const bool has_changed =
+        result && active_->section != driver_.node().feature<Publication>().publisher().stored();
     if (has_changed)
-        driver_.input(loop_.now(), &Node::set_data, active_->section);
+        driver_.input(loop_.now(), &Publication::set_data, active_->section);
     if (const Done done = std::exchange(active_, std::nullopt)->done)
         done(result ? Result<bool>(has_changed) : result.error());
     start_next();

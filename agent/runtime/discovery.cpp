@@ -1,6 +1,5 @@
 #include "agent/runtime/discovery.h"
 
-#include <algorithm>
 #include <tuple>
 #include <utility>
 

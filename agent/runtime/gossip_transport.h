@@ -4,7 +4,6 @@
 // Thread safety: call all methods on the event loop's thread.
 #pragma once
 
-#include <optional>
 #include <string>
 
 #include "agent/features/diagnostics/decrypt_failures.h"

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "agent/features/history/explain.h"
+
 namespace muster {
 
 namespace {
@@ -80,6 +82,16 @@ diagnostics::HealthCounters HealthMonitor::counters() const {
             .push_pulls_failed = stats.push_pulls_failed,
             .packets_dropped = transport_.receive_queue().dropped,
             .packets_unsent = udp.send_full + udp.send_failed};
+}
+
+std::string HealthMonitor::time_of_day(TimePoint at) const {
+    constexpr std::size_t date_length = 10;
+    constexpr std::size_t minutes_end = 16;
+    const std::string text = history::timestamp_text(loop_.clock().wall(at));
+    const std::string today = history::timestamp_text(loop_.clock().wall(loop_.now()));
+    const std::size_t begin =
+        today.compare(0, date_length, text, 0, date_length) == 0 ? date_length + 1 : 0;
+    return text.substr(begin, minutes_end - begin);
 }
 
 }  // namespace muster

@@ -38,7 +38,13 @@ public:
           transport_(transport) {}
 
     // Reachability is not judged before `settled`, while members are still being found again.
-    void start(TimePoint settled) { partition_.enable_at(settled); }
+    void start(TimePoint now, TimePoint settled) {
+        started_ = now;
+        partition_.enable_at(settled);
+    }
+    TimePoint started() const { return started_; }
+    // Returns "03:12" in UTC, preceded by the date if that is not today.
+    std::string time_of_day(TimePoint at) const;
     void tick(TimePoint now);
     void on_conflict(const NameConflict& conflict) {
         window_.record_conflict(loop_.now(), conflict);
@@ -59,6 +65,7 @@ private:
     diagnostics::HealthCounters counters() const;
 
     const EventLoop& loop_;
+    TimePoint started_;
     NodeDriver& driver_;
     EventRecorder& recorder_;
     const Log& log_;

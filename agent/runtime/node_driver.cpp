@@ -1,7 +1,5 @@
 #include "agent/runtime/node_driver.h"
 
-#include <utility>
-
 #include "swim/base/assert.h"
 
 namespace muster {

@@ -1,7 +1,7 @@
 // NodeDriver owns the node and is the only way to give it input.
 //
-// An input names a method of Node. The driver calls it, passes the effects to one sink, and matches
-// the replies in those effects to the requests that caused them.
+// An input names a method of Node or of one of its features. The driver calls it, passes the
+// effects to one sink, and matches the replies in those effects to the requests that caused them.
 //
 // Thread safety: call all methods on the event loop's thread.
 #pragma once
@@ -53,7 +53,7 @@ public:
     // Calls `method(now, arguments...)`. Returns a Result<void> if the method can fail.
     template <class Method, class... Arguments>
     auto input(TimePoint now, Method method, Arguments&&... arguments) {
-        return apply(std::invoke(method, *node_, now, std::forward<Arguments>(arguments)...));
+        return apply(invoke(method, now, std::forward<Arguments>(arguments)...));
     }
 
     // Calls `method(now, id, arguments...)` with a new request ID, and returns that ID. `done` gets
@@ -65,7 +65,7 @@ public:
         if (done)
             pending_.emplace(id, std::move(done));
         Result<Effects> effects =
-            std::invoke(method, *node_, loop_.now(), id, std::forward<Arguments>(arguments)...);
+            invoke(method, loop_.now(), id, std::forward<Arguments>(arguments)...);
         if (const Result<void> result = apply(std::move(effects)); !result) {
             Reply failure;
             failure.request = id;
@@ -91,6 +91,13 @@ private:
         std::variant<Done, Callback<cluster::QueryReply>, Callback<cluster::KeyReport>,
                      Callback<election::Reply>, Callback<locks::Reply>>;
 
+    template <class Called, class Method, class... Arguments>
+    auto invoke(Method Called::* method, TimePoint now, Arguments&&... arguments) {
+        if constexpr (std::is_same_v<Called, Node>)
+            return (*node_.*method)(now, std::forward<Arguments>(arguments)...);
+        else
+            return node_->call(now, method, std::forward<Arguments>(arguments)...);
+    }
     void apply(Effects&& effects) { sink_(std::move(effects)); }
     Result<void> apply(Result<Effects>&& effects);
 

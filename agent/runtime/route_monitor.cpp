@@ -2,14 +2,16 @@
 
 #include <algorithm>
 
+#include "agent/features/services/driver/service_directory.h"
+
 namespace muster {
 
 void RouteMonitor::start(const services::RoutingConfig& config) {
-    view_.emplace(config, [this] { return driver_.node().hosts(); }, loop_.now());
+    view_.emplace(config, [this] { return hosts_of(driver_.node()); }, loop_.now());
 }
 
 std::shared_ptr<const services::RoutingTable> RouteMonitor::table() {
-    return view_->table(loop_.now(), driver_.node().membership_state());
+    return view_->table(loop_.now(), membership_state(driver_.node()));
 }
 
 void RouteMonitor::tick(TimePoint now) {
@@ -17,7 +19,7 @@ void RouteMonitor::tick(TimePoint now) {
         return;
     connections_.poll(now);  // a result that is waiting takes precedence over its timeout
     connections_.tick(now);
-    const services::RoutingView::Output out = view_->tick(now, driver_.node().membership_state());
+    const services::RoutingView::Output out = view_->tick(now, membership_state(driver_.node()));
     for (const Endpoint& endpoint : out.tests) {
         connections_.start({.kind = services::CheckKind::Tcp}, {endpoint},
                            now + services::ConnectionTests::timeout,
@@ -30,7 +32,7 @@ void RouteMonitor::tick(TimePoint now) {
 }
 
 TimePoint RouteMonitor::next_deadline() const {
-    return std::min(view_->next_deadline(driver_.node().membership_state()),
+    return std::min(view_->next_deadline(membership_state(driver_.node())),
                     connections_.next_deadline());
 }
 

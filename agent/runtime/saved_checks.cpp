@@ -8,6 +8,7 @@
 #include <csignal>
 #include <utility>
 
+#include "agent/features/services/driver/start_roster.h"
 #include "agent/platform/os/descriptor.h"
 
 namespace muster {

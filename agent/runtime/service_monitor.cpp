@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "agent/core/node/start_roster.h"
 #include "agent/core/ring/rings.h"
 #include "agent/features/services/announcer.h"
+#include "agent/features/services/driver/publication.h"
+#include "agent/features/services/driver/service_directory.h"
+#include "agent/features/services/driver/start_roster.h"
 #include "swim/base/assert.h"
 
 namespace muster {
@@ -65,8 +67,11 @@ Result<std::vector<std::string>> ServiceMonitor::configure(const std::vector<ser
                                                            const cluster::Tags& tags) {
     LocalInstances next = instances_;
     std::vector<std::string> changes = next.configure(loop_.now(), specs);
-    if (auto result = driver_.node().check_configuration(tags, next.offers()); !result)
+    if (auto result =
+            driver_.node().feature<Publication>().check_configuration(tags, next.offers());
+        !result) {
         return result.error();
+    }
     // Commit first. The node's effects can resume a client, whose next request may come here.
     instances_ = std::move(next);
     std::erase_if(on_revoked_, [this](const auto& each) {
@@ -76,8 +81,7 @@ Result<std::vector<std::string>> ServiceMonitor::configure(const std::vector<ser
         return is_revoked;
     });
     publish_at_ = loop_.now();  // a damped instance may have become the last one
-    driver_.submit([](const RequestDone& done) { MUSTER_ASSERT(done.error.empty()); },
-                   &Node::configure_tags, tags, instances_.offers());
+    driver_.submit(nullptr, &Publication::configure, tags, instances_.offers());
     return changes;
 }
 
@@ -85,7 +89,7 @@ Result<void> ServiceMonitor::set_registered(const std::vector<services::Spec>& s
     LocalInstances next = instances_;
     if (auto result = next.set_registered(loop_.now(), specs); !result)
         return result;
-    if (auto result = driver_.node().check_services(next.offers()); !result)
+    if (auto result = driver_.node().feature<Publication>().check_services(next.offers()); !result)
         return result;
     instances_ = std::move(next);
     publish();
@@ -99,7 +103,7 @@ Result<std::function<void(bool)>> ServiceMonitor::attach(const services::Instanc
     const Result<LocalInstances::Ticket> ticket = next.attach(loop_.now(), name, terms);
     if (!ticket)
         return ticket.error();
-    if (auto result = driver_.node().check_services(next.offers()); !result)
+    if (auto result = driver_.node().feature<Publication>().check_services(next.offers()); !result)
         return Error{"cannot add service \"" + name.to_string() + "\": " + result.error().text};
     instances_ = std::move(next);
     on_revoked_.emplace(*ticket, std::move(on_revoked));
@@ -193,7 +197,8 @@ bool ServiceMonitor::is_offered_elsewhere(BytesView service, const cluster::Tags
     std::vector<MemberView> members;
     driver_.node().members(members);
     // An extra instance cannot stand in for one with a tag, which rings and older agents need.
-    const std::vector<services::ServiceTag> tagged = driver_.node().announcer().wanted().tagged();
+    const std::vector<services::ServiceTag> tagged =
+        driver_.node().feature<Publication>().announcer().wanted().tagged();
     const bool has_tag = std::any_of(tagged.begin(), tagged.end(), [service](const auto& tag) {
         return tag.name.service == service;
     });
@@ -244,10 +249,10 @@ void ServiceMonitor::publish() {
         snapshotter_.mark_dirty(loop_.now());  // a check may change without its instance
     log_changes();
     std::vector<services::Offer> offers = instances_.offers();
-    if (offers == driver_.node().announcer().wanted().offers())
+    if (offers == driver_.node().feature<Publication>().announcer().wanted().offers())
         return;
     snapshotter_.expedite(loop_.now());  // a crash must not bring back an instance that failed
-    driver_.input(loop_.now(), &Node::set_services, std::move(offers));
+    driver_.input(loop_.now(), &Publication::set_services, std::move(offers));
 }
 
 void ServiceMonitor::log_changes() {

@@ -2,7 +2,7 @@
 
 #include "agent/core/cluster/tags/muster_tag.h"
 #include "agent/features/data/tag.h"
-#include "agent/features/services/announcer.h"
+#include "agent/features/services/driver/publication.h"
 
 namespace muster::sim {
 
@@ -10,11 +10,12 @@ namespace {
 
 // Compares a copy of a document with the owner's.
 std::string document_error(const data::Document* copy, const Node& owner) {
+    const BytesView stored = owner.feature<Publication>().publisher().stored();
     const std::optional<MemberView> own = owner.member(owner.name());
     const data::Document* original = own ? own->data : nullptr;
     const BytesView announced = original != nullptr ? original->values.bytes() : BytesView();
-    if (announced != owner.local_data() && owner.data_status().blocked.empty() &&
-        !(announced.empty() && data::decode_values(owner.local_data())->values.empty())) {
+    if (announced != stored && data_status(owner).blocked.empty() &&
+        !(announced.empty() && data::decode_values(stored)->values.empty())) {
         return "without the values that it is about to announce";
     }
     if (copy == nullptr || original == nullptr)
@@ -55,7 +56,7 @@ std::string view_error(const Host& observer, const Host& subject) {
     if (view->data != nullptr)
         tags.erase(Bytes(data::tag_name));
     cluster::Tags expected = subject.node->tags();
-    expected.merge(subject.node->announcer().tags());
+    expected.merge(subject.node->feature<Publication>().announcer().tags());
     // The counter is left out when it does not fit, and the incarnations already match.
     tags.erase(Bytes(cluster::service_counter_tag_name));
     expected.erase(Bytes(cluster::service_counter_tag_name));

@@ -4,7 +4,6 @@
 
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "agent/sim/invariants.h"
 #include "agent/sim/leadership.h"

@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <array>
 #include <iterator>
-#include <string>
 #include <utility>
 
 #include "agent/core/cluster/queries/key_change.h"
+#include "agent/features/locks/driver/lock_driver.h"
+#include "agent/features/services/driver/publication.h"
 #include "agent/sim/nonces.h"
-#include "swim/base/assert.h"
 
 namespace muster::sim {
 
@@ -441,8 +441,9 @@ const election::Reply* World::leader_reply(RequestId request) const {
 }
 
 void World::lock_request(HostId id, RequestId number, const locks::Request& request) {
-    input(at(id),
-          [&](Node& node, TimePoint now) { return node.lock_request(now, number, request); });
+    input(at(id), [&](Node& node, TimePoint now) {
+        return node.call(now, &LockDriver::submit, number, request);
+    });
 }
 
 void World::observe_election(Host& host, Effects& effects) {
@@ -621,7 +622,9 @@ std::optional<RequestId> World::set_tags(HostId host, const cluster::Tags& tags)
 }
 
 void World::set_services(HostId host, const std::vector<services::Offer>& instances) {
-    input(at(host), [&](Node& node, TimePoint now) { return node.set_services(now, instances); });
+    input(at(host), [&](Node& node, TimePoint now) {
+        return node.call(now, &Publication::set_services, instances);
+    });
 }
 
 void World::drain(HostId host, std::optional<Duration> time) {
@@ -632,12 +635,14 @@ void World::drain(HostId host, std::optional<Duration> time) {
 }
 
 Result<void> World::set_data(HostId host, const data::Values& values) {
-    const Result<Bytes> section = node(host).prepare_data(values);
+    const Result<Bytes> section = node(host).feature<Publication>().prepare_data(values);
     if (!section)
         return section.error();
     transcript_.line(now_, host, "writes data");
     config(host).data.saved = *section;
-    input(at(host), [&](Node& node, TimePoint now) { return node.set_data(now, *section); });
+    input(at(host), [&](Node& node, TimePoint now) {
+        return node.call(now, &Publication::set_data, *section);
+    });
     return {};
 }
 

@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "agent/core/node/node.h"
+#include "agent/features/data/values.h"
 #include "agent/sim/convergence.h"
 #include "agent/sim/host.h"
 #include "agent/sim/network.h"

@@ -138,7 +138,7 @@ struct DataGet final : Command {
     }
 };
 
-struct DataList final : Command {
+struct DataList final : MusterdCommand {
     api::DataRequest request;
 
     void declare(FlagSet& flags) override {
@@ -148,13 +148,10 @@ struct DataList final : Command {
                      "wait up to 5s for stale copies, and exit with code 3 if one remains");
     }
 
-    ExitStatus run(const Context& context) override {
-        Result<Client> client = context.connect_to_musterd();
-        if (!client)
-            return context.fail(client.error());
+    ExitStatus run_with(const Context& context, Client& client) override {
         const Result<api::DataReply> reply = api::read_data_pages(
             request,
-            [&](const api::DataRequest& page) { return client->call(commands::data, page); });
+            [&](const api::DataRequest& page) { return client.call(commands::data, page); });
         if (!reply)
             return fail_data_request(context, reply.error());
         const bool is_stale = warn_of_stale_data(context, *reply);

@@ -198,7 +198,7 @@ Flag& declare_range_end(FlagSet& flags, api::RangeEnd end, std::optional<std::in
                       .caution = time_zone_warning});
 }
 
-struct ShowHistory final : Command {
+struct ShowHistory final : MusterdCommand {
     api::HistoryRequest request;
     std::optional<std::int64_t> until_ns;
     bool follow = false;
@@ -220,20 +220,17 @@ struct ShowHistory final : Command {
         return range ? "" : range.error().text;
     }
 
-    ExitStatus run(const Context& context) override {
-        Result<Client> client = context.connect_to_musterd();
-        if (!client)
-            return context.fail(client.error());
+    ExitStatus run_with(const Context& context, Client& client) override {
         if (follow) {
-            if (const auto stream = client->subscribe(commands::stream, {.type = "*"}); !stream)
+            if (const auto stream = client.subscribe(commands::stream, {.type = "*"}); !stream)
                 return context.fail(stream.error());
         }
         const bool has_range = request.since_ns || until_ns || request.from != 0;
         bool is_empty = true;
         for (bool more = true; more || follow;) {
-            if (auto result = more ? Result<void>() : await_event(*client); !result)
+            if (auto result = more ? Result<void>() : await_event(client); !result)
                 return context.fail(result.error());
-            Result<api::HistoryReply> page = client->call(commands::history, request);
+            Result<api::HistoryReply> page = client.call(commands::history, request);
             if (!page)
                 return context.fail(page.error());
             if (until_ns)

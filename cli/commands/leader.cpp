@@ -33,7 +33,7 @@ std::string current_leader_text(const api::LeaderReply& reply) {
     if (!reply.address.empty())
         text += "  address  " + printable(reply.address) + "\n";
     if (!reply.fenced) {
-        return text + "  mode     " + printable(reply.mode) +
+        return text + "  mode     " + printable(reply.mode.text) +
                ", not fenced: other agents may name a different leader\n";
     }
     text += "  mode     quorum, term " + std::to_string(reply.term.value_or(0)) + "\n";
@@ -43,7 +43,7 @@ std::string current_leader_text(const api::LeaderReply& reply) {
     return reply.cluster.empty() ? text : text + "  cluster  " + printable(reply.cluster) + "\n";
 }
 
-struct LeaderShow final : Command {
+struct LeaderShow final : MusterdCommand {
     static constexpr char events[] =
         "leader-acquired,leader-lost,new-leader,quorum-lost,quorum-regained,member-join,"
         "member-leave,member-failed,member-update";
@@ -64,20 +64,17 @@ struct LeaderShow final : Command {
                      "with --am-i, allow clusters without voters (two leaders are possible)");
     }
 
-    ExitStatus run(const Context& context) override {
-        Result<Client> client = context.connect_to_musterd();
-        if (!client)
-            return context.fail(client.error());
+    ExitStatus run_with(const Context& context, Client& client) override {
         const Clock::time_point deadline =
             timeout ? Clock::now() + std::chrono::ceil<Clock::duration>(*timeout)
                     : Clock::time_point::max();
         // Subscribe before the first request, so that no change is missed in between.
         if (wait) {
-            if (const auto stream = client->subscribe(commands::stream, {events}); !stream)
+            if (const auto stream = client.subscribe(commands::stream, {events}); !stream)
                 return context.fail(stream.error());
         }
         for (;;) {
-            const Result<api::LeaderReply> reply = client->call(commands::leader);
+            const Result<api::LeaderReply> reply = client.call(commands::leader);
             if (!reply)
                 return context.fail(reply.error());
             if (am_i && reply->self && !reply->fenced && !unfenced) {
@@ -94,7 +91,7 @@ struct LeaderShow final : Command {
                 return ExitStatus::NotReached;
             }
             const auto record =
-                client->next_record(std::min(deadline, Clock::now() + poll_interval));
+                client.next_record(std::min(deadline, Clock::now() + poll_interval));
             if (!record)
                 return context.fail(record.error());
         }
@@ -178,23 +175,25 @@ struct LeaderCheckToken final : Command {
         const auto reply = context.request(commands::leader_check_token, {token});
         if (!reply)
             return context.fail(reply.error());
-        const ExitStatus status = reply->verdict == "newest" ? ExitStatus::Done
-                                  : reply->verdict == "old"  ? ExitStatus::No
-                                                             : ExitStatus::NotReached;
+        const ExitStatus status = reply->verdict == api::Verdict::Newest ? ExitStatus::Done
+                                  : reply->verdict == api::Verdict::Old  ? ExitStatus::No
+                                                                         : ExitStatus::NotReached;
         if (!context.json())
             return context.print("token " + std::to_string(token) + verdict_text(*reply), status);
         const auto write = [&](format::Encoder& json) {
             json.key("newest");
-            reply->verdict == "unknown" ? json.nil() : json.boolean(reply->verdict == "newest");
+            reply->verdict == api::Verdict::Unknown
+                ? json.nil()
+                : json.boolean(reply->verdict == api::Verdict::Newest);
             json_field(json, "term", reply->term, api::Field::JsonNullIfEmpty);
         };
         return context.print(api::json_object(write), status);
     }
 
     std::string verdict_text(const api::ElectionReply& reply) const {
-        if (reply.verdict == "newest")
+        if (reply.verdict == api::Verdict::Newest)
             return " is the newest\n";
-        if (reply.verdict == "old")
+        if (reply.verdict == api::Verdict::Old)
             return " is stale\n";
         if (token > reply.term && reply.term != 0)
             return " is higher than the newest known term, " + std::to_string(reply.term) + "\n";

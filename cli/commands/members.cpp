@@ -1,12 +1,11 @@
 #include "cli/commands/members.h"
 
-#include <algorithm>
-
 #include "agent/core/cluster/tags/muster_tag.h"
 #include "agent/frontends/api/protocol/history.h"
 #include "agent/frontends/api/protocol/member_filter.h"
 #include "agent/frontends/api/protocol/session.h"
 #include "agent/frontends/api/protocol/status.h"
+#include "agent/platform/format/escape.h"
 #include "agent/platform/format/timestamp.h"
 #include "cli/member_patterns.h"
 #include "cli/table.h"
@@ -19,14 +18,11 @@ namespace {
 using format::printable;
 
 std::string user_tag_list(const format::TextMap& tags, BytesView member = {}) {
-    std::string text;
-    for (const std::string& tag : user_tag_texts(member, tags))
-        text += (text.empty() ? "" : ",") + tag;
-    return text;
+    return format::join(user_tag_texts(member, tags), ",");
 }
 
 Row member_list_row(const api::MemberInfo& member, bool detailed) {
-    std::string status = printable(member.shown_status());
+    std::string status = printable(member.shown_status().text);
     if (const auto until = member.held_until_ns)
         status += " (held out" + (*until == 0 ? "" : " until " + format::to_rfc3339(*until)) + ")";
     if (cluster::is_drained(member.tags))
@@ -74,8 +70,8 @@ struct ListMembers final : Command {
         Result<api::MembersReply> reply = context.request(commands::members_at, request);
         if (reply) {
             std::erase_if(reply->members, [&](const api::MemberInfo& member) {
-                return !compiled->matches(member.name, member.status, member.tags) &&
-                       !compiled->matches(member.name, member.shown_status(), member.tags);
+                return !compiled->matches(member.name, member.status.text, member.tags) &&
+                       !compiled->matches(member.name, member.shown_status().text, member.tags);
             });
         }
         return reply;
@@ -116,7 +112,7 @@ struct ListMembers final : Command {
     }
 };
 
-struct JoinCluster final : Command {
+struct JoinCluster final : ClientCommand {
     api::JoinRequest request;
 
     void declare(FlagSet& flags) override {
@@ -126,11 +122,8 @@ struct JoinCluster final : Command {
         flags.toggle("--replay", request.replay, "also deliver user events sent before the join");
     }
 
-    ExitStatus run(const Context& context) override {
-        Result<Client> client = context.connect();
-        if (!client)
-            return context.fail(client.error());
-        const auto outcome = client->exchange(commands::join, request);
+    ExitStatus run_with(const Context& context, Client& client) override {
+        const auto outcome = client.exchange(commands::join, request);
         if (!outcome)
             return context.fail(outcome.error());
         if (!outcome->error)
@@ -211,7 +204,7 @@ struct ChangeTags final : Command {
     }
 };
 
-struct EstimateRtt final : Command {
+struct EstimateRtt final : ClientCommand {
     Bytes a;
     Bytes b;
 
@@ -243,11 +236,8 @@ struct EstimateRtt final : Command {
         return RttEstimate{a, b, cluster::distance(ends[0], ends[1])};
     }
 
-    ExitStatus run(const Context& context) override {
-        Result<Client> client = context.connect();
-        if (!client)
-            return context.fail(client.error());
-        const Result<RttEstimate> result = estimate(*client);
+    ExitStatus run_with(const Context& context, Client& client) override {
+        const Result<RttEstimate> result = estimate(client);
         if (!result)
             return context.fail(result.error());
         return context.print(context.json() ? api::to_json(*result) : rtt_text(*result));

@@ -165,19 +165,16 @@ struct SendQuery final : Command {
     }
 };
 
-struct CheckReachability final : Command {
-    ExitStatus run(const Context& context) override {
-        Result<Client> client = context.connect();
-        if (!client)
-            return context.fail(client.error());
-        const Result<api::MembersReply> list = client->members();
+struct CheckReachability final : ClientCommand {
+    ExitStatus run_with(const Context& context, Client& client) override {
+        const Result<api::MembersReply> list = client.members();
         if (!list)
             return context.fail(list.error());
         Reachability result{.total = list->members.size()};
         for (const api::MemberInfo& member : list->members)
-            if (member.status == "alive")
+            if (member.status == api::MemberStatus::Alive)
                 result.live.push_back(member.name);
-            else if (member.status == "left")
+            else if (member.status == api::MemberStatus::Left)
                 ++result.left;
         // Stop as soon as the check has passed. Members that are not listed as alive may respond
         // too, for example while they are held out.
@@ -189,7 +186,7 @@ struct CheckReachability final : Command {
             return !passed();
         };
         if (auto outcome =
-                stream_query(*client, {.name = "_serf_ping", .wants_acks = true}, on_record);
+                stream_query(client, {.name = "_serf_ping", .wants_acks = true}, on_record);
             !outcome) {
             return context.fail(outcome.error());
         }

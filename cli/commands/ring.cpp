@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
-#include <cstdio>
 
 #include "agent/frontends/api/protocol/ring.h"
 #include "agent/platform/format/duration.h"
+#include "agent/platform/format/escape.h"
 #include "agent/platform/format/timestamp.h"
 #include "cli/table.h"
 
@@ -19,12 +19,6 @@ using format::printable;
 
 void declare_ring_name(FlagSet& flags, std::string& ring) {
     flags.option("--ring", "NAME", ring, "the ring (default: 'default', or else the first)");
-}
-
-std::string share_text(double share) {
-    char text[32];
-    std::snprintf(text, sizeof text, "%.2f%%", 100 * share);
-    return text;
 }
 
 // Describes the ring that an agent will adopt next. REQUIRES: `status.pending` is set.
@@ -137,7 +131,7 @@ struct RingShow final : Command {
         for (const api::RingReply::Member& member : ring.members) {
             rows.push_back({printable(member.name),
                             std::to_string(member.weight) + (member.bad_weight ? " (bad tag)" : ""),
-                            share_text(member.share)});
+                            format::percent(member.share)});
             if (!member.zone.empty())
                 rows.back().push_back(printable(member.zone));
         }
@@ -196,14 +190,15 @@ struct RingDiff final : Command {
     }
 
     std::string to_text(const api::RingDiffReply& diff) const {
-        const std::string text = share_text(diff.moved) + " of the keys " +
+        const std::string text = format::percent(diff.moved) + " of the keys " +
                                  (at ? "have moved" : "would move") +
                                  (diff.exact ? "\n" : " (estimated)\n");
         if (!diff.listed)
             return text + "(too many moves to list)\n";
         std::vector<Row> rows{{"SHARE", "FROM", "TO"}};
         for (const api::RingDiffReply::Move& move : diff.moves) {
-            rows.push_back({share_text(move.share), printable(move.from.value_or("(no owner)")),
+            rows.push_back({format::percent(move.share),
+                            printable(move.from.value_or("(no owner)")),
                             printable(move.to.value_or("(no owner)"))});
         }
         return diff.moves.empty() ? text : text + render_table(rows);
@@ -255,19 +250,16 @@ struct RingStatus final : Command {
     }
 };
 
-struct RingExport final : Command {
+struct RingExport final : MusterdCommand {
     static constexpr int max_attempts = 5;
 
     std::string ring;
 
     void declare(FlagSet& flags) override { declare_ring_name(flags, ring); }
 
-    ExitStatus run(const Context& context) override {
-        Result<Client> client = context.connect_to_musterd();
-        if (!client)
-            return context.fail(client.error());
+    ExitStatus run_with(const Context& context, Client& client) override {
         for (int attempt = 0; attempt < max_attempts; ++attempt) {
-            const Result<api::RingExportReply> full = read_pages(*client);
+            const Result<api::RingExportReply> full = read_pages(client);
             if (!full)
                 return context.fail(full.error());
             if (!full->fingerprint.empty())

@@ -10,7 +10,6 @@
 #include "agent/frontends/api/protocol/leader.h"
 #include "agent/platform/format/duration.h"
 #include "agent/platform/os/clock.h"
-#include "agent/platform/process/program.h"
 #include "cli/commands/leased_command.h"
 #include "cli/termination_signals.h"
 

@@ -1,7 +1,6 @@
 #include "cli/commands/status.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "agent/platform/format/escape.h"
 #include "agent/platform/format/input.h"
@@ -64,24 +63,21 @@ std::size_t bucket_rank(const Row& row) {
                                             : 0;
 }
 
-struct ShowInfo final : Command {
+struct ShowInfo final : ClientCommand {
     bool all = false;
 
     void declare(FlagSet& flags) override {
         flags.toggle("--all", all, "also show the detailed counters");
     }
-    ExitStatus run(const Context& context) override {
-        Result<Client> client = context.connect();
-        if (!client)
-            return context.fail(client.error());
+    ExitStatus run_with(const Context& context, Client& client) override {
         // The summary is still useful if one of these further requests fails.
         const auto row = [&](const auto& command, auto text) -> std::string {
-            if (!client->extended())
+            if (!client.extended())
                 return {};
-            const auto reply = client->call(command);
+            const auto reply = client.call(command);
             return reply ? text(*reply) : "unknown: " + reply.error().text;
         };
-        return context.show(client->call(commands::stats), [&](const api::StatsReply& stats) {
+        return context.show(client.call(commands::stats), [&](const api::StatsReply& stats) {
             const std::string leader = row(commands::leader, info_leader);
             return info_summary(stats, leader, row(commands::hooks, info_hooks)) +
                    (all ? info_sections(stats) : "");
@@ -113,7 +109,7 @@ std::string lost_records_text(std::uint64_t count) {
     return std::to_string(count) + " log records were lost: they came faster than they were read";
 }
 
-struct MonitorLog final : Command {
+struct MonitorLog final : ClientCommand {
     std::string level = "info";
 
     void declare(FlagSet& flags) override {
@@ -130,16 +126,13 @@ struct MonitorLog final : Command {
             return "expected trace, debug, info, warn or error, got '" + text + "'";
         };
     }
-    ExitStatus run(const Context& context) override {
-        Result<Client> client = context.connect();
-        if (!client)
-            return context.fail(client.error());
+    ExitStatus run_with(const Context& context, Client& client) override {
         if (level == "error")
             level = "err";  // Serf's name for it
-        if (const auto monitor = client->subscribe(commands::monitor, {.level = level}); !monitor)
+        if (const auto monitor = client.subscribe(commands::monitor, {.level = level}); !monitor)
             return context.fail(monitor.error());
         for (;;) {
-            const Result<std::optional<api::Value>> record = client->next_record(std::nullopt);
+            const Result<std::optional<api::Value>> record = client.next_record(std::nullopt);
             if (!record)
                 return context.fail(record.error());
             const Result<api::LogLine> line = api::decode<api::LogLine>(**record, "log record");
@@ -255,7 +248,7 @@ void add_status_commands(CommandTable& table) {
 std::string info_leader(const api::LeaderReply& reply) {
     if (!reply.leader)
         return reply.reason.empty() ? "none" : "none: " + reply.reason;
-    if (reply.mode != "quorum")
+    if (reply.mode != api::LeaderMode::Quorum)
         return *reply.leader + " (unfenced)";
     return *reply.leader + " (term " + std::to_string(reply.term.value_or(0)) + ", " +
            std::to_string(reply.reachable) + " of " + std::to_string(reply.voters.size()) +

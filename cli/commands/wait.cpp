@@ -52,7 +52,7 @@ Result<void> discount_reserves(Client& client, std::vector<api::InstanceInfo>& i
         if (is_used_reserve(instance) &&
             std::none_of(list->members.begin(), list->members.end(), is_its_held_out_member)) {
             instance.healthy = false;
-            instance.reason = "only a reserve";
+            instance.reason.text = "only a reserve";
         }
     }
     return {};
@@ -208,18 +208,19 @@ std::string WaitConditions::unmet(const api::MembersReply& list,
                                   const api::LeaderReply& election) const {
     std::string text;
     const auto add = [&](const std::string& part) { text += (text.empty() ? "" : "; ") + part; };
-    const auto alive = static_cast<std::uint64_t>(
-        std::count_if(list.members.begin(), list.members.end(),
-                      [](const api::MemberInfo& member) { return member.status == "alive"; }));
+    const auto alive = static_cast<std::uint64_t>(std::count_if(
+        list.members.begin(), list.members.end(),
+        [](const api::MemberInfo& member) { return member.status == api::MemberStatus::Alive; }));
     if (alive < members.value_or(0))
         add(std::to_string(alive) + " of " + std::to_string(*members) + " members are alive");
     for (const auto& [name, expected] : statuses) {
-        BytesView status = "none";
+        api::Keyword<api::MemberStatus> status = api::MemberStatus::None;
         for (const api::MemberInfo& member : list.members)
             status = member.name == name ? member.shown_status() : status;
-        if (status != expected) {
+        if (status.text != expected) {
             add(format::printable(name) + " is " +
-                (status == "none" ? "unknown" : format::printable(status)) + ", not " + expected);
+                (status == api::MemberStatus::None ? "unknown" : format::printable(status.text)) +
+                ", not " + expected);
         }
     }
     if (leader && !election.leader)
@@ -246,7 +247,7 @@ std::string ServiceCondition::unmet(const api::ServicesReply& list) const {
             ++healthy;
         } else if (example.empty()) {
             example = " (" + format::printable(instance.member) + ": " +
-                      format::printable(instance.reason) + ")";
+                      format::printable(instance.reason.text) + ")";
         }
     }
     if (healthy >= count)

@@ -2,7 +2,6 @@
 // option. It is built here so that secrets are hidden before they reach the API. Pure.
 #pragma once
 
-#include <string>
 #include <vector>
 
 #include "agent/frontends/api/protocol/status.h"

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "agent/features/hooks/filter.h"
-#include "agent/features/hooks/invocation.h"
 #include "agent/platform/format/duration.h"
 #include "agent/platform/format/escape.h"
 #include "daemon/config/event_handler.h"
@@ -109,8 +108,7 @@ private:
         if (!events)
             return fail("on", events.error().text);
         spec_.on = *events;
-        for (const std::string& event : *on)
-            spec_.on_text += (spec_.on_text.empty() ? "" : ",") + event;
+        spec_.on_text = format::join(*on, ",");
     }
 
     void read_command() {

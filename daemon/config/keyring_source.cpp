@@ -7,7 +7,7 @@
 #include <string>
 
 #include "agent/storage/store/marker.h"
-#include "swim/base/hash.h"
+#include "swim/base/lookup.h"
 
 namespace muster {
 
@@ -37,7 +37,7 @@ std::string unused_credential_warning(const swim::Keyring& used, const std::stri
     const auto keys = credential->keys();
     const auto missing = std::count_if(keys.begin(), keys.end(), [&](const swim::Key& key) {
         const auto used_keys = used.keys();
-        return std::find(used_keys.begin(), used_keys.end(), key) == used_keys.end();
+        return !is_in(key, used_keys);
     });
     if (missing == 0)
         return "";

@@ -15,8 +15,6 @@
 // allow_unencrypted is set.
 #pragma once
 
-#include <optional>
-
 #include "daemon/config/environment.h"
 #include "daemon/config/settings.h"
 #include "swim/base/result.h"

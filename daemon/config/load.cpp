@@ -12,7 +12,6 @@
 #include "agent/platform/net/seed.h"
 #include "daemon/config/effective.h"
 #include "daemon/config/files.h"
-#include "daemon/config/flags.h"
 #include "daemon/config/hook_tables.h"
 #include "daemon/config/keyring_source.h"
 #include "daemon/config/normalize.h"
@@ -22,6 +21,7 @@
 #include "daemon/config/spec_warnings.h"
 #include "daemon/config/toml_file.h"
 #include "daemon/config/validate.h"
+#include "swim/base/lookup.h"
 
 namespace muster {
 
@@ -206,7 +206,7 @@ private:
         for (const std::string& name :
              environment_.variables ? environment_.variables() : Values{}) {
             if (name.starts_with("MUSTER_") && !is_kubernetes_variable(name) &&
-                std::find(known.begin(), known.end(), name) == known.end()) {
+                !is_in(name, known)) {
                 out_.warnings.push_back(name + " is ignored: unknown variable (" +
                                         variable_hint(name, known) + ")");
             }

@@ -19,6 +19,7 @@
 #include "agent/platform/net/host_port.h"
 #include "agent/platform/net/seed.h"
 #include "daemon/config/event_handler.h"
+#include "swim/base/lookup.h"
 #include "swim/wire/message.h"
 
 namespace muster {
@@ -285,31 +286,11 @@ std::string show_value(LogFormat value) {
 }
 
 std::string show_value(swim::Profile value) {
-    switch (value) {
-        case swim::Profile::Lan:
-            return "lan";
-        case swim::Profile::Wan:
-            return "wan";
-        case swim::Profile::Fast:
-            return "fast";
-        case swim::Profile::Local:
-            return "local";
-    }
-    return "";
+    return enum_name(value, {"lan", "wan", "local", "fast"});
 }
 
 std::string show_value(election::Mode value) {
-    switch (value) {
-        case election::Mode::Quorum:
-            return "quorum";
-        case election::Mode::View:
-            return "view";
-        case election::Mode::Off:
-            return "off";
-        case election::Mode::Auto:
-            break;
-    }
-    return "";
+    return enum_name(value, {"", "quorum", "view", "off"});
 }
 
 std::string show_value(const election::Timing& value) {
@@ -332,42 +313,19 @@ std::string show_value(const std::optional<T>& value) {
 // Returns the field of `s` that `member` names. S is Settings or const Settings.
 template <class S, class Owner, class T>
 auto& field_in(S& s, T Owner::* member) {
-    if constexpr (std::is_same_v<Owner, AgentConfig>)
-        return s.agent.*member;
-    else if constexpr (std::is_same_v<Owner, NodeConfig>)
-        return s.agent.node.*member;
-    else if constexpr (std::is_same_v<Owner, swim::Config>)
-        return s.agent.node.swim.*member;
-    else if constexpr (std::is_same_v<Owner, cluster::Config>)
-        return s.agent.node.cluster.*member;
-    else if constexpr (std::is_same_v<Owner, election::Config>)
+    if constexpr (std::is_same_v<Owner, election::Config>) {
         return s.election().*member;
-    else if constexpr (std::is_same_v<Owner, swim::Verify>)
-        return s.agent.verify.*member;
-    else if constexpr (std::is_same_v<Owner, api::ServerConfig>)
-        return s.agent.api.*member;
-    else if constexpr (std::is_same_v<Owner, history::Retention>)
-        return s.agent.retention.*member;
-    else if constexpr (std::is_same_v<Owner, data::Config>)
-        return s.agent.node.data.*member;
-    else if constexpr (std::is_same_v<Owner, TokenBucket::Limits>)
-        return s.agent.event_limits.*member;
-    else if constexpr (std::is_same_v<Owner, http::Config>)
-        return s.http.*member;
-    else if constexpr (std::is_same_v<Owner, dns::Config>)
-        return s.agent.dns.*member;
-    else if constexpr (std::is_same_v<Owner, registry::Config>)
-        return s.agent.registration.*member;
-    else if constexpr (std::is_same_v<Owner, services::RoutingConfig>)
-        return s.agent.routing.*member;
-    else if constexpr (std::is_same_v<Owner, LogConfig>)
-        return s.log.*member;
-    else if constexpr (std::is_same_v<Owner, ServiceSettings>)
-        return s.service.*member;
-    else if constexpr (std::is_same_v<Owner, AddressNames>)
-        return s.names.*member;
-    else
-        return s.*member;  // a compile error here means that Owner needs a branch above
+    } else if constexpr (std::is_base_of_v<Owner, NodeConfig>) {
+        return s.agent.node.*member;
+    } else {
+        // A compile error here means that this list lacks Owner.
+        const auto owners = std::tie(
+            s, s.agent, s.agent.node.swim, s.agent.node.cluster, s.agent.node.data, s.agent.verify,
+            s.agent.api, s.agent.retention, s.agent.event_limits, s.agent.dns, s.agent.registration,
+            s.agent.routing, s.http, s.log, s.service, s.names);
+        return std::get<std::conditional_t<std::is_const_v<S>, const Owner&, Owner&>>(owners).*
+               member;
+    }
 }
 
 template <auto Member, auto Parser>

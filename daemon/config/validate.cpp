@@ -4,7 +4,7 @@
 
 #include "agent/core/election/gossip_hints.h"
 #include "agent/core/election/record.h"
-#include "agent/features/services/announcer.h"
+#include "agent/features/services/roster.h"
 #include "agent/platform/format/duration.h"
 #include "agent/platform/net/host_port.h"
 #include "swim/base/assert.h"

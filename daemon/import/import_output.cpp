@@ -29,17 +29,14 @@ std::string to_toml(bool value) {
 }
 
 std::string to_toml(const std::vector<std::string>& list) {
-    std::string out;
-    for (const std::string& each : list)
-        out += (out.empty() ? "" : ", ") + to_toml(each);
-    return "[" + out + "]";
+    return "[" + format::join(list, ", ", [](const auto& each) { return to_toml(each); }) + "]";
 }
 
 std::string to_toml(const cluster::Tags& tags) {
-    std::string out;
-    for (const auto& [name, value] : tags)
-        out += (out.empty() ? "" : ", ") + to_toml(name) + " = " + to_toml(value);
-    return "{ " + out + " }";
+    const auto pair = [](const auto& tag) {
+        return to_toml(tag.first) + " = " + to_toml(tag.second);
+    };
+    return "{ " + format::join(tags, ", ", pair) + " }";
 }
 
 std::vector<std::string> generated_file_errors(const std::string& toml) {

@@ -2,9 +2,6 @@
 // the settings that have no equivalent. Pure: all reads go through ImportFileSystem.
 #pragma once
 
-#include <string>
-#include <vector>
-
 #include "daemon/import/import_output.h"
 #include "daemon/import/serf_config.h"
 

@@ -1,6 +1,5 @@
 #include "daemon/import/serf_flags.h"
 
-#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <utility>

@@ -6,7 +6,7 @@
 
 #include "agent/core/cluster/tags/muster_tag.h"
 #include "agent/core/election/gossip_hints.h"
-#include "agent/features/services/announcer.h"
+#include "agent/features/services/roster.h"
 #include "agent/frontends/dns/mdns.h"
 #include "agent/platform/net/host_port.h"
 #include "agent/platform/net/seed.h"

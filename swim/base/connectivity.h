@@ -4,9 +4,9 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <initializer_list>
-#include <optional>
 #include <string_view>
+
+#include "swim/base/lookup.h"
 
 namespace muster::swim {
 
@@ -33,27 +33,7 @@ constexpr bool is_cut_off(Connectivity connectivity) {
 
 // Returns the name that the API uses.
 constexpr std::string_view to_string(Connectivity connectivity) {
-    switch (connectivity) {
-        case Connectivity::Connected:
-            return "connected";
-        case Connectivity::Degraded:
-            return "degraded";
-        case Connectivity::Checking:
-            return "checking";
-        case Connectivity::Minority:
-            return "minority";
-        case Connectivity::Isolated:
-            break;
-    }
-    return "isolated";
-}
-
-constexpr std::optional<Connectivity> parse_connectivity(std::string_view name) {
-    using enum Connectivity;
-    for (const Connectivity each : {Connected, Degraded, Checking, Minority, Isolated})
-        if (to_string(each) == name)
-            return each;
-    return std::nullopt;
+    return enum_name(connectivity, {"connected", "degraded", "checking", "minority", "isolated"});
 }
 
 }  // namespace muster::swim

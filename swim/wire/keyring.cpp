@@ -4,6 +4,7 @@
 #include <cstring>
 
 #include "swim/base/base64.h"
+#include "swim/base/lookup.h"
 
 namespace muster::swim {
 
@@ -130,7 +131,7 @@ std::vector<std::string> Keyring::base64() const {
 }
 
 Result<void> Keyring::install(const Key& key) {
-    if (std::find(keys_.begin(), keys_.end(), key) != keys_.end())
+    if (is_in(key, keys_))
         return {};
     if (keys_.size() == max_keys) {
         return Error{"the keyring is full: it holds " + std::to_string(max_keys) +

@@ -1,9 +1,7 @@
 #include "swim/wire/msgpack.h"
 
-#include <algorithm>
 #include <array>
 #include <bit>
-#include <limits>
 
 #include "swim/base/assert.h"
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "swim/base/assert.h"
+#include "swim/base/lookup.h"
 #include "swim/wire/codec.h"
 #include "swim/wire/crc32.h"
 #include "swim/wire/lzw.h"
@@ -65,29 +66,8 @@ void compress_tail(std::size_t from, Bytes& out) {
 }  // namespace
 
 const char* to_string(RejectReason reason) {
-    switch (reason) {
-        case RejectReason::Empty:
-            return "empty";
-        case RejectReason::UnknownType:
-            return "unknown-type";
-        case RejectReason::Crc:
-            return "crc";
-        case RejectReason::Compression:
-            return "compression";
-        case RejectReason::Compound:
-            return "compound";
-        case RejectReason::Nesting:
-            return "nesting";
-        case RejectReason::Body:
-            return "body";
-        case RejectReason::Label:
-            return "label";
-        case RejectReason::Decrypt:
-            return "decrypt";
-        case RejectReason::Filter:
-            return "filter";
-    }
-    return "unknown";
+    return enum_name(reason, {"empty", "unknown-type", "crc", "compression", "compound", "nesting",
+                              "body", "label", "decrypt", "filter"});
 }
 
 struct PacketReader::Buffers {

@@ -1,8 +1,6 @@
 #include "swim/wire/stream.h"
 
-#include <memory>
 #include <optional>
-#include <string>
 #include <utility>
 
 #include "swim/base/assert.h"

@@ -1,7 +1,5 @@
 #include "swim/wire/stream_reader.h"
 
-#include "swim/base/assert.h"
-
 namespace muster::swim {
 
 namespace {

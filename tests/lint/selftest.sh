@@ -73,6 +73,7 @@ agent/core/cluster/b.cpp "agent/core/node/node.h"
 agent/core/ring/c.cpp "agent/platform/net/udp.h"
 agent/core/node/node.cpp "agent/platform/net/udp.h"
 agent/core/node/joins.h "agent/agent.h"
+agent/core/node/s.cpp "agent/features/locks/request.h"
 agent/sim/d.cpp "agent/platform/os/clock.h"
 agent/platform/net/e.cpp "agent/core/node/node.h"
 agent/frontends/api/server/f.cpp "agent/agent.h"
@@ -95,7 +96,7 @@ PLANTED
 said=$(bash "$lints/layers.sh" "$tree")
 for file in swim/a.cpp swim/wire/a.cpp agent/core/cluster/b.cpp agent/core/ring/c.cpp agent/core/node/node.cpp agent/core/node/joins.h \
     agent/sim/d.cpp agent/platform/net/e.cpp agent/frontends/api/server/f.cpp agent/platform/process/g.cpp agent/agent.cpp daemon/h.cpp \
-    cli/i.cpp agent/unlisted/r.cpp; do
+    cli/i.cpp agent/unlisted/r.cpp agent/core/node/s.cpp; do
     expect "include upwards in $file" "^$file:1: \[layer\]" "$said"
 done
 for file in cli/j.cpp cli/k.cpp swim/l.cpp agent/core/cluster/m.h agent/core/node/effects.h agent/core/election/n.cpp \

@@ -10,9 +10,10 @@ from .step import Load, Step
 PROGRAMS = ("swim/*", "agent/*", "daemon/*", "cli/*")
 UNIT_TESTED = tuple(folder + suffix for folder in (*PROGRAMS, "tests/unit/*") for suffix in (".cpp", ".h"))
 HARNESS = ("tests/interop/harness/*",)
-PROTOCOL = ("swim/*", "agent/core/cluster/*", "agent/core/node/*")
-THREADED = ("agent/client/*", "agent/frontends/http/*.cpp", "agent/storage/journal/*", "agent/platform/log/*", "agent/platform/net/*", "agent/platform/os/*",
-            "agent/platform/process/*", "agent/features/hooks/runner/*", "agent/runtime/*", "agent/controllers/*", "agent/storage/store/*",
+PROTOCOL = ("swim/*", "agent/core/cluster/*", "agent/core/node/*", "agent/features/*/driver/*")
+THREADED = ("agent/client/*", "agent/frontends/http/*.cpp", "agent/storage/*", "agent/platform/log/*",
+            "agent/platform/net/*", "agent/platform/os/*",
+            "agent/platform/process/*", "agent/features/hooks/runner/*", "agent/runtime/*", "agent/controllers/*",
             "cli/commands/top/*")
 INSTALLED = ("CMakeLists.txt", "systemd/*", "cli/completions.sh", "docs/CMakeLists.txt", "docs/install.cmake",
              "docs/*.[1578]")
@@ -74,7 +75,8 @@ STEPS = (
     agents("e2e", "musterd end to end, with failing links and disks", "tests/e2e/run.sh", 30,
            packages=("faults", "e2e"), paths=(*PROGRAMS, *HARNESS, "tests/e2e/*", "docs/examples/*")),
     agents("interop", "clusters that include real Serf agents", "tests/interop/run.sh", 30, packages=("faults",),
-           paths=(*PROTOCOL, "agent/frontends/api/*", "agent/controllers/*", "agent/platform/net/*", "agent/runtime/*", "daemon/*serf*",
+           paths=(*PROTOCOL, "agent/frontends/api/*", "agent/controllers/*", "agent/platform/net/*",
+                  "agent/runtime/*", "daemon/*serf*",
                   "tests/interop/*", "tests/vectors/*")),
     Step("systemd", "the package under a real systemd, in three containers", bash("tests/systemd/run.sh"),
          Load.WAITING, 20, needs=("release",), packages=("harness", "faults", "bootstrap", "deb", "systemd"),

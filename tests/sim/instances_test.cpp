@@ -1,9 +1,10 @@
 // Descriptions and extra instances between whole nodes (docs/instances.md).
 #include <map>
 
-#include "agent/core/node/service_directory.h"
 #include "agent/core/ring/rings.h"
 #include "agent/features/services/announcer.h"
+#include "agent/features/services/driver/publication.h"
+#include "agent/features/services/driver/service_directory.h"
 #include "agent/features/services/marks.h"
 #include "agent/features/services/picker.h"
 #include "agent/features/services/routing_view.h"
@@ -55,7 +56,7 @@ struct InstanceCluster {
     }
 
     services::Catalog catalog(HostId host = reader) const {
-        return services::Catalog(sim.node(host).hosts());
+        return services::Catalog(hosts_of(sim.node(host)));
     }
     // Returns the healthy instances at the reader, by port.
     std::map<unsigned, services::Instance> healthy() const {
@@ -91,7 +92,8 @@ TEST_CASE("Instances: 256 are announced, and their health changes without a fetc
         CHECK(c.catalog().incomplete().empty());
     }
     c.offers.push_back(InstanceCluster::web(999));
-    CHECK_THAT(c.sim.node(1).check_services(c.offers).error().text, Contains("at most 256"));
+    CHECK_THAT(c.sim.node(1).feature<Publication>().check_services(c.offers).error().text,
+               Contains("at most 256"));
 }
 
 TEST_CASE("Instances: a filter omits a new instance until its description arrives") {
@@ -180,11 +182,12 @@ TEST_CASE("Instances: a restart of the owner changes no tag, slot or section") {
 
 TEST_CASE("Instances: no tag is moved to make room, until the owner has left") {
     InstanceCluster c{1, 0, InstanceCluster::options(/*extra_instances=*/false)};
-    while (c.sim.node(1).check_services(c.offers)) {
+    while (c.sim.node(1).feature<Publication>().check_services(c.offers)) {
         c.announce();
         c.offers.push_back(InstanceCluster::web(100 + c.offers.size()));
     }
-    CHECK_THAT(c.sim.node(1).check_services(c.offers).error().text, Contains("extra_instances"));
+    CHECK_THAT(c.sim.node(1).feature<Publication>().check_services(c.offers).error().text,
+               Contains("extra_instances"));
     CHECK_FALSE(c.sim.set_data(1, {{"k", "v"}}));
     const std::vector<cluster::ServiceTag> before = c.tagged();
 
@@ -193,7 +196,7 @@ TEST_CASE("Instances: no tag is moved to make room, until the owner has left") {
     c.sim.restart(1);
     c.announce();
     CHECK(c.tagged() == before);
-    CHECK_THAT(c.sim.node(1).data_status().blocked, Contains("muster leave"));
+    CHECK_THAT(data_status(c.sim.node(1)).blocked, Contains("muster leave"));
 
     c.sim.leave(1);
     c.sim.run_for(30s);
@@ -257,10 +260,10 @@ TEST_CASE("Instances: a restarted reader serves tags while a member's TCP port i
         c.sim.run_until([&] { return node.has_joined() && c.sim.sees(0, 1, Status::Alive); }, 10s));
     CHECK(c.healthy().size() == c.tagged().size());
     c.sim.run_for(ServiceDirectory::loading_time / 2);
-    CHECK(node.membership_state().is_loading);
+    CHECK(membership_state(node).is_loading);
     const std::uint64_t index = node.index();
     c.sim.run_for(ServiceDirectory::loading_time / 2 + 1ms);
-    CHECK_FALSE(node.membership_state().is_loading);
+    CHECK_FALSE(membership_state(node).is_loading);
     CHECK(node.index() > index);
     CHECK(c.catalog().incomplete() == std::vector{c.sim.name(1)});
     c.allow_fetches();

@@ -1,6 +1,7 @@
 // How documents travel between whole nodes (docs/internals/data.md).
 #include "agent/features/data/fetcher.h"
 #include "agent/features/data/publisher.h"
+#include "agent/features/services/driver/publication.h"
 #include "tests/sim/availability/checker.h"
 #include "tests/sim/sim.h"
 
@@ -40,7 +41,7 @@ cluster::Tags tags_at(const Sim& sim, HostId reader, HostId owner) {
 }
 
 std::uint64_t fetches(const Sim& sim, HostId host) {
-    return sim.node(host).data_status().fetches;
+    return data_status(sim.node(host)).fetches;
 }
 
 void publish(Sim& sim, HostId host, const Bytes& value) {
@@ -107,7 +108,7 @@ TEST_CASE("Member data: a user's tag muster.data stays, and nobody waits for a d
     CHECK(tags_at(sim, 0, 1)["muster.data"] == "mine");
     CHECK(copy_at(sim, 0, 1).values.state == State::None);
     CHECK(fetches(sim, 0) == 0);
-    CHECK_THAT(sim.node(1).data_status().blocked, Catch::Contains("set by hand"));
+    CHECK_THAT(data_status(sim.node(1)).blocked, Catch::Contains("set by hand"));
     CHECK_THAT(sim.host(1).notices.at(0).text, Catch::Contains("not published"));
     CHECK_THAT(refusal(sim, {{"k", "b"}}), Catch::Contains("set by hand"));
 
@@ -134,8 +135,8 @@ TEST_CASE("Member data: tags and a document never displace each other") {
     sim.restart(1);
     sim.settle(repair);
     CHECK(copy_at(sim, 0, 1).values.state == State::None);
-    CHECK_THAT(sim.node(1).data_status().blocked, Catch::Contains("no room"));
-    CHECK(sim.node(1).local_data() == sim.config(1).data.saved);
+    CHECK_THAT(data_status(sim.node(1)).blocked, Catch::Contains("no room"));
+    CHECK(sim.node(1).feature<Publication>().publisher().stored() == sim.config(1).data.saved);
     CHECK(sim.set_data(1, {}));
 }
 
@@ -167,7 +168,7 @@ TEST_CASE("Member data: the tag is not saved, so a downgraded agent announces no
     sim.restart(1);
     sim.settle(repair);
     CHECK(tags_at(sim, 0, 1) == cluster::Tags{{"muster", "1"}, {"role", "db"}});
-    CHECK(sim.node(0).data_status().cluster_size == 0);
+    CHECK(data_status(sim.node(0)).cluster_size == 0);
 }
 
 TEST_CASE("Member data: a restart of the owner does not disturb readers") {
@@ -248,13 +249,13 @@ TEST_CASE("Member data: a slow response does not restore a deleted key") {
     Sim sim{GENERATE(from_range(seeds(3)))};
     sim.start(2);
     REQUIRE(sim.set_data(1, {{"k", "deleted"}}));
-    REQUIRE(sim.run_until([&] { return sim.node(1).data_status().served == 1; }, 5s));
+    REQUIRE(sim.run_until([&] { return data_status(sim.node(1)).served == 1; }, 5s));
     sim.block(1, 0, Traffic::Streams);
     REQUIRE(sim.set_data(1, {}));
     REQUIRE(sim.run_until([&] { return copy_at(sim, 0, 1).values.state == State::None; }, 5s));
     sim.heal();
     CHECK_FALSE(sim.run_until([&] { return !value_at(sim, 0, 1).empty(); }, 10s));
-    CHECK(sim.node(0).data_status().fetches_failed == 0);
+    CHECK(data_status(sim.node(0)).fetches_failed == 0);
 }
 
 TEST_CASE("Member data: a peer with an old copy does not restore it") {
@@ -268,9 +269,9 @@ TEST_CASE("Member data: a peer with an old copy does not restore it") {
     REQUIRE(sim.set_data(1, {{"k", "c"}}));
     sim.run_for(20s);
     sim.unblock(2, 0);
-    const std::uint64_t served = sim.node(2).data_status().served;
+    const std::uint64_t served = data_status(sim.node(2)).served;
     CHECK_FALSE(sim.run_until([&] { return value_at(sim, 0, 1) != "b"; }, 2min));
-    CHECK(sim.node(2).data_status().served > served);
+    CHECK(data_status(sim.node(2)).served > served);
 }
 
 TEST_CASE("Member data: an owner with an empty disk replaces a document with a higher version") {
@@ -292,9 +293,9 @@ TEST_CASE("Member data: members without a document are never asked") {
     sim.block(0, 1, Traffic::Streams);
     REQUIRE(sim.set_data(1, {{"k", "a"}}));
     sim.run_for(1min);
-    CHECK(sim.node(2).data_status().served == 0);
+    CHECK(data_status(sim.node(2)).served == 0);
     CHECK(fetches(sim, 0) < 12);
-    const data::Lag lag = sim.node(0).data_status().lagging.at(0);
+    const data::Lag lag = data_status(sim.node(0)).lagging.at(0);
     CHECK(lag.member == sim.name(1));
     CHECK(lag.values == State::Missing);
     CHECK(lag.error == "timed out");
@@ -319,7 +320,7 @@ TEST_CASE("Member data: another member supplies the document of an unreachable o
     sim.restart(0);
     CHECK(sim.run_until([&] { return value_at(sim, 0, 1) == "c"; }, 10s));
     sim.force_leave(2, sim.name(1), /*prune=*/true);
-    CHECK(sim.run_until([&] { return sim.node(0).data_status().documents == 2; }, repair));
+    CHECK(sim.run_until([&] { return data_status(sim.node(0)).documents == 2; }, repair));
 }
 
 TEST_CASE("Member data: members with blocked ports do not delay the others") {
@@ -333,8 +334,7 @@ TEST_CASE("Member data: members with blocked ports do not delay the others") {
     sim.run_for(20s);
     for (int write = 0; write < 10; ++write) {
         REQUIRE(sim.set_data(1, {{"k", std::to_string(write)}}));
-        CHECK_FALSE(
-            sim.run_until([&] { return sim.node(0).data_status().lagging.size() < 3; }, 3s));
+        CHECK_FALSE(sim.run_until([&] { return data_status(sim.node(0)).lagging.size() < 3; }, 3s));
         CHECK(value_at(sim, 0, 1) == std::to_string(write));
     }
 }
@@ -351,14 +351,14 @@ TEST_CASE("Member data: fetches that a pulled cable interrupts end soon after th
     sim.heal();
     sim.run_for(max_exclusion);
     for (HostId host = 0; host < sim.size(); ++host)
-        CHECK(sim.node(host).data_status().lagging.empty());
+        CHECK(data_status(sim.node(host)).lagging.empty());
 }
 
 TEST_CASE("Member data: a restarted member fetches many documents per request") {
     Sim sim{GENERATE(from_range(seeds(1))), all_publishing(8000)};
     sim.start(40);
     sim.restart(5);
-    REQUIRE(sim.run_until([&] { return sim.node(5).data_status().cluster_size > 39 * 8000; }, 2s));
+    REQUIRE(sim.run_until([&] { return data_status(sim.node(5)).cluster_size > 39 * 8000; }, 2s));
     CHECK(fetches(sim, 5) < 30);
 }
 
@@ -370,7 +370,7 @@ TEST_CASE("Member data: a document beyond the cluster's limit is fetched once th
     publish(sim, 1, Bytes(1000, 'a'));
     publish(sim, 2, Bytes(1000, 'b'));
     sim.run_for(1min);
-    CHECK(sim.node(0).data_status().lagging.at(0).values == State::Dropped);
+    CHECK(data_status(sim.node(0)).lagging.at(0).values == State::Dropped);
     CHECK(fetches(sim, 0) == 2);
     publish(sim, 1, "a");
     CHECK(value_at(sim, 0, 2) == Bytes(1000, 'b'));

@@ -1,5 +1,6 @@
 // How service state travels in tags (docs/services.md).
 #include "agent/features/services/announcer.h"
+#include "agent/features/services/driver/publication.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/voters.h"
 
@@ -24,7 +25,9 @@ Bytes web_seen_by(const Sim& sim, HostId observer, HostId subject) {
 
 void announce_web(Sim& sim, HostId host, bool up) {
     sim.set_services(host, web_instance(up));
-    REQUIRE(sim.run_until([&] { return sim.node(host).announcer().is_up({"web"}) == up; }, 65s));
+    REQUIRE(sim.run_until(
+        [&] { return sim.node(host).feature<Publication>().announcer().is_up({"web"}) == up; },
+        65s));
 }
 
 TEST_CASE("Services: down fits although the tags were filled while the instance was up (V1)") {
@@ -38,7 +41,8 @@ TEST_CASE("Services: down fits although the tags were filled while the instance 
     announce_web(sim, 1, false);
     CHECK(sim.run_until([&] { return web_seen_by(sim, 0, 1) == "80/down"; }, repair));
     CHECK(sim.node(0).member(sim.name(1))->tags.size() == cluster::max_tags_size);
-    CHECK_FALSE(sim.node(1).check_services({{{.name = {"web", "b"}, .port = 80}}}));
+    CHECK_FALSE(
+        sim.node(1).feature<Publication>().check_services({{{.name = {"web", "b"}, .port = 80}}}));
 
     // The room of a removed instance is free at once, even that of the counter.
     sim.set_services(1, {});
@@ -114,7 +118,8 @@ TEST_CASE("Services: an observer that misses a down still sees changed tags (V3)
     for (int round = 0; round < 2; ++round) {
         const Bytes before(sim.node(0).member(sim.name(1))->tags);
         const std::size_t updates = sim.count(1, MemberEvent::Kind::Update);
-        const std::uint64_t announced = sim.node(1).announcer().announcements();
+        const std::uint64_t announced =
+            sim.node(1).feature<Publication>().announcer().announcements();
         sim.block(1, 0, Traffic::Datagrams);
         set(/*is_middle=*/true);
         set(/*is_middle=*/false);
@@ -122,7 +127,7 @@ TEST_CASE("Services: an observer that misses a down still sees changed tags (V3)
         sim.unblock(1, 0);
         sim.join(0, {1});
         sim.run_for(1s);
-        REQUIRE(sim.node(1).announcer().announcements() >= announced + 2);
+        REQUIRE(sim.node(1).feature<Publication>().announcer().announcements() >= announced + 2);
         // Equal tags with a higher incarnation would count as refutations.
         CHECK(sim.node(0).member(sim.name(1))->tags != before);
         CHECK(sim.node(0).member(sim.name(1))->tags == sim.node(1).member(sim.name(1))->tags);

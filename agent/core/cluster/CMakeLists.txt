@@ -11,11 +11,9 @@ add_library(muster_cluster STATIC
     hold_out/hold_notifier.cpp
     hold_out/hold_outs.cpp
     hold_out/own_hold.cpp
-    membership/events.cpp
     membership/intents.cpp
     membership/leave.cpp
     membership/members.cpp
-    membership/status.cpp
     output.cpp
     queries/beacon.cpp
     queries/conflict_vote.cpp

@@ -1,16 +1,13 @@
 #include "agent/core/cluster/cluster.h"
 
 #include <algorithm>
-#include <optional>
-#include <string>
 #include <utility>
-#include <vector>
 
 #include "agent/core/cluster/queries/internal_queries.h"
 #include "agent/core/cluster/queries/key_rounds.h"
 #include "agent/core/cluster/queries/query_relays.h"
 #include "agent/core/cluster/user_events/user_event.h"
-#include "swim/base/assert.h"
+#include "swim/base/lookup.h"
 
 namespace muster::cluster {
 namespace {
@@ -405,8 +402,7 @@ bool crashes_serf(const Query& query) {
     const std::optional<KeyAction> action = key_action(query.name);
     const bool reads_a_key = action && *action != KeyAction::List;
     return (reads_a_key && query.payload.value_or(BytesView()).empty()) ||
-           std::find(query.filters.begin(), query.filters.end(), BytesView()) !=
-               query.filters.end();
+           is_in(BytesView(), query.filters);
 }
 
 }  // namespace
@@ -597,8 +593,7 @@ void Cluster::note_own_address(const swim::WireEvent& event, const WireRecord& r
 }
 
 void Cluster::resolve_name_conflict(TimePoint now, const swim::WireEvent& conflict, Output& out) {
-    const bool was_ours = std::find(previous_addresses_.begin(), previous_addresses_.end(),
-                                    conflict.other) != previous_addresses_.end();
+    const bool was_ours = is_in(conflict.other, previous_addresses_);
     if (conflict.name == name_ && config_.name_conflict_resolution && running() && !was_ours)
         queries_.start_conflict_vote(now, conflict.other, members_, buffers_, out);
 }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "agent/core/election/field_codec.h"
+#include "swim/base/lookup.h"
 
 namespace muster::election {
 
@@ -146,7 +147,7 @@ AnnexTransfer::Progress AnnexTransfer::on_page(TimePoint now, VoterId from, cons
         return {};
     download.pages[page.index] = page.data.bytes;
     download.progressed_at = now;
-    if (std::find(download.pages.begin(), download.pages.end(), Bytes()) != download.pages.end()) {
+    if (is_in(Bytes(), download.pages)) {
         return page.index == download.last_requested ? Progress{request_pages(now, download)}
                                                      : Progress{};
     }

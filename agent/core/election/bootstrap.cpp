@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "swim/base/lookup.h"
+
 namespace muster::election {
 
 namespace {
@@ -27,8 +29,7 @@ std::vector<Bytes> sorted_names(const std::vector<Voter>& voters) {
 }
 
 bool is_listed(const Config& config, const Bytes& name) {
-    return config.list.empty() ||
-           std::find(config.list.begin(), config.list.end(), name) != config.list.end();
+    return config.list.empty() || is_in(name, config.list);
 }
 
 // Returns true for a dead member of the cluster that this node was reset out of. The operator has

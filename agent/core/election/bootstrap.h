@@ -10,7 +10,6 @@
 // state, which this class only reads. Election changes it and enqueues the returned messages.
 #pragma once
 
-#include <cstdint>
 #include <optional>
 #include <set>
 #include <string>

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "swim/base/lookup.h"
+
 namespace muster::election {
 
 namespace {
@@ -16,19 +18,15 @@ constexpr unsigned spreads_if_drained = 4;
 // One write that hung says little about the next, and must not delay another election for long.
 constexpr Duration max_expected_write = std::chrono::seconds(2);
 
-bool contains_id(const std::vector<VoterId>& ids, VoterId id) {
-    return std::find(ids.begin(), ids.end(), id) != ids.end();
-}
-
 void add_id(std::vector<VoterId>& ids, VoterId id) {
-    if (!contains_id(ids, id))
+    if (!is_in(id, ids))
         ids.push_back(id);
 }
 
 bool tally(std::vector<VoterId>& ids, VoterId from, bool granted, const Record& record) {
     if (granted)
         add_id(ids, from);
-    return majority(record, [&ids](VoterId id) { return contains_id(ids, id); });
+    return majority(record, [&ids](VoterId id) { return is_in(id, ids); });
 }
 
 // Returns this node's entry in the record, or null if it is not a voter or is prepared.
@@ -124,11 +122,11 @@ bool Campaign::count_vote(VoterId from, bool granted, const Record& record) {
 }
 
 bool Campaign::reached(VoterId id) const {
-    return contains_id(responded_, id) || contains_id(responded_before_, id);
+    return is_in(id, responded_) || is_in(id, responded_before_);
 }
 
 bool Campaign::majority_responded(const Record& record) const {
-    return majority(record, [this](VoterId id) { return contains_id(responded_, id); });
+    return majority(record, [this](VoterId id) { return is_in(id, responded_); });
 }
 
 // The other voters' writes are expected to take as long.

@@ -5,7 +5,6 @@
 // A digest is never stored or parsed.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 
 #include "agent/core/election/hard_state.h"

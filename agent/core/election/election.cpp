@@ -5,6 +5,7 @@
 
 #include "agent/core/election/short_name.h"
 #include "swim/base/assert.h"
+#include "swim/base/lookup.h"
 
 namespace muster::election {
 
@@ -65,9 +66,8 @@ bool has_implausible_term(const HardState& state, const Message& message) {
 }  // namespace
 
 const char* to_string(Event::Kind kind) {
-    static constexpr const char* names[] = {"leader-acquired", "leader-lost", "new-leader",
-                                            "quorum-lost", "quorum-regained"};
-    return names[static_cast<std::size_t>(kind)];
+    return enum_name(
+        kind, {"leader-acquired", "leader-lost", "new-leader", "quorum-lost", "quorum-regained"});
 }
 
 void Output::clear() {
@@ -206,7 +206,7 @@ void Election::update_clusters(const MemberHint& member, Output& out) {
         tag.cluster == state().record->cluster) {
         return;
     }
-    if (std::find(added.begin(), added.end(), tag.cluster) != added.end())
+    if (is_in(tag.cluster, added))
         log_cluster_conflict(member.name, out);
     send(lookup_.query(tag.id, member.name), out);
 }

@@ -30,7 +30,6 @@
 
 #include <cstdint>
 #include <optional>
-#include <string>
 #include <vector>
 
 #include "agent/core/election/annex_transfer.h"

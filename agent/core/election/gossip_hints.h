@@ -7,7 +7,6 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <vector>
 
 #include "agent/core/election/ids.h"
 #include "swim/base/bytes.h"

@@ -10,7 +10,6 @@
 // lease's.
 #pragma once
 
-#include <cstdint>
 #include <map>
 #include <optional>
 

@@ -7,6 +7,7 @@
 
 #include "agent/core/election/bootstrap.h"
 #include "agent/core/election/timing.h"
+#include "swim/base/lookup.h"
 
 namespace muster::election {
 
@@ -41,10 +42,6 @@ bool is_alive(const GossipHints& hints, BytesView name) {
     return member != nullptr && member->alive;
 }
 
-bool contains_name(const std::vector<Bytes>& names, const Bytes& name) {
-    return std::find(names.begin(), names.end(), name) != names.end();
-}
-
 // Reduces `voters` to three at random, preferring live members that are known to vote. Spares carry
 // the tag too, but do not respond. A known voter may have become a spare, so the third pick is one
 // of the others. REQUIRES: there are more than three.
@@ -54,7 +51,7 @@ void pick_three(const GossipHints& hints, const KnownLeader* known, Random& rand
     const auto others =
         std::stable_partition(voters.begin(), voters.end(), [&](const NamedVoter& each) {
             return known != nullptr && is_alive(hints, each.name) &&
-                   contains_name(known->voters, each.name);
+                   is_in(each.name, known->voters);
         });
     if (others - voters.begin() >= 3 && others != voters.end())
         std::iter_swap(voters.begin() + 2, others);
@@ -92,8 +89,7 @@ void fill_status_from_responses(TimePoint now, const KnownLeader& known, const G
     const bool responded = is_fresh(known.responded_at);
     for (const Bytes& name : known.voters) {
         // An old response does not outweigh gossip that the voter has failed since.
-        const bool reachable =
-            contains_name(known.answering, name) && (responded || is_alive(hints, name));
+        const bool reachable = is_in(name, known.answering) && (responded || is_alive(hints, name));
         const MemberHint* member = hints.find(name);
         status.voters.push_back({name, reachable, member != nullptr ? member->tag.id : no_voter});
         status.reachable = static_cast<std::uint8_t>(status.reachable + (reachable ? 1 : 0));

@@ -4,9 +4,7 @@
 // that write is reported as stored, so the caller cannot send one too early.
 #pragma once
 
-#include <cstdint>
 #include <optional>
-#include <string>
 #include <vector>
 
 #include "agent/core/election/event.h"

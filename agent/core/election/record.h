@@ -15,7 +15,6 @@
 #include <algorithm>
 #include <cstdint>
 #include <optional>
-#include <string>
 #include <vector>
 
 #include "agent/core/election/annex.h"

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "swim/base/lookup.h"
+
 namespace muster::election {
 
 namespace {
@@ -36,9 +38,9 @@ void fill_voter_status(const StatusContext& context, LeaderStatus& status) {
                       : std::vector<VoterId>();
     bool some_may_lead = false;
     for (const Voter& voter : record.voters) {
-        const bool reachable =
-            voter.id == state.id || (!context.lease && context.campaign.reached(voter.id)) ||
-            std::find(answering.begin(), answering.end(), voter.id) != answering.end();
+        const bool reachable = voter.id == state.id ||
+                               (!context.lease && context.campaign.reached(voter.id)) ||
+                               is_in(voter.id, answering);
         status.voters.push_back({voter.name, reachable, voter.id});
         status.reachable = static_cast<std::uint8_t>(status.reachable + (reachable ? 1 : 0));
         some_may_lead = some_may_lead || (reachable && voter.priority > 0);

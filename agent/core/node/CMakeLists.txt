@@ -1,17 +1,17 @@
-# One cluster member: SWIM, the cluster layer, the election and the rings. Pure.
+# One cluster member: SWIM, the cluster layer, the election and the rings. Each feature adds the
+# sources of its driver/ folder. Pure.
 add_library(muster_node STATIC
     churn_counters.cpp
-    data_driver.cpp
     deferred_events.cpp
     drain_timer.cpp
     effects.cpp
     election_driver.cpp
+    features.cpp
     internal_responder.cpp
     join_coordinator.cpp
     joins.cpp
     leader_requests.cpp
     local_metadata.cpp
-    lock_driver.cpp
     missing_members.cpp
     node.cpp
     node_rename.cpp
@@ -19,9 +19,7 @@ add_library(muster_node STATIC
     rejoin.cpp
     repaired_events.cpp
     ring_updater.cpp
-    service_directory.cpp
     snapshot.cpp
     snapshot_builder.cpp
-    snapshot_tracker.cpp
-    start_roster.cpp)
+    snapshot_tracker.cpp)
 target_link_libraries(muster_node PUBLIC muster_cluster muster_data muster_election muster_locks muster_ring muster_services muster_swim)

@@ -13,11 +13,10 @@ void Effects::clear() {
     key_requests.clear();
     key_reports.clear();
     ring_changes.clear();
-    data_changes.clear();
     election_write.reset();
     leadership.clear();
     leader_replies.clear();
-    lock_replies.clear();
+    static_cast<FeatureEffects&>(*this) = {};
     done.clear();
     notices.clear();
     resolve_seeds = false;

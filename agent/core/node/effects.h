@@ -6,7 +6,6 @@
 
 #include <cstdint>
 #include <optional>
-#include <string>
 #include <vector>
 
 #include "agent/core/cluster/membership/events.h"
@@ -14,15 +13,14 @@
 #include "agent/core/cluster/messaging.h"
 #include "agent/core/election/event.h"
 #include "agent/core/election/request.h"
+#include "agent/core/node/features.h"
 #include "agent/core/ring/change.h"
-#include "agent/features/data/document.h"
-#include "agent/features/locks/request.h"
 #include "swim/base/notice.h"
 #include "swim/output.h"
 
 namespace muster {
 
-struct [[nodiscard]] Effects {
+struct [[nodiscard]] Effects : FeatureEffects {
     swim::Output wire;  // only datagrams and streams; the node has consumed the other lists
     std::vector<MemberEvent> events;
     std::vector<NameConflict> conflicts;
@@ -32,13 +30,11 @@ struct [[nodiscard]] Effects {
     std::vector<cluster::KeyRequest> key_requests;    // then call Node::respond_to_key_query()
     std::vector<cluster::KeyReport> key_reports;      // outcomes of Node::keys()
     std::vector<ring::Change> ring_changes;           // changes that the rings have applied
-    std::vector<data::Change> data_changes;           // at most one for each member
     // Write this to the election's file, then call Node::stored() or Node::store_failed(). At most
     // one write is outstanding.
     std::optional<election::Write> election_write;
     std::vector<election::Event> leadership;      // for clients and hooks
     std::vector<election::Reply> leader_replies;  // replies to Node::leader_request()
-    std::vector<locks::Reply> lock_replies;       // replies to Node::lock_request()
     std::uint64_t missed_events = 0;  // at least this many user events will never be delivered
     std::vector<RequestDone> done;
     std::vector<Notice> notices;

@@ -28,8 +28,7 @@ constexpr Duration resign_grace = std::chrono::milliseconds(200);
 constexpr Duration draining_hold_off = std::chrono::seconds(10);
 
 std::optional<CandidateTag> candidate_tag_of(const cluster::Tags& tags) {
-    const auto found = tags.find(cluster::muster_tag_name);
-    return found == tags.end() ? std::nullopt : election::decode_candidate_tag(found->second);
+    return election::decode_candidate_tag(cluster::tag_value(tags, cluster::muster_tag_name));
 }
 
 }  // namespace
@@ -130,8 +129,7 @@ MemberHint ElectionDriver::make_hint(const Bytes& name, const cluster::Member& m
     hint.leaving = status == Status::Leaving || status == Status::Left;
     hint.forced_out = forced_out_.count(name) != 0;
     const cluster::Tags tags = cluster::decode_tags(member.meta);
-    if (const auto zone = tags.find(zone_tag); zone != tags.end())
-        hint.zone = zone->second;
+    hint.zone = cluster::tag_value(tags, zone_tag);
     hint.drained = cluster::is_drained(tags);
     return hint;
 }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "swim/base/lookup.h"
+
 namespace muster {
 
 namespace {
@@ -35,7 +37,7 @@ void Joins::start(TimePoint now, Options options, std::span<const Endpoint> peer
     const Endpoint self = swim_.local_endpoint().plain();
     for (const Endpoint& peer : peers) {
         const auto& known = join.waiting;
-        if (peer.plain() != self && std::find(known.begin(), known.end(), peer) == known.end())
+        if (peer.plain() != self && !is_in(peer, known))
             join.waiting.push_back(peer);
     }
     if (!options.request)

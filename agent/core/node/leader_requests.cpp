@@ -1,7 +1,6 @@
 #include "agent/core/node/leader_requests.h"
 
 #include <algorithm>
-#include <optional>
 #include <string>
 #include <utility>
 
@@ -142,9 +141,8 @@ std::optional<election::Voter> find_candidate(const cluster::Members& members, B
     if (member == nullptr)
         return std::nullopt;
     const cluster::Tags tags = cluster::decode_tags(member->meta);
-    const auto found = tags.find(cluster::muster_tag_name);
     const auto tag =
-        found == tags.end() ? std::nullopt : election::decode_candidate_tag(found->second);
+        election::decode_candidate_tag(cluster::tag_value(tags, cluster::muster_tag_name));
     if (!tag || !tag->candidate)
         return std::nullopt;
     return election::Voter{Bytes(name), tag->id, tag->priority};

@@ -1,22 +1,18 @@
-// LocalMetadata owns the metadata that this node gossips about itself: its tags, the tags of its
-// services and its document, the reserved muster tag and the drain flag inside that tag. It
-// broadcasts each change and completes the request that caused it. Pure.
+// LocalMetadata owns the metadata that this node gossips about itself: the user's tags, the tags of
+// its features, the reserved muster tag and the drain flag inside that tag. It broadcasts each
+// change and completes the request that caused it. Pure.
 #pragma once
 
 #include <cstdint>
 #include <optional>
-#include <utility>
 #include <vector>
 
 #include "agent/core/cluster/tags/muster_tag.h"
 #include "agent/core/cluster/tags/tags.h"
 #include "agent/core/node/drain_timer.h"
-#include "agent/core/node/effects.h"
+#include "agent/core/node/feature.h"
 #include "agent/core/node/join_quiet_period.h"
-#include "agent/core/node/snapshot.h"
 #include "agent/core/node/snapshot_tracker.h"
-#include "agent/features/data/publisher.h"
-#include "agent/features/services/announcer.h"
 #include "swim/base/result.h"
 #include "swim/swim.h"
 
@@ -24,42 +20,25 @@ namespace muster {
 
 class LocalMetadata {
 public:
-    // Starts with the configured tags and with the live tags and drain saved in `snapshot`. The
-    // tags always leave room for the longest muster tag and for the services. A request completes
-    // when its broadcast has been sent, or after `broadcast_timeout`.
-    LocalMetadata(const services::Room& configured, services::Announcer announcer,
-                  data::Publisher publisher, const Snapshot& snapshot, Duration broadcast_timeout,
-                  swim::Swim& swim, SnapshotTracker& snapshot_tracker);
+    // Starts with the configured tags and with the live tags and drain of the snapshot. A request
+    // completes when its broadcast has been sent, or after the broadcast timeout. `features` may be
+    // constructed later, but before start().
+    LocalMetadata(const NodeConfig& config, swim::Swim& swim, SnapshotTracker& snapshot_tracker,
+                  const Features& features);
 
     // Returns the encoded metadata for the node's first alive message. Broadcasts nothing.
-    Bytes start(TimePoint now, Bytes name, Bytes muster_tag, Effects& effects);
-    // Logs a warning if the live tags in `snapshot` were dropped because they did not fit.
-    void warn_of_dropped_tags(const Snapshot& snapshot, Effects& effects) const;
+    Bytes start(TimePoint now, Bytes muster_tag);
 
-    // Returns an error if `tags` leave no room for `instances`, contain a reserved tag, or would
-    // displace the tag of a published document.
-    Result<void> validate(const cluster::Tags& tags,
-                          const std::vector<services::Offer>& instances) const;
+    // Returns an error if `tags` contain the muster tag.
+    static Result<void> check_names(const cluster::Tags& tags);
+    // The same, and also if a feature rejects them.
+    Result<void> validate(const cluster::Tags& tags) const;
     // Replaces the tags. REQUIRES: validate() returns no error.
     void set_tags(TimePoint now, RequestId request, const cluster::Tags& tags, Effects& effects);
     // Records the tags of a reloaded configuration. The current tags do not change.
     void set_configured_tags(const cluster::Tags& tags) { configured_tags_ = tags; }
-    // Returns the tags after a reload. An instance replaces a live tag with the same name.
-    cluster::Tags tags_after_configuring(const cluster::Tags& configured,
-                                         const std::vector<services::Offer>& instances) const;
-    // Replaces the instances. Broadcasts nothing. REQUIRES: validate() returns no error for them
-    // with `tags`, which are the current ones or those of a set_tags() that follows at once.
-    void set_services(const cluster::Tags& tags, std::vector<services::Offer> instances);
-    // Broadcasts the changes of the instances and values that are due, and returns true if so.
+    // Broadcasts the changes of the features' tags that are due, and returns true if so.
     bool announce_due(TimePoint now, Effects& effects);
-    const services::Announcer& announcer() const { return announcer_; }
-    // See Node::prepare_data().
-    Result<Bytes> prepare_data(const data::Values& values) const;
-    // Replaces the user's values. Broadcasts nothing.
-    void set_data(Bytes section) { publisher_.set_values(std::move(section)); }
-    // Returns why this node's document is not announced, or an empty string.
-    std::string data_problem() const;
-    const data::Publisher& publisher() const { return publisher_; }
     // Replaces the value of the muster tag. Returns true if it changed. During the quiet period
     // after a join it changes nothing, and the caller must call it again at next_deadline().
     bool set_muster_tag(TimePoint now, Bytes muster_tag, Effects& effects);
@@ -82,9 +61,10 @@ public:
     // Sets the offset from TimePoint to wall time.
     void set_wall(Duration offset) { drain_.set_wall(offset); }
 
-    // Returns the current tags, without the muster tag and those of the services.
+    // Returns the current tags, without the muster tag and those of the features.
     const cluster::Tags& tags() const { return tags_; }
     const cluster::Tags& configured_tags() const { return configured_tags_; }
+    const Bytes& longest_muster_tag() const { return longest_muster_tag_; }
     bool draining() const { return drain_.active(); }
     const std::optional<TimePoint>& drained_until() const { return drain_.until(); }
 
@@ -99,24 +79,14 @@ private:
     // Keeps these tickets apart from the others (see leave_ticket in node.cpp).
     static constexpr std::uint64_t ticket_base = std::uint64_t{1} << 61U;
 
-    services::Room room_with(const cluster::Tags& tags) const {
-        return {tags, longest_muster_tag_, extra_instances_};
-    }
-    Result<void> check_data_tag(cluster::Tags tags, const services::Roster& roster) const;
-    void plan_interim(const cluster::Tags& tags);
-    void announce_instances(TimePoint now);
-    TimePoint values_deadline() const;
     Bytes encode() const;
     void announce(TimePoint now, std::optional<RequestId> request, Effects& effects);
 
     swim::Swim& swim_;
     SnapshotTracker& snapshot_tracker_;
+    const Features& features_;
     const Bytes longest_muster_tag_;
-    const bool extra_instances_;
     const Duration broadcast_timeout_;
-    services::Announcer announcer_;
-    data::Publisher publisher_;
-    Bytes name_;
     cluster::Tags configured_tags_;
     cluster::Tags tags_;
     Bytes muster_tag_{cluster::plain_muster_tag};  // without the drain flag

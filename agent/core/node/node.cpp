@@ -8,21 +8,16 @@
 #include "agent/core/cluster/coordinates/coordinates.h"
 #include "agent/core/election/messages.h"
 #include "agent/core/node/churn_counters.h"
-#include "agent/core/node/data_driver.h"
 #include "agent/core/node/deferred_events.h"
 #include "agent/core/node/election_driver.h"
 #include "agent/core/node/internal_responder.h"
 #include "agent/core/node/join_coordinator.h"
 #include "agent/core/node/local_metadata.h"
-#include "agent/core/node/lock_driver.h"
 #include "agent/core/node/missing_members.h"
 #include "agent/core/node/repaired_events.h"
 #include "agent/core/node/ring_updater.h"
-#include "agent/core/node/service_directory.h"
 #include "agent/core/node/snapshot_builder.h"
 #include "agent/core/node/snapshot_tracker.h"
-#include "agent/core/node/start_roster.h"
-#include "agent/features/services/routing_view.h"
 #include "swim/base/assert.h"
 #include "swim/swim.h"
 
@@ -35,9 +30,6 @@ namespace {
 constexpr std::uint64_t leave_ticket = std::uint64_t{1} << 62U;
 // Gives InternalResponder an RNG of its own, so that its delays do not affect any other draw.
 constexpr std::uint64_t responder_salt = 0x72696E67;
-// Does the same for LockDriver and DataDriver.
-constexpr std::uint64_t lock_salt = 0x6C6F636B;
-constexpr std::uint64_t data_salt = 0x64617461;
 
 swim::Config make_swim_config(const NodeConfig& config) {
     swim::Config result = config.swim;
@@ -71,9 +63,10 @@ void move_append(std::vector<T>& from, std::vector<T>& to) {
 }
 
 MemberView make_member_view(const Bytes& name, const cluster::Member& member,
-                            const cluster::FlapDamper& damper, const DataDriver& documents,
-                            const ServiceDirectory& directory, BytesView self) {
-    MemberView view{name,
+                            const cluster::FlapDamper& damper, const Features& features,
+                            BytesView self) {
+    MemberView view{{},
+                    name,
                     member.endpoint,
                     member.meta,
                     member.versions,
@@ -82,8 +75,8 @@ MemberView make_member_view(const Bytes& name, const cluster::Member& member,
                     member.incarnation,
                     member.since,
                     name == self};
-    view.data = documents.find(name);
-    view.published = directory.find(name);
+    for (const auto& feature : features.all())
+        feature->describe(view);
     view.gone_at = member.departed == member.since ? member.departed : never;
     if (member.held) {
         view.suspect = false;
@@ -117,6 +110,12 @@ struct Node::Impl final : swim::Delegate {
     Effects run(TimePoint now, const Step& step);
     Result<Effects> finish_request(TimePoint now, const Result<void>& result);
     void run_to_quiescence(TimePoint now, Effects& effects);
+    // Offers a message to the features, and returns true if one has taken it.
+    template <class Method, class... Arguments>
+    bool offer(Method method, Arguments&... arguments) const {
+        return std::any_of(features.all().begin(), features.all().end(),
+                           [&](const auto& each) { return (*each.*method)(arguments...); });
+    }
     void fail_stream(TimePoint now, swim::StreamId id, const std::string& error, Effects& effects);
 
     void drain_swim_output(TimePoint now, Effects& effects);
@@ -150,20 +149,15 @@ struct Node::Impl final : swim::Delegate {
     cluster::Cluster cluster;
     cluster::Coordinates coordinates;
     ElectionDriver election;
-    LockDriver lock_driver{config.swim.name, swim, cluster.members(), election,
-                           config.seed ^ lock_salt};
     SnapshotTracker snapshot_tracker;
-    LocalMetadata metadata;
-    DataDriver documents{
-        config.swim.name, config.data.max_cluster_size,   metadata.publisher(), swim,
-        cluster,          Random(config.seed ^ data_salt)};
-    ServiceDirectory directory{documents, cluster};
+    LocalMetadata metadata{config, swim, snapshot_tracker, features};
     JoinCoordinator joins;
     MissingMembers missing{swim, cluster, config.swim.interval()};
     RingUpdater rings;
     InternalResponder responder;
     DeferredEvents deferred_events{cluster, config.cluster.user_event_size_limit};
     ChurnCounters churn;
+    Features features{config, {config.swim.name, swim, cluster, election, metadata, joins}};
 
     cluster::Output cluster_out;  // empty between inputs
     std::vector<Effects> spare_effects;
@@ -191,13 +185,6 @@ Node::Impl::Impl(NodeConfig initial)
       election(config.election, config.swim.name, swim, cluster,
                config.election ? random.split() : Random(config.seed)),
       snapshot_tracker(config.saves_snapshots),
-      metadata({config.tags, ElectionDriver::longest_muster_tag(config.election),
-                config.extra_instances},
-               services::Announcer(roster_at_start(config, config.services),
-                                   static_cast<std::uint8_t>(config.seed),
-                                   config.snapshot.service_counter),
-               data::Publisher(std::exchange(config.data.saved, {})), config.snapshot,
-               config.cluster.broadcast_timeout, swim, snapshot_tracker),
       joins(config.has_seeds, swim, cluster, snapshot_tracker),
       rings(cluster.members()),
       responder(config.cluster.query_response_size_limit, swim, cluster,
@@ -241,7 +228,6 @@ void Node::Impl::run_to_quiescence(TimePoint now, Effects& effects) {
         const bool announced = metadata.announce_due(now, effects);
         again = feeds_swim || tag_changed || announced || election.has_announcement();
     }
-    lock_driver.poll(now, effects);
     if (!effects.wire.opens.empty())
         metadata.quiet_period().on_join_started(now);
     const std::vector<Bytes> touched = cluster.take_touched();
@@ -253,13 +239,12 @@ void Node::Impl::run_to_quiescence(TimePoint now, Effects& effects) {
         else
             snapshot_tracker.mark_member_dirty(name);
         rings.update_member(now, name, name == config.swim.name && cluster.own_hold());
-        documents.update_member(now, name);
         failure_peak.reset();
         missing.invalidate();
     }
     cluster.set_cut_off(swim::is_cut_off(connectivity()));
-    documents.poll(now, effects);
-    directory.poll(now, joins.serves_view(), touched, effects);
+    for (const auto& feature : features.all())
+        feature->poll(now, touched, effects);
     rings.tick(now, joins.first_join_done(), joins.has_join_targets(), effects.ring_changes);
     last_input = now;
     swim.set_user_population(cluster.members().table().size());
@@ -275,7 +260,7 @@ void Node::Impl::run_to_quiescence(TimePoint now, Effects& effects) {
 
 void Node::Impl::fail_stream(TimePoint now, swim::StreamId id, const std::string& error,
                              Effects& effects) {
-    if (!documents.stream_failed(now, id, error))
+    if (!offer(&Feature::stream_failed, now, id, error))
         swim.stream_failed(now, id, error, effects.wire);
 }
 
@@ -336,12 +321,8 @@ void Node::Impl::deliver_user_messages(TimePoint now, Effects& effects) {
     for (const swim::UserMessage& message : effects.wire.user_messages) {
         if (has_unknown_election_version(message.payload))
             ++rejected_messages[static_cast<std::size_t>(swim::RejectReason::UnknownType)];
-        if (LockDriver::is_lock_message(message.payload)) {
-            if (!lock_driver.receive(now, message))
-                ++rejected_messages[static_cast<std::size_t>(swim::RejectReason::Body)];
-        } else if (!election.receive(now, message, effects)) {
+        if (!offer(&Feature::receive, now, message) && !election.receive(now, message, effects))
             cluster.user_message(now, message.from, message.payload, cluster_out);
-        }
     }
     effects.wire.user_messages.clear();
 }
@@ -507,9 +488,10 @@ void Node::Impl::publish_cluster_output(Effects& effects) {
 // Restores the state of the previous run and starts to look for its members.
 void Node::Impl::restore_snapshot(TimePoint now, Effects& effects) {
     const Snapshot snapshot = std::exchange(config.snapshot, {});  // large, so do not keep it
+    for (const auto& feature : features.all())
+        feature->start(snapshot, effects);
     if (snapshot.empty())
         return;
-    metadata.warn_of_dropped_tags(snapshot, effects);
     if (snapshot.name != config.swim.name && !snapshot.left)
         joins.retire_previous_name(now, snapshot, effects.wire);
     if (snapshot.coordinate)
@@ -522,8 +504,8 @@ void Node::Impl::restore_snapshot(TimePoint now, Effects& effects) {
         cluster.restore(now, snapshot.clocks, snapshot.events, snapshot.delivered_events,
                         restored.members,
                         /*reconnect=*/true);
-        for (const cluster::SavedMember& member : restored.members)
-            documents.update_member(now, member.name);
+        for (const auto& feature : features.all())
+            feature->restore(now, restored.members);
         if (snapshot.name == config.swim.name && cluster.reconnect_list().size() > 0)
             address_at_peers = snapshot.advertise;
         joins.rejoin(now, restored.members, !snapshot.members.empty(), random, effects.wire);
@@ -603,7 +585,7 @@ void Node::count_rejected(swim::RejectReason reason) {
 Effects Node::receive_stream(TimePoint now, swim::StreamId id, const Endpoint& from,
                              const swim::StreamMessage& message) {
     return impl_->run(now, [&](Effects& effects) {
-        if (!impl_->documents.receive_stream(now, id, message, effects))
+        if (!impl_->offer(&Feature::receive_stream, now, id, message, effects))
             impl_->swim.receive_stream(now, id, from, message, effects.wire);
     });
 }
@@ -627,8 +609,7 @@ Effects Node::stream_rejected(TimePoint now, swim::StreamId id, const swim::Stre
 
 Effects Node::start(TimePoint now) {
     return impl_->run(now, [&](Effects& effects) {
-        const Bytes meta = impl_->metadata.start(now, impl_->config.swim.name,
-                                                 impl_->election.muster_tag(), effects);
+        const Bytes meta = impl_->metadata.start(now, impl_->election.muster_tag());
         impl_->swim.start(now, meta, effects.wire);
         impl_->joins.start(now);
         impl_->restore_snapshot(now, effects);
@@ -666,9 +647,9 @@ TimePoint Node::next_deadline() const {
         std::min({impl_->swim.next_deadline(), impl_->cluster.next_deadline(),
                   impl_->responder.next_deadline(), impl_->metadata.next_deadline(),
                   impl_->rings.next_deadline(), impl_->election.next_deadline(),
-                  impl_->deferred_events.next_deadline(), impl_->lock_driver.next_deadline()});
-    next = std::min({next, impl_->joins.next_deadline(), impl_->documents.next_deadline(),
-                     impl_->directory.next_deadline()});
+                  impl_->deferred_events.next_deadline(), impl_->joins.next_deadline()});
+    for (const auto& feature : impl_->features.all())
+        next = std::min(next, feature->next_deadline());
     if (impl_->leave_request)
         next = std::min(next, impl_->election.leave_deadline());
     return next;
@@ -739,40 +720,10 @@ Result<Effects> Node::member_request(TimePoint now, RequestId request,
 }
 
 Result<Effects> Node::set_tags(TimePoint now, RequestId request, const cluster::Tags& tags) {
-    if (auto result = impl_->metadata.validate(tags, announcer().wanted().offers()); !result)
+    if (auto result = impl_->metadata.validate(tags); !result)
         return result.error();
     return impl_->run(
         now, [&](Effects& effects) { impl_->metadata.set_tags(now, request, tags, effects); });
-}
-
-Result<Effects> Node::configure_tags(TimePoint now, RequestId request, const cluster::Tags& tags,
-                                     std::optional<std::vector<services::Offer>> instances) {
-    LocalMetadata& metadata = impl_->metadata;
-    if (!instances)
-        instances = metadata.announcer().wanted().offers();
-    if (auto result = check_configuration(tags, *instances); !result)
-        return result.error();
-    const cluster::Tags next = metadata.tags_after_configuring(tags, *instances);
-    metadata.set_configured_tags(tags);
-    metadata.set_services(next, *std::move(instances));
-    return impl_->run(now,
-                      [&](Effects& effects) { metadata.set_tags(now, request, next, effects); });
-}
-
-Result<void> Node::check_configuration(const cluster::Tags& tags,
-                                       const std::vector<services::Offer>& instances) const {
-    const LocalMetadata& metadata = impl_->metadata;
-    return metadata.validate(metadata.tags_after_configuring(tags, instances), instances);
-}
-
-Effects Node::set_services(TimePoint now, std::vector<services::Offer> instances) {
-    MUSTER_ASSERT(check_services(instances));
-    return impl_->run(
-        now, [&](Effects&) { impl_->metadata.set_services(tags(), std::move(instances)); });
-}
-
-Result<void> Node::check_services(const std::vector<services::Offer>& instances) const {
-    return impl_->metadata.validate(tags(), instances);
 }
 
 Result<Effects> Node::user_event(TimePoint now, RequestId request, BytesView name,
@@ -833,28 +784,6 @@ Effects Node::set_advertise(TimePoint now, const Endpoint& advertise) {
     });
 }
 
-// ---- member data ----
-
-Result<Bytes> Node::prepare_data(const data::Values& values) const {
-    return impl_->metadata.prepare_data(values);
-}
-
-Effects Node::set_data(TimePoint now, Bytes section) {
-    return impl_->run(now, [&](Effects&) { impl_->metadata.set_data(std::move(section)); });
-}
-
-BytesView Node::local_data() const {
-    return impl_->metadata.publisher().stored();
-}
-
-data::Status Node::data_status() const {
-    const data::Publisher& publisher = impl_->metadata.publisher();
-    data::Status status = impl_->documents.status(impl_->last_input);
-    status.blocked = impl_->metadata.data_problem();
-    status.local_size = publisher.values_size() + publisher.services_size();
-    return status;
-}
-
 // ---- leadership ----
 
 Effects Node::leader_request(TimePoint now, RequestId request, const election::Request& action) {
@@ -868,16 +797,14 @@ void Node::set_wall(TimePoint now, Duration wall) {
     impl_->election.set_wall(static_cast<std::uint64_t>(wall / std::chrono::seconds(1)));
 }
 
-// ---- locks ----
+// ---- features ----
 
-Effects Node::lock_request(TimePoint now, RequestId request, const locks::Request& action) {
-    return impl_->run(now, [&](Effects&) {
-        impl_->lock_driver.submit(now, request, action, impl_->joins.has_joined());
-    });
+const Features& Node::features() const {
+    return impl_->features;
 }
 
-locks::Stats Node::lock_stats(TimePoint now) const {
-    return impl_->lock_driver.stats(now);
+Effects Node::run(TimePoint now, const std::function<void(Effects&)>& step) {
+    return impl_->run(now, step);
 }
 
 // ---- durable state ----
@@ -888,6 +815,8 @@ SnapshotDelta Node::take_snapshot(TimePoint /*now*/, bool full) {
         build_snapshot({impl_->swim.self(), impl_->cluster, impl_->coordinates, impl_->metadata,
                         impl_->missing, impl_->joins.left_behind(), impl_->has_left},
                        changed, full);
+    for (const auto& feature : impl_->features.all())
+        feature->save(delta.state);
     // A host that boots before its tunnel advertises another address, which no member has learned.
     if (impl_->address_at_peers)
         delta.state.advertise = *impl_->address_at_peers;
@@ -918,8 +847,8 @@ std::size_t Node::member_count() const {
 
 void Node::members(std::vector<MemberView>& out) const {
     for (const auto& [name, member] : impl_->cluster.members().table()) {
-        out.push_back(make_member_view(name, member, impl_->cluster.flap_damper(), impl_->documents,
-                                       impl_->directory, impl_->config.swim.name));
+        out.push_back(make_member_view(name, member, impl_->cluster.flap_damper(), impl_->features,
+                                       impl_->config.swim.name));
     }
 }
 
@@ -929,7 +858,7 @@ std::optional<MemberView> Node::member(BytesView name) const {
     if (found == table.end())
         return std::nullopt;
     return make_member_view(found->first, found->second, impl_->cluster.flap_damper(),
-                            impl_->documents, impl_->directory, impl_->config.swim.name);
+                            impl_->features, impl_->config.swim.name);
 }
 
 std::optional<Endpoint> Node::only_member_at(const Endpoint& host) const {
@@ -952,24 +881,12 @@ const cluster::Tags& Node::tags() const {
     return impl_->metadata.tags();
 }
 
-const services::Announcer& Node::announcer() const {
-    return impl_->metadata.announcer();
+swim::Connectivity Node::connectivity() const {
+    return impl_->connectivity();
 }
 
-std::vector<services::Host> Node::hosts() const {
-    std::vector<MemberView> views;
-    members(views);
-    std::vector<services::Host> all(views.size());
-    std::transform(views.begin(), views.end(), all.begin(), host_of);
-    return all;
-}
-
-services::MembershipState Node::membership_state() const {
-    return {.index = index(),
-            .connectivity = impl_->connectivity(),
-            .settled_before = impl_->missing.settled_before(),
-            .has_joined = has_joined(),
-            .is_loading = impl_->directory.is_loading()};
+std::optional<TimePoint> Node::failures_settled_before() const {
+    return impl_->missing.settled_before();
 }
 
 bool Node::has_joined() const {
@@ -1058,7 +975,8 @@ unsigned Node::health() const {
 
 void Node::check() const {
     impl_->swim.check();
-    impl_->documents.check();
+    for (const auto& feature : impl_->features.all())
+        feature->check();
     impl_->cluster.members().check();
     impl_->cluster.flap_damper().check();
     impl_->rings.check(impl_->last_input);

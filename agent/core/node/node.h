@@ -1,6 +1,6 @@
 // Node is one cluster member: SWIM, the cluster layer that Serf adds to it, the leader election,
-// the locks and the hash rings. The agent runs one Node and performs its effects. The simulator
-// runs thousands.
+// the hash rings and the features (feature.h). The agent runs one Node and performs its effects.
+// The simulator runs thousands.
 //
 // Node is pure and deterministic. Each input takes the current time and returns Effects, and the
 // same seed and inputs give the same effects. No call blocks. Call tick() when next_deadline() has
@@ -14,6 +14,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -25,7 +26,6 @@
 #include "agent/core/cluster/coordinates/coordinate.h"
 #include "agent/core/cluster/hold_out/hold.h"
 #include "agent/core/cluster/messaging.h"
-#include "agent/core/cluster/tags/service_tag.h"
 #include "agent/core/cluster/tags/tags.h"
 #include "agent/core/election/leader_status.h"
 #include "agent/core/election/request.h"
@@ -34,8 +34,6 @@
 #include "agent/core/node/node_stats.h"
 #include "agent/core/node/snapshot.h"
 #include "agent/core/ring/settings.h"
-#include "agent/features/data/document.h"
-#include "agent/features/data/values.h"
 #include "swim/base/result.h"
 #include "swim/config.h"
 #include "swim/last_heard.h"
@@ -51,12 +49,8 @@ namespace muster {
 namespace ring {
 class Rings;
 }
-namespace services {
-class Announcer;
-struct MembershipState;
-}  // namespace services
 
-struct NodeConfig {
+struct NodeConfig : FeatureConfig {
     swim::Config swim;
     cluster::Config cluster;
     cluster::Tags tags;  // configured tags, which override the snapshot's live tags
@@ -66,15 +60,11 @@ struct NodeConfig {
     std::optional<election::Setup> election;  // nullopt turns the election off
     bool has_seeds = false;  // the owner has seeds to resolve for Effects::resolve_seeds
     std::uint64_t seed = 1;  // for the node's RNG
-    // The instances in the first alive message. They must fit together with `tags`.
-    std::vector<services::Offer> services = {};
-    bool extra_instances = false;  // see services::Room
-    data::Config data = {};
 };
 
 // A member as this node reports it. The views point into the node and are valid until its next
 // input.
-struct MemberView {
+struct MemberView : FeatureView {
     BytesView name;
     Endpoint endpoint;
     BytesView tags;  // encoded; read with cluster::decode_tags()
@@ -88,18 +78,9 @@ struct MemberView {
     // this time unless it has further problems. The value is `never` while it is suspected.
     std::optional<TimePoint> held_until = {};
     std::optional<cluster::HoldReason> hold_reason = {};  // set together with `held_until`
-    // The document that the member announces, or null. It stays while the member is listed.
-    const data::Document* data = nullptr;
-    std::shared_ptr<const services::Published> published = {};  // null without a service section
     // When it failed or left. It is `never` if it is present, or was forced to leave after failing.
     TimePoint gone_at = never;
 };
-
-inline services::Host host_of(const MemberView& view) {
-    return {view.name,      view.endpoint, view.tags,
-            view.status,    view.suspect,  view.held_until.has_value(),
-            view.published, view.gone_at,  view.self};
-}
 
 // Makes a member leave on all agents. With `prune`, they also forget it.
 struct ForceLeave {
@@ -165,22 +146,8 @@ public:
     // Starts a request about one member. Returns an error, and changes nothing, if it is rejected.
     Result<Effects> member_request(TimePoint now, RequestId request, const MemberRequest& action);
     // Replaces this node's tags. Returns an error, and changes nothing, if they are too large or
-    // contain the muster tag or a tag of this node's services.
+    // contain the muster tag or a feature's tag.
     Result<Effects> set_tags(TimePoint now, RequestId request, const cluster::Tags& tags);
-    // Like set_tags(), for a reloaded configuration. Applies only the tags that differ from the
-    // previous configuration. If `instances` is set, it also replaces this node's instances.
-    Result<Effects> configure_tags(TimePoint now, RequestId request, const cluster::Tags& tags,
-                                   std::optional<std::vector<services::Offer>> instances = {});
-    // Returns the error that configure_tags() would return.
-    Result<void> check_configuration(const cluster::Tags& tags,
-                                     const std::vector<services::Offer>& instances) const;
-    // Replaces this node's service instances. They are announced as
-    // agent/features/services/announcer.h decides, and never saved. REQUIRES: check_services()
-    // returns no error.
-    Effects set_services(TimePoint now, std::vector<services::Offer> instances);
-    // Returns an error if the instances do not fit together with this node's tags. A change of
-    // health or a removal always fits.
-    Result<void> check_services(const std::vector<services::Offer>& instances) const;
     // Broadcasts a user event to all members, including this one. The request completes with the
     // event's Lamport time, at once unless the node is starting (see deferred_events.h). Returns an
     // error, and changes nothing, if the event is too large (with Serf's error text) or too many
@@ -214,19 +181,6 @@ public:
     // Raises index(), because something that clients read together with the members has changed.
     Effects raise_index(TimePoint now);
 
-    // ---- member data ----
-
-    // Returns the section to store so that this node's values become `values`. It equals
-    // local_data() if they are unchanged. Returns an error if the document would be too large or
-    // could not be announced. Deleting keys always succeeds.
-    Result<Bytes> prepare_data(const data::Values& values) const;
-    // Publishes a result of prepare_data() once it is stored. It is announced within a second.
-    Effects set_data(TimePoint now, Bytes section);
-    // Returns the section of the last set_data(), even if it has not been announced yet.
-    BytesView local_data() const;
-    // Iterates over all documents.
-    data::Status data_status() const;
-
     // ---- leadership ----
 
     // Starts a request (agent/core/election/request.h). Exactly one entry of
@@ -236,12 +190,19 @@ public:
     // periodically.
     void set_wall(TimePoint now, Duration wall);
 
-    // ---- locks ----
+    // ---- features ----
 
-    // Starts a request (agent/features/locks/request.h). Exactly one entry of Effects::lock_replies
-    // completes it, now or later.
-    Effects lock_request(TimePoint now, RequestId request, const locks::Request& action);
-    locks::Stats lock_stats(TimePoint now) const;
+    template <class Wanted>
+    const Wanted& feature() const {
+        return features().get<Wanted>();
+    }
+    // Calls `method(now, arguments..., effects)` of a feature, as one input of the node.
+    template <class Called, class Method, class... Arguments>
+    Effects call(TimePoint now, Method Called::* method, Arguments&&... arguments) {
+        return run(now, [&](Effects& effects) {
+            (features().get<Called>().*method)(now, std::forward<Arguments>(arguments)..., effects);
+        });
+    }
 
     // ---- durable state ----
 
@@ -260,14 +221,13 @@ public:
     // Appends member_count() entries to `out`, in no particular order.
     void members(std::vector<MemberView>& out) const;
     std::optional<MemberView> member(BytesView name) const;
-    std::vector<services::Host> hosts() const;  // host_of() each member
     // Returns the endpoint of the only member on `host`, or nullopt if there are none or several.
     std::optional<Endpoint> only_member_at(const Endpoint& host) const;
     const Bytes& name() const;
-    // Returns this node's tags, without the muster tag and those of its services.
+    // Returns this node's tags, without the muster tag and those of its features.
     const cluster::Tags& tags() const;
-    const services::Announcer& announcer() const;
-    services::MembershipState membership_state() const;
+    swim::Connectivity connectivity() const;
+    std::optional<TimePoint> failures_settled_before() const;  // see MissingMembers
     // Returns false while this node waits for its cluster (see JoinCoordinator::serves_view()).
     bool has_joined() const;
     // Returns the rings that this node uses. REQUIRES: started.
@@ -312,6 +272,9 @@ public:
     void recycle(Effects&& effects);
 
 private:
+    const Features& features() const;
+    Effects run(TimePoint now, const std::function<void(Effects&)>& step);
+
     struct Impl;
     std::unique_ptr<Impl> impl_;
 };

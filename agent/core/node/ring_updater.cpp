@@ -1,7 +1,5 @@
 #include "agent/core/node/ring_updater.h"
 
-#include <utility>
-
 #include "agent/core/cluster/tags/muster_tag.h"
 #include "agent/core/cluster/tags/tags.h"
 #include "swim/base/assert.h"

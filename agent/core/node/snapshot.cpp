@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "agent/features/services/announcer.h"
-
 namespace muster {
 
 using cluster::SavedMember;
@@ -95,16 +93,6 @@ cluster::Tags tags_after_reload(const cluster::Tags& current, const cluster::Tag
     for (const auto& [key, value] : live_tags(before, after))  // added or changed
         tags[key] = value;
     return tags;
-}
-
-cluster::Tags tags_at_start(const cluster::Tags& configured, const cluster::Tags& live,
-                            BytesView muster_tag,
-                            const std::vector<cluster::ServiceTag>& instances) {
-    cluster::Tags tags = configured;
-    tags.insert(live.begin(), live.end());  // does not overwrite configured tags
-    for (const auto& [key, value] : services::reserved_tags(instances))
-        tags.erase(key);
-    return services::check_room(tags, instances, muster_tag) ? tags : configured;
 }
 
 }  // namespace muster

@@ -21,17 +21,15 @@
 #include "agent/core/cluster/coordinates/coordinate.h"
 #include "agent/core/cluster/messaging.h"
 #include "agent/core/cluster/snapshot.h"
-#include "agent/core/cluster/tags/muster_tag.h"
-#include "agent/core/cluster/tags/service_tag.h"
 #include "agent/core/cluster/tags/tags.h"
-#include "agent/features/services/saved_state.h"
+#include "agent/core/node/features.h"
 #include "swim/base/bytes.h"
 #include "swim/base/endpoint.h"
 #include "swim/config.h"
 
 namespace muster {
 
-struct Snapshot {
+struct Snapshot : FeatureSnapshot {
     Bytes name;          // empty if there is no snapshot
     Endpoint advertise;  // in the exact form that was announced
     std::uint32_t incarnation = 0;
@@ -46,13 +44,8 @@ struct Snapshot {
     cluster::Tags live_tags;
     // Opaque records of the node's owner. In a delta, nullopt keeps the stored ones.
     std::optional<std::vector<Bytes>> registrations = {};
-    std::optional<TimePoint> drained_until;            // nullopt if not drained; may be `never`
-    std::vector<cluster::SavedMember> members;         // excluding this node
-    std::optional<std::uint8_t> service_counter = {};  // see services::Announcer::counter()
-    // The node's owner runs the checks, so it sets and reads this. It is nullopt if an older
-    // version wrote the snapshot.
-    std::optional<services::SavedState> checks = {};
-    Bytes roster = {};  // see services::Roster::save()
+    std::optional<TimePoint> drained_until;     // nullopt if not drained; may be `never`
+    std::vector<cluster::SavedMember> members;  // excluding this node
 
     bool empty() const { return name.empty(); }
 };
@@ -106,11 +99,5 @@ cluster::Tags live_tags(const cluster::Tags& configured, const cluster::Tags& cu
 // configurations `before` and `after`, so other run-time changes are kept.
 cluster::Tags tags_after_reload(const cluster::Tags& current, const cluster::Tags& before,
                                 const cluster::Tags& after);
-// Returns the tags to announce at start: the live tags, overridden by the configured ones and
-// without those that `instances` use. Returns only the configured tags if both together leave no
-// room for `muster_tag` and the instances.
-cluster::Tags tags_at_start(const cluster::Tags& configured, const cluster::Tags& live,
-                            BytesView muster_tag = cluster::plain_muster_tag,
-                            const std::vector<cluster::ServiceTag>& instances = {});
 
 }  // namespace muster

@@ -15,8 +15,6 @@ SnapshotDelta build_snapshot(const SnapshotSources& node,
     saved.coordinate = node.coordinates.find(node.self.name);
     saved.live_tags = live_tags(node.metadata.configured_tags(), node.metadata.tags());
     saved.drained_until = node.metadata.drained_until();
-    saved.service_counter = node.metadata.announcer().counter();
-    saved.roster = node.metadata.announcer().wanted().save();
     saved.failures_settled_before = node.missing.settled_before();
     saved.events = node.cluster.saved_events();
     const auto& table = node.cluster.members().table();

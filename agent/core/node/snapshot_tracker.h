@@ -7,7 +7,6 @@
 
 #include <functional>
 #include <set>
-#include <vector>
 
 #include "agent/core/node/snapshot.h"
 

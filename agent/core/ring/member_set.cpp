@@ -66,8 +66,7 @@ Member member_of(BytesView name, const cluster::Tags& tags, const MemberTags& ta
                  bool drained) {
     Member member;
     member.name = name;
-    if (const auto zone = tags.find(tag_names.zone); zone != tags.end())
-        member.zone = zone->second;
+    member.zone = cluster::tag_value(tags, tag_names.zone);
     if (const auto weight_tag = tags.find(tag_names.weight); weight_tag != tags.end()) {
         const auto weight = parse_weight(weight_tag->second);
         member.weight = weight.value_or(1);

@@ -1,7 +1,6 @@
 #include "agent/core/ring/ring.h"
 
 #include <map>
-#include <optional>
 #include <string>
 #include <utility>
 

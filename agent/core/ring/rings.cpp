@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "swim/base/assert.h"
-
 namespace muster::ring {
 
 Rings::Rings(std::vector<RingSettings> settings, TimePoint start_time) : start_time_(start_time) {

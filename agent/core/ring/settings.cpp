@@ -106,8 +106,7 @@ bool RingSettings::matches_filter(const cluster::Tags& member) const {
     if (!service.empty() && !cluster::offers_service(member, service))
         return false;
     return std::all_of(filter.begin(), filter.end(), [&member](const auto& required) {
-        const auto found = member.find(required.first);
-        return found == member.end() ? required.second.empty() : found->second == required.second;
+        return cluster::tag_value(member, required.first) == required.second;
     });
 }
 

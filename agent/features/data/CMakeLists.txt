@@ -7,3 +7,4 @@ add_library(muster_data STATIC
     tag.cpp
     values.cpp)
 target_link_libraries(muster_data PUBLIC muster_cluster)
+target_sources(muster_node PRIVATE driver/data_driver.cpp)

@@ -17,7 +17,7 @@ inline constexpr std::size_t max_document_size = 64 * 1024;  // both sections, e
 struct Config {
     // The limit for all other members' documents. Beyond it, users' values are dropped first.
     std::size_t max_cluster_size = 64 * 1024 * 1024;
-    Bytes saved = {};  // the last result of Node::prepare_data() that was stored
+    Bytes saved = {};  // the last result of Publication::prepare_data() that was stored
 };
 
 // An encoded section. The pointer stays the same until the content changes.
@@ -42,15 +42,13 @@ struct Section {
 struct Document {
     Section services = {};  // agent/features/services defines its content
     Section values = {};    // read with decode_values()
-    Bytes health =
-        {};  // from the member's current tag; agent/features/services defines its content
+    Bytes health = {};      // from the member's current tag; the services define its content
 };
 
 // Reports that a member's service section was replaced or dropped, or that its health text changed.
 struct Change {
     Bytes member;
     Section services_before;
-    Bytes health_before;
 };
 
 // A live member whose document is not current on this agent.

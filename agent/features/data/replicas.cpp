@@ -154,7 +154,7 @@ void Replicas::await_dropped() {
 }
 
 void Replicas::record_change(const Bytes& member, const Document& before) {
-    changes_.try_emplace(member, Change{member, before.services, before.health});
+    changes_.try_emplace(member, Change{member, before.services});
 }
 
 void Replicas::check() const {

@@ -3,8 +3,11 @@ add_library(muster_diagnostics STATIC
     data_findings.cpp
     decrypt_failures.cpp
     doctor.cpp
+    election_findings.cpp
     health_window.cpp
+    hook_findings.cpp
     lock_findings.cpp
     loop_lag.cpp
-    partition_detector.cpp)
+    partition_detector.cpp
+    service_findings.cpp)
 target_link_libraries(muster_diagnostics PUBLIC muster_events muster_hooks muster_node)

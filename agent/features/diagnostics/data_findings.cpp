@@ -1,7 +1,5 @@
 #include "agent/features/diagnostics/data_findings.h"
 
-#include <algorithm>
-
 #include "agent/features/events/log_lines.h"
 #include "agent/platform/format/escape.h"
 
@@ -14,19 +12,14 @@ constexpr Duration data_overdue_after = std::chrono::seconds(5);
 
 std::string data_owners_text(const std::vector<Bytes>& names) {
     constexpr std::size_t max_shown = 10;
-    std::string text;
-    for (std::size_t i = 0; i < std::min(names.size(), max_shown); ++i)
-        text += (i == 0 ? "" : ", ") + events::quote_name(names[i]);
-    if (names.size() > max_shown)
-        text += " and " + std::to_string(names.size() - max_shown) + " more";
-    return text;
+    return format::join_first(names, max_shown, events::quote_name);
 }
 
 bool is_overdue_state(data::State state) {
     return data::Section{.state = state}.is_awaited();
 }
 
-void check_data_fetches(const DataFacts& facts, std::vector<api::Finding>& out) {
+void check_data_fetches(const DataFacts& facts, Report& out) {
     std::vector<Bytes> names;
     std::string error;
     bool affects_services = false;
@@ -41,15 +34,15 @@ void check_data_fetches(const DataFacts& facts, std::vector<api::Finding>& out) 
             error = "; " + events::quote_name(lag.member) + ": " + format::printable(lag.error);
     }
     if (!names.empty()) {
-        out.push_back({"this agent cannot fetch the data of " + data_owners_text(names),
-                       (affects_services ? "lists of instances may be incomplete"
-                                         : "keys are stale or missing here") +
-                           error,
-                       "check that this host can reach their gossip port over TCP"});
+        out.add({"this agent cannot fetch the data of " + data_owners_text(names),
+                 (affects_services ? "lists of instances may be incomplete"
+                                   : "keys are stale or missing here") +
+                     error,
+                 "check that this host can reach their gossip port over TCP"});
     }
 }
 
-void check_data_limit(const data::Status& status, std::vector<api::Finding>& out) {
+void check_data_limit(const data::Status& status, Report& out) {
     std::vector<Bytes> names;
     bool affects_services = false;
     for (const data::Lag& lag : status.lagging) {
@@ -58,36 +51,34 @@ void check_data_limit(const data::Status& status, std::vector<api::Finding>& out
         affects_services = affects_services || lag.services == data::State::Dropped;
     }
     if (!names.empty()) {
-        out.push_back({"the cluster's data exceeds this agent's limit of " +
-                           std::to_string(status.max_cluster_size) + " bytes",
-                       "it has dropped the keys of " + data_owners_text(names) +
-                           (affects_services ? ", and lists of instances are incomplete" : ""),
-                       "raise cluster.max_data_size and restart the agent, or delete keys"});
+        out.add({"the cluster's data exceeds this agent's limit of " +
+                     std::to_string(status.max_cluster_size) + " bytes",
+                 "it has dropped the keys of " + data_owners_text(names) +
+                     (affects_services ? ", and lists of instances are incomplete" : ""),
+                 "raise cluster.max_data_size and restart the agent, or delete keys"});
     }
 }
 
 }  // namespace
 
-std::vector<api::Finding> data_findings(const DataFacts& facts) {
-    std::vector<api::Finding> out;
+void diagnose(const DataFacts& facts, Report& out) {
     if (!facts.status.blocked.empty()) {
-        out.push_back({"this agent does not publish its data", facts.status.blocked,
-                       "correct this; until then, other members may lack its keys, instance tags "
-                       "and extra instances"});
+        out.add({"this agent does not publish its data", facts.status.blocked,
+                 "correct this; until then, other members may lack its keys, instance tags "
+                 "and extra instances"});
     }
     if (!facts.store_error.empty()) {
-        out.push_back({"this agent cannot store its member data", facts.store_error,
-                       "check the disk of the data directory, and repeat the muster data command"});
+        out.add({"this agent cannot store its member data", facts.store_error,
+                 "check the disk of the data directory, and repeat the muster data command"});
     }
     check_data_fetches(facts, out);
     check_data_limit(facts.status, out);
     for (const auto& [ring, members] : facts.ignored_by_rings) {
-        out.push_back({"ring " + events::quote_name(ring) + " ignores extra instances",
-                       "instances of its service on " + data_owners_text(members) +
-                           " have no svc.* tag, and rings use only those tags",
-                       "make room in the tags of those members, or move the instances"});
+        out.add({"ring " + events::quote_name(ring) + " ignores extra instances",
+                 "instances of its service on " + data_owners_text(members) +
+                     " have no svc.* tag, and rings use only those tags",
+                 "make room in the tags of those members, or move the instances"});
     }
-    return out;
 }
 
 }  // namespace muster::diagnostics

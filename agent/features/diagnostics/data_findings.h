@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "agent/features/data/document.h"
-#include "agent/frontends/api/protocol/status.h"
+#include "agent/features/diagnostics/report.h"
 
 namespace muster::diagnostics {
 
@@ -18,6 +18,6 @@ struct DataFacts {
     std::map<Bytes, std::vector<Bytes>> ignored_by_rings = {};
 };
 
-std::vector<api::Finding> data_findings(const DataFacts& facts);
+void diagnose(const DataFacts& facts, Report& out);
 
 }  // namespace muster::diagnostics

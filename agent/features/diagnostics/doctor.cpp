@@ -1,27 +1,13 @@
 #include "agent/features/diagnostics/doctor.h"
 
 #include <algorithm>
-#include <map>
-#include <utility>
 
 #include "agent/features/events/log_lines.h"
-#include "agent/platform/format/duration.h"
 #include "agent/platform/format/escape.h"
 
 namespace muster::diagnostics {
 
 namespace {
-
-// The order of the warnings in `muster info`, which differs from that of the findings.
-enum class Rank : std::uint8_t { Address, Socket, Keys, Health, Partition, Disk, Hooks, Log };
-
-struct Report {
-    void add(api::Finding finding) { findings.push_back(std::move(finding)); }
-    void warn(Rank rank, std::string text) { warnings.emplace(rank, std::move(text)); }
-
-    std::vector<api::Finding> findings;
-    std::multimap<Rank, std::string> warnings;  // equal ranks keep their order
-};
 
 // This many recent suspicions of this agent indicate a real problem.
 constexpr std::uint64_t min_refutations = 3;
@@ -37,17 +23,6 @@ constexpr std::uint64_t min_unsent_packets = 3;
 constexpr std::uint64_t buffer_per_packet = 1152;
 constexpr Duration stalled_vote_write = std::chrono::seconds(5);
 constexpr Duration long_stall = std::chrono::seconds(1);
-
-std::string join_names(const std::vector<std::string>& items) {
-    std::string text;
-    for (const std::string& name : items)
-        text += (text.empty() ? "" : ", ") + name;
-    return text;
-}
-
-std::string rounded(Duration time) {
-    return format::duration_to_string(std::chrono::floor<std::chrono::milliseconds>(time));
-}
 
 void check_connectivity(const Facts& facts, Report& out) {
     const std::string advice =
@@ -91,7 +66,7 @@ void check_held_out(const Facts& facts, Report& out) {
     const auto remaining = std::chrono::ceil<std::chrono::seconds>(hold.remaining);
     out.warn(Rank::Partition, problem);
     out.add({problem,
-             cluster::describe(hold.reason) + (" (reported by " + join_names(hold.reported_by)) +
+             cluster::describe(hold.reason) + (" (reported by " + format::join(hold.reported_by)) +
                  "); it is not ready and owns no ring keys",
              "the hold ends in " + format::duration_to_string(remaining) +
                  " if the problem does not recur; to end it now, run muster release"});
@@ -248,7 +223,7 @@ void check_address_family(const Facts& facts, Report& out) {
             ? "give this host an " + theirs + " address"
             : "bind this agent to both families (musterd --bind " + wildcard + ")";
     out.add({"members advertise " + theirs + " addresses, but " + cause,
-             join_names(facts.other_family_members),
+             format::join(facts.other_family_members),
              remedy + ", or make those members advertise an " + ours +
                  " address (musterd --advertise)"});
 }
@@ -353,75 +328,6 @@ void check_duplicate_address(const Facts& facts, Report& out) {
     }
 }
 
-void check_missing_voters(const Facts& facts, Report& out) {
-    if (!facts.reduced_quorum)
-        return;
-    const Facts::ReducedQuorum& found = *facts.reduced_quorum;
-    const std::size_t reachable = found.voters - found.missing_voters.size();
-    out.add(
-        {format::pluralize(found.missing_voters.size(), "voter is", "voters are") + " unreachable" +
-             (reachable == found.needed ? ": one more failure loses the quorum" : ""),
-         std::to_string(reachable) + " of " + format::pluralize(found.voters, "voter", "voters") +
-             " reachable, " + std::to_string(found.needed) + " needed; degraded since " +
-             found.since + "; unreachable: " + join_names(found.missing_voters),
-         "start each one, or run muster doctor there if it is running; if one is gone permanently, "
-         "run "
-         "muster voters replace OLD NEW on the leader"});
-}
-
-void check_leader(const Facts& facts, Report& out) {
-    if (!facts.no_leader)
-        return;
-    const Facts::NoLeader& found = *facts.no_leader;
-    if (found.awaiting_bootstrap) {
-        out.add({"there is no leader: the voter set is not bootstrapped",
-                 found.reason + " (since " + found.since + ")",
-                 facts.voter_count.configured == 1 && facts.alone
-                     ? "start a seed, or remove `join` on this host and restart musterd"
-                     : "start every voter with --voter and the same --expect; they bootstrap once "
-                       "all of "
-                       "them have joined"});
-        return;
-    }
-    if (found.missing_voters.empty()) {
-        out.add({"this agent finds no leader", found.reason + " (since " + found.since + ")",
-                 "see \"There is no leader\" in docs/guides/troubleshoot.md; check that UDP passes "
-                 "between this host and the voters, and run muster doctor on "
-                 "each voter"});
-        return;
-    }
-    if (2 * found.missing_voters.size() < found.voters) {
-        out.add({"no leader can be elected: no reachable voter may lead",
-                 found.reason + "; unreachable: " + join_names(found.missing_voters),
-                 "start an unreachable voter that has a priority above 0"});
-        return;
-    }
-    out.add({"no leader can be elected: too many voters are unreachable",
-             "no election possible since " + found.since + "; " +
-                 std::to_string(found.missing_voters.size()) + " of " +
-                 format::pluralize(found.voters, "voter", "voters") +
-                 " unreachable: " + join_names(found.missing_voters),
-             "check this host's network, and start them with their data directories; if a majority "
-             "is gone permanently, see muster voters recover in docs/guides/maintain.md"});
-}
-
-void check_voter_count(const Facts& facts, Report& out) {
-    const Facts::VoterCount& count = facts.voter_count;
-    const std::size_t wanted = std::max(count.target, count.configured);
-    if (count.actual == 0 || count.actual >= wanted)
-        return;
-    const bool is_target = count.target == wanted;
-    out.add(
-        {"there are fewer voters than configured",
-         "the cluster has " + format::pluralize(count.actual, "voter", "voters") +
-             (is_target ? ", but its target is " : ", but this agent expects ") +
-             std::to_string(wanted),
-         std::string(
-             "start spares with --voter, and run muster voters add NAME on the leader; or lower ") +
-             (is_target ? "the target with muster voters target"
-                        : "`expect` or shorten `election.voters`, and restart musterd")});
-}
-
 void check_rings(const Facts& facts, Report& out) {
     for (const Facts::Ring& each : facts.rings) {
         if (each.owners >= each.replicas)
@@ -444,37 +350,9 @@ void check_reload(const Facts& facts, Report& out) {
              "correct the configuration and run muster reload; until then, a restart may fail"});
     }
     if (!facts.needs_restart.empty()) {
-        out.add({"changed settings are not in effect", join_names(facts.needs_restart),
+        out.add({"changed settings are not in effect", format::join(facts.needs_restart),
                  "restart musterd"});
     }
-}
-
-void check_stranded_commands(const Facts& facts, Report& out) {
-    for (const Facts::StrandedCommand& command : facts.stranded_commands) {
-        out.add({"the command " + command.name + " is running nowhere",
-                 "it is waiting on " + command.standby + ", but the leader " + command.leader +
-                     " does not run it",
-                 "start it on " + command.leader + ", or run muster leader transfer " +
-                     command.standby + " there, which also moves the leader's other commands"});
-    }
-}
-
-void check_voter_clusters(const Facts& facts, Report& out) {
-    for (const std::string& other : facts.other_clusters) {
-        out.add({"the members have more than one voter set", "found " + other,
-                 "choose the cluster to keep, and on each voter of the others run muster leader "
-                 "reset"});
-    }
-}
-
-void check_locks(const Facts& facts, Report& out) {
-    for (api::Finding& finding : lock_findings(facts.locks))
-        out.add(std::move(finding));
-}
-
-void check_member_data(const Facts& facts, Report& out) {
-    for (api::Finding& finding : data_findings(facts.member_data))
-        out.add(std::move(finding));
 }
 
 void check_name_conflicts(const Facts& facts, Report& out) {
@@ -576,119 +454,9 @@ void check_disk(const Facts& facts, Report& out) {
     }
 }
 
-void check_hooks(const Facts& facts, Report& out) {
-    for (const hooks::HookStatus& hook : facts.hooks) {
-        if (hook.breaker != hooks::CircuitBreaker::State::Closed) {
-            out.warn(
-                Rank::Hooks,
-                "hook " + hook.name + " keeps failing (" + hook.last_why +
-                    "): it is stopped, and its events stay queued (see `muster hooks status`)");
-            out.add({"hook " + hook.name + " is stopped because it keeps failing",
-                     hook.last_why + "; " + format::pluralize(hook.waiting, "event", "events") +
-                         " queued",
-                     "fix its command (muster hooks test " + hook.name +
-                         " shows the output); the agent retries the queued events"});
-        }
-        if (hook.dead > 0) {
-            out.warn(Rank::Hooks, "hook " + hook.name + " has " +
-                                      format::pluralize(hook.dead, "dead letter", "dead letters") +
-                                      " (see `muster hooks list --dead`)");
-            out.add({"hook " + hook.name + " has dead letters",
-                     format::pluralize(hook.dead, "event", "events") + " failed on every attempt" +
-                         (hook.last_why.empty() ? "" : "; last error: " + hook.last_why),
-                     "list them with muster hooks list --dead " + hook.name +
-                         ", fix the hook, then run muster hooks replay " + hook.name + " --all"});
-        }
-        if (hook.unreported > 0) {
-            out.add({"hook " + hook.name + " has missed events",
-                     format::pluralize(hook.unreported, "event", "events") +
-                         " dropped because its queue was full",
-                     "make the hook faster, or raise its `concurrency` or `queue` setting"});
-        }
-    }
-}
+}  // namespace
 
-void check_hook_conditions(const Facts& facts, Report& out) {
-    using Only = hooks::Spec::Only;
-    for (const hooks::Spec& spec : facts.hook_specs) {
-        const std::string problem = "hook " + spec.name + " can never run";
-        if (facts.election_is_off && (spec.only == Only::Leader || spec.only == Only::Quorum)) {
-            out.add({problem, "its `only` needs the election, which is off on this agent",
-                     "change `only` or `election.mode`"});
-        } else if (facts.lacks_voters && spec.only == Only::Quorum) {
-            out.add({problem, "it needs a quorum, but this agent uses no voters",
-                     R"(add voters (musterd --voter), or set only = "majority")"});
-        }
-    }
-}
-
-// Reports events that have waited for longer than the hook's settings explain.
-void check_hook_backlogs(const Facts& facts, Report& out) {
-    for (std::size_t i = 0; i < std::min(facts.hooks.size(), facts.hook_specs.size()); ++i) {
-        const hooks::HookStatus& hook = facts.hooks[i];
-        const hooks::Spec& spec = facts.hook_specs[i];
-        const Duration normal =
-            spec.timeout + spec.batch + spec.debounce + hooks::max_wait_for_leader;
-        if (hook.oldest <= normal || hook.waiting <= hook.running ||
-            hook.breaker != hooks::CircuitBreaker::State::Closed) {
-            continue;
-        }
-        out.add({"hook " + hook.name + " is falling behind",
-                 format::pluralize(hook.waiting, "event", "events") + " queued, the oldest for " +
-                     rounded(hook.oldest) + "; " + std::to_string(hook.running) + " running",
-                 "see muster hooks status; repair a command that hangs or fails, or raise its "
-                 "`concurrency`"});
-    }
-}
-
-std::string advice_for_check(const Facts& facts, const api::CheckInfo& check,
-                             const std::string& name) {
-    if (check.kind == "attached")
-        return "start it with muster service run " + name;
-    if (check.kind == "ttl")
-        return "have it run muster service pass " + name + " before its ttl expires";
-    std::string advice = "start or repair the service, or correct its [[provide]] table";
-    if (facts.is_sandboxed && check.kind == "command") {
-        advice +=
-            "; if the command works in your shell, the unit's sandbox is the likely cause: it "
-            "allows no sudo, home directories, shared /tmp or view of other users' processes (see "
-            "systemctl cat musterd, or report from outside it with check = \"ttl\")";
-    }
-    return advice;
-}
-
-void check_services(const Facts& facts, Report& out) {
-    for (const api::InstanceInfo& instance : facts.instances) {
-        if (!instance.check)
-            continue;
-        const api::CheckInfo& check = *instance.check;
-        const std::string name = cluster::InstanceName{instance.service, instance.id}.to_string();
-        if (instance.endpoint().is_loopback() && !facts.advertise.is_loopback()) {
-            out.add(
-                {"service " + name + " has a loopback address",
-                 "clients on other hosts are sent to " + instance.endpoint().to_string() +
-                     ", which is their own host",
-                 "remove its `address`; to run only the check on loopback, use `check_address`"});
-        }
-        if (check.drained) {
-            out.add({"service " + name + " is drained", "it gets no traffic",
-                     "when it is ready, run muster service undrain " + name});
-        } else if (check.up_in) {
-            out.add({"service " + name + " is still announced as down",
-                     "its check passes again, but failed recently; it is announced as up in " +
-                         rounded(*check.up_in),
-                     "if this recurs, find out why the check fails (see the agent's log)"});
-        } else if (!check.passing) {
-            const std::string last = check.output.empty() ? "failed" : check.output;
-            out.add({"service " + name + " is down on this host",
-                     check.kind + " check: " + (check.checked_ns ? last : "no result yet"),
-                     advice_for_check(facts, check, name)});
-        }
-    }
-}
-
-Report apply_rules(const Facts& facts) {
-    Report out;
+void diagnose(const Facts& facts, Report& out) {
     for (const auto rule : {check_seeds,
                             check_stalls,
                             check_advertise_address,
@@ -707,41 +475,15 @@ Report apply_rules(const Facts& facts) {
                             check_connectivity,
                             check_keys,
                             check_rpc_token,
-                            check_leader,
-                            check_missing_voters,
-                            check_voter_count,
-                            check_stranded_commands,
-                            check_voter_clusters,
-                            check_locks,
                             check_name_conflicts,
                             check_missed_events,
                             check_clock,
                             check_data_loss,
                             check_disk,
                             check_reload,
-                            check_member_data,
-                            check_services,
-                            check_rings,
-                            check_hook_conditions,
-                            check_hook_backlogs,
-                            check_hooks}) {
+                            check_rings}) {
         rule(facts, out);
     }
-    return out;
-}
-
-}  // namespace
-
-std::vector<api::Finding> diagnose(const Facts& facts) {
-    return apply_rules(facts).findings;
-}
-
-std::vector<std::string> warnings(const Facts& facts) {
-    Report report = apply_rules(facts);
-    std::vector<std::string> all;
-    for (auto& [rank, text] : report.warnings)
-        all.push_back(std::move(text));
-    return all;
 }
 
 }  // namespace muster::diagnostics

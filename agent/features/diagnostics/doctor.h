@@ -1,5 +1,6 @@
-// The rules of `muster doctor`. Each rule detects one kind of problem from a set of facts, and
-// returns findings with evidence and advice. Some rules also add a warning for `muster info`. Pure.
+// The rules of `muster doctor` for membership and the host. Each feature has its own file of
+// findings. A rule detects one kind of problem from a set of facts, and reports it with evidence
+// and advice. Some rules also add a warning for `muster info`. Pure.
 //
 // Findings concern this agent. agent/features/history/explain.h covers the problems of a single
 // other member. A finding disappears a few minutes after its cause does.
@@ -11,13 +12,9 @@
 #include <vector>
 
 #include "agent/core/node/node.h"
-#include "agent/features/diagnostics/data_findings.h"
 #include "agent/features/diagnostics/decrypt_failures.h"
 #include "agent/features/diagnostics/health_window.h"
-#include "agent/features/diagnostics/lock_findings.h"
-#include "agent/features/hooks/scheduler.h"
-#include "agent/frontends/api/protocol/services.h"
-#include "agent/frontends/api/protocol/status.h"
+#include "agent/features/diagnostics/report.h"
 #include "swim/base/time.h"
 
 namespace muster::diagnostics {
@@ -83,33 +80,7 @@ struct Facts {
     std::string vote_error;
     std::vector<std::string> data_losses;  // unacknowledged losses of stored data
     std::string data_loss_file;            // removing it acknowledges them
-    // No leader can be elected.
-    struct NoLeader {
-        std::string since;
-        std::vector<std::string> missing_voters;  // empty unless they are the cause
-        std::size_t voters = 0;
-        std::string reason;
-        bool awaiting_bootstrap = false;
-    };
-    std::optional<NoLeader> no_leader;
-    // A leader can be elected, but a voter is missing.
-    struct ReducedQuorum {
-        std::string since;
-        std::vector<std::string> missing_voters;
-        std::size_t voters = 0;
-        std::size_t needed = 0;
-    };
-    std::optional<ReducedQuorum> reduced_quorum;
-    // Each is 0 if it is unknown.
-    struct VoterCount {
-        std::size_t actual = 0;
-        std::size_t target = 0;
-        std::size_t configured = 0;  // on this agent
-    };
-    VoterCount voter_count;
-    Duration vote_write_age{};  // of the write to election.state that is in progress
-    bool lacks_voters = false;
-    bool election_is_off = false;
+    Duration vote_write_age{};             // of the write to election.state that is in progress
     struct Ring {
         std::string name;
         std::size_t members = 0;
@@ -119,15 +90,7 @@ struct Facts {
     std::vector<Ring> rings;
     std::string reload_error;                // empty unless the last reload failed
     std::vector<std::string> needs_restart;  // settings that a reload could not apply
-    // A command that has a standby, but that the leader does not run.
-    struct StrandedCommand {
-        std::string name;
-        std::string standby;  // the voter on which it waits
-        std::string leader;
-    };
-    std::vector<StrandedCommand> stranded_commands;
-    std::vector<std::string> other_clusters;  // the leader or ID of each foreign voter set
-    std::optional<Duration> clock_step;       // a recent wall clock step; positive is forward
+    std::optional<Duration> clock_step;      // a recent wall clock step; positive is forward
     struct Conflict {
         std::string name;
         std::string ours;  // the address that we have on record for the name
@@ -135,17 +98,9 @@ struct Facts {
         bool own = false;  // the name is this agent's
     };
     std::vector<Conflict> conflicts;  // recent name conflicts
-    std::vector<hooks::HookStatus> hooks;
-    std::vector<hooks::Spec> hook_specs;       // in the same order
-    std::vector<api::InstanceInfo> instances;  // this agent's, with their checks
-    bool is_sandboxed = false;                 // systemd restricts the agent and its children
-    LockFacts locks;
-    DataFacts member_data;
 };
 
-// Applies all rules. Findings that can explain other findings come first.
-std::vector<api::Finding> diagnose(const Facts& facts);
-// Applies the same rules, and returns the one-line warnings that `muster info` shows.
-std::vector<std::string> warnings(const Facts& facts);
+// Findings that can explain other findings come first.
+void diagnose(const Facts& facts, Report& out);
 
 }  // namespace muster::diagnostics

@@ -16,7 +16,7 @@ constexpr std::size_t max_remembered_losses = 100;
 // A host that reboots leaves first, so a member that has left is reported only after this time.
 constexpr Duration reboot_time = std::chrono::minutes(10);
 
-void check_keeper(const LockFacts::Keeper& keeper, std::vector<api::Finding>& out) {
+void check_keeper(const LockFacts::Keeper& keeper, Report& out) {
     using cluster::Status;
     if (keeper.status == Status::Alive || keeper.status == Status::Leaving ||
         (keeper.status == Status::Left && keeper.status_age < reboot_time)) {
@@ -30,17 +30,17 @@ void check_keeper(const LockFacts::Keeper& keeper, std::vector<api::Finding>& ou
     const std::string state = keeper.status == Status::None   ? " is not a known member"
                               : keeper.status == Status::Left ? " left " + ago
                                                               : " failed " + ago;
-    out.push_back({"the lock " + lock + " is kept by " + member + ", which is down",
-                   member + state + "; a kept hold never expires",
-                   "if the host is rebooting, wait; otherwise repair it, or run muster unlock " +
-                       lock + " --member " + member});
+    out.add({"the lock " + lock + " is kept by " + member + ", which is down",
+             member + state + "; a kept hold never expires",
+             "if the host is rebooting, wait; otherwise repair it, or run muster unlock " + lock +
+                 " --member " + member});
 }
 
-void check_lock_capacity(const locks::Stats& table, std::vector<api::Finding>& out) {
+void check_lock_capacity(const locks::Stats& table, Report& out) {
     const auto check = [&out](std::size_t used, std::size_t limit, const char* finding,
                               const char* unit, const char* remedy) {
         if (used * 8 >= limit * 7) {
-            out.push_back(
+            out.add(
                 {finding,
                  std::to_string(used) + " of " + std::to_string(limit) + " " + unit + " are in use",
                  remedy});
@@ -57,12 +57,11 @@ void check_lock_capacity(const locks::Stats& table, std::vector<api::Finding>& o
           "run muster voters enable-annex on the leader, or use fewer keys with muster run --once");
 }
 
-void check_lock_losses(const std::vector<history::LockEvent>& losses,
-                       std::vector<api::Finding>& out) {
+void check_lock_losses(const std::vector<history::LockEvent>& losses, Report& out) {
     if (losses.empty())
         return;
     const history::LockEvent& last = losses.back();
-    out.push_back(
+    out.add(
         {"clients of this agent have lost locks",
          (losses.size() >= max_remembered_losses ? "at least " : "") +
              format::pluralize(losses.size(), "hold", "holds") +
@@ -76,22 +75,20 @@ void check_lock_losses(const std::vector<history::LockEvent>& losses,
 
 }  // namespace
 
-std::vector<api::Finding> lock_findings(const LockFacts& facts) {
-    std::vector<api::Finding> out;
+void diagnose(const LockFacts& facts, Report& out) {
     if (!facts.unserved.empty()) {
-        out.push_back({"this cluster cannot serve locks", facts.unserved,
-                       "locks need voters (musterd --voter), and all of them must run a version "
-                       "that has locks; see docs/locks.md"});
+        out.add({"this cluster cannot serve locks", facts.unserved,
+                 "locks need voters (musterd --voter), and all of them must run a version "
+                 "that has locks; see docs/locks.md"});
     }
     if (!facts.refusal.empty()) {
-        out.push_back({"the leader recently refused a request for a lock or a job", facts.refusal,
-                       "see muster locks, and the limits in docs/locks.md"});
+        out.add({"the leader recently refused a request for a lock or a job", facts.refusal,
+                 "see muster locks, and the limits in docs/locks.md"});
     }
     for (const LockFacts::Keeper& keeper : facts.keepers)
         check_keeper(keeper, out);
     check_lock_capacity(facts.table, out);
     check_lock_losses(facts.losses, out);
-    return out;
 }
 
 void RecentLockProblems::on_reply(TimePoint now, const locks::Reply& reply) {

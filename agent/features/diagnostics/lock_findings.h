@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "agent/features/diagnostics/report.h"
 #include "agent/features/history/lock_event.h"
 #include "agent/features/locks/request.h"
-#include "agent/frontends/api/protocol/status.h"
 
 namespace muster::diagnostics {
 
@@ -27,7 +27,7 @@ struct LockFacts {
     std::string refusal = {};
 };
 
-std::vector<api::Finding> lock_findings(const LockFacts& facts);
+void diagnose(const LockFacts& facts, Report& out);
 
 // Remembers for ten minutes what went wrong for this agent's clients.
 class RecentLockProblems {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "agent/features/history/describe.h"
+#include "agent/platform/format/escape.h"
 
 namespace muster::events {
 
@@ -16,10 +17,7 @@ bool is_plain(char c) {
 }
 
 std::string quote_names(const std::vector<Bytes>& names) {
-    std::string text;
-    for (const Bytes& name : names)
-        text += (text.empty() ? "" : ", ") + quote_name(name);
-    return text;
+    return format::join(names, ", ", quote_name);
 }
 
 std::string name_or_self(BytesView name, BytesView self) {

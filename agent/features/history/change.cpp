@@ -4,6 +4,7 @@
 #include "agent/features/history/lock_event.h"
 #include "agent/features/history/ring_diff.h"
 #include "swim/base/assert.h"
+#include "swim/base/lookup.h"
 
 namespace muster::history {
 
@@ -113,19 +114,7 @@ const char* to_string(Kind kind) {
 }
 
 const char* to_string(MemberState state) {
-    switch (state) {
-        case MemberState::None:
-            return "none";
-        case MemberState::Alive:
-            return "alive";
-        case MemberState::Suspect:
-            return "suspect";
-        case MemberState::Left:
-            return "left";
-        case MemberState::Failed:
-            break;
-    }
-    return "failed";
+    return enum_name(state, {"none", "alive", "suspect", "left", "failed"});
 }
 
 MemberState member_state_of(cluster::Status status, bool suspect) {

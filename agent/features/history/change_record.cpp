@@ -5,7 +5,6 @@
 #include "agent/core/cluster/tags/tags.h"
 #include "agent/core/ring/member_set.h"
 #include "agent/features/history/ring_diff.h"
-#include "agent/platform/format/encoder.h"
 #include "agent/platform/format/timestamp.h"
 
 namespace muster::history {

@@ -16,20 +16,8 @@ namespace {
 
 using Phrases = std::vector<std::string>;
 
-std::string join_phrases(const Phrases& phrases, std::string_view separator) {
-    std::string text;
-    for (const std::string& phrase : phrases)
-        text.append(&phrase == phrases.data() ? "" : separator).append(phrase);
-    return text;
-}
-
 std::string printable_or_quotes(BytesView bytes) {
     return bytes.empty() ? "\"\"" : format::printable(bytes);
-}
-
-BytesView muster_tag_of(const format::TextMap& tags) {
-    const auto found = tags.find(cluster::muster_tag_name);
-    return found == tags.end() ? BytesView() : BytesView(found->second);
 }
 
 void add_voter_phrases(const election::CandidateTag& before, const election::CandidateTag& after,
@@ -58,8 +46,10 @@ void add_voter_phrases(const election::CandidateTag& before, const election::Can
 
 Phrases muster_tag_phrases(const format::TextMap& before, const format::TextMap& after) {
     Phrases phrases;
-    if (muster_tag_of(before) == muster_tag_of(after))
+    if (cluster::tag_value(before, cluster::muster_tag_name) ==
+        cluster::tag_value(after, cluster::muster_tag_name)) {
         return phrases;
+    }
     if (cluster::has_muster_tag(before) != cluster::has_muster_tag(after)) {
         phrases.emplace_back(cluster::has_muster_tag(after) ? "now runs musterd"
                                                             : "no longer runs musterd");
@@ -67,7 +57,8 @@ Phrases muster_tag_phrases(const format::TextMap& before, const format::TextMap&
     if (cluster::is_drained(before) != cluster::is_drained(after))
         phrases.emplace_back(cluster::is_drained(after) ? "was drained" : "is no longer drained");
     const auto decode = [](const format::TextMap& tags) {
-        return cluster::has_muster_tag(tags) ? election::decode_candidate_tag(muster_tag_of(tags))
+        return cluster::has_muster_tag(tags) ? election::decode_candidate_tag(cluster::tag_value(
+                                                   tags, cluster::muster_tag_name))
                                              : election::CandidateTag();
     };
     const std::optional<election::CandidateTag> old_tag = decode(before);
@@ -118,10 +109,10 @@ std::string describe_tag_change(format::TextMap before, format::TextMap after, B
     if (take_values_hash(member, before) != take_values_hash(member, after))
         phrases.emplace_back("changed its data");
     if (const Phrases tags = user_tag_phrases(before, after); !tags.empty())
-        phrases.push_back("changed tags: " + join_phrases(tags, ", "));
+        phrases.push_back("changed tags: " + format::join(tags, ", "));
     if (phrases.empty())  // only the internal tags of services differ
         return "announced its services";
-    return join_phrases(phrases, "; ");
+    return format::join(phrases, "; ");
 }
 
 std::string describe_metadata_change(BytesView before, BytesView after, BytesView member) {
@@ -139,7 +130,7 @@ std::string describe_ring_change(BytesView ring, const RingDiff& diff) {
     Phrases phrases;
     const auto add = [&phrases](const std::vector<Bytes>& names, const char* verb) {
         if (!names.empty())
-            phrases.push_back(format::printable(join_phrases(names, ", ")) + verb);
+            phrases.push_back(format::printable(format::join(names, ", ")) + verb);
     };
     add(diff.removed, " removed");
     add(diff.added, " added");
@@ -149,7 +140,7 @@ std::string describe_ring_change(BytesView ring, const RingDiff& diff) {
         return subject + " changed";
     if (diff.omitted > 0)
         phrases.push_back(format::pluralize(diff.omitted, "more change", "more changes"));
-    return subject + ": " + join_phrases(phrases, "; ");
+    return subject + ": " + format::join(phrases, "; ");
 }
 
 std::string describe_lock_change(const Change& change, std::string_view name) {

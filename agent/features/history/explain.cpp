@@ -11,6 +11,7 @@
 #include "agent/features/history/describe.h"
 #include "agent/platform/format/duration.h"
 #include "agent/platform/format/escape.h"
+#include "swim/output.h"
 
 namespace muster::history {
 
@@ -107,10 +108,7 @@ private:
         return name == explainer_.self ? "this agent (" + Bytes(name) + ")" : Bytes(name);
     }
     std::string list(const std::vector<Bytes>& names) const {
-        std::string text;
-        for (const Bytes& name : names)
-            text += (text.empty() ? "" : ", ") + name_text(name);
-        return text;
+        return format::join(names, ", ", [this](const Bytes& name) { return name_text(name); });
     }
     std::string ago(std::int64_t wall_ns) const {
         return duration_text(Duration(std::max<std::int64_t>(explainer_.now_ns - wall_ns, 0))) +
@@ -206,7 +204,7 @@ private:
     }
 
     std::string push_pull_note(const Change& change) const {
-        if (change.cause != "push-pull")
+        if (change.cause != to_string(swim::CauseKind::PushPull))
             return {};
         return ", according to a push/pull with " + name_text(change.by);
     }
@@ -220,31 +218,31 @@ private:
     }
 
     std::string describe_suspicion(const Change& change) const {
-        if (change.cause == "probe-failed") {
+        if (change.cause == to_string(swim::CauseKind::ProbeFailed)) {
             return "it was suspected because it did not answer a probe from " +
                    name_text(change.by);
         }
-        if (change.cause == "push-pull" || change.by.empty())
+        if (change.cause == to_string(swim::CauseKind::PushPull) || change.by.empty())
             return "it was suspected" + push_pull_note(change);
         return "it was suspected by " + name_text(change.by);
     }
 
     std::string describe_failure(const Change& change) const {
-        if (change.cause == "timed-out") {
+        if (change.cause == to_string(swim::CauseKind::TimedOut)) {
             return "it failed because it did not refute the suspicion in time (suspected by " +
                    name_text(change.by) +
                    (change.others.empty() ? ", not confirmed)"
                                           : ", confirmed by " + list(change.others) + ")");
         }
-        if (change.cause == "relapsing") {
+        if (change.cause == to_string(swim::CauseKind::Relapsing)) {
             return "it was held out because it kept refuting suspicions, which indicates packet "
                    "loss";
         }
-        if (change.cause == "crash-loop")
+        if (change.cause == to_string(swim::CauseKind::CrashLoop))
             return "it was held out because it kept restarting (crash loop)";
         if (change.from == MemberState::Left)
             return "it rejoined, but was held out";
-        if (change.cause == "declared-dead")
+        if (change.cause == to_string(swim::CauseKind::DeclaredDead))
             return name_text(change.by) + " declared it failed";
         return "it failed" + push_pull_note(change);
     }
@@ -253,7 +251,7 @@ private:
         if (change.from == MemberState::Failed)
             return "it was marked as left after it had failed, by force-leave or by its own leave";
         // Any other cause is that of a failure, which counts as a leave if the member was leaving.
-        return change.cause == "left"
+        return change.cause == to_string(swim::CauseKind::Left)
                    ? "it left gracefully"
                    : "it stopped responding while it was leaving, and was marked as left";
     }
@@ -276,7 +274,7 @@ private:
             case Kind::MemberSuspect:
                 return describe_suspicion(change);
             case Kind::MemberCleared:
-                return change.cause == "refuted"
+                return change.cause == to_string(swim::CauseKind::Refuted)
                            ? "it refuted the suspicion with incarnation " +
                                  std::to_string(change.incarnation)
                            : "it was no longer suspected" + push_pull_note(change);

@@ -49,7 +49,7 @@ const char* reason_for_down(const Change& change, const Instance* after) {
         return "left";
     if (after == nullptr || change.to == MemberState::None)
         return "removed";
-    return after->healthy() ? "moved" : services::reason_name(after->health);
+    return after->healthy() ? "moved" : services::to_string(after->health);
 }
 
 Change service_change(Kind kind, const Change& source, const Instance& instance, BytesView tags) {

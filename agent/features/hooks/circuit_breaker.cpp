@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include "swim/base/lookup.h"
+
 namespace muster::hooks {
 
 CircuitBreaker::State CircuitBreaker::state(TimePoint now) const {
@@ -34,15 +36,7 @@ void CircuitBreaker::record_failure(TimePoint now, std::uint64_t delivery) {
 }
 
 const char* to_string(CircuitBreaker::State state) {
-    switch (state) {
-        case CircuitBreaker::State::Closed:
-            return "closed";
-        case CircuitBreaker::State::Open:
-            return "open";
-        case CircuitBreaker::State::HalfOpen:
-            break;
-    }
-    return "half-open";
+    return enum_name(state, {"closed", "open", "half-open"});
 }
 
 }  // namespace muster::hooks

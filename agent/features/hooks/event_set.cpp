@@ -1,7 +1,6 @@
 #include "agent/features/hooks/event_set.h"
 
 #include <algorithm>
-#include <string>
 
 #include "agent/platform/format/escape.h"
 #include "agent/platform/format/input.h"

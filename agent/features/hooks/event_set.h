@@ -7,7 +7,6 @@
 // means every event.
 #pragma once
 
-#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>

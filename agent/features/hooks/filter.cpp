@@ -50,9 +50,7 @@ struct Filter::Expressions {
         const cluster::Tags member_tags =
             encoded.empty() ? cluster::Tags() : cluster::decode_tags(encoded);
         return std::all_of(tags.begin(), tags.end(), [&](const auto& rule) {
-            const auto tag = member_tags.find(rule.first);
-            return rule.second.matches(tag != member_tags.end() ? BytesView(tag->second)
-                                                                : BytesView());
+            return rule.second.matches(cluster::tag_value(member_tags, rule.first));
         });
     }
 };

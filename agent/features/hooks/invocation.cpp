@@ -40,11 +40,6 @@ private:
     std::vector<std::string> entries_;
 };
 
-BytesView tag(const cluster::Tags& tags, std::string_view key) {
-    const auto found = tags.find(key);
-    return found != tags.end() ? BytesView(found->second) : BytesView();
-}
-
 // Returns the variable name for a tag, as Serf does: upper case, with one underscore for each
 // character that is not allowed.
 std::string tag_variable(BytesView key) {
@@ -67,7 +62,7 @@ void set_common(Environment& environment, std::string_view event, const Spec& sp
                 const Caller& caller) {
     environment.set("SERF_EVENT", event);
     environment.set("SERF_SELF_NAME", caller.name);
-    environment.set("SERF_SELF_ROLE", tag(caller.tags, "role"));
+    environment.set("SERF_SELF_ROLE", cluster::tag_value(caller.tags, "role"));
     std::map<std::string, BytesView> tags;  // if two tags map to one name, the later wins
     for (const auto& [key, value] : caller.tags)
         tags[tag_variable(key)] = value;
@@ -158,7 +153,7 @@ void append_member(BytesView name, const Endpoint& endpoint, BytesView encoded, 
     out += '\t';
     out += endpoint.ip_text();
     out += '\t';
-    append_escaped(tag(tags, "role"), out);
+    append_escaped(cluster::tag_value(tags, "role"), out);
     out += '\t';
     bool is_first = true;
     for (const auto& [key, value] : tags) {

@@ -71,10 +71,6 @@ bool handlers_share_member_events(const std::vector<Spec>& specs) {
 // which has far fewer groups than this, so some handler can always run.
 constexpr std::size_t max_groups_examined = 32;
 
-std::string seconds_text(Duration duration) {
-    return std::to_string(std::chrono::ceil<std::chrono::seconds>(duration).count()) + " s";
-}
-
 }  // namespace
 
 bool may_run(Spec::Only only, const Conditions& conditions) {

@@ -171,4 +171,8 @@ private:
 // with 25% jitter.
 Duration retry_delay(unsigned attempts, Random& random);
 
+inline std::string seconds_text(Duration duration) {
+    return std::to_string(std::chrono::ceil<std::chrono::seconds>(duration).count()) + " s";
+}
+
 }  // namespace muster::hooks

@@ -4,6 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "swim/base/lookup.h"
+
 namespace muster::locks {
 
 namespace {
@@ -31,9 +33,8 @@ std::uint32_t Replicated::cover_ms(std::size_t bucket) const {
 
 bool Replicated::is_settled(const KeptHold& hold) const {
     const auto all = versions();
-    return std::all_of(all.begin(), all.end(), [&hold](const Extension* version) {
-        return std::find(version->kept.begin(), version->kept.end(), hold) != version->kept.end();
-    });
+    return std::all_of(all.begin(), all.end(),
+                       [&hold](const Extension* version) { return is_in(hold, version->kept); });
 }
 
 bool Replicated::is_settled(const Job& job) const {

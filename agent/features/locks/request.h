@@ -1,4 +1,4 @@
-// Client requests about locks and jobs, as passed to Node::lock_request(), and what the node
+// Client requests about locks and jobs, as passed to LockDriver::submit(), and what the node
 // reports about them. docs/internals/locks.md describes the protocol.
 //
 // Each request gets exactly one Reply, within request_timeout. Every request may be repeated with
@@ -16,6 +16,7 @@
 
 #include "agent/core/election/ids.h"
 #include "swim/base/bytes.h"
+#include "swim/base/lookup.h"
 #include "swim/base/time.h"
 
 namespace muster::locks {
@@ -174,27 +175,13 @@ inline constexpr Reason last_reason = Reason::Revoked;
 
 // These return the names that the API uses.
 inline const char* to_string(State state) {
-    constexpr const char* names[] = {"held", "waiting",  "lost",   "unavailable", "refused",
-                                     "kept", "released", "listed", "claimed",     "taken"};
-    return names[static_cast<std::size_t>(state)];
+    return enum_name(state, {"held", "waiting", "lost", "unavailable", "refused", "kept",
+                             "released", "listed", "claimed", "taken"});
 }
 inline const char* to_string(Reason reason) {
-    constexpr const char* names[] = {"",
-                                     "full",
-                                     "grace",
-                                     "commit",
-                                     "no-voters",
-                                     "old-voters",
-                                     "no-leader",
-                                     "busy",
-                                     "invalid",
-                                     "table-full",
-                                     "too-many-kept",
-                                     "too-many-jobs",
-                                     "record-full",
-                                     "clock",
-                                     "revoked"};
-    return names[static_cast<std::size_t>(reason)];
+    return enum_name(reason, {"", "full", "grace", "commit", "no-voters", "old-voters", "no-leader",
+                              "busy", "invalid", "table-full", "too-many-kept", "too-many-jobs",
+                              "record-full", "clock", "revoked"});
 }
 
 // One holder or waiter in a listing.

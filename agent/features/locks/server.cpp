@@ -1,7 +1,6 @@
 #include "agent/features/locks/server.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include "agent/core/election/once.h"

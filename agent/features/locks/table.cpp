@@ -1,7 +1,6 @@
 #include "agent/features/locks/table.h"
 
 #include <algorithm>
-#include <utility>
 
 namespace muster::locks {
 

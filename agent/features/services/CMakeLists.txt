@@ -23,3 +23,4 @@ add_library(muster_services STATIC
 target_link_libraries(muster_services PUBLIC muster_cluster muster_data muster_ring)
 
 add_subdirectory(runner)
+target_sources(muster_node PRIVATE driver/publication.cpp driver/service_directory.cpp driver/start_roster.cpp)

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "agent/platform/format/escape.h"
+#include "swim/base/lookup.h"
 
 namespace muster::services {
 namespace {
@@ -69,15 +70,13 @@ Result<void> validate(const Description& description) {
 
 bool has_tags(const cluster::Tags& tags, const cluster::Tags& required) {
     return std::all_of(required.begin(), required.end(), [&tags](const auto& wanted) {
-        const auto found = tags.find(wanted.first);
-        return found == tags.end() ? wanted.second.empty() : found->second == wanted.second;
+        return cluster::tag_value(tags, wanted.first) == wanted.second;
     });
 }
 
 bool has_instance_tags(std::span<const Bytes> tags, std::span<const Bytes> required) {
-    return std::all_of(required.begin(), required.end(), [tags](const Bytes& wanted) {
-        return std::find(tags.begin(), tags.end(), wanted) != tags.end();
-    });
+    return std::all_of(required.begin(), required.end(),
+                       [tags](const Bytes& wanted) { return is_in(wanted, tags); });
 }
 
 }  // namespace muster::services

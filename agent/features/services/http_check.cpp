@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "agent/platform/format/escape.h"
 #include "agent/platform/format/input.h"
 
 namespace muster::services {
@@ -67,12 +68,11 @@ std::string curl_targets(const std::vector<Endpoint>& targets) {
     if (targets.size() == 1)
         return curl_option("connect-to", "::" + targets.front().to_string());
     const std::string alias = "health-check.invalid:" + std::to_string(targets.front().port());
-    std::string addresses;
-    for (const Endpoint& target : targets) {
-        addresses += addresses.empty() ? ":" : ",";
-        addresses += target.is_ipv4() ? target.ip_text() : "[" + target.ip_text() + "]";
-    }
-    return curl_option("connect-to", "::" + alias) + curl_option("resolve", alias + addresses);
+    const std::string addresses = format::join(targets, ",", [](const Endpoint& target) {
+        return target.is_ipv4() ? target.ip_text() : "[" + target.ip_text() + "]";
+    });
+    return curl_option("connect-to", "::" + alias) +
+           curl_option("resolve", alias + ":" + addresses);
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include "agent/core/cluster/tags/muster_tag.h"
 #include "agent/features/data/tag.h"
 #include "agent/features/services/published.h"
+#include "swim/base/lookup.h"
 
 namespace muster::services {
 
@@ -48,24 +49,9 @@ SplitTags split_tags(const Host& host) {
     return split;
 }
 
-const char* reason_name(Health health) {
-    switch (health) {
-        case Health::Healthy:
-            return "";
-        case Health::HeldOut:
-            return "held-out";
-        case Health::Failed:
-            return "failed";
-        case Health::Leaving:
-            return "leaving";
-        case Health::Drained:
-            return "drained";
-        case Health::Down:
-            return "down";
-        case Health::ZeroWeight:
-            return "zero-weight";
-    }
-    return "";
+const char* to_string(Health health) {
+    return enum_name(health,
+                     {"", "held-out", "failed", "leaving", "drained", "down", "zero-weight"});
 }
 
 Instance instance_of(const Host& host, bool drained, const ServiceTag& tag) {

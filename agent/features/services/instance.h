@@ -21,7 +21,7 @@ using cluster::ServiceTag;
 enum class Health : std::uint8_t { Healthy, HeldOut, Failed, Leaving, Drained, Down, ZeroWeight };
 
 // Returns "", "held-out", "failed", "leaving", "drained", "down" or "zero-weight".
-const char* reason_name(Health health);
+const char* to_string(Health health);
 
 struct Published;
 

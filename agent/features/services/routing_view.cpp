@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "swim/base/lookup.h"
+
 namespace muster::services {
 
 namespace {
@@ -156,9 +158,8 @@ std::set<Endpoint> RoutingView::choose_targets(const Catalog& catalog) const {
         return targets;
     const std::vector<std::uint16_t>& untested = config_.untested_ports;
     for (auto& [service, endpoints] : catalog.doubted_endpoints()) {
-        std::erase_if(endpoints, [&](const Endpoint& endpoint) {
-            return std::find(untested.begin(), untested.end(), endpoint.port()) != untested.end();
-        });
+        std::erase_if(endpoints,
+                      [&](const Endpoint& endpoint) { return is_in(endpoint.port(), untested); });
         if (targets.size() + endpoints.size() <= max_tested)
             targets.merge(endpoints);
     }

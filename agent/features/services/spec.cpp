@@ -3,12 +3,12 @@
 #include <algorithm>
 
 #include "agent/platform/format/input.h"
+#include "swim/base/lookup.h"
 
 namespace muster::services {
 
 const char* to_string(CheckKind kind) {
-    static constexpr const char* names[] = {"tcp", "http", "command", "ttl", "attached", "none"};
-    return names[static_cast<std::size_t>(kind)];
+    return enum_name(kind, {"tcp", "http", "command", "ttl", "attached", "none"});
 }
 
 Bytes hide_secrets(const CheckSpec& spec, BytesView text) {

@@ -45,7 +45,7 @@ Instance Instance::of(const api::InstanceInfo& info) {
             .address = info.host.empty() ? info.addr : info.host,
             .port = info.port,
             .weight = info.weight,
-            .failure = info.backup ? "backup" : info.reason,
+            .failure = info.backup ? "backup" : info.reason.text,
             .tier = info.tier()};
 }
 

@@ -3,7 +3,6 @@
 // the PTR, SRV, address and TXT records of one agent. Pure.
 #pragma once
 
-#include <cstdint>
 #include <optional>
 #include <string>
 

@@ -5,6 +5,10 @@ add_library(muster_http_responses STATIC
     commands.cpp
     commands_openapi.cpp
     metrics.cpp
+    metrics/data.cpp
+    metrics/hooks.cpp
+    metrics/locks.cpp
+    metrics/services.cpp
     metrics_text.cpp
     query_params.cpp
     service_counter.cpp
@@ -20,6 +24,13 @@ add_library(muster_http STATIC
     request.cpp
     server.cpp
     routes.cpp
+    routes/data.cpp
+    routes/history.cpp
+    routes/locks.cpp
+    routes/members.cpp
+    routes/rings.cpp
+    routes/services.cpp
+    routes/status.cpp
     routing_client.cpp
     sse.cpp
     api_client.cpp

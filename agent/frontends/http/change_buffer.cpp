@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "agent/features/history/change_record.h"
-
 namespace muster::http {
 
 BufferedChange to_buffered_change(const history::ChangeRecord& change) {

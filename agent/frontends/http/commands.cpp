@@ -63,17 +63,17 @@ int error_status(const Error& error) {
 
 // The API reports a busy or lost lock as a state, not as an error. With status 200 for those,
 // `curl --fail ... && work` would do the work without the lock.
-int lock_status(const api::CommandInfo& command, std::string_view state) {
-    std::string_view goal = api::lock_state::released;
+int lock_status(const api::CommandInfo& command, const api::Keyword<locks::State>& state) {
+    locks::State goal = locks::State::Released;
     if (&command == &api::commands::lock_hold)
-        goal = api::lock_state::held;
+        goal = locks::State::Held;
     else if (&command == &api::commands::lock_keep)
-        goal = api::lock_state::kept;
+        goal = locks::State::Kept;
     else if (&command == &api::commands::job_claim)
-        goal = api::lock_state::claimed;
+        goal = locks::State::Claimed;
     if (state == goal)
         return 200;
-    return state == api::lock_state::unavailable ? unavailable : conflict;
+    return state == locks::State::Unavailable ? unavailable : conflict;
 }
 
 int reply_status(const api::CommandSpec& command, std::string_view line) {

@@ -9,13 +9,13 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
-#include <algorithm>
 #include <cstdint>
 #include <mutex>
 #include <utility>
 
 #include "agent/frontends/http/query_params.h"
 #include "swim/base/errno_text.h"
+#include "swim/base/lookup.h"
 
 namespace muster::http {
 
@@ -210,7 +210,7 @@ void Listener::tick() {
 // Returns the rejection of a request, or nullopt if it is acceptable.
 std::optional<Response> Listener::check(evhttp_request* request) const {
     const auto& methods = options_.methods;
-    if (std::find(methods.begin(), methods.end(), method_of(request)) == methods.end()) {
+    if (!is_in(method_of(request), methods)) {
         Response response = handler_.rejection(
             method_not_allowed, "only " + join_methods(methods, " and ") + " are allowed");
         response.headers.emplace_back("Allow", join_methods(methods, ", "));

@@ -1,14 +1,11 @@
 #include "agent/frontends/http/metrics.h"
 
-#include <array>
 #include <charconv>
 #include <chrono>
 #include <cstdint>
-#include <span>
 #include <string_view>
 #include <utility>
 
-#include "agent/frontends/http/metrics_text.h"
 #include "agent/platform/format/duration.h"
 #include "swim/probe_counts.h"
 #include "swim/wire/message_counts.h"
@@ -17,16 +14,6 @@ namespace muster::http {
 
 namespace {
 
-using Type = MetricsText::Type;
-
-// A metric family with a single sample, taken from one statistic.
-struct ScalarMetric {
-    std::string_view metric;
-    Type type;
-    std::string_view help;
-    std::string_view section;
-    std::string_view key;
-};
 constexpr std::array scalar_metrics{
     ScalarMetric{"muster_health_score", Type::Gauge,
                  "Local health score (Lifeguard awareness). 0 is healthy, and higher is worse.",
@@ -92,58 +79,8 @@ constexpr std::array scalar_metrics{
     ScalarMetric{"muster_api_records_dropped_total", Type::Counter,
                  "Stream records dropped because the client read too slowly.", "api",
                  "records_dropped"},
-    ScalarMetric{"muster_service_announcements_total", Type::Counter,
-                 "Times that this agent announced a change of its instances.", "services",
-                 "announcements"},
-    ScalarMetric{"muster_data_local_bytes", Type::Gauge,
-                 "Size of this member's keys and instance descriptions.", "data", "local_bytes"},
-    ScalarMetric{"muster_data_cluster_bytes", Type::Gauge,
-                 "Size of this agent's copies of member data.", "data", "cluster_bytes"},
-    ScalarMetric{"muster_data_stale_members", Type::Gauge,
-                 "Live members whose latest data this agent lacks.", "data", "stale"},
-    ScalarMetric{"muster_data_fetches_total", Type::Counter, "Requests for other members' data.",
-                 "data", "fetches"},
-    ScalarMetric{"muster_data_fetch_failures_total", Type::Counter,
-                 "Failed requests for other members' data.", "data", "fetches_failed"},
-    ScalarMetric{"muster_locks_held", Type::Gauge,
-                 "Locks that this agent's clients hold, excluding kept holds.", "locks", "held"},
-    ScalarMetric{"muster_lock_requests_total", Type::Counter,
-                 "Requests about locks and jobs from this agent's clients, excluding listings.",
-                 "locks", "requests"},
-    ScalarMetric{"muster_lock_events_omitted_total", Type::Counter,
-                 "Lock and job events that the rate limit kept out of the history.", "locks",
-                 "events_omitted"},
-    ScalarMetric{"muster_jobs_claimed_total", Type::Counter,
-                 "Successful claims of a job's period by this agent's clients.", "locks",
-                 "jobs_claimed"},
-    ScalarMetric{"muster_lock_mirrors", Type::Gauge,
-                 "Other voters that mirror the lock table. 0 unless this host is the leader.",
-                 "locks", "leader_mirrors"},
-    ScalarMetric{"muster_lock_table_mirrored", Type::Gauge,
-                 "1 if this host is the leader and a successor could adopt its lock table.",
-                 "locks", "leader_mirrored"},
-    ScalarMetric{"muster_lock_mirrors_adopted_total", Type::Counter,
-                 "Failovers in which this host adopted a mirrored lock table.", "locks",
-                 "leader_mirrors_adopted"},
-    ScalarMetric{"muster_lock_record_bytes", Type::Gauge,
-                 "Size of the voters' record, which locks may grow to 900 bytes. 0 unless this "
-                 "host is the leader.",
-                 "locks", "leader_record_bytes"},
 };
 
-// A metric family whose samples are several statistics, distinguished by one label.
-struct LabelledMetric {
-    std::string_view metric;
-    Type type;
-    std::string_view help;
-    std::string_view label;
-    struct Part {
-        std::string_view value;
-        std::string_view section;
-        std::string_view key;
-    };
-    std::array<Part, 7> parts;
-};
 constexpr std::array labelled_metrics{
     LabelledMetric{"muster_member_changes_total",
                    Type::Counter,
@@ -197,36 +134,6 @@ constexpr std::array labelled_metrics{
                      {"intents", "serf", "intent_queue"},
                      {"events", "serf", "event_queue"},
                      {"queries", "serf", "query_queue"}}}},
-    LabelledMetric{"muster_lock_events_total",
-                   Type::Counter,
-                   "Locks that this agent's clients acquired, released and lost.",
-                   "event",
-                   {{{"acquired", "locks", "acquired"},
-                     {"released", "locks", "released"},
-                     {"lost", "locks", "lost"}}}},
-    LabelledMetric{"muster_lock_failures_total",
-                   Type::Counter,
-                   "Requests about locks and jobs that no leader served, or that it refused.",
-                   "reason",
-                   {{{"unavailable", "locks", "unavailable"}, {"refused", "locks", "refused"}}}},
-    LabelledMetric{"muster_lock_table_entries",
-                   Type::Gauge,
-                   "Entries in the cluster's lock table. 0 unless this host is the leader.",
-                   "kind",
-                   {{{"holder", "locks", "leader_holders"},
-                     {"waiter", "locks", "leader_waiters"},
-                     {"kept", "locks", "leader_kept"},
-                     {"job", "locks", "leader_jobs"}}}},
-    LabelledMetric{
-        "muster_lock_table_changes_total",
-        Type::Counter,
-        "Holds that this host granted, restored after a failover, expired and revoked as the "
-        "leader.",
-        "change",
-        {{{"granted", "locks", "leader_grants"},
-          {"reclaimed", "locks", "leader_reclaims"},
-          {"expired", "locks", "leader_expirations"},
-          {"revoked", "locks", "leader_revocations"}}}},
 };
 
 std::string seconds(std::chrono::nanoseconds time) {
@@ -363,14 +270,14 @@ void loop_lag(const MetricsInput& input, MetricsText& out) {
 
 void leadership(const MetricsInput& input, MetricsText& out) {
     const api::LeaderReply& leader = input.leader;
-    if (leader.mode == "off")
+    if (leader.mode == api::LeaderMode::Off)
         return;
     out.family("muster_leader_known", Type::Gauge,
                "1 if this agent knows the leader, otherwise 0.");
     out.sample(leader.leader ? 1 : 0);
     out.family("muster_leader_self", Type::Gauge, "1 if this host is the leader, otherwise 0.");
     out.sample(leader.self ? 1 : 0);
-    if (leader.mode != "quorum")
+    if (leader.mode != api::LeaderMode::Quorum)
         return;
     out.family("muster_leader_term", Type::Gauge, "Latest election term known to this agent.");
     out.sample(static_cast<double>(leader.term.value_or(0)));
@@ -387,92 +294,6 @@ void leadership(const MetricsInput& input, MetricsText& out) {
     out.sample(static_cast<double>(leader.reachable), {{"kind", "reachable"}});
 }
 
-void hooks(const MetricsInput& input, MetricsText& out) {
-    if (input.hooks.empty())
-        return;
-    out.family("muster_hook_runs_total", Type::Counter, "Hook runs, by outcome.");
-    for (const api::HookInfo& hook : input.hooks) {
-        out.sample(static_cast<double>(hook.done), {{"hook", hook.name}, {"outcome", "done"}});
-        out.sample(static_cast<double>(hook.failed), {{"hook", hook.name}, {"outcome", "failed"}});
-    }
-    out.family("muster_hook_events_total", Type::Counter,
-               "Events that a hook did not process: dead (moved to the dead letters), lost (its "
-               "queue was full) or skipped.");
-    for (const api::HookInfo& hook : input.hooks) {
-        out.sample(static_cast<double>(hook.given_up), {{"hook", hook.name}, {"fate", "dead"}});
-        out.sample(static_cast<double>(hook.lost), {{"hook", hook.name}, {"fate", "lost"}});
-        out.sample(static_cast<double>(hook.skipped), {{"hook", hook.name}, {"fate", "skipped"}});
-    }
-    out.family("muster_hook_waiting", Type::Gauge,
-               "Events that are queued or running for the hook.");
-    for (const api::HookInfo& hook : input.hooks)
-        out.sample(static_cast<double>(hook.waiting), {{"hook", hook.name}});
-    out.family("muster_hook_oldest_seconds", Type::Gauge,
-               "Age of the hook's oldest pending event.");
-    for (const api::HookInfo& hook : input.hooks)
-        out.sample(static_cast<double>(hook.oldest_ms) / 1000, {{"hook", hook.name}});
-    out.family("muster_hook_stopped", Type::Gauge,
-               "1 if the hook's circuit breaker has tripped after repeated failures, otherwise 0.");
-    for (const api::HookInfo& hook : input.hooks)
-        out.sample(hook.breaker == "closed" ? 0 : 1, {{"hook", hook.name}});
-}
-
-void service_instances(const MetricsInput& input, MetricsText& out) {
-    if (input.services.empty())
-        return;
-    out.family("muster_service_instances", Type::Gauge,
-               "Instances of the service in the cluster by health, as this agent sees them.");
-    for (const auto& [service, count] : input.services) {
-        out.sample(static_cast<double>(count.healthy),
-                   {{"service", service}, {"health", "healthy"}});
-        out.sample(static_cast<double>(count.unhealthy),
-                   {{"service", service}, {"health", "unhealthy"}});
-    }
-}
-
-void service_checks(const MetricsInput& input, MetricsText& out) {
-    if (input.local_instances.empty())
-        return;
-    out.family("muster_service_check_passing", Type::Gauge,
-               "1 if the health check of this host's instance passes, otherwise 0.");
-    for (const api::InstanceInfo& instance : input.local_instances) {
-        out.sample(instance.check && instance.check->passing ? 1 : 0,
-                   {{"service", instance.service}, {"id", instance.id}});
-    }
-}
-
-void lock_grace(const MetricsInput& input, MetricsText& out) {
-    if (const auto grace = api::stat_number(input.stats, "locks", "leader_grace_ms")) {
-        out.family("muster_lock_grace_seconds", Type::Gauge,
-                   "Time until this host, as a new leader, grants all locks again.");
-        out.sample(static_cast<double>(*grace) / 1000);
-    }
-}
-
-void dns_responses(const MetricsInput& input, MetricsText& out) {
-    if (!input.dns_counters)
-        return;
-    using dns::Rcode;
-    const dns::Counters& counters = *input.dns_counters;
-    out.family("muster_dns_responses_total", Type::Counter, "DNS responses, by response code.");
-    for (const auto& [rcode, name] :
-         {std::pair(Rcode::NoError, "NOERROR"), std::pair(Rcode::FormErr, "FORMERR"),
-          std::pair(Rcode::ServFail, "SERVFAIL"), std::pair(Rcode::NxDomain, "NXDOMAIN"),
-          std::pair(Rcode::NotImp, "NOTIMP"), std::pair(Rcode::Refused, "REFUSED"),
-          std::pair(Rcode::BadVers, "BADVERS")}) {
-        const auto found = counters.responses.find(rcode);
-        out.sample(found != counters.responses.end() ? static_cast<double>(found->second) : 0,
-                   {{"rcode", name}});
-    }
-    out.family("muster_dns_truncated_total", Type::Counter,
-               "DNS responses that had no room for all answers.");
-    out.sample(static_cast<double>(counters.truncated));
-    out.family("muster_dns_dropped_total", Type::Counter,
-               "DNS messages that got no response, because they were not queries or too many "
-               "queries were waiting.");
-    out.sample(static_cast<double>(counters.dropped));
-}
-
 // Reports whether the journal and the state file can be written.
 void writable(const MetricsInput& input, MetricsText& out) {
     out.family("muster_writable", Type::Gauge,
@@ -485,6 +306,27 @@ void writable(const MetricsInput& input, MetricsText& out) {
 }
 
 }  // namespace
+
+void add_table(std::span<const ScalarMetric> table, const MetricsInput& input, MetricsText& out) {
+    for (const ScalarMetric& each : table) {
+        const std::optional<std::uint64_t> value =
+            each.key.empty() ? input.stats.index
+                             : api::stat_number(input.stats, each.section, each.key);
+        if (!value)
+            continue;
+        out.family(each.metric, each.type, each.help);
+        out.sample(static_cast<double>(*value));
+    }
+}
+
+void add_table(std::span<const LabelledMetric> table, const MetricsInput& input, MetricsText& out) {
+    for (const LabelledMetric& each : table) {
+        out.family(each.metric, each.type, each.help);
+        for (const LabelledMetric::Part& part : each.parts)
+            if (!part.value.empty())
+                out.sample(number(input, part.section, part.key), {{each.label, part.value}});
+    }
+}
 
 std::string metrics(const MetricsInput& input) {
     MetricsText out;
@@ -503,23 +345,8 @@ std::string metrics(const MetricsInput& input) {
     probes(input, out);
     round_trips(input, out);
     agreement(input, out);
-    for (const ScalarMetric& each : scalar_metrics) {
-        const std::optional<std::uint64_t> value =
-            each.key.empty() ? input.stats.index
-                             : api::stat_number(input.stats, each.section, each.key);
-        if (!value)
-            continue;
-        out.family(each.metric, each.type, each.help);
-        out.sample(static_cast<double>(*value));
-    }
-    for (const LabelledMetric& each : labelled_metrics) {
-        if (each.parts.front().section == "locks" && !input.stats.sections.contains("locks"))
-            continue;
-        out.family(each.metric, each.type, each.help);
-        for (const LabelledMetric::Part& part : each.parts)
-            if (!part.value.empty())
-                out.sample(number(input, part.section, part.key), {{each.label, part.value}});
-    }
+    add_table(scalar_metrics, input, out);
+    add_table(labelled_metrics, input, out);
     out.family("muster_messages_total", Type::Counter, "Messages in UDP packets, by kind.");
     traffic(input, "messages", swim::packet_messages, "", out);
     out.family("muster_message_bytes_total", Type::Counter,
@@ -537,12 +364,11 @@ std::string metrics(const MetricsInput& input) {
     per_key(input, "api", "refused_", "reason", out);
     loop_lag(input, out);
     leadership(input, out);
-    lock_grace(input, out);
     writable(input, out);
-    hooks(input, out);
-    service_instances(input, out);
-    service_checks(input, out);
-    dns_responses(input, out);
+    add_hook_metrics(input, out);
+    add_lock_metrics(input, out);
+    add_service_metrics(input, out);
+    add_data_metrics(input, out);
     return out.text();
 }
 

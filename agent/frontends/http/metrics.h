@@ -4,7 +4,9 @@
 // hooks, rings and services, never member names.
 #pragma once
 
+#include <array>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -12,6 +14,7 @@
 #include "agent/frontends/api/protocol/leader.h"
 #include "agent/frontends/api/protocol/status.h"
 #include "agent/frontends/dns/counters.h"
+#include "agent/frontends/http/metrics_text.h"
 #include "agent/frontends/http/service_counter.h"
 
 namespace muster::http {
@@ -26,5 +29,40 @@ struct MetricsInput {
 };
 
 std::string metrics(const MetricsInput& input);
+
+// ---- for the features' metrics, which are in metrics/ ----
+
+using Type = MetricsText::Type;
+
+// A metric family with a single sample, taken from one statistic.
+struct ScalarMetric {
+    std::string_view metric;
+    Type type;
+    std::string_view help;
+    std::string_view section;
+    std::string_view key;
+};
+
+// A metric family whose samples are several statistics, distinguished by one label.
+struct LabelledMetric {
+    std::string_view metric;
+    Type type;
+    std::string_view help;
+    std::string_view label;
+    struct Part {
+        std::string_view value;
+        std::string_view section;
+        std::string_view key;
+    };
+    std::array<Part, 7> parts;
+};
+
+void add_table(std::span<const ScalarMetric> table, const MetricsInput& input, MetricsText& out);
+void add_table(std::span<const LabelledMetric> table, const MetricsInput& input, MetricsText& out);
+
+void add_data_metrics(const MetricsInput& input, MetricsText& out);
+void add_hook_metrics(const MetricsInput& input, MetricsText& out);
+void add_lock_metrics(const MetricsInput& input, MetricsText& out);
+void add_service_metrics(const MetricsInput& input, MetricsText& out);
 
 }  // namespace muster::http

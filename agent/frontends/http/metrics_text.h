@@ -1,5 +1,5 @@
 // MetricsText builds a document in the Prometheus text exposition format 0.0.4. Performs no I/O.
-// The metrics themselves are defined in agent/frontends/http/metrics.cpp.
+// The metrics themselves are defined in metrics.cpp and metrics/.
 #pragma once
 
 #include <initializer_list>

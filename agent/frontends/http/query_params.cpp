@@ -11,6 +11,7 @@
 #include "agent/platform/format/input.h"
 #include "agent/platform/format/suggest.h"
 #include "swim/base/endpoint.h"
+#include "swim/base/lookup.h"
 
 namespace muster::http {
 
@@ -29,9 +30,7 @@ Result<void> set_members_at(const Argument& argument, MembersQuery& query) {
 Result<void> set_status(const Argument& argument, MembersQuery& query) {
     static constexpr std::array statuses{"alive", "suspect", "leaving", "left", "failed"};
     query.statuses = format::split_list(format::keyword(argument.value));
-    const auto is_known = [](const Bytes& status) {
-        return std::find(statuses.begin(), statuses.end(), status) != statuses.end();
-    };
+    const auto is_known = [](const Bytes& status) { return is_in(status, statuses); };
     if (query.statuses.empty() ||
         !std::all_of(query.statuses.begin(), query.statuses.end(), is_known)) {
         return Error{"expected alive, suspect, leaving, left or failed, got '" + argument.value +
@@ -74,7 +73,7 @@ bool has_tag(const api::MemberInfo& member, Bytes key, const Bytes& value) {
 
 bool matches_query(const api::MemberInfo& member, const MembersQuery& query) {
     const auto has_status = [&](const Bytes& status) {
-        return member.shown_status() == status || member.status == status;
+        return member.shown_status().text == status || member.status.text == status;
     };
     return (query.name.empty() || member.name == query.name) &&
            (query.statuses.empty() ||
@@ -167,9 +166,7 @@ Result<std::size_t> find_param(const std::string& name, const std::vector<std::s
                                                                  : name;
     if (const auto found = std::find(known.begin(), known.end(), key); found != known.end())
         return static_cast<std::size_t>(found - known.begin());
-    std::string hint;
-    for (const std::string& each : known)
-        hint += (hint.empty() ? "valid parameters: " : ", ") + each;
+    std::string hint = known.empty() ? "" : "valid parameters: " + format::join(known);
     if (const std::string closest = format::closest_match(name, known); !closest.empty())
         hint = "did you mean '" + closest + "'?";
     return Error{"unknown parameter '" + name + "' (" +

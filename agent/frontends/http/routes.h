@@ -1,4 +1,5 @@
 // Routes maps HTTP paths to requests of the agent's local API and turns the replies into responses.
+// Each feature adds its routes from its file in routes/, and describes them in page/openapi.yaml.
 //
 // Replies about the current state are cached briefly and shared between clients. All long polls
 // share one request to the agent. Routes does not use evhttp and never blocks.
@@ -14,14 +15,12 @@
 #include <memory>
 #include <string>
 #include <string_view>
-#include <type_traits>
+#include <vector>
 
-#include "agent/frontends/api/protocol/locks.h"
-#include "agent/frontends/api/protocol/ring.h"
 #include "agent/frontends/dns/counters.h"
 #include "agent/frontends/http/api_client.h"
 #include "agent/frontends/http/change_buffer.h"
-#include "agent/frontends/http/metrics.h"
+#include "agent/frontends/http/commands.h"
 #include "agent/frontends/http/query_params.h"
 #include "agent/frontends/http/reply_cache.h"
 #include "agent/frontends/http/response.h"
@@ -29,10 +28,33 @@
 
 namespace muster::http {
 
+namespace commands = api::commands;
+using Done = std::function<void(const Response&)>;
+
+// A reply of any command.
+struct CachedReply {
+    std::any reply;
+    mutable std::shared_ptr<const std::string> json = {};  // rendered on first use
+
+    template <class Reply>
+    const Reply& as() const {
+        return std::any_cast<const Reply&>(reply);
+    }
+    template <class Reply>
+    Response response() const {
+        if (!json)
+            json = std::make_shared<const std::string>(to_json(as<Reply>()));
+        return {.body = json};
+    }
+};
+
+// Returns 404 if the agent rejected the request, as for an unknown name or a time before the
+// retained history. Returns 503 if the agent did not reply or cannot read its history, and for a
+// command without arguments, where nothing can be unknown.
+Response failure_response(const api::CommandInfo& command, const Error& error);
+
 class Routes {
 public:
-    using Done = std::function<void(const Response&)>;
-
     // Each kind of request has its own connection, because a slow request delays those behind it.
     struct Connections {
         ApiClient& current;    // current state; the agent replies at once
@@ -57,7 +79,6 @@ public:
     // Completes the long polls that are due and restarts the watch if it has failed. Call
     // periodically.
     void tick(TimePoint now);
-    std::size_t long_polls() const { return long_polls_.size(); }
 
     // ---- watching the history ----
 
@@ -77,81 +98,124 @@ public:
     // Reads at most one page of changes from the journal, starting at `seq`.
     void changes_from(std::uint64_t seq, ApiClient::Callback<api::HistoryReply> done);
 
-private:
+    // ---- for the features' routes ----
+
     using Handler = std::function<void(const QueryParams&, const Done&)>;
-    template <class Request>
-    using ParamsOf = std::type_identity_t<Params<Request>>;
-
-    // A reply of any command.
-    struct CachedReply {
-        std::any reply;
-        mutable std::shared_ptr<const std::string> json = {};  // rendered on first use
-
-        template <class Reply>
-        const Reply& as() const {
-            return std::any_cast<const Reply&>(reply);
-        }
-        template <class Reply>
-        Response response() const;
-    };
     using Cache = ReplyCache<CachedReply>;
+    using Cached = Result<Cache::Shared>;
+
+    void add(std::string_view path, Handler handler) { handlers_[path] = std::move(handler); }
+    // The route responds with the error of `parse(parameters)`, or passes its result to `serve`.
+    template <class Parse, class Serve>
+    void add(std::string_view path, Parse parse, Serve serve) {
+        add(path, [=, this](const QueryParams& parameters, const Done& done) {
+            const auto request = parse(parameters);
+            request ? serve(*this, *request, done)
+                    : done(error_response(bad_request, request.error().text));
+        });
+    }
+    template <class Request, class Serve>
+    void add(std::string_view path, std::initializer_list<Param<Request>> params, Serve serve) {
+        add(
+            path,
+            [this, all = Params<Request>(params)](const QueryParams& given) {
+                return parse_params(all, given, wall_now());
+            },
+            serve);
+    }
+    // The route has no parameters, and responds with the JSON of the command's cached reply.
+    template <class Request, class Reply>
+    void add_current(std::string_view path, const api::Command<Request, Reply>& command) {
+        add<Request>(path, {}, [&command](Routes& self, const Request& request, const Done& done) {
+            self.serve_cached(self.connections_.current, command, request, done);
+        });
+    }
+
+    // Passes the command's reply to `use`. The reply may be up to `ttl` old.
+    template <class Use, class Request, class Reply>
+    void get(Use use, ApiClient& client, const api::Command<Request, Reply>& command,
+             const Request& request = {}, Duration ttl = Cache::default_ttl) {
+        cache(client, command, request, ttl).get(now(), use);
+    }
+    template <class Request, class Reply>
+    void serve_cached(ApiClient& client, const api::Command<Request, Reply>& command,
+                      const Request& request, const Done& done, Duration ttl = Cache::default_ttl) {
+        const auto respond = [&command, done](const Cached& cached) {
+            done(cached ? (*cached)->response<Reply>() : failure_response(command, cached.error()));
+        };
+        get(respond, client, command, request, ttl);
+    }
+    template <class Request, class Reply>
+    void serve_past(const api::Command<Request, Reply>& command, const Request& request,
+                    const Done& done) const {
+        connections_.past.call(command, request, [&command, done](const Result<Reply>& reply) {
+            done(reply ? make_response(to_json(*reply)) : failure_response(command, reply.error()));
+        });
+    }
+    // Passes the cached reply of `command` without arguments to `use`, or responds with an error.
+    template <class Request, class Reply, class Use>
+    void with_current(const api::Command<Request, Reply>& command, const Done& done, Use use) {
+        const auto on_reply = [done, use](const Cached& cached) {
+            cached ? use(**cached) : done(error_response(unavailable, cached.error().text));
+        };
+        get(on_reply, connections_.current, command);
+    }
+
+    // Responds with `render(reply, query)` for the reply of `command` without arguments. If its
+    // index is the query's, it first waits for the view to change. A higher index comes from a run
+    // before the clock was set back, and might never be reached, so it does not wait.
+    template <class Request, class Reply, class Query, class Render>
+    void serve_view(const api::Command<Request, Reply>& command, const Query& query,
+                    const Done& done, Render render) {
+        const auto respond = [=](const CachedReply& all) { done(render(all, query)); };
+        with_current(command, done, [=, this, &command](const CachedReply& all) {
+            if (query.after_index != std::optional(all.as<Reply>().index).value_or(0))
+                return respond(all);
+            add_long_poll(*query.after_index, query.wait,
+                          [=, this, &command] { with_current(command, done, respond); });
+        });
+    }
+    // Calls `respond` once the view's index exceeds `index`, or after `wait`.
+    void add_long_poll(std::uint64_t index, Duration wait, std::function<void()> respond);
+    // Makes the command's cached replies expire when a long poll sees the view change.
+    void expire_with_view(const api::CommandInfo& command) {
+        view_commands_.push_back(command.name);
+    }
+
+    const Connections& connections() const { return connections_; }
+    const dns::Counters* dns_counters() const { return dns_counters_; }
+    TimePoint now() { return clock_.now(); }
+    std::int64_t wall_now() { return clock_.wall(now()); }
+
+private:
+    // Bounds the caches of one command, whose keys come from clients.
+    static constexpr std::size_t max_cached_requests = 64;
+
     struct LongPoll {
         std::uint64_t index = 0;
         TimePoint deadline{};
         std::function<void()> respond;  // sends the current state
     };
 
-    void add_routes();
-
-    // These build the table's handlers. current() and past() respond with the JSON of a command's
-    // reply, and current() caches it. custom() passes the parsed request to a function.
-    template <class Request, class Reply>
-    Handler current(const api::Command<Request, Reply>& command, ParamsOf<Request> params = {});
-    template <class Request, class Reply>
-    Handler past(const api::Command<Request, Reply>& command, ParamsOf<Request> params);
-    template <class Request>
-    Handler custom(Params<Request> params, std::function<void(const Request&, const Done&)> serve);
-
     // Returns the cache for a request, creating it if needed.
     template <class Request, class Reply>
     Cache& cache(ApiClient& client, const api::Command<Request, Reply>& command,
-                 const Request& request = {}, Duration ttl = Cache::default_ttl);
-    template <class Request, class Reply>
-    void serve_cached(ApiClient& client, const api::Command<Request, Reply>& command,
-                      const Request& request, const Done& done, Duration ttl = Cache::default_ttl);
-    template <class Request, class Reply>
-    void serve_past(const api::Command<Request, Reply>& command, const Request& request,
-                    const Done& done);
-    // Passes the cached reply of `command` without arguments to `use`, or responds with an error.
-    template <class Request, class Reply, class Use>
-    void with_current(const api::Command<Request, Reply>& command, const Done& done, Use use);
-
-    void serve_members(const QueryParams& parameters, const Done& done);
-    void serve_data(const QueryParams& parameters, const Done& done);
-    void serve_history(const QueryParams& parameters, const Done& done);
-    void serve_services(const QueryParams& parameters, const Done& done);
-    void serve_discovery(const QueryParams& parameters, const Done& done);
-    void serve_pick(const QueryParams& parameters, const Done& done) const;
-    void serve_owners(const QueryParams& parameters, const Done& done) const;
-    void serve_ring(const api::RingRequest& request, const Done& done);
-    void serve_ring_status(api::RingStatusRequest request, const Done& done);
-    void serve_locks(const api::LocksRequest& request, const Done& done);
-    void serve_jobs(const Done& done);
-    void serve_doctor(const Done& done);
-    void serve_metrics(const Done& done);
-    void add_service_metrics(const std::shared_ptr<MetricsInput>& input, const Done& done);
-    enum class Health : std::uint8_t { Live, Ready, Startup };
-    void serve_health(Health check, const Done& done);
-
-    static Response members_response(const CachedReply& all, const MembersQuery& query);
-    static Response services_response(const CachedReply& all, const ServicesQuery& query);
-    void add_long_poll(std::uint64_t index, Duration wait, std::function<void()> respond);
+                 const Request& request = {}, Duration ttl = Cache::default_ttl) {
+        std::map<std::string, Cache>& caches = caches_[command.name];
+        const std::string key = command.encode_request(request);
+        if (caches.size() >= max_cached_requests && !caches.contains(key))
+            std::erase_if(caches, [](const auto& each) { return each.second.waiting() == 0; });
+        const auto fetch = [&client, &command, request](const auto& done) {
+            client.call(command, request, [done](Result<Reply> reply) {
+                done(reply ? Result(CachedReply{*std::move(reply)}) : reply.error());
+            });
+        };
+        return caches.try_emplace(key, fetch, ttl).first->second;
+    }
     void poll_view();
     void on_view(api::MembersReply members);
     std::list<LongPoll> take_long_polls(const std::function<bool(const LongPoll&)>& is_due);
     void start_watch();
-
-    std::int64_t wall_now() { return clock_.wall(clock_.now()); }
 
     os::Clock& clock_;
     Connections connections_;
@@ -160,7 +224,7 @@ private:
     std::map<std::string_view, Handler> handlers_;  // by path
     // By command name and encoded request.
     std::map<std::string_view, std::map<std::string, Cache>> caches_;
-    ServiceCounter service_counter_;
+    std::vector<std::string_view> view_commands_;
     std::list<LongPoll> long_polls_;
     bool polling_ = false;  // a long poll request to the agent is in flight
     TimePoint next_poll_at_{};
@@ -173,7 +237,14 @@ private:
     bool watch_starting_ = false;
     bool watching_ = false;
     TimePoint retry_watch_at_{};
-    bool started_ = false;  // the startup check has passed once
 };
+
+void add_data_routes(Routes& routes);
+void add_history_routes(Routes& routes);
+void add_lock_routes(Routes& routes);
+void add_member_routes(Routes& routes);
+void add_ring_routes(Routes& routes);
+void add_service_routes(Routes& routes);
+void add_status_routes(Routes& routes);
 
 }  // namespace muster::http

@@ -10,7 +10,6 @@
 // Thread safety: call all methods on the HTTP thread.
 #pragma once
 
-#include <cstdint>
 #include <memory>
 #include <set>
 #include <string>

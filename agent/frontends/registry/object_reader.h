@@ -2,7 +2,6 @@
 // their letter case and underscores, null means absent, and one value may stand for a list. Pure.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <vector>
 

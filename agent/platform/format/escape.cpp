@@ -1,5 +1,7 @@
 #include "agent/platform/format/escape.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <cstdint>
 
@@ -187,6 +189,10 @@ std::size_t display_width(std::string_view text) {
 
 std::string pluralize(std::uint64_t number, const char* singular, const char* plural) {
     return std::to_string(number) + " " + (number == 1 ? singular : plural);
+}
+
+std::string percent(double share) {
+    return fmt::format("{:.2f}%", 100 * share);
 }
 
 }  // namespace muster::format

@@ -9,8 +9,6 @@
 // injecting another field.
 #pragma once
 
-#include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 

@@ -60,11 +60,8 @@ void Connection::write() {
     asio::async_write(
         socket_, asio::buffer(out_.data(), out_.size()),
         [self = shared_from_this()](const asio::error_code& error, std::size_t /*size*/) {
-            if (self->phase_ == Phase::Closed)
-                return;
-            if (error)
-                return self->finish(error);
-            self->on_write_complete();
+            if (self->phase_ != Phase::Closed)
+                error ? self->finish(error) : self->on_write_complete();
         });
 }
 
@@ -89,11 +86,8 @@ void Connection::linger() {
 void Connection::wait_readable() {
     socket_.async_wait(tcp::socket::wait_read,
                        [self = shared_from_this()](const asio::error_code& error) {
-                           if (self->phase_ == Phase::Closed)
-                               return;
-                           if (error)
-                               return self->finish(error);
-                           self->on_readable();
+                           if (self->phase_ != Phase::Closed)
+                               error ? self->finish(error) : self->on_readable();
                        });
 }
 

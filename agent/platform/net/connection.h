@@ -11,7 +11,6 @@
 #include <asio/ip/tcp.hpp>
 #include <memory>
 #include <span>
-#include <string>
 #include <system_error>
 
 #include "swim/output.h"

@@ -4,6 +4,8 @@
 #include <initializer_list>
 #include <tuple>
 
+#include "swim/base/lookup.h"
+
 namespace muster::net {
 
 namespace {
@@ -91,21 +93,10 @@ bool is_better(const HostAddress& a, const HostAddress& b, bool prefer_ipv4) {
 }
 
 const char* to_string(HostAddress::Kind kind) {
-    switch (kind) {
-        case HostAddress::Kind::Stable:
-            return "a stable address";
-        case HostAddress::Kind::Temporary:
-            return "a temporary address";
-        case HostAddress::Kind::Shared:
-            return "an address that other hosts may share";
-        case HostAddress::Kind::Container:
-            return "the address of a container bridge";
-        case HostAddress::Kind::LinkLocal:
-            return "a link-local address";
-        case HostAddress::Kind::HostLocal:
-            return "valid only within this host";
-    }
-    return "?";
+    return enum_name(
+        kind, {"a stable address", "a temporary address", "an address that other hosts may share",
+               "the address of a container bridge", "a link-local address",
+               "valid only within this host"});
 }
 
 }  // namespace muster::net

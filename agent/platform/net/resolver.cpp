@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "agent/platform/net/interfaces.h"
+#include "swim/base/lookup.h"
 
 namespace muster::net {
 
@@ -45,7 +46,7 @@ void add_addresses(const Result<std::vector<Endpoint>>& addresses, std::uint16_t
     out.error.clear();
     for (const Endpoint& address : *addresses) {
         const Endpoint endpoint = address.plain().with_port(port);
-        if (std::find(out.endpoints.begin(), out.endpoints.end(), endpoint) == out.endpoints.end())
+        if (!is_in(endpoint, out.endpoints))
             out.endpoints.push_back(endpoint);
     }
 }

@@ -4,6 +4,8 @@
 #include <functional>
 #include <utility>
 
+#include "swim/base/lookup.h"
+
 namespace muster::net {
 
 namespace {
@@ -337,31 +339,14 @@ void AdvertiseTracker::move(const AdvertiseFacts& facts, AdvertiseChoice next) {
 }
 
 const char* to_string(AdvertiseReason reason) {
-    switch (reason) {
-        case AdvertiseReason::Configured:
-            return "configured";
-        case AdvertiseReason::Bound:
-            return "the bind address";
-        case AdvertiseReason::SeedRoute:
-            return "the source address of the route to a seed";
-        case AdvertiseReason::MemberRoute:
-            return "the source address of the route to a member";
-        case AdvertiseReason::Joined:
-            return "the local address of the first join";
-        case AdvertiseReason::Answered:
-            return "the local address at which a member answered";
-        case AdvertiseReason::Restored:
-            return "the address of the previous run";
-        case AdvertiseReason::SameInterface:
-            return "the new address of the same interface";
-        case AdvertiseReason::DefaultRoute:
-            return "the source address of the default route";
-        case AdvertiseReason::Interface:
-            return "an interface's address: there is no default route";
-        case AdvertiseReason::OnlyLoopback:
-            return "loopback: this host has no other address";
-    }
-    return "?";
+    return enum_name(
+        reason,
+        {"configured", "the bind address", "the source address of the route to a seed",
+         "the source address of the route to a member", "the local address of the first join",
+         "the local address at which a member answered", "the address of the previous run",
+         "the new address of the same interface", "the source address of the default route",
+         "an interface's address: there is no default route",
+         "loopback: this host has no other address"});
 }
 
 }  // namespace muster::net

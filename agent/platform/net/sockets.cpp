@@ -1,6 +1,5 @@
 #include "agent/platform/net/sockets.h"
 
-#include <asio/error.hpp>
 #include <cstring>
 
 namespace muster::net {

@@ -7,7 +7,6 @@
 #include <asio/ip/tcp.hpp>
 #include <asio/ip/udp.hpp>
 #include <chrono>
-#include <string>
 #include <system_error>
 #include <thread>
 

@@ -17,7 +17,6 @@
 #include "agent/platform/net/nonces.h"
 #include "agent/platform/net/sockets.h"
 #include "swim/base/assert.h"
-#include "swim/wire/seal.h"
 
 namespace muster::net {
 

@@ -10,7 +10,6 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <string>
 #include <system_error>
 
 #include "agent/platform/net/asio_fwd.h"

@@ -14,7 +14,6 @@
 #include <mutex>
 #include <utility>
 
-#include "agent/platform/os/descriptor.h"
 #include "agent/platform/os/signals.h"
 #include "agent/platform/process/descendants.h"
 #include "agent/platform/process/exit_watch.h"

@@ -3,7 +3,6 @@
 #include <dirent.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <charconv>
 #include <csignal>
 #include <cstdio>
@@ -13,6 +12,8 @@
 #include <optional>
 #include <set>
 #include <string_view>
+
+#include "swim/base/lookup.h"
 
 namespace muster::process {
 
@@ -106,7 +107,7 @@ std::vector<pid_t> descendants_of(pid_t root, const std::vector<pid_t>& excluded
         const auto [begin, end] = children.equal_range(next.back());
         next.pop_back();
         for (auto child = begin; child != end; ++child) {
-            if (std::find(excluded.begin(), excluded.end(), child->second) != excluded.end())
+            if (is_in(child->second, excluded))
                 continue;
             found.push_back(child->second);
             next.push_back(child->second);

@@ -7,7 +7,6 @@
 
 #include <cstddef>
 #include <deque>
-#include <optional>
 
 #include "agent/platform/os/descriptor.h"
 #include "swim/base/result.h"

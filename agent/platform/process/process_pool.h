@@ -9,7 +9,6 @@
 #include <functional>
 #include <map>
 #include <optional>
-#include <string>
 
 #include "agent/platform/process/child.h"
 #include "agent/platform/process/orphan_pipes.h"

@@ -8,7 +8,6 @@
 #include <cerrno>
 #include <cstring>
 #include <initializer_list>
-#include <string_view>
 #include <utility>
 
 #include "agent/platform/os/descriptor_limit.h"

@@ -10,7 +10,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <csignal>
 #include <map>
 #include <string_view>
 #include <system_error>
@@ -24,6 +23,7 @@
 #include "agent/platform/process/stop_recipients.h"
 #include "agent/platform/process/unsignallable.h"
 #include "swim/base/errno_text.h"
+#include "swim/base/lookup.h"
 
 namespace muster::process {
 
@@ -52,13 +52,9 @@ bool is_stop_signal(int signal) {
     return signal == SIGTERM || signal == SIGINT || signal == SIGQUIT;
 }
 
-bool contains(const std::vector<pid_t>& pids, pid_t pid) {
-    return std::find(pids.begin(), pids.end(), pid) != pids.end();
-}
-
 void add_stop_recipients(std::vector<pid_t>& recipients, pid_t job) {
     for (const pid_t pid : stop_recipients(job))
-        if (!contains(recipients, pid))
+        if (!is_in(pid, recipients))
             recipients.push_back(pid);
 }
 
@@ -277,7 +273,7 @@ private:
             return;
         const std::vector<pid_t> running = descendants_of(getpid());
         for (const pid_t job : std::exchange(left_to_trap_, {}))
-            if (contains(running, job))
+            if (is_in(job, running))
                 add_stop_recipients(recipients, job);
     }
 

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "agent/features/history/service_changes.h"
-#include "agent/platform/os/worker_thread.h"
 #include "agent/storage/journal/journal_db.h"
+#include "swim/base/lookup.h"
 
 namespace muster::journal {
 
@@ -446,7 +446,7 @@ bool Journal::flush_outcomes(TimePoint now) {
 }
 
 void Journal::resync(const std::string& hook) {
-    if (worker_ && std::find(resync_.begin(), resync_.end(), hook) == resync_.end())
+    if (worker_ && !is_in(hook, resync_))
         resync_.push_back(hook);
 }
 

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <cstdlib>
 #include <limits>
-#include <utility>
 
 #include "agent/features/history/explain.h"
 #include "agent/storage/journal/journal_rows.h"

@@ -3,8 +3,6 @@
 
 #include <algorithm>
 #include <array>
-#include <limits>
-#include <string>
 #include <utility>
 
 #include "agent/features/history/service_changes.h"

@@ -1,7 +1,5 @@
 #include "agent/storage/journal/journal_schema.h"
 
-#include <array>
-
 #include "agent/features/history/member_snapshot.h"
 #include "agent/platform/os/random.h"
 

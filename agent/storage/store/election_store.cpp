@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "agent/platform/os/worker_thread.h"
-#include "agent/storage/store/election_file.h"
 #include "agent/storage/store/marker.h"
 #include "swim/base/assert.h"
 

@@ -3,7 +3,6 @@
 // cannot be damaged and needs no data block on a full disk.
 #pragma once
 
-#include <optional>
 #include <string>
 
 #include "swim/base/result.h"

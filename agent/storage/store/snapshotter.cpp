@@ -2,7 +2,6 @@
 
 #include <cstdlib>
 #include <iterator>
-#include <utility>
 
 #include "agent/core/node/node.h"
 #include "agent/storage/store/store.h"

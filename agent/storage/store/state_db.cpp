@@ -4,7 +4,6 @@
 #include <sys/stat.h>
 
 #include <system_error>
-#include <utility>
 
 #include "agent/core/cluster/coordinates/coordinate.h"
 #include "agent/storage/store/marker.h"

@@ -1,7 +1,6 @@
 // The command `keygen`, which generates keys and keyring files.
 #pragma once
 
-#include <optional>
 #include <string>
 
 #include "cli/command.h"

@@ -87,12 +87,9 @@ struct KeyOperation final : Command {
     }
 };
 
-struct KeyStatus final : Command {
-    ExitStatus run(const Context& context) override {
-        Result<Client> client = context.connect();
-        if (!client)
-            return context.fail(client.error());
-        const Result<std::vector<MemberKeys>> members = request_member_keys(*client, {});
+struct KeyStatus final : ClientCommand {
+    ExitStatus run_with(const Context& context, Client& client) override {
+        const Result<std::vector<MemberKeys>> members = request_member_keys(client, {});
         if (!members)
             return context.fail(members.error());
         return context.print(context.json() ? key_status_json(*members) : key_status_text(*members),
@@ -155,13 +152,15 @@ std::optional<bool> keys_agree(std::span<const MemberKeys> members) {
 std::string key_status_text(std::span<const MemberKeys> members) {
     std::vector<Row> rows{{"NAME", "STATUS", "PRIMARY", "KEYS", "NOTE"}};
     for (const MemberKeys& member : key_status_members(members)) {
-        Row& row = rows.emplace_back(Row{printable(member.name), printable(member.status),
+        Row& row = rows.emplace_back(Row{printable(member.name), printable(member.status.text),
                                          primary_fingerprint(member).value_or("-"),
                                          member.keys ? std::to_string(*key_count(member)) : "-"});
-        if (!member.error.empty())
+        if (!member.error.empty()) {
             row.push_back(printable(member.error));
-        else if (!member.keys)
-            row.emplace_back(member.status == "alive" ? "no response" : "not queried");
+        } else if (!member.keys) {
+            row.emplace_back(member.status == api::MemberStatus::Alive ? "no response"
+                                                                       : "not queried");
+        }
     }
     const std::string notice = unencrypted_notice(members);
     return render_table(rows) + (notice.empty() ? "" : notice + "\n");
@@ -175,10 +174,10 @@ std::string key_status_json(std::span<const MemberKeys> members) {
         for (const MemberKeys& member : key_status_members(members)) {
             json.begin_map(0);
             json.text_field("name", member.name);
-            json.text_field("status", member.status);
+            json.text_field("status", member.status.text);
             api::json_field(json, "primary", primary_fingerprint(member));
             api::json_field(json, "keys", key_count(member));
-            json.boolean_field("asked", member.status == "alive");
+            json.boolean_field("asked", member.status == api::MemberStatus::Alive);
             json.boolean_field("answered", member.keys || !member.error.empty());
             json.end_map();
         }

@@ -12,7 +12,7 @@ namespace muster::cli {
 
 namespace {
 
-class RotateKeys final : public Command {
+class RotateKeys final : public ClientCommand {
 public:
     void declare(FlagSet& flags) override {
         flags.toggle("--resume", resume_, "continue an unfinished rotation");
@@ -24,11 +24,8 @@ public:
             .needs("--resume");
     }
 
-    ExitStatus run(const Context& context) override {
-        Result<Client> client = context.connect();
-        if (!client)
-            return context.fail(client.error());
-        const Result<ExitStatus> status = rotate(context, *client);
+    ExitStatus run_with(const Context& context, Client& client) override {
+        const Result<ExitStatus> status = rotate(context, client);
         return status ? *status : context.fail(status.error());
     }
 
@@ -99,7 +96,7 @@ Result<ExitStatus> RotateKeys::rotate(const Context& context, Client& client) {
         const bool can_retry =
             step.kind != Kind::Wait ||
             std::any_of(members->begin(), members->end(), [](const auto& member) {
-                return member.status == "alive" && !member.keys;
+                return member.status == api::MemberStatus::Alive && !member.keys;
             });
         if (attempt > max_attempts || !can_retry) {
             report(context, stopped_text(step), "stopped", step.members);

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "agent/platform/format/escape.h"
 #include "cli/commands/keys/fingerprint.h"
+#include "swim/base/lookup.h"
 
 namespace muster::cli {
 
@@ -18,12 +20,9 @@ api::CountMap primary_counts(std::span<const MemberKeys> members) {
 }
 
 std::string primary_counts_text(const api::CountMap& counts) {
-    std::string text;
-    for (const auto& [key, count] : counts) {
-        text += (text.empty() ? "" : ", ") + fingerprint(key) + " (primary on " +
-                std::to_string(count) + ")";
-    }
-    return text;
+    return format::join(counts, ", ", [](const auto& each) {
+        return fingerprint(each.first) + " (primary on " + std::to_string(each.second) + ")";
+    });
 }
 
 std::vector<Rotation> successor_pairs(const api::CountMap& keys) {
@@ -71,22 +70,22 @@ std::vector<MemberKeys> member_keys(const api::MembersReply& list, const api::Ke
             for (const api::KeysReply::MemberKeys& entry : *reply.key_lists)
                 if (entry.name == info.name)
                     member.keys = entry.keys;
-        } else if (reply.keys && all_responded && info.status == "alive") {
+        } else if (reply.keys && all_responded && info.status == api::MemberStatus::Alive) {
             member.keys = keys_from_counts(reply, known_primary);
         }
         if (!member.keys && reply.errors > 0 && reply.messages.contains(info.name))
             member.error = reply.messages.at(info.name);
     }
     for (const Bytes& name : reply.gone)
-        members.push_back({name, "gone", std::nullopt});
+        members.push_back({name, api::MemberStatus::Gone, std::nullopt});
     return members;
 }
 
 std::vector<Bytes> absent_members(std::span<const MemberKeys> members, bool with_failed) {
     std::vector<Bytes> names;
     for (const MemberKeys& member : members) {
-        if (member.status == "left" || member.status == "gone" ||
-            (with_failed && member.status == "failed" && !member.keys)) {
+        if (member.status == api::MemberStatus::Left || member.status == api::MemberStatus::Gone ||
+            (with_failed && member.status == api::MemberStatus::Failed && !member.keys)) {
             names.push_back(member.name);
         }
     }
@@ -96,7 +95,7 @@ std::vector<Bytes> absent_members(std::span<const MemberKeys> members, bool with
 std::string unencrypted_notice(std::span<const MemberKeys> members) {
     // Serf's protocol fixes this error text.
     const auto may_encrypt = [](const MemberKeys& member) {
-        return member.status == "alive" &&
+        return member.status == api::MemberStatus::Alive &&
                member.error.find("encryption not enabled") == std::string::npos;
     };
     if (std::any_of(members.begin(), members.end(), may_encrypt))
@@ -159,8 +158,7 @@ Result<std::optional<Rotation>> find_rotation(std::span<const MemberKeys> member
 }
 
 const char* to_string(NextStep::Kind kind) {
-    static constexpr const char* names[] = {"install", "use", "remove", "done", "wait"};
-    return names[static_cast<std::size_t>(kind)];
+    return enum_name(kind, {"install", "use", "remove", "done", "wait"});
 }
 
 NextStep next_step(const Rotation& rotation, std::span<const MemberKeys> members, bool force) {

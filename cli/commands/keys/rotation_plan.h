@@ -20,14 +20,17 @@ namespace muster::cli {
 
 struct MemberKeys {
     Bytes name;
-    Bytes status;  // Serf's status, or "gone" for a failed member that was reaped
+    api::Keyword<api::MemberStatus> status;
     // In base64, or nullopt if the member did not report them. The first is the primary key, and
     // it is empty if that is not known.
     std::optional<std::vector<Bytes>> keys;
     std::string error = {};  // the member's response in place of its keys
 
     // Returns true if a rotation waits for this member.
-    bool is_required() const { return status != "left" && status != "none" && status != "gone"; }
+    bool is_required() const {
+        return status != api::MemberStatus::Left && status != api::MemberStatus::None &&
+               status != api::MemberStatus::Gone;
+    }
 };
 
 // Combines the member list with the reply to `list-keys`. A Serf agent reports only how many

@@ -9,7 +9,6 @@
 #include "agent/frontends/api/client/lock_exchange.h"
 #include "agent/frontends/api/client/reconnecting_client.h"
 #include "agent/platform/format/duration.h"
-#include "agent/platform/process/program.h"
 #include "cli/commands/leased_command.h"
 #include "cli/commands/locks/random_id.h"
 #include "cli/commands/locks/text.h"

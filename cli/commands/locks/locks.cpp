@@ -3,7 +3,6 @@
 #include <chrono>
 
 #include "agent/frontends/api/protocol/locks.h"
-#include "agent/platform/format/duration.h"
 #include "cli/commands/locks/lock_guard.h"
 #include "cli/commands/locks/once.h"
 #include "cli/commands/locks/retry.h"

@@ -31,12 +31,14 @@ ExitStatus run_once(const Context& context, const OnceOptions& options) {
             (in_doubt ? "not run (the period may have been claimed): " : "not run: ") +
             reply.error().text);
     }
-    if (reply->state == api::lock_state::claimed) {
+    if (reply->state == locks::State::Claimed) {
         return context.fail(process::exec_unsupervised(
             {options.command, {{"MUSTER_PERIOD", std::to_string(claim.start)}}}));
     }
-    if (reply->state != api::lock_state::taken)
-        return context.fail("not run: the agent replied with the state '" + reply->state + "'");
+    if (reply->state != locks::State::Taken) {
+        return context.fail("not run: the agent replied with the state '" + reply->state.text +
+                            "'");
+    }
     // This is the normal case on all hosts but one, and cron would mail the output.
     if (context.terminal().is_interactive())
         context.warn("not run: this period of \"" + options.name + "\" is already claimed");

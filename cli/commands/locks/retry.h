@@ -42,7 +42,7 @@ Result<api::LockReply> request_until_handled(const Context& context,
                     std::max(request.token, outcome->reply.token);
             }
         }
-        if (outcome && outcome->reply.state != api::lock_state::unavailable)
+        if (outcome && outcome->reply.state != locks::State::Unavailable)
             return outcome->reply;
         in_doubt = in_doubt || outcome || outcome.error().code != ErrorCode::NoAgent;
         const std::string& problem = outcome ? outcome->reply.reason : outcome.error().text;

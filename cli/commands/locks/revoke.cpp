@@ -1,5 +1,4 @@
 // `muster revoke` ends the lease of a stuck holder.
-#include <algorithm>
 
 #include "agent/platform/format/duration.h"
 #include "cli/commands/locks/locks.h"
@@ -30,7 +29,7 @@ struct RevokeCommand final : Command {
             context, commands::lock_revoke, {name, holder->token}, default_retry_time);
         if (!reply)
             return context.fail(reply.error());
-        if (reply->state == api::lock_state::kept) {
+        if (reply->state == locks::State::Kept) {
             return context.fail(holder->member + " keeps " + label() +
                                 ", so it has no lease to revoke (see `muster unlock --help`)");
         }
@@ -57,7 +56,7 @@ struct RevokeCommand final : Command {
 
     ExitStatus report(const Context& context, const api::LockHolder& holder,
                       const api::LockReply& reply) const {
-        const bool revoked = reply.state == api::lock_state::released;
+        const bool revoked = reply.state == locks::State::Released;
         if (context.json()) {
             return context.print(api::json_object([&](format::Encoder& json) {
                 api::json_field(json, "revoked", revoked);

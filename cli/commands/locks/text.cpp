@@ -61,14 +61,9 @@ std::string period_text(std::int64_t start_ns) {
 
 std::string contention_text(const api::LockInfo& lock, locks::Place place) {
     constexpr std::size_t max_listed = 5;
-    std::string text;
-    for (std::size_t i = 0; i < std::min(lock.holders.size(), max_listed); ++i) {
-        text += i == 0 ? "held by " : ", ";
-        text += lock.holders[i].member;
-        text += lock.holders[i].kept ? " (kept)" : "";
-    }
-    if (lock.holders.size() > max_listed)
-        text += " and " + std::to_string(lock.holders.size() - max_listed) + " more";
+    const auto name = [](const auto& each) { return each.member + (each.kept ? " (kept)" : ""); };
+    std::string text = (lock.holders.empty() ? "" : "held by ") +
+                       format::join_first(lock.holders, max_listed, name);
     const auto ahead = static_cast<std::uint64_t>(
         std::count_if(lock.waiters.begin(), lock.waiters.end(),
                       [place](const api::LockWaiter& waiter) { return waiter.place < place; }));

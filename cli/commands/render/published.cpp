@@ -19,7 +19,7 @@ void Published::add_to(ClusterView& view) const {
         if (found == members_.end() || found->second)
             continue;
         view.lacks_any_data = true;
-        if (member.status == "alive")
+        if (member.status == api::MemberStatus::Alive)
             view.lacks_data_of = member.name;
     }
 }

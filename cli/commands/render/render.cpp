@@ -146,7 +146,7 @@ private:
         const Result<AgentState> state = read_state(feed, uses, !output_.watch, max_wait);
         if (!state)
             return state.error();
-        uses.leader = uses.leader && state->leader.mode != "off";
+        uses.leader = uses.leader && state->leader.mode != api::LeaderMode::Off;
 
         const TimePoint now(Clock::now().time_since_epoch());
         const std::vector<api::MemberInfo> members =

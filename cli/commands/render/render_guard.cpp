@@ -22,15 +22,17 @@ void RenderGuard::note_members(TimePoint now, const std::vector<api::MemberInfo>
         is_settled_ = false;
     }
     has_peer_ = std::any_of(members.begin(), members.end(), [](const auto& member) {
-        return !member.self.value_or(false) &&
-               (member.status == "alive" || member.status == "left");
+        return !member.self.value_or(false) && (member.status == api::MemberStatus::Alive ||
+                                                member.status == api::MemberStatus::Left);
     });
 }
 
 std::string RenderGuard::wait_reason(TimePoint now, const ClusterView& view,
                                      const TemplateUses& uses, Change change) {
-    if (view.self.status == "leaving" || view.self.status == "left")
+    if (view.self.status == api::MemberStatus::Leaving ||
+        view.self.status == api::MemberStatus::Left) {
         return "the agent has restarted";
+    }
     if (is_settled_)
         return {};
     const bool is_harmless = change == Change::None || change == Change::Creates;

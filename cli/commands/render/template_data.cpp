@@ -1,6 +1,5 @@
 #include "cli/commands/render/template_data.h"
 
-#include <algorithm>
 #include <map>
 #include <utility>
 
@@ -135,8 +134,8 @@ private:
     TemplateData of_member(const api::MemberInfo& member) const {
         TemplateData data = of_host(member.name, member.endpoint.plain(), member.tags);
         data["name"] = of_text(member.name);
-        data["status"] = of_text(member.status);
-        data["alive"] = member.status == "alive";
+        data["status"] = of_text(member.status.text);
+        data["alive"] = member.status == api::MemberStatus::Alive;
         data["drained"] = cluster::is_drained(member.tags);
         const auto values = view_.data.find(member.name);
         add_pairs(data, "data", values != view_.data.end() ? values->second : format::TextMap());

@@ -11,9 +11,9 @@ namespace muster::cli {
 std::vector<api::MemberInfo> with_doubted_alive(std::vector<api::MemberInfo> members,
                                                 const api::ServicesReply& services) {
     for (api::MemberInfo& member : members) {
-        if (member.status == "failed" &&
+        if (member.status == api::MemberStatus::Failed &&
             std::binary_search(services.doubted.begin(), services.doubted.end(), member.name)) {
-            member.status = "alive";
+            member.status = api::MemberStatus::Alive;
         }
     }
     return members;
@@ -44,8 +44,8 @@ Result<ClusterView> make_cluster_view(const std::vector<api::MemberInfo>& member
             continue;
         }
         hosts.insert(member->name);
-        if (by_status->matches({}, member->status, {}) ||
-            by_status->matches({}, member->shown_status(), {})) {
+        if (by_status->matches({}, member->status.text, {}) ||
+            by_status->matches({}, member->shown_status().text, {})) {
             view.members.push_back(*member);
         }
     }

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "agent/frontends/api/client/reconnecting_client.h"
 #include "cli/commands/services/errors.h"
 #include "cli/commands/services/incomplete.h"
 

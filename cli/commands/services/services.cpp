@@ -94,7 +94,7 @@ Row description_cells(const api::InstanceInfo& instance) {
 }
 
 std::string instance_status(const api::InstanceInfo& instance, const api::ServicesReply& reply) {
-    std::string text = instance.healthy ? "healthy" : format::printable(instance.reason);
+    std::string text = instance.healthy ? "healthy" : format::printable(instance.reason.text);
     if (instance.healthy && instance.reserve) {
         text += " (reserve)";
     } else if (instance.healthy && instance.suspect) {

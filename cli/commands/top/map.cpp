@@ -80,12 +80,12 @@ char symbol_for(const Group& group) {
     if (group.count > 1)
         return static_cast<char>('0' + group.count);
     const api::MemberInfo& member = *group.first->member;
-    const BytesView status = member.shown_status();
-    if (status == "failed")
+    const auto status = member.shown_status();
+    if (status == api::MemberStatus::Failed)
         return 'x';
-    if (status == "suspect")
+    if (status == api::MemberStatus::Suspect)
         return '?';
-    if (status != "alive")
+    if (status != api::MemberStatus::Alive)
         return '-';
     return member.self == true ? '@' : 'o';
 }

@@ -51,7 +51,7 @@ std::vector<api::InstanceInfo> Model::instances() const {
                             .status = Status::Failed,
                             .held_out = member.held_until_ns.has_value()};
         for (const Status status : {Status::Alive, Status::Leaving, Status::Left})
-            if (member.status == cluster::to_string(status))
+            if (member.status.text == cluster::to_string(status))
                 host.status = status;
         hosts.push_back(host);
     }

@@ -63,7 +63,8 @@ Result<void> update_history(Client& client, RecentChanges& history) {
 
 // The agent forwards this request to the leader, so it is sent less often than the others.
 Result<void> update_locks(Client& client, Model& model) {
-    const bool has_leader = model.leader && model.leader->mode == "quorum" && model.leader->leader;
+    const bool has_leader =
+        model.leader && model.leader->mode == api::LeaderMode::Quorum && model.leader->leader;
     const std::int64_t now_ns = os::wall_now();
     if (has_leader &&
         std::chrono::abs(Duration(now_ns - model.locks_polled_ns)) < poll_locks_interval) {

@@ -3,7 +3,6 @@
 
 #include <memory>
 #include <mutex>
-#include <optional>
 #include <thread>
 
 #include "cli/commands/top/model.h"

@@ -72,19 +72,20 @@ Line members_line(const Model& model, std::size_t columns) {
             .add("No reply" + since + ", retrying: " + printable(model.last_error), Style::Bad)
             .take();
     }
-    std::map<BytesView, std::size_t> counts;
+    std::map<Bytes, std::size_t> counts;
     for (const api::MemberInfo& member : model.members.members)
-        ++counts[member.shown_status()];
+        ++counts[member.shown_status().text];
     const Bytes node = model.node();
     line.add(node.empty() ? "the agent" : printable(node), Style::Bold)
         .add(" sees " + member_total(model.members.members.size()));
     std::string_view separator = ": ";
-    for (const std::string_view status : {"alive", "suspect", "failed", "leaving", "left"}) {
-        const std::size_t count = counts[status];
+    using enum api::MemberStatus;
+    for (const api::MemberStatus status : {Alive, Suspect, Failed, Leaving, Left}) {
+        const std::size_t count = counts[to_string(status)];
         if (count == 0)
             continue;
         line.add(std::string(separator))
-            .add(std::to_string(count) + " " + std::string(status), style_of(status));
+            .add(std::to_string(count) + " " + to_string(status), style_of(status));
         separator = ", ";
     }
     return line.take();
@@ -99,7 +100,7 @@ Line leader_line(const Model& model, std::size_t columns) {
     if (!leader.leader)
         return line.add("none: ", Style::Bad).add(printable(leader.reason)).take();
     line.add(printable(*leader.leader), Style::Bold);
-    if (leader.mode != "quorum")
+    if (leader.mode != api::LeaderMode::Quorum)
         return line.add(" (unfenced)").take();
     line.add(", term " + std::to_string(leader.term.value_or(0)));
     const double seconds =
@@ -139,7 +140,7 @@ Line suspects_line(const Model& model, std::size_t columns, std::int64_t now_ns)
     line.add("Suspected", Style::Bold).go_to(label_width);
     std::string text;
     for (const api::MemberInfo& member : model.members.members) {
-        if (member.shown_status() != "suspect")
+        if (member.shown_status() != api::MemberStatus::Suspect)
             continue;
         text += (text.empty() ? "" : "; ") + printable(member.name);
         const history::ChangeRecord* suspicion = model.history.suspicion(member.name);
@@ -173,8 +174,7 @@ void add_service_health(const Model& model, std::size_t columns, Frame& out) {
             all.push_back({instance.service});
         ++all.back().total;
         all.back().healthy += instance.healthy ? 1U : 0U;
-        all.back().drained +=
-            instance.reason == services::reason_name(services::Health::Drained) ? 1U : 0U;
+        all.back().drained += instance.reason == services::Health::Drained ? 1U : 0U;
     }
     std::stable_sort(all.begin(), all.end(),
                      [](const auto& a, const auto& b) { return a.share() < b.share(); });
@@ -244,15 +244,8 @@ using Cells = std::array<std::string, table_column_count>;
 using CellStyles = std::array<Style, table_column_count>;
 constexpr std::size_t table_header_lines = 2;
 
-std::string space_separated(const std::vector<std::string>& texts) {
-    std::string all;
-    for (const std::string& text : texts)
-        all += (all.empty() ? "" : " ") + text;
-    return all;
-}
-
 std::string status_cell(const api::MemberInfo& member, std::int64_t now_ns) {
-    std::string text = printable(member.shown_status());
+    std::string text = printable(member.shown_status().text);
     if (member.held_until_ns) {
         text += *member.held_until_ns > now_ns
                     ? ", held out " + coarse_duration(*member.held_until_ns - now_ns)
@@ -272,7 +265,7 @@ Cells cells_of(const MemberRow& row, std::int64_t now_ns) {
             std::to_string(row.failures),
             row.since_ns != 0 ? coarse_duration(now_ns - row.since_ns) : "-",
             member.endpoint.to_string(),
-            space_separated(tag_texts(member))};
+            format::join(tag_texts(member), " ")};
 }
 
 ColumnWidths widths_of(const std::vector<Cells>& rows, SortOrder order, std::size_t columns) {

@@ -38,7 +38,7 @@ bool matches_filter(const api::MemberInfo& member, const std::vector<std::string
     if (words.empty())
         return true;
     std::string text = format::printable(member.name) + "\n" + member.endpoint.to_string() + "\n" +
-                       std::string(member.shown_status());
+                       member.shown_status().text;
     for (const std::string& tag : tag_texts(member))
         text += "\n" + tag;
     text = lower(std::move(text));
@@ -77,9 +77,9 @@ bool comes_before(const MemberRow& a, const MemberRow& b, SortOrder order) {
 
 }  // namespace
 
-int severity_rank(BytesView status) {
-    constexpr std::array<std::string_view, 5> by_severity{"failed", "suspect", "leaving", "alive",
-                                                          "left"};
+int severity_rank(const api::Keyword<api::MemberStatus>& status) {
+    using enum api::MemberStatus;
+    constexpr std::array by_severity{Failed, Suspect, Leaving, Alive, Left};
     return static_cast<int>(std::find(by_severity.begin(), by_severity.end(), status) -
                             by_severity.begin());
 }
@@ -103,14 +103,16 @@ std::vector<MemberRow> member_rows(const Model& model, const UiState& ui, std::i
         row.member = &member;
         row.since_ns = member.since_ns.value_or(0);
         const auto found = coordinates.find(member.name);
-        const bool is_gone = member.status == "failed" || member.status == "left";
+        const bool is_gone =
+            member.status == api::MemberStatus::Failed || member.status == api::MemberStatus::Left;
         if (!is_gone && own != coordinates.end() && found != coordinates.end() && found != own)
             row.rtt = cluster::distance(*own->second, *found->second);
         if (const auto count = failures.find(member.name); count != failures.end())
             row.failures = count->second;
         // A suspect still counts as alive, so member.since_ns predates the suspicion.
-        const history::ChangeRecord* suspicion =
-            member.shown_status() == "suspect" ? model.history.suspicion(member.name) : nullptr;
+        const history::ChangeRecord* suspicion = member.shown_status() == api::MemberStatus::Suspect
+                                                     ? model.history.suspicion(member.name)
+                                                     : nullptr;
         if (suspicion != nullptr)
             row.since_ns = suspicion->wall_ns;
         rows.push_back(row);

@@ -22,7 +22,7 @@ struct MemberRow {
 std::vector<MemberRow> member_rows(const Model& model, const UiState& ui, std::int64_t now_ns);
 
 // Returns the rank of a status by severity. 0 is the most severe.
-int severity_rank(BytesView status);
+int severity_rank(const api::Keyword<api::MemberStatus>& status);
 
 // Returns the member's tags as "key=value" for display and filtering. Omits the muster tag.
 std::vector<std::string> tag_texts(const api::MemberInfo& member);

@@ -8,12 +8,12 @@
 
 namespace muster::cli {
 
-Style style_of(BytesView status) {
-    if (status == "alive")
+Style style_of(const api::Keyword<api::MemberStatus>& status) {
+    if (status == api::MemberStatus::Alive)
         return Style::Good;
-    if (status == "suspect")
+    if (status == api::MemberStatus::Suspect)
         return Style::Warning;
-    return status == "failed" ? Style::Bad : Style::Muted;
+    return status == api::MemberStatus::Failed ? Style::Bad : Style::Muted;
 }
 
 std::string milliseconds_text(double ms) {

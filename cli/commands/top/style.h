@@ -4,12 +4,13 @@
 #include <cstdint>
 #include <string>
 
+#include "agent/frontends/api/protocol/members.h"
 #include "cli/commands/top/screen.h"
 #include "swim/base/bytes.h"
 
 namespace muster::cli {
 
-Style style_of(BytesView status);
+Style style_of(const api::Keyword<api::MemberStatus>& status);
 // "<0.1 ms", "0.4 ms", "38 ms"
 std::string milliseconds_text(double ms);
 // "42 s", "7 min", "3 h", "12 d"

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "swim/base/bytes.h"
-
 namespace muster::cli {
 
 namespace {

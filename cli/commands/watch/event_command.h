@@ -7,7 +7,6 @@
 // Thread safety: use it from one thread. Its methods block.
 #pragma once
 
-#include <optional>
 #include <string>
 
 #include "agent/platform/process/child.h"

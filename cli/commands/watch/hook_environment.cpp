@@ -13,12 +13,12 @@ using history::MemberState;
 
 // As in the history, a member that is still leaving counts as alive.
 MemberState snapshot_state(const api::MemberInfo& member) {
-    const BytesView status = member.shown_status();
-    if (status == "suspect")
+    const auto status = member.shown_status();
+    if (status == api::MemberStatus::Suspect)
         return MemberState::Suspect;
-    if (status == "left")
+    if (status == api::MemberStatus::Left)
         return MemberState::Left;
-    return status == "failed" ? MemberState::Failed : MemberState::Alive;
+    return status == api::MemberStatus::Failed ? MemberState::Failed : MemberState::Alive;
 }
 
 history::MemberSnapshot snapshot_of(const api::MembersReply& reply) {
@@ -50,7 +50,7 @@ Result<hooks::Caller> fetch_caller(Client& client) {
         caller.tags = tags->second;
     caller.term = leader->term;
     caller.leader = leader->leader.value_or("");
-    if (leader->mode == "quorum")
+    if (leader->mode == api::LeaderMode::Quorum)
         caller.quorum = leader->needed > 0 && leader->reachable >= leader->needed;
     caller.api = client.peer();
     return caller;

@@ -4,6 +4,7 @@
 
 #include "agent/core/ring/rings.h"
 #include "agent/features/services/announcer.h"
+#include "agent/features/services/driver/publication.h"
 #include "agent/sim/bounds.h"
 
 namespace muster::sim {
@@ -98,9 +99,11 @@ const char* AvailabilityChecker::exclusion(HostId observer, HostId subject) cons
         return "is not listed as alive at its address";
     }
     const cluster::Tags tags = cluster::decode_tags(view->tags);
-    for (const cluster::ServiceTag& instance : world_.node(subject).announcer().wanted().tagged())
+    for (const cluster::ServiceTag& instance :
+         world_.node(subject).feature<Publication>().announcer().wanted().tagged()) {
         if (instance.up && !cluster::offers_service(tags, instance.name.service))
             return "has an instance that is not listed as up";
+    }
     if (view->data != nullptr &&
         (view->data->services.is_awaited() || view->data->values.is_awaited())) {
         return "has a document that has not arrived";

@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "agent/features/services/announcer.h"
+#include "agent/features/services/driver/publication.h"
+#include "agent/features/services/driver/service_directory.h"
 #include "agent/features/services/picker.h"
 #include "tests/sim/availability/checker.h"
 
@@ -22,7 +24,7 @@ void RoutingChecker::poll() {
         if (!world_.running(host))
             continue;
         if (!observers_.contains(host)) {
-            const auto list_hosts = [this, host] { return world_.node(host).hosts(); };
+            const auto list_hosts = [this, host] { return hosts_of(world_.node(host)); };
             observers_.emplace(
                 host, Observer{world_.run_id(host), {{}, list_hosts, world_.local_time(host)}});
         }
@@ -42,7 +44,7 @@ void RoutingChecker::run_tests(HostId host, Observer& observer) {
         return now >= each.second;
     });
     for (const Endpoint& target :
-         observer.view.tick(now, world_.node(host).membership_state()).tests) {
+         observer.view.tick(now, membership_state(world_.node(host))).tests) {
         bool connects = false;
         for (HostId subject = 0; subject < world_.size(); ++subject) {
             connects =
@@ -57,7 +59,7 @@ void RoutingChecker::run_tests(HostId host, Observer& observer) {
 
 void RoutingChecker::check_lookup(HostId host, Observer& observer, const Bytes& tag) {
     const TimePoint now = world_.local_time(host);
-    const auto table = observer.view.table(now, world_.node(host).membership_state());
+    const auto table = observer.view.table(now, membership_state(world_.node(host)));
     services::Filter filter;
     if (!tag.empty())
         filter.instance_tags = {tag};
@@ -97,7 +99,8 @@ bool RoutingChecker::works(HostId observer, HostId subject) const {
 
 bool RoutingChecker::offers(HostId subject, const Bytes& tag) const {
     const Node& node = world_.node(subject);
-    const std::vector<services::Offer>& all = node.announcer().wanted().offers();
+    const std::vector<services::Offer>& all =
+        node.feature<Publication>().announcer().wanted().offers();
     return !node.leaving() && std::any_of(all.begin(), all.end(), [&](const services::Offer& each) {
         return each.tag.up &&
                (tag.empty() || services::has_instance_tags(each.description.tags, {&tag, 1}));

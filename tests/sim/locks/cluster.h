@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "agent/core/election/election.h"
+#include "agent/features/locks/driver/lock_driver.h"
 #include "agent/features/locks/extension.h"
 #include "tests/sim/locks/clients.h"
 #include "tests/sim/sim.h"
@@ -76,7 +77,7 @@ struct LockCluster {
         }
     }
     locks::Stats stats(HostId host) const {
-        return sim.node(host).lock_stats(sim.local_time(host));
+        return sim.node(host).feature<LockDriver>().stats(sim.local_time(host));
     }
     locks::Extension extension(HostId voter) const {
         return locks::read_extension(*agents.record(voter)).extension;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "agent/features/locks/driver/lock_driver.h"
 #include "tests/sim/locks/faults.h"
 #include "tests/sim/locks/workload.h"
 
@@ -50,7 +51,7 @@ private:
     void sample() {
         if (const std::optional<HostId> host = agents_.leader()) {
             latest_[{*host, world_.run_id(*host)}] =
-                world_.node(*host).lock_stats(world_.local_time(*host));
+                world_.node(*host).feature<LockDriver>().stats(world_.local_time(*host));
         }
         world_.after(500ms, [this] { sample(); });
     }

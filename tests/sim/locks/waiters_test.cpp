@@ -1,6 +1,7 @@
 // Waiters that are drained or cannot receive, and many waiters during an election.
 #include <map>
 
+#include "agent/features/locks/driver/lock_driver.h"
 #include "tests/sim/locks/cluster.h"
 
 namespace muster::sim {
@@ -102,7 +103,7 @@ TEST_CASE("Waiters: 1,000 on 25 members neither flood the voters nor lose their 
     CHECK(grant_ms - election_ms < 500);
     CHECK(peak_per_10_ms < 250);
     const HostId leader = *agents.leader();
-    CHECK(sim.node(leader).lock_stats(sim.local_time(leader)).waiters == 999);
+    CHECK(sim.node(leader).feature<LockDriver>().stats(sim.local_time(leader)).waiters == 999);
     CHECK(checker.broken().empty());
 }
 

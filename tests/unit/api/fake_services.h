@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "agent/features/services/driver/service_directory.h"
 #include "agent/features/services/routing_view.h"
 #include "agent/frontends/api/backend/members.h"
 #include "agent/frontends/api/backend/services.h"

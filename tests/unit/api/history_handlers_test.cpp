@@ -253,12 +253,12 @@ TEST_CASE("members-at: returns member records, with the last change number as th
     CHECK(reply->index == 9);
     REQUIRE(reply->members.size() == 2);
     CHECK(reply->members[0].name == "n1");
-    CHECK(reply->members[0].status == "alive");
+    CHECK(reply->members[0].status.text == "alive");
     CHECK(reply->members[0].suspect == true);
     CHECK(reply->members[0].incarnation == 3);
     CHECK(reply->members[0].tags == format::TextMap{{"role", "web"}});
     CHECK(reply->members[0].self == false);
-    CHECK(reply->members[1].status == "left");
+    CHECK(reply->members[1].status.text == "left");
     CHECK(reply->members[1].self == true);
     TestSession conn(backend);
     CHECK_THAT(conn.send("{\"Command\":\"members-at\",\"Time\":-1}\n"),

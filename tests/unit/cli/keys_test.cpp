@@ -145,11 +145,13 @@ TEST_CASE("keys: fields that a Serf agent lacks are null") {
 
 TEST_CASE("keys status: shows fingerprints and no keys") {
     const std::vector<MemberKeys> held{
-        {.name = "n2", .status = "alive", .keys = std::vector<Bytes>{key_b, key_a}},
-        {.name = "n1", .status = "alive", .keys = std::vector<Bytes>{key_a}},
-        {.name = "n3", .status = "failed", .keys = std::nullopt},
-        {.name = "n4", .status = "alive", .keys = std::nullopt},
-        {.name = "n5", .status = "left", .keys = std::nullopt}};
+        {.name = "n2",
+         .status = api::MemberStatus::Alive,
+         .keys = std::vector<Bytes>{key_b, key_a}},
+        {.name = "n1", .status = api::MemberStatus::Alive, .keys = std::vector<Bytes>{key_a}},
+        {.name = "n3", .status = api::MemberStatus::Failed, .keys = std::nullopt},
+        {.name = "n4", .status = api::MemberStatus::Alive, .keys = std::nullopt},
+        {.name = "n5", .status = api::MemberStatus::Left, .keys = std::nullopt}};
     const std::string a = fingerprint(key_a), b = fingerprint(key_b);
     CHECK(key_status_text(held) ==
           "NAME  STATUS  PRIMARY   KEYS  NOTE\n"
@@ -176,12 +178,17 @@ TEST_CASE("keys status: shows fingerprints and no keys") {
 }
 
 TEST_CASE("keys status: all members that may return must agree") {
-    const MemberKeys a{.name = "n1", .status = "alive", .keys = std::vector<Bytes>{key_a}};
-    const MemberKeys ab{.name = "n2", .status = "alive", .keys = std::vector<Bytes>{key_a, key_b}};
-    const MemberKeys b{.name = "n3", .status = "alive", .keys = std::vector<Bytes>{key_b}};
-    const MemberKeys failed{.name = "n4", .status = "failed", .keys = std::nullopt};
-    const MemberKeys left{.name = "n5", .status = "left", .keys = std::nullopt};
-    const MemberKeys serf{.name = "n6", .status = "alive", .keys = std::vector<Bytes>{"", key_b}};
+    const MemberKeys a{
+        .name = "n1", .status = api::MemberStatus::Alive, .keys = std::vector<Bytes>{key_a}};
+    const MemberKeys ab{
+        .name = "n2", .status = api::MemberStatus::Alive, .keys = std::vector<Bytes>{key_a, key_b}};
+    const MemberKeys b{
+        .name = "n3", .status = api::MemberStatus::Alive, .keys = std::vector<Bytes>{key_b}};
+    const MemberKeys failed{
+        .name = "n4", .status = api::MemberStatus::Failed, .keys = std::nullopt};
+    const MemberKeys left{.name = "n5", .status = api::MemberStatus::Left, .keys = std::nullopt};
+    const MemberKeys serf{
+        .name = "n6", .status = api::MemberStatus::Alive, .keys = std::vector<Bytes>{"", key_b}};
     using Members = std::vector<MemberKeys>;
     CHECK(keys_agree(Members{a, ab, left}) == true);
     CHECK(keys_agree(Members{a, b}) == false);

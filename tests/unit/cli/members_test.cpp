@@ -27,7 +27,7 @@ api::MemberInfo muster_member() {
     api::MemberInfo member;
     member.name = "n1";
     member.endpoint = *Endpoint::parse("10.0.0.1:7946", 0);
-    member.status = "alive";
+    member.status.text = "alive";
     member.tags = {{"dc", "east"}, {"role", "web"}};
     member.versions = {1, 5, 2, 2, 5, 5};
     member.incarnation = 3;

@@ -64,7 +64,7 @@ TEST_CASE("proxy config: no text from another member reaches the output") {
     const Bytes hostile = "x;\n}\nserver { listen 81; } #";
     api::InstanceInfo instance = server_at("10.0.0.1", 80);
     const std::vector plain{instance};
-    instance.service = instance.id = instance.member = instance.reason = hostile;
+    instance.service = instance.id = instance.member = instance.reason.text = hostile;
     instance.tags = format::TextMap{{hostile, hostile}};
     CHECK(nginx_upstream("web", {&instance, 1}) == nginx_upstream("web", plain));
     CHECK(haproxy_backend("web", {&instance, 1}) == haproxy_backend("web", plain));

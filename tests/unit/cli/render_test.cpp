@@ -14,16 +14,16 @@ Members three_members() {
     const auto at = [](const char* address) { return *Endpoint::parse(address, 7946); };
     return {{.name = "a",
              .endpoint = at("10.0.0.1"),
-             .status = "alive",
+             .status = api::MemberStatus::Alive,
              .tags = {{"role", "lb"}, {"k8s.zone", "z"}, {"muster", "1"}},
              .self = true},
             {.name = "b",
              .endpoint = at("[fd00::2]:7946"),
-             .status = "alive",
+             .status = api::MemberStatus::Alive,
              .tags = {{"svc.web", "80/up"}}},
             {.name = "c",
              .endpoint = at("10.0.0.3"),
-             .status = "alive",
+             .status = api::MemberStatus::Alive,
              .tags = {{"svc.web", "81/down"}}}};
 }
 
@@ -130,16 +130,18 @@ TEST_CASE("ClusterView: filters select members and instances, but never this mem
     members[1].suspect = true;
     const ViewFilter working{.members = {.status = "alive"}, .healthy = true};
     CHECK(rendered(source, members, working) == "a:abc:b");
-    members[1].status = "failed";
-    members[2].status = "left";
+    members[1].status.text = "failed";
+    members[2].status.text = "left";
     CHECK(rendered("{{#members}}{{name}}{{/members}}", members) == "ab");
     CHECK(rendered("{{#members}}{{name}}{{/members}}", members, working) == "a");
 }
 
 TEST_CASE("ClusterView: a reserve is healthy if the filter leaves no other instance") {
-    const api::ServicesReply reply{
-        .instances = {{.service = "web", .member = "b", .healthy = true},
-                      {.service = "web", .member = "c", .reason = "held-out", .reserve = true}}};
+    const api::ServicesReply reply{.instances = {{.service = "web", .member = "b", .healthy = true},
+                                                 {.service = "web",
+                                                  .member = "c",
+                                                  .reason = services::Health::HeldOut,
+                                                  .reserve = true}}};
     const auto healthy_on = [&](const char* pattern) {
         const ViewFilter filter{.members = {.name = pattern}, .healthy = true};
         const ClusterView view = *make_cluster_view(three_members(), reply, {}, filter);
@@ -152,10 +154,10 @@ TEST_CASE("ClusterView: a reserve is healthy if the filter leaves no other insta
 
 TEST_CASE("with_doubted_alive: keeps only the failed members that the agent doubts") {
     Members members = three_members();
-    members[1].status = members[2].status = "failed";
+    members[1].status.text = members[2].status.text = "failed";
     members = with_doubted_alive(members, {.doubted = {"c"}});
-    CHECK(members[1].status == "failed");
-    CHECK(members[2].status == "alive");
+    CHECK(members[1].status.text == "failed");
+    CHECK(members[2].status.text == "alive");
 }
 
 struct GuardedFile {
@@ -198,10 +200,10 @@ TEST_CASE("RenderGuard: after a restart, waits a limited time for services and t
     else
         file.uses.leader = true;
     CHECK(file.may_write(Change::Creates));
-    file.members[0].status = "leaving";
+    file.members[0].status.text = "leaving";
     CHECK_FALSE(file.may_write());
     file.guard.reset();
-    file.members[0].status = "alive";
+    file.members[0].status.text = "alive";
     CHECK_FALSE(file.may_write());
     file.now += RenderGuard::settle_time;
     CHECK(file.may_write());

@@ -24,9 +24,10 @@ Bytes key(char letter) {
 // that the member did not report its keys.
 MemberKeys parse_member(const std::string& text) {
     const std::size_t first = text.find(' '), second = text.find(' ', first + 1);
-    MemberKeys member{.name = text.substr(0, first),
-                      .status = text.substr(first + 1, second - first - 1),
-                      .keys = std::nullopt};
+    MemberKeys member{
+        .name = text.substr(0, first),
+        .status = api::Keyword<api::MemberStatus>(text.substr(first + 1, second - first - 1)),
+        .keys = std::nullopt};
     const std::string keys = text.substr(second + 1);
     if (keys == "-")
         return member;
@@ -140,8 +141,10 @@ TEST_CASE("find_rotation: recognises a generated key at every step") {
     const auto held = [&](std::vector<std::vector<Bytes>> members) {
         std::vector<MemberKeys> all;
         all.reserve(members.size());
-        for (auto& keys : members)
-            all.push_back({.name = "n", .status = "alive", .keys = std::move(keys)});
+        for (auto& keys : members) {
+            all.push_back(
+                {.name = "n", .status = api::MemberStatus::Alive, .keys = std::move(keys)});
+        }
         return all;
     };
     const Bytes& old = key('A');
@@ -182,11 +185,11 @@ TEST_CASE("member_keys: a member without a key list has not reported") {
     api::MembersReply members;
     members.members.resize(3);
     members.members[0].name = "n1";
-    members.members[0].status = "alive";
+    members.members[0].status.text = "alive";
     members.members[1].name = "n2";
-    members.members[1].status = "failed";
+    members.members[1].status.text = "failed";
     members.members[2].name = "n3";
-    members.members[2].status = "left";
+    members.members[2].status.text = "left";
     api::KeysReply keys;
     keys.key_lists.emplace().push_back({"n1", {key('B'), key('A')}});
     keys.gone = {"n0"};
@@ -213,7 +216,7 @@ TEST_CASE("member_keys: derives only what a Serf agent's counts imply") {
     for (const char* name : {"n1", "n2"}) {
         members.members.emplace_back();
         members.members.back().name = name;
-        members.members.back().status = "alive";
+        members.members.back().status.text = "alive";
     }
     api::KeysReply keys;
     keys.members = 2;

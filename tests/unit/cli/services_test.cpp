@@ -20,7 +20,7 @@ api::InstanceInfo declared_web(const Bytes& check) {
             .addr = "10.0.0.1",
             .port = 80,
             .weight = 1,
-            .reason = "down",
+            .reason = services::Health::Down,
             .check = api::CheckInfo{.kind = check, .output = "one\ntwo\n"}};
 }
 

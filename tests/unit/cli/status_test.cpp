@@ -64,9 +64,10 @@ TEST_CASE("info: the summary has one row for each subject") {
 }
 
 TEST_CASE("info: describes the leader and the hooks in one row each") {
-    CHECK(info_leader({.mode = "quorum", .reason = "no quorum"}) == "none: no quorum");
-    CHECK(info_leader({.mode = "view", .leader = "n2"}) == "n2 (unfenced)");
-    CHECK(info_leader({.mode = "quorum",
+    CHECK(info_leader({.mode = api::LeaderMode::Quorum, .reason = "no quorum"}) ==
+          "none: no quorum");
+    CHECK(info_leader({.mode = api::LeaderMode::View, .leader = "n2"}) == "n2 (unfenced)");
+    CHECK(info_leader({.mode = api::LeaderMode::Quorum,
                        .leader = "n2",
                        .term = 7,
                        .reachable = 2,

@@ -21,7 +21,7 @@ api::MemberInfo member(const char* name, const char* status, const char* role) {
     api::MemberInfo made;
     made.name = name;
     made.endpoint = *Endpoint::parse("10.0.0." + std::string(name).substr(1), 7946);
-    made.status = status;
+    made.status.text = status;
     made.tags = {{"role", role}, {"muster", "1"}};
     made.since_ns = now - 90 * second;
     return made;
@@ -115,7 +115,7 @@ using Names = std::vector<std::string>;
 TEST_CASE("top: the whole display fits in 80 by 24") {
     Model model = sample_model();
     api::LeaderReply& leader = model.leader.emplace();
-    leader.mode = "quorum";
+    leader.mode.text = "quorum";
     leader.leader = "n2";
     leader.term = 7;
     leader.age_ms = 200;
@@ -242,12 +242,12 @@ TEST_CASE("top: the selection follows its member, but never scrolls the table by
     Model model = hundred_members();
     UiState ui;
     drawn_after(model, ui, "\x1b[B");
-    model.members.members[50].status = "failed";  // now sorts first
+    model.members.members[50].status.text = "failed";  // now sorts first
     const Frame frame = render_frame(model, ui, {}, now);
     CHECK(ui.selected == "n101");
     CHECK(frame[7].front().style == Style::Plain);
     CHECK(frame[8].front() == TextSpan{0, "n101    ", Style::Selected});
-    model.members.members[1].status = "left";  // now sorts last
+    model.members.members[1].status.text = "left";  // now sorts last
     CHECK_THAT(drawn(model, ui), Contains("\n1 to 12 of 100 members\n"));
     CHECK(ui.selected == "n102");
 }

@@ -13,7 +13,7 @@ namespace {
 api::MemberInfo member(const char* name, const char* status, std::optional<bool> suspect = false) {
     api::MemberInfo member;
     member.name = name;
-    member.status = status;
+    member.status.text = status;
     member.suspect = suspect;
     return member;
 }

@@ -29,7 +29,9 @@ Texts info_warnings(const diagnostics::DecryptFailures& table, TimePoint now,
                     std::span<const MemberView> members) {
     diagnostics::Facts facts;
     facts.decrypt_failures = diagnostics::recent_senders(table, now, members);
-    return diagnostics::warnings(facts);
+    diagnostics::Report report;
+    diagnose(facts, report);
+    return report.ranked_warnings();
 }
 
 }  // namespace

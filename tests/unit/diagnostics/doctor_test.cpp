@@ -3,6 +3,9 @@
 
 #include <catch2/catch.hpp>
 
+#include "agent/features/diagnostics/election_findings.h"
+#include "agent/features/diagnostics/hook_findings.h"
+
 using namespace muster;
 using namespace std::chrono_literals;
 using Catch::Matchers::Contains;
@@ -10,8 +13,26 @@ using Catch::Matchers::EndsWith;
 
 namespace {
 
-diagnostics::Facts healthy() {
-    diagnostics::Facts facts;
+struct Facts : diagnostics::Facts, diagnostics::ElectionFacts, diagnostics::HookFacts {};
+
+diagnostics::Report report(const Facts& facts) {
+    diagnostics::Report out;
+    diagnostics::diagnose(static_cast<const diagnostics::Facts&>(facts), out);
+    diagnostics::diagnose(static_cast<const diagnostics::ElectionFacts&>(facts), out);
+    diagnostics::diagnose(static_cast<const diagnostics::HookFacts&>(facts), out);
+    return out;
+}
+
+std::vector<api::Finding> diagnose(const Facts& facts) {
+    return report(facts).findings;
+}
+
+std::vector<std::string> warnings(const Facts& facts) {
+    return report(facts).ranked_warnings();
+}
+
+Facts healthy() {
+    Facts facts;
     facts.advertise = *Endpoint::parse("10.0.0.1:17946", 0);
     facts.bind = *Endpoint::parse("10.0.0.1:7946", 0);
     facts.paths.others = 20;
@@ -22,8 +43,8 @@ diagnostics::Facts healthy() {
 }
 
 // Returns the finding for `facts`, and requires that there is exactly one.
-api::Finding only(const diagnostics::Facts& facts) {
-    const auto all = diagnostics::diagnose(facts);
+api::Finding only(const Facts& facts) {
+    const auto all = diagnose(facts);
     for (const api::Finding& each : all)
         UNSCOPED_INFO(each.finding);
     REQUIRE(all.size() == 1);
@@ -33,12 +54,12 @@ api::Finding only(const diagnostics::Facts& facts) {
 }  // namespace
 
 TEST_CASE("diagnose: reports a capped receive buffer after drops or in a large cluster") {
-    diagnostics::Facts facts = healthy();
+    Facts facts = healthy();
     facts.socket.requested_buffer = 2097152;
     facts.socket.granted_buffer = 212992;
     facts.socket.members = 184;
-    CHECK(diagnostics::diagnose(facts).empty());
-    CHECK(diagnostics::warnings(facts).empty());
+    CHECK(diagnose(facts).empty());
+    CHECK(warnings(facts).empty());
 
     facts.socket.members = 185;
     CHECK_THAT(only(facts).evidence,
@@ -48,37 +69,37 @@ TEST_CASE("diagnose: reports a capped receive buffer after drops or in a large c
     facts.recent.packets_dropped = 7;
     CHECK_THAT(only(facts).evidence, Contains("dropped 7 incoming packets") && Contains("208 KiB"));
     CHECK_THAT(only(facts).remedy, Contains("net.core.rmem_max=2097152"));
-    CHECK(diagnostics::warnings(facts).size() == 1);
+    CHECK(warnings(facts).size() == 1);
 
     facts.socket.granted_buffer = facts.socket.requested_buffer;
     CHECK_THAT(only(facts).remedy, Contains("floods UDP port 7946") && !Contains("rmem_max"));
 }
 
 TEST_CASE("diagnose: repeated send errors are reported with their cause") {
-    diagnostics::Facts facts = healthy();
+    Facts facts = healthy();
     facts.socket.send_error = "sending to 10.0.0.2:7946 failed: network is unreachable";
     facts.socket.send_advice = "check the route";
     facts.recent.packets_unsent = 2;
-    CHECK(diagnostics::diagnose(facts).empty());
+    CHECK(diagnose(facts).empty());
     facts.recent.packets_unsent = 3;
     CHECK_THAT(only(facts).evidence, Contains("3 packets") && EndsWith("network is unreachable"));
     CHECK(only(facts).remedy == "check the route");
 }
 
 TEST_CASE("diagnose: reports nothing for a healthy agent or minor packet loss") {
-    CHECK(diagnostics::diagnose(healthy()).empty());
-    CHECK(diagnostics::diagnose({}).empty());
-    diagnostics::Facts facts = healthy();
+    CHECK(diagnose(healthy()).empty());
+    CHECK(diagnose({}).empty());
+    Facts facts = healthy();
     facts.paths.relayed = 4;
     facts.recent.probes_failed = 99;
     facts.recent.refutations = 2;
     facts.recent.stalls = 2;
     facts.worst_lag = 999ms;
-    CHECK(diagnostics::diagnose(facts).empty());
+    CHECK(diagnose(facts).empty());
 }
 
 TEST_CASE("diagnose: suggests a smaller packet budget if large packets are lost") {
-    diagnostics::Facts facts = healthy();
+    Facts facts = healthy();
     facts.large_packet_loss = {"web-1", 1024, 1400};
     CHECK(only(facts).evidence == "web-1 answered every ping of 1024 bytes and none of 1400");
     CHECK_THAT(only(facts).remedy, Contains("packet_budget = 1200"));
@@ -87,7 +108,7 @@ TEST_CASE("diagnose: suggests a smaller packet budget if large packets are lost"
 }
 
 TEST_CASE("diagnose: reports why an agent is alone") {
-    diagnostics::Facts facts = healthy();
+    Facts facts = healthy();
     facts.unreachable_seeds = {"10.0.0.9:7946: connection refused"};
     CHECK_THAT(only(facts).finding, !Contains("alone"));
     facts.alone = true;
@@ -101,7 +122,7 @@ TEST_CASE("diagnose: reports why an agent is alone") {
 }
 
 TEST_CASE("diagnose: a DNS failure does not imply that the agent is alone") {
-    diagnostics::Facts facts = healthy();
+    Facts facts = healthy();
     facts.unresolved_seeds = {"n2: Host not found"};
     CHECK(only(facts).finding == "a seed's name cannot be resolved");
     CHECK_THAT(only(facts).remedy, Contains("getent hosts"));
@@ -110,7 +131,7 @@ TEST_CASE("diagnose: a DNS failure does not imply that the agent is alone") {
 }
 
 TEST_CASE("diagnose: reports an advertised address that belongs to another host") {
-    diagnostics::Facts facts = healthy();
+    Facts facts = healthy();
     facts.own_seed = "10.0.0.1:7946";
     CHECK(only(facts).finding == "this agent is alone: every seed is its own advertised address");
     CHECK(only(facts).evidence == "10.0.0.1:7946 is not an address of this host");
@@ -122,7 +143,7 @@ TEST_CASE("diagnose: reports an advertised address that belongs to another host"
 }
 
 TEST_CASE("diagnose: reports blocked UDP and one-way loss") {
-    diagnostics::Facts facts = healthy();
+    Facts facts = healthy();
     facts.paths.streamed = 5;
     const api::Finding blocked = only(facts);
     CHECK(blocked.finding == "UDP probes fail, but TCP works");
@@ -139,20 +160,20 @@ TEST_CASE("diagnose: reports blocked UDP and one-way loss") {
     CHECK_THAT(only(facts).evidence, Contains("1 of 1 member answered"));
     // If only one of two peers is affected, the problem may be that peer's.
     facts.paths = {.others = 2, .responded = 2, .relayed = 0, .streamed = 1};
-    CHECK(diagnostics::diagnose(facts).empty());
+    CHECK(diagnose(facts).empty());
     facts.paths = {.others = 2, .responded = 2, .relayed = 1, .streamed = 0};
-    CHECK(diagnostics::diagnose(facts).empty());
+    CHECK(diagnose(facts).empty());
     // Too few peers have been probed to draw a conclusion.
     facts.paths = {.others = 2, .responded = 1, .relayed = 0, .streamed = 1};
-    CHECK(diagnostics::diagnose(facts).empty());
+    CHECK(diagnose(facts).empty());
     facts.paths = {.others = 200, .responded = 4, .relayed = 0, .streamed = 4};
-    CHECK(diagnostics::diagnose(facts).empty());
+    CHECK(diagnose(facts).empty());
     facts.paths = {.others = 200, .responded = 5, .relayed = 0, .streamed = 5};
-    CHECK_FALSE(diagnostics::diagnose(facts).empty());
+    CHECK_FALSE(diagnose(facts).empty());
 }
 
 TEST_CASE("diagnose: reports repeated suspicions, with and without inbound loss") {
-    diagnostics::Facts facts = healthy();
+    Facts facts = healthy();
     facts.recent.refutations = 3;
     facts.recent.probes_failed = 4;
     const api::Finding unheard = only(facts);
@@ -167,33 +188,33 @@ TEST_CASE("diagnose: reports repeated suspicions, with and without inbound loss"
 }
 
 TEST_CASE("diagnose: reports a high rate of failed probes") {
-    diagnostics::Facts facts = healthy();
+    Facts facts = healthy();
     facts.recent.probes_failed = 100;
     CHECK(only(facts).finding == "many of this agent's probes fail");
     CHECK(only(facts).evidence == "100 of 300 probes failed recently");
     facts.recent.probes = 19;
     facts.recent.probes_failed = 19;
-    CHECK(diagnostics::diagnose(facts).empty());  // the sample is too small
+    CHECK(diagnose(facts).empty());  // the sample is too small
 }
 
 TEST_CASE("diagnose: reports missed user events") {
-    diagnostics::Facts facts = healthy();
+    Facts facts = healthy();
     facts.recent.missed_events = 7;
     CHECK(only(facts).evidence ==
           "at least 7 events recently did not arrive before the event buffer overflowed");
     facts.missed_events = 9;
-    CHECK_THAT(diagnostics::warnings(facts).at(0), Contains("missed at least 9 user events"));
+    CHECK_THAT(warnings(facts).at(0), Contains("missed at least 9 user events"));
 }
 
 TEST_CASE("doctor: rpc_addr without a token exposes the cluster key") {
-    diagnostics::Facts facts = healthy();
+    Facts facts = healthy();
     facts.rpc_without_token = *Endpoint::parse("127.0.0.1:7373", 0);
     CHECK(only(facts).evidence == "rpc_addr 127.0.0.1:7373 has no token");
-    CHECK_THAT(diagnostics::warnings(facts).at(0), Contains("rpc_auth"));
+    CHECK_THAT(warnings(facts).at(0), Contains("rpc_auth"));
 }
 
 TEST_CASE("diagnose: reports local stalls") {
-    diagnostics::Facts facts = healthy();
+    Facts facts = healthy();
     facts.recent.stalls = 3;
     CHECK(only(facts).finding == "this agent has stalled");
     CHECK(only(facts).evidence == "3 recent stalls; the worst event loop lag was 20ms");
@@ -204,14 +225,14 @@ TEST_CASE("diagnose: reports local stalls") {
 }
 
 TEST_CASE("diagnose: reports a bad health score") {
-    diagnostics::Facts facts = healthy();
+    Facts facts = healthy();
     facts.health = 2;
     CHECK(only(facts).finding == "this agent's health score is 2 (0 is healthy)");
     CHECK_THAT(only(facts).evidence, Contains("no answer to probes"));
 }
 
 TEST_CASE("doctor: reports that this agent is held out, why and by whom") {
-    diagnostics::Facts facts = healthy();
+    Facts facts = healthy();
     facts.held_out = {cluster::HoldReason::CrashLoop, {"n1", "n2"}, std::chrono::seconds(25)};
     CHECK_THAT(only(facts).finding, Contains("this agent is held out"));
     CHECK_THAT(only(facts).evidence, Contains("crash loop") && Contains("n1, n2"));
@@ -219,7 +240,7 @@ TEST_CASE("doctor: reports that this agent is held out, why and by whom") {
 }
 
 TEST_CASE("diagnose: reports that most members are unreachable") {
-    diagnostics::Facts facts = healthy();
+    Facts facts = healthy();
     facts.missing_since = "3 of 10 known members reachable since 03:12";
     CHECK(only(facts).finding == "fewer than half of the known members are reachable");
     CHECK(only(facts).evidence == "3 of 10 known members reachable since 03:12");
@@ -227,9 +248,9 @@ TEST_CASE("diagnose: reports that most members are unreachable") {
 }
 
 TEST_CASE("diagnose: explains the connectivity before any member has failed") {
-    diagnostics::Facts facts = healthy();
+    Facts facts = healthy();
     facts.connectivity = swim::Connectivity::Checking;
-    CHECK(diagnostics::diagnose(facts).empty());
+    CHECK(diagnose(facts).empty());
     facts.connectivity = swim::Connectivity::Isolated;
     CHECK(only(facts).finding == "this agent is isolated");
     facts.connectivity = swim::Connectivity::Minority;
@@ -241,26 +262,25 @@ TEST_CASE("diagnose: explains the connectivity before any member has failed") {
 }
 
 TEST_CASE("diagnose: reports decryption failures for each sender") {
-    diagnostics::Facts facts = healthy();
+    Facts facts = healthy();
     facts.decrypt_failures = {{"10.0.0.7 (n3)", 5}};
     CHECK(only(facts).finding == "packets from 10.0.0.7 (n3) cannot be decrypted");
     CHECK(only(facts).evidence == "5 packets matched no key in this agent's keyring");
     CHECK_THAT(only(facts).remedy, Contains("muster keys status"));
     facts.decrypt_failures.push_back({"10.0.0.8", 1});
-    REQUIRE(diagnostics::diagnose(facts).size() == 2);
-    CHECK(diagnostics::diagnose(facts)[1].evidence ==
-          "1 packet matched no key in this agent's keyring");
+    REQUIRE(diagnose(facts).size() == 2);
+    CHECK(diagnose(facts)[1].evidence == "1 packet matched no key in this agent's keyring");
 }
 
 TEST_CASE("diagnose: reports an advertised address that may be unreachable") {
-    diagnostics::Facts facts = healthy();
+    Facts facts = healthy();
     facts.advertise_warning = "advertising 127.0.0.1: only this host reaches it";
     CHECK(only(facts).evidence == facts.advertise_warning);
     CHECK_THAT(only(facts).remedy, Contains("--advertise"));
 }
 
 TEST_CASE("diagnose: reports a second voter set") {
-    diagnostics::Facts facts = healthy();
+    Facts facts = healthy();
     facts.other_clusters = {"a voter set led by n9 in term 4"};
     CHECK(only(facts).finding == "the members have more than one voter set");
     CHECK(only(facts).evidence == "found a voter set led by n9 in term 4");
@@ -268,14 +288,14 @@ TEST_CASE("diagnose: reports a second voter set") {
 }
 
 TEST_CASE("doctor: reports a command that has a standby but does not run on the leader") {
-    diagnostics::Facts facts = healthy();
+    Facts facts = healthy();
     facts.stranded_commands = {{"web", "n2", "n1"}};
     CHECK(only(facts).finding == "the command web is running nowhere");
     CHECK_THAT(only(facts).remedy, Contains("on n1, or run muster leader transfer n2"));
 }
 
 TEST_CASE("diagnose: reports that the voters cannot elect a leader") {
-    diagnostics::Facts facts = healthy();
+    Facts facts = healthy();
     facts.no_leader = {"03:12", {"n2", "n3"}, 3, "1 of 3 voters reachable"};
     CHECK(only(facts).finding == "no leader can be elected: too many voters are unreachable");
     CHECK(only(facts).evidence ==
@@ -287,7 +307,7 @@ TEST_CASE("diagnose: reports that the voters cannot elect a leader") {
 }
 
 TEST_CASE("diagnose: gives the real reason when a reachable majority has no leader") {
-    diagnostics::Facts facts = healthy();
+    Facts facts = healthy();
     facts.no_leader = {"03:12", {}, 3, "this voter lacks the annex"};
     CHECK(only(facts).finding == "this agent finds no leader");
     CHECK_THAT(only(facts).evidence, Contains("lacks the annex"));
@@ -296,33 +316,33 @@ TEST_CASE("diagnose: gives the real reason when a reachable majority has no lead
 }
 
 TEST_CASE("diagnose: reports a hook's backlog only if its settings do not explain it") {
-    diagnostics::Facts facts = healthy();
+    Facts facts = healthy();
     hooks::Spec& spec = facts.hook_specs.emplace_back();
     hooks::HookStatus& hook = facts.hooks.emplace_back();
     hook.name = "page";
     hook.waiting = hook.running = 1;
     hook.oldest = 10min;
-    CHECK(diagnostics::diagnose(facts).empty());
+    CHECK(diagnose(facts).empty());
     hook.waiting = 5;
     CHECK(only(facts).finding == "hook page is falling behind");
     spec.batch = 10min;
-    CHECK(diagnostics::diagnose(facts).empty());
+    CHECK(diagnose(facts).empty());
 }
 
 TEST_CASE("diagnose: reports that TCP fails while UDP works") {
-    diagnostics::Facts facts = healthy();
+    Facts facts = healthy();
     facts.recent.push_pulls = 12;
     facts.recent.push_pulls_failed = 7;
-    CHECK(diagnostics::diagnose(facts).empty());
+    CHECK(diagnose(facts).empty());
     facts.recent.push_pulls_failed = 8;
     CHECK(only(facts).finding == "push/pull over TCP fails, but probes succeed");
     CHECK(only(facts).evidence == "8 of 12 push/pulls failed recently");
     facts.recent.push_pulls = facts.recent.push_pulls_failed = 3;
-    CHECK(diagnostics::diagnose(facts).empty());
+    CHECK(diagnose(facts).empty());
 }
 
 TEST_CASE("diagnose: reports members in an address family that is not bound") {
-    diagnostics::Facts facts = healthy();
+    Facts facts = healthy();
     facts.other_family_members = {"n2 at [fd07::1]:7946", "n3 at [fd07::2]:7946"};
     CHECK(only(facts).finding ==
           "members advertise IPv6 addresses, but this agent is bound only to IPv4");
@@ -333,7 +353,7 @@ TEST_CASE("diagnose: reports members in an address family that is not bound") {
 }
 
 TEST_CASE("diagnose: a dual-stack agent reports the address family that its host lacks") {
-    diagnostics::Facts facts = healthy();
+    Facts facts = healthy();
     facts.bind = *Endpoint::parse("[::]:7946", 0);
     facts.advertise = Endpoint::parse("10.0.0.1:7946", 0)->mapped();
     facts.other_family_members = {"n2 at [fd07::1]:7946"};
@@ -343,11 +363,11 @@ TEST_CASE("diagnose: a dual-stack agent reports the address family that its host
           "members advertise IPv6 addresses, but this host has no IPv6 address");
     // That does not explain errors for IPv4 members.
     facts.socket.send_error_to = *Endpoint::parse("10.0.0.3:7946", 0);
-    CHECK(diagnostics::diagnose(facts).size() == 2);
+    CHECK(diagnose(facts).size() == 2);
 }
 
 TEST_CASE("diagnose: reports an unreachable voter") {
-    diagnostics::Facts facts = healthy();
+    Facts facts = healthy();
     facts.reduced_quorum = {"03:12", {"n3"}, 3, 2};
     CHECK(only(facts).finding == "1 voter is unreachable: one more failure loses the quorum");
     CHECK(only(facts).evidence ==
@@ -360,7 +380,7 @@ TEST_CASE("diagnose: reports an unreachable voter") {
 }
 
 TEST_CASE("diagnose: reports name conflicts") {
-    diagnostics::Facts facts = healthy();
+    Facts facts = healthy();
     facts.conflicts = {{"n3", "10.0.0.3:7946", "10.0.0.9:7946", false}};
     CHECK(only(facts).finding == "two hosts use the name n3");
     CHECK(only(facts).evidence == "10.0.0.9:7946 recently claimed the name of 10.0.0.3:7946");
@@ -370,7 +390,7 @@ TEST_CASE("diagnose: reports name conflicts") {
 }
 
 TEST_CASE("diagnose: reports a wall clock step") {
-    diagnostics::Facts facts = healthy();
+    Facts facts = healthy();
     facts.clock_step = 90s;
     CHECK(only(facts).evidence == "it jumped forward by 1m30s in the last hour");
     facts.clock_step = -2s - 3us;
@@ -378,7 +398,7 @@ TEST_CASE("diagnose: reports a wall clock step") {
 }
 
 TEST_CASE("diagnose: reports write failures") {
-    diagnostics::Facts facts = healthy();
+    Facts facts = healthy();
     facts.store_error = "cannot write /d/state.db: disk full";
     CHECK(only(facts).finding == "this agent cannot save its state");
     CHECK(only(facts).evidence == facts.store_error);
@@ -397,11 +417,11 @@ TEST_CASE("diagnose: reports write failures") {
 }
 
 TEST_CASE("diagnose: reports a hook that is stopped, has dead letters or missed events") {
-    diagnostics::Facts facts = healthy();
+    Facts facts = healthy();
     facts.hooks.resize(2);
     facts.hooks[0].name = "fine";
     facts.hooks[0].failed = 3;
-    CHECK(diagnostics::diagnose(facts).empty());
+    CHECK(diagnose(facts).empty());
     hooks::HookStatus& bad = facts.hooks[1];
     bad.name = "page";
     bad.last_why = "exit status 3";
@@ -424,11 +444,11 @@ TEST_CASE("diagnose: reports a hook that is stopped, has dead letters or missed 
 }
 
 TEST_CASE("diagnose: lists likely causes before their symptoms") {
-    diagnostics::Facts facts = healthy();
+    Facts facts = healthy();
     facts.recent.stalls = 5;
     facts.health = 3;
     facts.missing_since = "1 of 9 known members reachable since 03:12";
-    const auto all = diagnostics::diagnose(facts);
+    const auto all = diagnose(facts);
     REQUIRE(all.size() == 3);
     CHECK(all[0].finding == "this agent has stalled");
     CHECK_THAT(all[1].finding, Contains("health score"));
@@ -436,8 +456,8 @@ TEST_CASE("diagnose: lists likely causes before their symptoms") {
 }
 
 TEST_CASE("warnings: muster info lists its conditions in a fixed order") {
-    diagnostics::Facts facts = healthy();
-    CHECK(diagnostics::warnings(facts).empty());
+    Facts facts = healthy();
+    CHECK(warnings(facts).empty());
     facts.advertise_warning = "<address>";
     facts.decrypt_failures = {{"<member>", 2, true}, {"<other>", 1, false}};
     facts.key_warnings = {"<keys>"};
@@ -455,7 +475,7 @@ TEST_CASE("warnings: muster info lists its conditions in a fixed order") {
     const std::vector<std::string> expected{"<address>",   "<member>",  "<keys>", "71",
                                             "<partition>", "<store>",   "<vote>", "<journal>",
                                             "72",          "<breaker>", "73",     "74"};
-    const std::vector<std::string> all = diagnostics::warnings(facts);
+    const std::vector<std::string> all = warnings(facts);
     REQUIRE(all.size() == expected.size());
     for (std::size_t i = 0; i < all.size(); ++i)
         CHECK_THAT(all[i], Contains(expected[i]));

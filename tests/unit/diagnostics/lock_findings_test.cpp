@@ -7,6 +7,16 @@ using namespace muster::diagnostics;
 using Catch::Matchers::Contains;
 using namespace std::chrono_literals;
 
+namespace {
+
+std::vector<api::Finding> lock_findings(const LockFacts& facts) {
+    Report report;
+    diagnose(facts, report);
+    return report.findings;
+}
+
+}  // namespace
+
 TEST_CASE("lock_findings: a kept hold is reported if its member is down, but not in a reboot") {
     using cluster::Status;
     const auto [status, age, is_reported] = GENERATE(table<Status, Duration, bool>({

@@ -60,7 +60,7 @@ MetricsInput sample_input() {
         {"journal", {{"state", "ok"}, {"recorded", "77"}, {"bytes", "61440"}}},
         {"store", {{"state", "cannot write: full"}}},
     };
-    measured.leader.mode = "quorum";
+    measured.leader.mode.text = "quorum";
     measured.stats.sections["streams"]["sent_push-pull_bytes"] = "7700";
     measured.leader.leader = "n2";
     measured.leader.term = 7;
@@ -190,7 +190,7 @@ TEST_CASE("metrics: each family appears once, with HELP and TYPE before its samp
 TEST_CASE("metrics: voter, hook and state file metrics are omitted when unused") {
     MetricsInput measured = sample_input();
     measured.leader = {};
-    measured.leader.mode = "view";
+    measured.leader.mode.text = "view";
     measured.hooks.clear();
     measured.stats.sections["store"]["state"] = "ephemeral";
     const std::string text = metrics(measured);
@@ -199,7 +199,7 @@ TEST_CASE("metrics: voter, hook and state file metrics are omitted when unused")
     CHECK_THAT(text, !Contains("muster_hook"));
     CHECK_THAT(text, !Contains(R"(file="state")"));
     // With elections off, the metrics must not report a missing leader.
-    measured.leader.mode = "off";
+    measured.leader.mode.text = "off";
     CHECK_THAT(metrics(measured), !Contains("muster_leader_known"));
 }
 

@@ -14,7 +14,7 @@ constexpr std::int64_t wall = 1'769'829'127'000'000'000;  // 2026-01-31T03:12:07
 api::MemberInfo member(const Bytes& name, const Bytes& status, const format::TextMap& tags) {
     api::MemberInfo one;
     one.name = name;
-    one.status = status;
+    one.status.text = status;
     one.tags = tags;
     return one;
 }

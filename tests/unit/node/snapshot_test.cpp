@@ -8,6 +8,8 @@
 #include "agent/core/cluster/user_events/user_event.h"
 #include "agent/core/cluster/wire/messages.h"
 #include "agent/core/node/node.h"
+#include "agent/features/services/driver/publication.h"
+#include "agent/features/services/driver/start_roster.h"
 #include "swim/wire/codec.h"
 #include "swim/wire/packet.h"
 #include "swim/wire/stream.h"
@@ -282,9 +284,8 @@ TEST_CASE("Node: marks the snapshot dirty at startup and after each relevant cha
     CHECK(fixture.node.take_snapshot(fixture.at, false).state.live_tags ==
           cluster::Tags{{"live", "yes"}});
     // Tags from a reload count as configured tags and are not saved.
-    auto configured = fixture.node.configure_tags(fixture.at, 3, {{"role", "db"}});
-    REQUIRE(configured);
-    fixture.collect(*std::move(configured));
+    fixture.collect(fixture.node.call(fixture.at, &Publication::configure, RequestId{3},
+                                      cluster::Tags{{"role", "db"}}, Publication::Offers()));
     CHECK(fixture.node.tags() == cluster::Tags{{"role", "db"}, {"live", "yes"}});
     CHECK(fixture.node.take_snapshot(fixture.at, false).state.live_tags ==
           cluster::Tags{{"live", "yes"}});

@@ -49,7 +49,7 @@ TEST_CASE("Instance: health depends on the tag and on the member") {
     const auto reason = [](const char* value, const char* muster_tag, Status status, bool held) {
         const Bytes tags = *cluster::encode_tags({{"svc.web", value}, {"muster", muster_tag}});
         const auto all = instances_of({"n1", member_address(), tags, status, true, held});
-        return all.empty() ? std::string("not listed") : reason_name(all.front().health);
+        return all.empty() ? std::string("not listed") : to_string(all.front().health);
     };
     CHECK(reason("80/up", "1", Status::Alive, false).empty());
     CHECK(reason("80/down", "1", Status::Alive, false) == "down");

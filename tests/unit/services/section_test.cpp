@@ -82,6 +82,20 @@ TEST_CASE("Roster: each service gets a tag before any gets a second one") {
     CHECK(roster.is_extra({"app", "9"}));
 }
 
+TEST_CASE("Roster: a service that is added to a full host gets a tag") {
+    std::vector<Offer> offers = numbered_offers(50);
+    const Roster full = Roster().with(offers, {});
+    offers.push_back({{{"database"}, 5432}, {}, /*may_be_extra=*/true});
+    CHECK_FALSE(full.with(offers, {}).is_extra({"database"}));
+}
+
+TEST_CASE("Roster: an instance gets a tag if the health bits of extra instances would not fit") {
+    const Room room{{{"fill", Bytes(430, 'x')}}, "1"};
+    const Roster roster = Roster().with(numbered_offers(1), room);
+    CHECK_FALSE(roster.has_extras());
+    CHECK(roster.check_tags(room));
+}
+
 TEST_CASE("Roster: it accepts exactly the tags that fit beside all health bits") {
     const Roster roster = Roster().with(numbered_offers(50), {.muster_tag = "1"});
     for (std::size_t size = 0; size < 200; ++size) {

@@ -1,7 +1,6 @@
 #include "agent/core/cluster/hold_out/flap_damper.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "swim/base/assert.h"
 

@@ -2,11 +2,10 @@
 #pragma once
 
 #include <cstdint>
-#include <string>
-#include <vector>
 
 #include "agent/core/cluster/lamport.h"
 #include "agent/core/cluster/membership/status.h"
+#include "swim/base/lookup.h"
 #include "swim/base/notice.h"
 #include "swim/base/request.h"
 #include "swim/output.h"
@@ -31,7 +30,10 @@ struct MemberEvent {
 inline constexpr std::size_t member_event_kinds = 7;
 // Returns Serf's event name, such as "member-join". muster adds "member-suspect" and
 // "member-cleared".
-const char* to_string(MemberEvent::Kind kind);
+constexpr const char* to_string(MemberEvent::Kind kind) {
+    return enum_name(kind, {"member-join", "member-leave", "member-failed", "member-update",
+                            "member-reap", "member-suspect", "member-cleared"});
+}
 
 // Reports that another host claims a member's name. The member table is unchanged.
 struct NameConflict {

@@ -1,7 +1,5 @@
 #include "agent/core/cluster/membership/intents.h"
 
-#include <string>
-
 namespace muster::cluster {
 namespace {
 

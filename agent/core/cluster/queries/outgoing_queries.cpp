@@ -1,7 +1,5 @@
 #include "agent/core/cluster/queries/outgoing_queries.h"
 
-#include <utility>
-
 #include "swim/base/assert.h"
 
 namespace muster::cluster {

@@ -3,10 +3,8 @@
 #include <algorithm>
 #include <cmath>
 #include <string>
-#include <utility>
 
 #include "agent/core/cluster/queries/internal_queries.h"
-#include "agent/core/cluster/queries/query_filters.h"
 #include "agent/core/cluster/queries/query_relays.h"
 #include "agent/core/cluster/tags/tags.h"
 #include "agent/core/cluster/wire/internal_messages.h"

@@ -1,10 +1,10 @@
 #include "agent/core/cluster/queries/query_filters.h"
 
-#include <algorithm>
 #include <string>
 
 #include "agent/core/cluster/wire/query_messages.h"
 #include "agent/platform/format/regex.h"
+#include "swim/base/lookup.h"
 
 namespace muster::cluster {
 
@@ -61,7 +61,7 @@ Result<bool> filters_match(const std::vector<BytesView>& filters, BytesView name
         const Filter filter = decode_filter(bytes);
         if (filter.node) {
             const auto& names = filter.node->names;
-            if (std::find(names.begin(), names.end(), name) == names.end())
+            if (!is_in(name, names))
                 return false;
             continue;
         }
@@ -69,8 +69,7 @@ Result<bool> filters_match(const std::vector<BytesView>& filters, BytesView name
             return Error{"it has a filter that is malformed or of an unknown kind"};
         if (++expressions > max_tag_filters)
             return Error{"it has more than " + std::to_string(max_tag_filters) + " tag filters"};
-        const auto tag = tags.find(filter.tag->tag);
-        const BytesView value = tag != tags.end() ? BytesView(tag->second) : BytesView();
+        const BytesView value = tag_value(tags, filter.tag->tag);
         const auto expression = format::Regex::compile_for(filter.tag->expression, value);
         cost += expression ? compile_cost(*expression, filter.tag->expression)
                            : format::max_regex_program_size;

@@ -5,6 +5,7 @@
 #include "agent/core/cluster/tags/tags.h"
 #include "agent/core/cluster/wire/records.h"
 #include "agent/platform/format/regex.h"
+#include "swim/base/lookup.h"
 
 namespace muster::cluster {
 namespace {
@@ -62,9 +63,8 @@ std::vector<Bytes> selected_members(const QueryRequest& spec, const Members& mem
 }  // namespace
 
 const char* to_string(QueryOutcome::Kind kind) {
-    static constexpr const char* names[] = {"no-hook", "skipped", "no-output", "too-large",
-                                            "failed",  "timeout", "down"};
-    return names[static_cast<std::size_t>(kind)];
+    return enum_name(kind,
+                     {"no-hook", "skipped", "no-output", "too-large", "failed", "timeout", "down"});
 }
 
 Bytes encode_outcome(const QueryOutcome& outcome) {

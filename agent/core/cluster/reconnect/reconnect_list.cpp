@@ -1,7 +1,6 @@
 #include "agent/core/cluster/reconnect/reconnect_list.h"
 
 #include <algorithm>
-#include <iterator>
 
 #include "agent/core/cluster/reconnect/backoff.h"
 

@@ -34,15 +34,13 @@ Result<Bytes> encode_local_meta(const Tags& tags, BytesView base_value, bool dra
 }
 
 bool has_muster_tag(const Tags& tags) {
-    const auto tag = tags.find(muster_tag_name);
-    return tag != tags.end() && !tag->second.empty();
+    return !tag_value(tags, muster_tag_name).empty();
 }
 
 bool is_drained(const Tags& tags) {
-    const auto tag = tags.find(muster_tag_name);
-    if (tag == tags.end() || tag->second.empty() || tag->second.front() != plain_muster_tag.front())
+    BytesView text = tag_value(tags, muster_tag_name);
+    if (!text.starts_with(plain_muster_tag.front()))
         return false;
-    BytesView text = tag->second;
     if (text.back() != drained_suffix)
         return false;
     text.remove_suffix(1);

@@ -22,4 +22,15 @@ Result<Bytes> encode_tags(const Tags& tags);
 // malformed input, returns the tags decoded so far.
 Tags decode_tags(BytesView meta);
 
+// Returns a tag's value. A missing tag counts as empty.
+inline BytesView tag_value(const Tags& tags, BytesView key) {
+    const auto found = tags.find(key);
+    return found != tags.end() ? BytesView(found->second) : BytesView();
+}
+
+inline Tags without_keys(Tags tags, const Tags& removed) {
+    std::erase_if(tags, [&removed](const auto& tag) { return removed.contains(tag.first); });
+    return tags;
+}
+
 }  // namespace muster::cluster

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "agent/core/cluster/lamport.h"
+#include "swim/base/lookup.h"
 
 namespace muster::cluster {
 
@@ -42,8 +43,7 @@ public:
         if (slot.items.empty() || slot.ltime != ltime) {
             slot.ltime = ltime;
             clear_slot(slot);
-        } else if (slot.items.size() >= max_items_per_slot ||
-                   std::find(slot.items.begin(), slot.items.end(), item) != slot.items.end()) {
+        } else if (slot.items.size() >= max_items_per_slot || is_in(item, slot.items)) {
             return Verdict::Duplicate;
         }
         const std::size_t weight = Weight()(item);

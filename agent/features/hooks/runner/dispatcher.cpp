@@ -3,12 +3,10 @@
 #include <algorithm>
 #include <iterator>
 #include <set>
-#include <string_view>
 #include <utility>
 
 #include "agent/features/hooks/net_change.h"
 #include "agent/features/hooks/runner/command.h"
-#include "agent/storage/journal/journal.h"
 
 namespace muster::hooks {
 
@@ -20,10 +18,6 @@ constexpr std::size_t min_query_concurrency = 16;
 // Must stay below the journal's limit on pending reads.
 constexpr std::size_t max_concurrent_reads = 16;
 constexpr Duration max_test_timeout = std::chrono::seconds(60);
-
-std::string seconds_text(Duration duration) {
-    return std::to_string(std::chrono::ceil<std::chrono::seconds>(duration).count()) + " s";
-}
 
 std::string failure_reason(const process::ProcessPool::Completion& completion, Duration timeout) {
     if (completion.timed_out)

@@ -2,7 +2,6 @@
 
 #include <sys/socket.h>
 
-#include <algorithm>
 #include <array>
 #include <asio/io_context.hpp>
 #include <asio/write.hpp>

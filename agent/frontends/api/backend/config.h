@@ -1,7 +1,6 @@
 // What the local API needs to show and to reload the configuration.
 #pragma once
 
-#include <string>
 #include <vector>
 
 #include "agent/frontends/api/protocol/status.h"

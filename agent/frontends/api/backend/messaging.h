@@ -2,7 +2,6 @@
 #pragma once
 
 #include <functional>
-#include <optional>
 
 #include "agent/core/cluster/messaging.h"
 #include "swim/base/bytes.h"

@@ -7,7 +7,6 @@
 #include <chrono>
 #include <optional>
 #include <string>
-#include <string_view>
 
 #include "agent/frontends/api/wire/framer.h"
 #include "agent/frontends/api/wire/value.h"

@@ -27,7 +27,7 @@ locks::Reply to_holder_reply(const LockReply& read) {
     locks::Reply reply;  // an unknown state counts as Unavailable, which never extends a lease
     for (const State state :
          {State::Held, State::Waiting, State::Lost, State::Kept, State::Released}) {
-        if (read.state == to_string(state))
+        if (read.state == state)
             reply.state = state;
     }
     for (const Reason reason : {Reason::Full, Reason::Grace, Reason::Commit, Reason::Revoked})

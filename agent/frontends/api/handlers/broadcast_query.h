@@ -7,9 +7,7 @@
 
 #include <functional>
 #include <memory>
-#include <optional>
 #include <set>
-#include <string>
 
 #include "agent/frontends/api/backend/backend.h"
 

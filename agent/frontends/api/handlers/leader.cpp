@@ -21,9 +21,9 @@ Bytes id_text(Id id) {
 
 LeaderReply leader_reply(const election::LeaderStatus& status) {
     using enum election::Mode;
-    LeaderReply reply{.mode = status.mode == View  ? "view"
-                              : status.mode == Off ? "off"
-                                                   : "quorum",
+    LeaderReply reply{.mode = status.mode == View  ? LeaderMode::View
+                              : status.mode == Off ? LeaderMode::Off
+                                                   : LeaderMode::Quorum,
                       .fenced = status.fenced,
                       .leader = status.leader,
                       .address = status.address ? status.address->plain().to_string() : "",
@@ -53,9 +53,9 @@ ElectionReply election_reply(const election::Reply& reply) {
             .not_leader = reply.not_leader,
             .gives_up = reply.gives_up,
             .held = reply.held,
-            .verdict = reply.verdict == Newest ? "newest"
-                       : reply.verdict == Old  ? "old"
-                                               : "unknown",
+            .verdict = reply.verdict == Newest ? Verdict::Newest
+                       : reply.verdict == Old  ? Verdict::Old
+                                               : Verdict::Unknown,
             .id = id_text(reply.id),
             .waits_ms = reply.waits_ms,
             .stranded = reply.stranded,

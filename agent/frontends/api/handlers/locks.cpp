@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <utility>
 
 #include "agent/features/locks/jobs.h"
 #include "agent/frontends/api/handlers/all.h"
@@ -39,7 +38,7 @@ void answer_lock_call(const LockCall& call, const locks::Reply& reply, bool is_h
     if (reply.state == locks::State::Refused || (needs_operator && !is_holder))
         return call.fail(lock_error(reply));
     const auto cluster_id = static_cast<std::uint64_t>(reply.cluster);
-    call.reply({.state = to_string(reply.state),
+    call.reply({.state = reply.state,
                 .reason = reply.state == locks::State::Unavailable ? reply.error
                                                                    : Bytes(to_string(reply.reason)),
                 .ttl = std::chrono::milliseconds(reply.ttl_ms),

@@ -12,6 +12,7 @@
 #include "agent/core/ring/status.h"
 #include "agent/frontends/api/handlers/all.h"
 #include "agent/frontends/api/handlers/broadcast_query.h"
+#include "agent/platform/format/escape.h"
 
 namespace muster::api {
 
@@ -36,9 +37,8 @@ const ring::Tracker* find_ring(const Backend& backend, const Bytes& name, const 
         return tracker;
     if (name.empty())
         return &rings.all().front();
-    std::string names;
-    for (const ring::Tracker& tracker : rings.all())
-        names += (names.empty() ? "" : ", ") + tracker.settings().name;
+    const std::string names =
+        format::join(rings.all(), ", ", [](const auto& each) { return each.settings().name; });
     call.fail("there is no ring '" + format::printable(name) +
               "' in this agent's configuration (rings: " + names + ")");
     return nullptr;

@@ -1,7 +1,5 @@
 #include "agent/frontends/api/protocol/services.h"
 
-#include <utility>
-
 #include "agent/frontends/api/handlers/all.h"
 #include "agent/frontends/api/handlers/catalog_cache.h"
 

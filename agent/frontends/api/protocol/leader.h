@@ -2,8 +2,19 @@
 #pragma once
 
 #include "agent/frontends/api/protocol/command.h"
+#include "swim/base/lookup.h"
 
 namespace muster::api {
+
+enum class LeaderMode : std::uint8_t { Quorum, View, Off };
+enum class Verdict : std::uint8_t { Newest, Old, Unknown };
+
+inline const char* to_string(LeaderMode mode) {
+    return enum_name(mode, {"quorum", "view", "off"});
+}
+inline const char* to_string(Verdict verdict) {
+    return enum_name(verdict, {"newest", "old", "unknown"});
+}
 
 // Cluster and voter ids have 16 hex digits, and are empty if they are not known.
 struct LeaderReply {
@@ -30,7 +41,7 @@ struct LeaderReply {
                     {"Term", "term", term}};
         }
     };
-    Bytes mode = {};  // "quorum", "view" or "off"
+    Keyword<LeaderMode> mode = {};
     bool fenced = false;
     std::optional<Bytes> leader = {};
     Bytes address = {};
@@ -87,9 +98,9 @@ struct ElectionReply {
     std::uint64_t full_ms = 0;   // the length of a full lease
     Bytes cluster = {};
     bool not_leader = false;
-    bool gives_up = false;  // the leader is resigning
-    bool held = false;      // another client holds the name
-    Bytes verdict = {};     // about a token: "newest", "old" or "unknown"
+    bool gives_up = false;          // the leader is resigning
+    bool held = false;              // another client holds the name
+    Keyword<Verdict> verdict = {};  // about a token
     Bytes id = {};
     std::uint64_t waits_ms = 0;
     bool stranded = false;  // another host is the leader, and the name is not held there

@@ -21,25 +21,6 @@
 
 namespace muster::api {
 
-// The values of a reply's State.
-namespace lock_state {
-inline constexpr std::string_view held = "held";
-inline constexpr std::string_view waiting = "waiting";
-inline constexpr std::string_view lost = "lost";          // final: never use the ID again
-inline constexpr std::string_view kept = "kept";          // `lock-keep`
-inline constexpr std::string_view released = "released";  // `lock-release` and `lock-unkeep`
-inline constexpr std::string_view claimed = "claimed";    // `job-claim`: by this ID
-inline constexpr std::string_view taken = "taken";        // `job-claim`: by another ID
-inline constexpr std::string_view unavailable = "unavailable";
-}  // namespace lock_state
-
-// The values of Reason in a `waiting` reply.
-namespace lock_reason {
-inline constexpr std::string_view full = "full";      // all slots are held or promised to others
-inline constexpr std::string_view grace = "grace";    // a new leader is waiting for earlier holders
-inline constexpr std::string_view commit = "commit";  // the voters are storing a change
-}  // namespace lock_reason
-
 // Acquires or renews a hold (`lock-hold`), or makes it a kept hold (`lock-keep`).
 struct LockRequest {
     Bytes name = {};
@@ -71,8 +52,8 @@ struct LockRequest {
 
 // The reply to every command here but the listings. Unused fields are 0 or empty.
 struct LockReply {
-    Bytes state = {};   // see lock_state
-    Bytes reason = {};  // `waiting`: see lock_reason. `unavailable`: a sentence for people.
+    Keyword<locks::State> state = {};
+    Bytes reason = {};  // `waiting`: see locks::Reason. `unavailable`: a sentence for people.
     Duration ttl = {};  // `held`: how long the hold lasts, counted from before the request
     std::uint64_t place = 0;
     std::uint64_t token = 0;  // the fencing token

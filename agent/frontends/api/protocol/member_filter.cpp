@@ -62,10 +62,8 @@ std::uint64_t MemberFilter::cost(BytesView name, const cluster::Tags& tags) cons
         sum += regexes.name->cost(name.size());
     if (regexes.status)
         sum += regexes.status->cost(8);
-    for (const auto& [key, expression] : regexes.tags) {
-        const auto tag = tags.find(key);
-        sum += expression.cost(tag != tags.end() ? tag->second.size() : 0);
-    }
+    for (const auto& [key, expression] : regexes.tags)
+        sum += expression.cost(cluster::tag_value(tags, key).size());
     return sum;
 }
 
@@ -75,11 +73,9 @@ bool MemberFilter::matches(BytesView name, BytesView status, const cluster::Tags
         return false;
     if (regexes.status && !regexes.status->matches(status))
         return false;
-    for (const auto& [key, expression] : regexes.tags) {
-        const auto tag = tags.find(key);
-        if (!expression.matches(tag != tags.end() ? BytesView(tag->second) : BytesView()))
+    for (const auto& [key, expression] : regexes.tags)
+        if (!expression.matches(cluster::tag_value(tags, key)))
             return false;
-    }
     return true;
 }
 

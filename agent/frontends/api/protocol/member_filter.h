@@ -8,8 +8,6 @@
 
 #include <cstdint>
 #include <memory>
-#include <string>
-#include <vector>
 
 #include "agent/core/cluster/tags/tags.h"
 #include "agent/frontends/api/protocol/members.h"

@@ -5,6 +5,7 @@
 
 #include "agent/core/cluster/coordinates/projection.h"
 #include "agent/core/cluster/tags/muster_tag.h"
+#include "swim/base/lookup.h"
 
 namespace muster::api {
 
@@ -18,7 +19,7 @@ void write_member_json(format::JsonEncoder& json, const MemberInfo& member) {
     json.key("addr");
     json.address(member.endpoint);
     json.uint_field("port", member.endpoint.port());
-    json.text_field("status", member.shown_status());
+    json.text_field("status", member.shown_status().text);
     json_field(json, "tags", member.tags);
     json_field(json, "incarnation", std::optional<std::uint64_t>(member.incarnation));
     json_field(json, "since", member.since_ns, Field::Timestamp);
@@ -53,7 +54,7 @@ void MemberInfo::read(RecordReader& reader) {
     reader.read("Name", name);
     reader.read("Addr", ip);
     reader.read("Port", port);
-    reader.read("Status", status);
+    read_value(reader, "Status", status);
     reader.read("Tags", tags);
     reader.read("ProtocolMin", versions.protocol_min);
     reader.read("ProtocolMax", versions.protocol_max);
@@ -70,8 +71,13 @@ void MemberInfo::read(RecordReader& reader) {
         endpoint = *parsed;
 }
 
-BytesView MemberInfo::shown_status() const {
-    return status == "alive" && suspect.value_or(false) ? BytesView("suspect") : BytesView(status);
+const char* to_string(MemberStatus status) {
+    return enum_name(status, {"none", "alive", "suspect", "leaving", "left", "failed", "gone"});
+}
+
+Keyword<MemberStatus> MemberInfo::shown_status() const {
+    return status == MemberStatus::Alive && suspect.value_or(false) ? MemberStatus::Suspect
+                                                                    : status;
 }
 
 void MembersReply::read(RecordReader& reader) {

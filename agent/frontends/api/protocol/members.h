@@ -20,12 +20,16 @@ struct FilterRequest {
     bool empty() const { return name.empty() && status.empty() && tags.empty(); }
 };
 
+// The agent sends neither Suspect nor Gone. Gone is a failed member that it no longer lists.
+enum class MemberStatus : std::uint8_t { None, Alive, Suspect, Leaving, Left, Failed, Gone };
+const char* to_string(MemberStatus status);
+
 // A member as a client reads it. The optional fields are absent in a Serf agent's reply. The server
 // writes members with member_record.h, which copies nothing.
 struct MemberInfo {
     Bytes name = {};
     Endpoint endpoint = {};
-    Bytes status = {};
+    Keyword<MemberStatus> status = {};
     format::TextMap tags = {};
     swim::Versions versions = {};
     std::optional<std::uint32_t> incarnation = {};
@@ -36,8 +40,8 @@ struct MemberInfo {
     std::optional<std::int64_t> held_until_ns = {};
 
     void read(RecordReader& reader);
-    // Returns `status`, or "suspect" for an alive member that is suspected.
-    BytesView shown_status() const;
+    // Returns `status`, or Suspect for an alive member that is suspected.
+    Keyword<MemberStatus> shown_status() const;
 };
 
 struct MembersReply {

@@ -57,7 +57,7 @@ InstanceInfo InstanceInfo::of(const services::Instance& instance) {
                       .port = instance.endpoint.port(),
                       .weight = instance.weight,
                       .healthy = instance.healthy(),
-                      .reason = services::reason_name(instance.health),
+                      .reason = instance.health,
                       .suspect = instance.suspect,
                       .extra = instance.extra,
                       .undescribed = !instance.description,
@@ -94,7 +94,7 @@ void apply_tiers(std::vector<InstanceInfo>& instances) {
             each.healthy = services::is_healthy(tier, best);
             each.backup = services::is_backup(tier, best);
             if (each.healthy)
-                each.reason.clear();
+                each.reason = services::Health::Healthy;
         });
 }
 
@@ -111,7 +111,7 @@ Result<ServicesReply> select_instances(const ServicesReply& all, const ServicesR
         if (!matches_without_description(each, request))
             continue;
         if (each.undescribed && request.needs_descriptions()) {
-            if (each.reason != services::reason_name(services::Health::Failed))
+            if (each.reason != services::Health::Failed)
                 incomplete.insert(each.member);
         } else if (matches_description(each, request.instance_tags, request.meta)) {
             reply.instances.push_back(each);

@@ -21,8 +21,8 @@ struct InstanceInfo {
     std::uint64_t port = 0;
     std::uint64_t weight = 0;
     bool healthy = false;
-    Bytes reason = {};     // see services::reason_name(); empty if healthy
-    bool suspect = false;  // see services::keep_targets()
+    Keyword<services::Health> reason = {};  // empty if healthy
+    bool suspect = false;                   // see services::keep_targets()
     // The member's tags, without those of its services. The reply to `pick` has none.
     std::optional<format::TextMap> tags = {};
     std::optional<CheckInfo> check = {};  // only in the Local form

@@ -1,7 +1,8 @@
 #include "agent/frontends/api/server/event_filter.h"
 
-#include <algorithm>
 #include <utility>
+
+#include "swim/base/lookup.h"
 
 namespace muster::api {
 
@@ -29,7 +30,7 @@ void EventFilter::Names::add(std::string_view name) {
 }
 
 bool EventFilter::Names::contains(BytesView name) const {
-    return all || std::find(listed.begin(), listed.end(), name) != listed.end();
+    return all || is_in(name, listed);
 }
 
 bool EventFilter::add(std::string_view filter, bool extended) {

@@ -3,7 +3,6 @@
 // kinds that muster adds; see history::Streams. Pure.
 #pragma once
 
-#include <cstdint>
 #include <optional>
 #include <string_view>
 #include <vector>

@@ -6,6 +6,7 @@
 
 #include "agent/frontends/api/protocol/errors.h"
 #include "agent/platform/format/suggest.h"
+#include "swim/base/lookup.h"
 
 namespace muster::api {
 
@@ -45,7 +46,7 @@ void log_unknown_field(const Value::Map& request, const Route& route, const Serv
             std::string_view key = field.key;
             if (key.ends_with(suffix))
                 key.remove_suffix(suffix.size());
-            return std::find(known.begin(), known.end(), key) == known.end();
+            return !is_in(key, known);
         });
     if (unknown == request.end() || !config.notice)
         return;

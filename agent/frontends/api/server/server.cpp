@@ -10,7 +10,6 @@
 #include <asio/steady_timer.hpp>
 #include <chrono>
 #include <list>
-#include <memory>
 #include <set>
 #include <utility>
 

@@ -8,7 +8,6 @@
 #pragma once
 
 #include <memory>
-#include <optional>
 
 #include "agent/frontends/api/server/access.h"
 #include "agent/frontends/api/server/config.h"

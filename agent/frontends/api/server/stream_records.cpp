@@ -6,6 +6,7 @@
 
 #include "agent/frontends/api/protocol/member_record.h"
 #include "agent/platform/format/escape.h"
+#include "swim/base/lookup.h"
 
 namespace muster::api {
 
@@ -201,8 +202,7 @@ SharedBytes lost_record(format::Encoding encoding, std::uint64_t count) {
 }
 
 const char* log_level_name(LogLevel level) {
-    static constexpr const char* names[] = {"trace", "debug", "info", "warn", "err"};
-    return names[static_cast<int>(level)];
+    return enum_name(level, {"trace", "debug", "info", "warn", "err"});
 }
 
 }  // namespace muster::api

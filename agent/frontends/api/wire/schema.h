@@ -27,6 +27,7 @@
 #include <vector>
 
 #include "agent/frontends/api/wire/field_type.h"
+#include "agent/frontends/api/wire/keyword.h"
 #include "agent/frontends/api/wire/record_reader.h"
 #include "agent/platform/format/encoder.h"
 
@@ -94,6 +95,8 @@ void write_value(const FieldWriter& writer, const CountMap& value);
 template <class T>
 concept Optional = std::same_as<T, std::optional<typename T::value_type>>;
 template <class T>
+concept Named = std::same_as<T, Keyword<typename T::Enumeration>>;
+template <class T>
 concept Readable = requires(RecordReader& reader, T& value) { reader.read("", value); };
 
 // Writing never changes a record, so it may use the table of a const one.
@@ -106,6 +109,8 @@ template <class T>
 void write_value(const FieldWriter& writer, const T& value) {
     if constexpr (Optional<T>) {
         value ? write_value(writer, *value) : writer.encoder.nil();
+    } else if constexpr (Named<T>) {
+        write_value(writer, value.text);
     } else if constexpr (requires { value.begin(); }) {
         writer.encoder.begin_list(value.size());
         for (const auto& element : value)
@@ -147,6 +152,8 @@ void read_value(RecordReader& reader, std::string_view key, T& target, unsigned 
     } else if constexpr (std::same_as<T, std::uint64_t>) {
         (options & Field::Decimal) != 0 ? reader.read_decimal(key, target)
                                         : reader.read(key, target);
+    } else if constexpr (Named<T>) {
+        reader.read(key, target.text);
     } else if constexpr (Readable<T>) {
         reader.read(key, target);
     } else if constexpr (requires { target.emplace_back(); }) {
@@ -161,6 +168,8 @@ template <class T>
 bool is_empty_value(const T& value) {
     if constexpr (Optional<T>)
         return !value;
+    else if constexpr (Named<T>)
+        return value.text.empty();
     else if constexpr (requires { value.empty(); })
         return value.empty();
     else if constexpr (std::is_arithmetic_v<T> || std::same_as<T, Duration>)
@@ -174,7 +183,7 @@ std::vector<FieldType::Member> rpc_members(const Fields& fields);
 template <class T>
 FieldType type_of() {
     using Kind = FieldType::Kind;
-    if constexpr (std::same_as<T, Bytes>)
+    if constexpr (std::same_as<T, Bytes> || Named<T>)
         return {Kind::Text};
     else if constexpr (std::same_as<T, bool>)
         return {Kind::Boolean};

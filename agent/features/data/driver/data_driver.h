@@ -6,7 +6,8 @@
 #include <string>
 
 #include "agent/core/cluster/cluster.h"
-#include "agent/core/node/effects.h"
+#include "agent/core/node/feature.h"
+#include "agent/core/node/node.h"
 #include "agent/features/data/fetcher.h"
 #include "agent/features/data/publisher.h"
 #include "agent/features/data/replicas.h"
@@ -14,32 +15,31 @@
 
 namespace muster {
 
-class DataDriver {
+class DataDriver final : public Feature {
 public:
-    DataDriver(const Bytes& self, std::size_t max_size, const data::Publisher& publisher,
-               swim::Swim& swim, cluster::Cluster& cluster, Random random);
-
-    // Call when a member's entry in the table has changed or was erased.
-    void update_member(TimePoint now, const Bytes& name);
-    // These return false if the stream has nothing to do with member data.
-    bool receive_stream(TimePoint now, swim::StreamId id, const swim::StreamMessage& message,
-                        Effects& effects);
-    bool stream_failed(TimePoint now, swim::StreamId id, const std::string& error);
-    // Reports changes and sends the requests that are due. Call at the end of every input.
-    void poll(TimePoint now, Effects& effects);
-    TimePoint next_deadline() const { return fetcher_.next_deadline(); }
+    DataDriver(const Core& core, std::size_t max_size, const data::Publisher& publisher,
+               Random random);
 
     const data::Document* find(BytesView name) const { return replicas_.find(name); }
     // Fills all fields except those about this node's own document.
-    data::Status status(TimePoint now) const;
-    void check() const;
+    data::Status status() const;
+
+    bool receive_stream(TimePoint now, swim::StreamId id, const swim::StreamMessage& message,
+                        Effects& effects) override;
+    bool stream_failed(TimePoint now, swim::StreamId id, const std::string& error) override;
+    void poll(TimePoint now, const std::vector<Bytes>& touched, Effects& effects) override;
+    TimePoint next_deadline() const override { return fetcher_.next_deadline(); }
+    void restore(TimePoint now, const std::vector<cluster::SavedMember>& members) override;
+    void describe(MemberView& member) const override { member.data = find(member.name); }
+    void check() const override;
 
 private:
+    void update_member(TimePoint now, const Bytes& name);
     Bytes serve(BytesView payload);
     void receive_response(TimePoint now, swim::StreamId id, BytesView payload);
     void send(data::Fetch fetch, Effects& effects);
 
-    const Bytes self_;
+    const Bytes& self_;
     const data::Publisher& publisher_;
     swim::Swim& swim_;
     cluster::Cluster& cluster_;
@@ -47,6 +47,7 @@ private:
     data::Fetcher fetcher_;
     std::map<swim::StreamId, data::Fetch> streams_;
     data::Status counters_;
+    TimePoint last_poll_;
 };
 
 }  // namespace muster

@@ -1,4 +1,4 @@
-#include "agent/core/node/start_roster.h"
+#include "agent/features/services/driver/start_roster.h"
 
 #include <utility>
 
@@ -26,11 +26,19 @@ Bytes saved_roster(const Snapshot& snapshot) {
 
 }  // namespace
 
+cluster::Tags tags_at_start(const cluster::Tags& configured, const cluster::Tags& live,
+                            BytesView muster_tag,
+                            const std::vector<cluster::ServiceTag>& instances) {
+    cluster::Tags tags = configured;
+    tags.insert(live.begin(), live.end());  // does not overwrite configured tags
+    tags = cluster::without_keys(std::move(tags), services::reserved_tags(instances));
+    return services::check_room(tags, instances, muster_tag) ? tags : configured;
+}
+
 services::Roster roster_at_start(const NodeConfig& config,
                                  const std::vector<services::Offer>& offers) {
     services::Room room = room_at_start(config);
-    for (const auto& [key, value] : services::reserved_names(offers))
-        room.tags.erase(key);
+    room.tags = cluster::without_keys(room.tags, services::reserved_names(offers));
     services::Roster kept =
         services::Roster(config.seed, saved_roster(config.snapshot)).with(offers, room);
     if (kept.check_tags(room) && (!config.snapshot.left || kept.check_section(room)))

@@ -1,4 +1,4 @@
-#include "agent/controllers/command_socket.h"
+#include "agent/runtime/listeners/command_socket.h"
 
 #include <sys/socket.h>
 

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "agent/core/cluster/membership/members.h"
-#include "agent/core/node/effects.h"
 #include "agent/core/node/election_driver.h"
+#include "agent/core/node/feature.h"
 #include "agent/features/locks/messages.h"
 #include "agent/features/locks/request.h"
 #include "agent/features/locks/table_transfer.h"
@@ -27,25 +27,19 @@ class Relay;
 class Server;
 }  // namespace locks
 
-class LockDriver {
+class LockDriver final : public Feature {
 public:
-    LockDriver(Bytes name, swim::Swim& swim, const cluster::Members& members,
-               ElectionDriver& election, std::uint64_t seed);
-    ~LockDriver();
-    LockDriver(const LockDriver&) = delete;
-    LockDriver& operator=(const LockDriver&) = delete;
+    LockDriver(const Core& core, std::uint64_t seed);
+    ~LockDriver() override;
 
-    static bool is_lock_message(BytesView payload);
-    // Handles a lock message. Returns false if it is malformed.
-    bool receive(TimePoint now, const swim::UserMessage& message);
-    // See Node::lock_request(). A node that has not `joined` cannot tell whether there are voters.
-    void submit(TimePoint now, RequestId id, const locks::Request& request, bool joined);
-    // Follows the election, runs the timers and emits all output. Call after every input of the
-    // node, including the two above.
-    void poll(TimePoint now, Effects& effects);
-    TimePoint next_deadline() const;
-
+    // Starts a request. Exactly one entry of Effects::lock_replies completes it, now or later.
+    void submit(TimePoint now, RequestId id, const locks::Request& request, Effects& effects);
     locks::Stats stats(TimePoint now) const;
+
+    bool receive(TimePoint now, const swim::UserMessage& message) override;
+    // Follows the election, runs the timers and emits all output.
+    void poll(TimePoint now, const std::vector<Bytes>& touched, Effects& effects) override;
+    TimePoint next_deadline() const override;
 
 private:
     bool has_quorum_mode() const;
@@ -65,10 +59,11 @@ private:
     void explain_no_leader(TimePoint now, locks::Reply& reply) const;
     void restore_names(std::vector<locks::Entry>& entries) const;
 
-    const Bytes name_;
+    const Bytes& name_;
     swim::Swim& swim_;
     const cluster::Members& members_;
     ElectionDriver& election_;
+    const JoinCoordinator& joins_;
     const std::uint64_t seed_;
     // Both are empty between inputs.
     std::vector<locks::Outgoing> outgoing_;

@@ -1,4 +1,4 @@
-#include "agent/core/node/data_driver.h"
+#include "agent/features/data/driver/data_driver.h"
 
 #include <algorithm>
 #include <utility>
@@ -8,14 +8,19 @@
 
 namespace muster {
 
-DataDriver::DataDriver(const Bytes& self, std::size_t max_size, const data::Publisher& publisher,
-                       swim::Swim& swim, cluster::Cluster& cluster, Random random)
-    : self_(self),
+DataDriver::DataDriver(const Core& core, std::size_t max_size, const data::Publisher& publisher,
+                       Random random)
+    : self_(core.name),
       publisher_(publisher),
-      swim_(swim),
-      cluster_(cluster),
-      replicas_(self, max_size),
+      swim_(core.swim),
+      cluster_(core.cluster),
+      replicas_(core.name, max_size),
       fetcher_(random) {}
+
+void DataDriver::restore(TimePoint now, const std::vector<cluster::SavedMember>& members) {
+    for (const cluster::SavedMember& member : members)
+        update_member(now, member.name);
+}
 
 void DataDriver::update_member(TimePoint now, const Bytes& name) {
     using Presence = data::Fetcher::Presence;
@@ -103,7 +108,10 @@ void DataDriver::receive_response(TimePoint now, swim::StreamId id, BytesView pa
     streams_.erase(id);
 }
 
-void DataDriver::poll(TimePoint now, Effects& effects) {
+void DataDriver::poll(TimePoint now, const std::vector<Bytes>& touched, Effects& effects) {
+    last_poll_ = now;
+    for (const Bytes& name : touched)
+        update_member(now, name);
     for (const data::SectionId& id : replicas_.take_touched())
         if (id.second != self_ && replicas_.is_awaited(id))
             fetcher_.want(now, id);
@@ -128,7 +136,7 @@ void DataDriver::send(data::Fetch fetch, Effects& effects) {
     streams_.emplace(open.id, std::move(fetch));
 }
 
-data::Status DataDriver::status(TimePoint now) const {
+data::Status DataDriver::status() const {
     data::Status result = counters_;
     result.documents = replicas_.count();
     result.cluster_size = replicas_.size();
@@ -143,7 +151,7 @@ data::Status DataDriver::status(TimePoint now) const {
         if (document != nullptr && is_present(reported_status(member)) &&
             (lags(document->services) || lags(document->values))) {
             result.lagging.push_back({name, document->services.state, document->values.state,
-                                      std::min(now, fetcher_.waiting_since(name)),
+                                      std::min(last_poll_, fetcher_.waiting_since(name)),
                                       fetcher_.last_error(name)});
         }
     }

@@ -1,9 +1,10 @@
-#include "agent/core/node/lock_driver.h"
+#include "agent/features/locks/driver/lock_driver.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "agent/core/election/election.h"
+#include "agent/core/node/join_coordinator.h"
 #include "agent/features/locks/mirror.h"
 #include "agent/features/locks/mirror_fetch.h"
 #include "agent/features/locks/relay.h"
@@ -52,32 +53,37 @@ bool is_one_of_lock_kinds(const locks::Body& body) {
 
 }  // namespace
 
-LockDriver::LockDriver(Bytes name, swim::Swim& swim, const cluster::Members& members,
-                       ElectionDriver& election, std::uint64_t seed)
-    : name_(std::move(name)), swim_(swim), members_(members), election_(election), seed_(seed) {}
+LockDriver::LockDriver(const Core& core, std::uint64_t seed)
+    : name_(core.name),
+      swim_(core.swim),
+      members_(core.cluster.members()),
+      election_(core.election),
+      joins_(core.joins),
+      seed_(seed) {}
 
 LockDriver::~LockDriver() = default;
 
 // ---- inputs ----
 
-bool LockDriver::is_lock_message(BytesView payload) {
-    return !payload.empty() && payload.front() == locks::message_type;
-}
-
 bool LockDriver::receive(TimePoint now, const swim::UserMessage& message) {
-    Result<locks::Message> decoded = locks::decode_message(message.payload);
-    if (!decoded)
+    if (!message.payload.starts_with(locks::message_type))
         return false;
+    Result<locks::Message> decoded = locks::decode_message(message.payload);
+    if (!decoded) {
+        swim_.count_rejected(swim::RejectReason::Body);
+        return true;
+    }
     follow_leadership(now);
     dispatch(now, {decoded->from, message.from}, decoded->seq, std::move(decoded->body));
     return true;
 }
 
-void LockDriver::submit(TimePoint now, RequestId id, const locks::Request& request, bool joined) {
+void LockDriver::submit(TimePoint now, RequestId id, const locks::Request& request, Effects&) {
     const bool is_valid =
         std::visit([](const auto& each) { return locks::validate(each).empty(); }, request);
+    // A node that has not joined cannot tell whether there are voters.
     if (is_valid && !has_quorum_mode() && !std::holds_alternative<locks::Cancel>(request) &&
-        (joined || !election_.may_use_voters())) {
+        (joins_.has_joined() || !election_.may_use_voters())) {
         locks::Reply& reply = replies_.emplace_back();
         reply.request = id;
         reply.reason = locks::Reason::NoVoters;
@@ -93,7 +99,7 @@ void LockDriver::submit(TimePoint now, RequestId id, const locks::Request& reque
     relay_->submit(now, id, request);
 }
 
-void LockDriver::poll(TimePoint now, Effects& effects) {
+void LockDriver::poll(TimePoint now, const std::vector<Bytes>&, Effects& effects) {
     follow_leadership(now);
     if (server_)
         run_server(now);

@@ -1,4 +1,4 @@
-#include "agent/controllers/http_frontend.h"
+#include "agent/runtime/listeners/http_frontend.h"
 
 #include <algorithm>
 #include <filesystem>

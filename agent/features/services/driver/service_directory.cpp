@@ -1,14 +1,15 @@
-#include "agent/core/node/service_directory.h"
+#include "agent/features/services/driver/service_directory.h"
 
 #include <algorithm>
 #include <utility>
+
+#include "agent/core/node/join_coordinator.h"
 
 namespace muster {
 
 using services::Published;
 
-void ServiceDirectory::poll(TimePoint now, bool has_joined, const std::vector<Bytes>& touched,
-                            const Effects& effects) {
+void ServiceDirectory::poll(TimePoint now, const std::vector<Bytes>& touched, Effects& effects) {
     for (const MemberEvent& event : effects.events)
         if (event.kind == MemberEvent::Kind::Update && has_section(event.name))
             remember_instances(event);
@@ -17,7 +18,7 @@ void ServiceDirectory::poll(TimePoint now, bool has_joined, const std::vector<By
     for (const data::Change& change : effects.data_changes)
         update(change.member);
 
-    if (has_joined && loading_until_ == never)
+    if (loading_until_ == never && joins_.serves_view())
         loading_until_ = now + loading_time;
     if (!is_loading_ || now < loading_until_)
         return;
@@ -65,6 +66,28 @@ void ServiceDirectory::update(const Bytes& member) {
     const data::Document& document = *documents_.find(member);
     known = std::make_shared<const Published>(known ? known->updated(document)
                                                     : Published().updated(document));
+}
+
+services::Host host_of(const MemberView& view) {
+    return {view.name,      view.endpoint, view.tags,
+            view.status,    view.suspect,  view.held_until.has_value(),
+            view.published, view.gone_at,  view.self};
+}
+
+std::vector<services::Host> hosts_of(const Node& node) {
+    std::vector<MemberView> views;
+    node.members(views);
+    std::vector<services::Host> all(views.size());
+    std::transform(views.begin(), views.end(), all.begin(), host_of);
+    return all;
+}
+
+services::MembershipState membership_state(const Node& node) {
+    return {.index = node.index(),
+            .connectivity = node.connectivity(),
+            .settled_before = node.failures_settled_before(),
+            .has_joined = node.has_joined(),
+            .is_loading = node.feature<ServiceDirectory>().is_loading()};
 }
 
 }  // namespace muster

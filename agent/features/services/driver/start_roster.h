@@ -3,10 +3,18 @@
 
 #include <vector>
 
+#include "agent/core/cluster/tags/muster_tag.h"
 #include "agent/core/node/node.h"
 #include "agent/features/services/roster.h"
 
 namespace muster {
+
+// Returns the tags to announce at start: the live tags, overridden by the configured ones and
+// without those that `instances` use. Returns only the configured tags if both together leave no
+// room for `muster_tag` and the instances.
+cluster::Tags tags_at_start(const cluster::Tags& configured, const cluster::Tags& live,
+                            BytesView muster_tag = cluster::plain_muster_tag,
+                            const std::vector<cluster::ServiceTag>& instances = {});
 
 // Returns the roster of `offers`. They keep the tags and slots of the previous run, unless those
 // tags no longer fit. After a leave, they also give up tags to make room for extra instances.

@@ -7,10 +7,10 @@
 #include <cstddef>
 
 #include "agent/agent.h"
-#include "agent/controllers/command_socket.h"
 #include "agent/frontends/api/server/server.h"
 #include "agent/frontends/http/server.h"
 #include "agent/runtime/event_loop.h"
+#include "agent/runtime/listeners/command_socket.h"
 #include "agent/runtime/notice_log.h"
 #include "agent/runtime/route_monitor.h"
 

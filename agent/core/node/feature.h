@@ -1,0 +1,76 @@
+// Feature is the one way in which locks, member data and services take part in a node. A feature
+// overrides only what it needs. Node calls the features in the order of features.cpp. Pure.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "agent/core/node/effects.h"
+#include "agent/core/node/snapshot.h"
+#include "swim/wire/stream.h"
+
+namespace muster {
+
+namespace swim {
+class Swim;
+}
+namespace cluster {
+class Cluster;
+}
+class ElectionDriver;
+class JoinCoordinator;
+class LocalMetadata;
+struct MemberView;
+
+// The parts of the node that a feature may use. They outlive it.
+struct Core {
+    const Bytes& name;
+    swim::Swim& swim;
+    cluster::Cluster& cluster;
+    ElectionDriver& election;
+    LocalMetadata& metadata;
+    const JoinCoordinator& joins;
+};
+
+class Feature {
+public:
+    virtual ~Feature() = default;
+
+    // ---- its messages: each method returns false if the message is not for this feature ----
+
+    virtual bool receive(TimePoint, const swim::UserMessage&) { return false; }
+    virtual bool receive_stream(TimePoint, swim::StreamId, const swim::StreamMessage&, Effects&) {
+        return false;
+    }
+    virtual bool stream_failed(TimePoint, swim::StreamId, const std::string&) { return false; }
+
+    // ---- its part of the tags ----
+
+    using Fits = std::function<bool(const cluster::Tags&)>;
+    // Returns an error if the user's tags would leave no room for the feature's.
+    virtual Result<void> check_tags(const cluster::Tags&) const { return {}; }
+    // Called before the user's tags are announced: at the start, and when they have been replaced.
+    virtual void on_tags_changed(TimePoint) {}
+    // Returns true if the feature has just changed its tags, so that the node announces them.
+    virtual bool update_tags(TimePoint) { return false; }
+    // Adds the feature's tags, as far as they fit.
+    virtual void add_tags(cluster::Tags&, const Fits&) const {}
+
+    // ---- its deadline ----
+
+    // Called at the end of every input, with the names of the members that it changed or erased.
+    virtual void poll(TimePoint, const std::vector<Bytes>&, Effects&) {}
+    virtual TimePoint next_deadline() const = 0;
+
+    // ---- its snapshot, and what it shows ----
+
+    virtual void start(const Snapshot&, Effects&) const {}  // reports what could not be restored
+    // Called at the start with the members that the node has restored.
+    virtual void restore(TimePoint, const std::vector<cluster::SavedMember>&) {}
+    virtual void save(Snapshot&) const {}
+    virtual void describe(MemberView&) const {}
+    virtual void check() const {}  // aborts if an invariant is broken
+};
+
+}  // namespace muster

@@ -1,0 +1,39 @@
+#include "agent/core/node/features.h"
+
+#include "agent/features/data/driver/data_driver.h"
+#include "agent/features/locks/driver/lock_driver.h"
+#include "agent/features/services/driver/publication.h"
+#include "agent/features/services/driver/service_directory.h"
+#include "agent/features/services/driver/start_roster.h"
+
+namespace muster {
+
+// An instance replaces a live tag with the same name.
+cluster::Tags Features::initial_tags(const NodeConfig& config) {
+    return tags_at_start(
+        config.tags,
+        cluster::without_keys(config.snapshot.live_tags, services::reserved_names(config.services)),
+        ElectionDriver::longest_muster_tag(config.election),
+        roster_at_start(config, config.services).tagged());
+}
+
+template <class Added, class... Arguments>
+Added& Features::add(Arguments&&... arguments) {
+    auto feature = std::make_unique<Added>(std::forward<Arguments>(arguments)...);
+    std::get<Added*>(by_type_) = feature.get();
+    all_.push_back(std::move(feature));
+    return get<Added>();
+}
+
+// Each feature salts the seed, so that its random numbers affect no other draw.
+Features::Features(NodeConfig& config, const Core& core) {
+    add<LockDriver>(core, config.seed ^ 0x6C6F636BU);
+    const Publication& own = add<Publication>(core, config);
+    const DataDriver& documents = add<DataDriver>(
+        core, config.data.max_cluster_size, own.publisher(), Random(config.seed ^ 0x64617461U));
+    add<ServiceDirectory>(core, documents);
+}
+
+Features::~Features() = default;
+
+}  // namespace muster

@@ -1,0 +1,73 @@
+// Assembles a node's features. This header and its source are the only files of the core that
+// include a feature. The structs are the features' parts of the node's own structs. Pure.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <tuple>
+#include <vector>
+
+#include "agent/features/data/document.h"
+#include "agent/features/locks/request.h"
+#include "agent/features/services/instance.h"
+#include "agent/features/services/saved_state.h"
+
+namespace muster {
+
+struct FeatureConfig {
+    // The instances in the first alive message. They must fit together with the tags.
+    std::vector<services::Offer> services = {};
+    bool extra_instances = false;  // see services::Room
+    data::Config data = {};
+};
+
+struct FeatureEffects {
+    std::vector<data::Change> data_changes;  // at most one for each member
+    std::vector<locks::Reply> lock_replies;  // replies to LockDriver::submit()
+};
+
+struct FeatureSnapshot {
+    std::optional<std::uint8_t> service_counter = {};  // see services::Announcer::counter()
+    // The node's owner runs the checks, so it sets and reads this. It is nullopt if an older
+    // version wrote the snapshot.
+    std::optional<services::SavedState> checks = {};
+    Bytes roster = {};  // see services::Roster::save()
+};
+
+struct FeatureView {
+    // The document that the member announces, or null. It stays while the member is listed.
+    const data::Document* data = nullptr;
+    std::shared_ptr<const services::Published> published = {};  // null without a service section
+};
+
+struct Core;
+struct NodeConfig;
+class Feature;
+class DataDriver;
+class LockDriver;
+class Publication;
+class ServiceDirectory;
+
+class Features {
+public:
+    // Returns the user's tags for the start, which leave room for the features' tags.
+    static cluster::Tags initial_tags(const NodeConfig& config);
+
+    Features(NodeConfig& config, const Core& core);
+    ~Features();
+
+    template <class Wanted>
+    Wanted& get() const {
+        return *std::get<Wanted*>(by_type_);
+    }
+    const std::vector<std::unique_ptr<Feature>>& all() const { return all_; }
+
+private:
+    template <class Added, class... Arguments>
+    Added& add(Arguments&&... arguments);
+
+    std::vector<std::unique_ptr<Feature>> all_;
+    std::tuple<LockDriver*, Publication*, DataDriver*, ServiceDirectory*> by_type_;
+};
+
+}  // namespace muster

@@ -1,0 +1,105 @@
+#include "agent/features/diagnostics/election_findings.h"
+
+#include "agent/platform/format/escape.h"
+
+namespace muster::diagnostics {
+namespace {
+
+void check_missing_voters(const ElectionFacts& facts, Report& out) {
+    if (!facts.reduced_quorum)
+        return;
+    const ElectionFacts::ReducedQuorum& found = *facts.reduced_quorum;
+    const std::size_t reachable = found.voters - found.missing_voters.size();
+    out.add(
+        {format::pluralize(found.missing_voters.size(), "voter is", "voters are") + " unreachable" +
+             (reachable == found.needed ? ": one more failure loses the quorum" : ""),
+         std::to_string(reachable) + " of " + format::pluralize(found.voters, "voter", "voters") +
+             " reachable, " + std::to_string(found.needed) + " needed; degraded since " +
+             found.since + "; unreachable: " + format::join(found.missing_voters),
+         "start each one, or run muster doctor there if it is running; if one is gone permanently, "
+         "run "
+         "muster voters replace OLD NEW on the leader"});
+}
+
+void check_leader(const ElectionFacts& facts, Report& out) {
+    if (!facts.no_leader)
+        return;
+    const ElectionFacts::NoLeader& found = *facts.no_leader;
+    if (found.awaiting_bootstrap) {
+        out.add({"there is no leader: the voter set is not bootstrapped",
+                 found.reason + " (since " + found.since + ")",
+                 facts.voter_count.configured == 1 && facts.is_alone
+                     ? "start a seed, or remove `join` on this host and restart musterd"
+                     : "start every voter with --voter and the same --expect; they bootstrap once "
+                       "all of "
+                       "them have joined"});
+        return;
+    }
+    if (found.missing_voters.empty()) {
+        out.add({"this agent finds no leader", found.reason + " (since " + found.since + ")",
+                 "see \"There is no leader\" in docs/guides/troubleshoot.md; check that UDP passes "
+                 "between this host and the voters, and run muster doctor on "
+                 "each voter"});
+        return;
+    }
+    if (2 * found.missing_voters.size() < found.voters) {
+        out.add({"no leader can be elected: no reachable voter may lead",
+                 found.reason + "; unreachable: " + format::join(found.missing_voters),
+                 "start an unreachable voter that has a priority above 0"});
+        return;
+    }
+    out.add({"no leader can be elected: too many voters are unreachable",
+             "no election possible since " + found.since + "; " +
+                 std::to_string(found.missing_voters.size()) + " of " +
+                 format::pluralize(found.voters, "voter", "voters") +
+                 " unreachable: " + format::join(found.missing_voters),
+             "check this host's network, and start them with their data directories; if a majority "
+             "is gone permanently, see muster voters recover in docs/guides/maintain.md"});
+}
+
+void check_voter_count(const ElectionFacts& facts, Report& out) {
+    const ElectionFacts::VoterCount& count = facts.voter_count;
+    const std::size_t wanted = std::max(count.target, count.configured);
+    if (count.actual == 0 || count.actual >= wanted)
+        return;
+    const bool is_target = count.target == wanted;
+    out.add(
+        {"there are fewer voters than configured",
+         "the cluster has " + format::pluralize(count.actual, "voter", "voters") +
+             (is_target ? ", but its target is " : ", but this agent expects ") +
+             std::to_string(wanted),
+         std::string(
+             "start spares with --voter, and run muster voters add NAME on the leader; or lower ") +
+             (is_target ? "the target with muster voters target"
+                        : "`expect` or shorten `election.voters`, and restart musterd")});
+}
+
+void check_stranded_commands(const ElectionFacts& facts, Report& out) {
+    for (const ElectionFacts::StrandedCommand& command : facts.stranded_commands) {
+        out.add({"the command " + command.name + " is running nowhere",
+                 "it is waiting on " + command.standby + ", but the leader " + command.leader +
+                     " does not run it",
+                 "start it on " + command.leader + ", or run muster leader transfer " +
+                     command.standby + " there, which also moves the leader's other commands"});
+    }
+}
+
+void check_voter_clusters(const ElectionFacts& facts, Report& out) {
+    for (const std::string& other : facts.other_clusters) {
+        out.add({"the members have more than one voter set", "found " + other,
+                 "choose the cluster to keep, and on each voter of the others run muster leader "
+                 "reset"});
+    }
+}
+
+}  // namespace
+
+void diagnose(const ElectionFacts& facts, Report& out) {
+    check_leader(facts, out);
+    check_missing_voters(facts, out);
+    check_voter_count(facts, out);
+    check_stranded_commands(facts, out);
+    check_voter_clusters(facts, out);
+}
+
+}  // namespace muster::diagnostics

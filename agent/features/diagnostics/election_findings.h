@@ -1,0 +1,46 @@
+// The rules of `muster doctor` that concern the leader and the voters. Pure.
+#pragma once
+
+#include "agent/features/diagnostics/report.h"
+
+namespace muster::diagnostics {
+
+struct ElectionFacts {
+    // No leader can be elected.
+    struct NoLeader {
+        std::string since;
+        std::vector<std::string> missing_voters;  // empty unless they are the cause
+        std::size_t voters = 0;
+        std::string reason;
+        bool awaiting_bootstrap = false;
+    };
+    std::optional<NoLeader> no_leader;
+    // A leader can be elected, but a voter is missing.
+    struct ReducedQuorum {
+        std::string since;
+        std::vector<std::string> missing_voters;
+        std::size_t voters = 0;
+        std::size_t needed = 0;
+    };
+    std::optional<ReducedQuorum> reduced_quorum;
+    // Each is 0 if it is unknown.
+    struct VoterCount {
+        std::size_t actual = 0;
+        std::size_t target = 0;
+        std::size_t configured = 0;  // on this agent
+    };
+    VoterCount voter_count;
+    // A command that has a standby, but that the leader does not run.
+    struct StrandedCommand {
+        std::string name;
+        std::string standby;  // the voter on which it waits
+        std::string leader;
+    };
+    std::vector<StrandedCommand> stranded_commands;
+    std::vector<std::string> other_clusters;  // the leader or ID of each foreign voter set
+    bool is_alone = false;                    // no other member is present
+};
+
+void diagnose(const ElectionFacts& facts, Report& out);
+
+}  // namespace muster::diagnostics

@@ -1,0 +1,81 @@
+#include "agent/features/diagnostics/hook_findings.h"
+
+#include "agent/platform/format/escape.h"
+
+namespace muster::diagnostics {
+namespace {
+
+void check_hooks(const HookFacts& facts, Report& out) {
+    for (const hooks::HookStatus& hook : facts.hooks) {
+        if (hook.breaker != hooks::CircuitBreaker::State::Closed) {
+            out.warn(
+                Rank::Hooks,
+                "hook " + hook.name + " keeps failing (" + hook.last_why +
+                    "): it is stopped, and its events stay queued (see `muster hooks status`)");
+            out.add({"hook " + hook.name + " is stopped because it keeps failing",
+                     hook.last_why + "; " + format::pluralize(hook.waiting, "event", "events") +
+                         " queued",
+                     "fix its command (muster hooks test " + hook.name +
+                         " shows the output); the agent retries the queued events"});
+        }
+        if (hook.dead > 0) {
+            out.warn(Rank::Hooks, "hook " + hook.name + " has " +
+                                      format::pluralize(hook.dead, "dead letter", "dead letters") +
+                                      " (see `muster hooks list --dead`)");
+            out.add({"hook " + hook.name + " has dead letters",
+                     format::pluralize(hook.dead, "event", "events") + " failed on every attempt" +
+                         (hook.last_why.empty() ? "" : "; last error: " + hook.last_why),
+                     "list them with muster hooks list --dead " + hook.name +
+                         ", fix the hook, then run muster hooks replay " + hook.name + " --all"});
+        }
+        if (hook.unreported > 0) {
+            out.add({"hook " + hook.name + " has missed events",
+                     format::pluralize(hook.unreported, "event", "events") +
+                         " dropped because its queue was full",
+                     "make the hook faster, or raise its `concurrency` or `queue` setting"});
+        }
+    }
+}
+
+void check_hook_conditions(const HookFacts& facts, Report& out) {
+    using Only = hooks::Spec::Only;
+    for (const hooks::Spec& spec : facts.hook_specs) {
+        const std::string problem = "hook " + spec.name + " can never run";
+        if (facts.election_is_off && (spec.only == Only::Leader || spec.only == Only::Quorum)) {
+            out.add({problem, "its `only` needs the election, which is off on this agent",
+                     "change `only` or `election.mode`"});
+        } else if (facts.lacks_voters && spec.only == Only::Quorum) {
+            out.add({problem, "it needs a quorum, but this agent uses no voters",
+                     R"(add voters (musterd --voter), or set only = "majority")"});
+        }
+    }
+}
+
+// Reports events that have waited for longer than the hook's settings explain.
+void check_hook_backlogs(const HookFacts& facts, Report& out) {
+    for (std::size_t i = 0; i < std::min(facts.hooks.size(), facts.hook_specs.size()); ++i) {
+        const hooks::HookStatus& hook = facts.hooks[i];
+        const hooks::Spec& spec = facts.hook_specs[i];
+        const Duration normal =
+            spec.timeout + spec.batch + spec.debounce + hooks::max_wait_for_leader;
+        if (hook.oldest <= normal || hook.waiting <= hook.running ||
+            hook.breaker != hooks::CircuitBreaker::State::Closed) {
+            continue;
+        }
+        out.add({"hook " + hook.name + " is falling behind",
+                 format::pluralize(hook.waiting, "event", "events") + " queued, the oldest for " +
+                     rounded(hook.oldest) + "; " + std::to_string(hook.running) + " running",
+                 "see muster hooks status; repair a command that hangs or fails, or raise its "
+                 "`concurrency`"});
+    }
+}
+
+}  // namespace
+
+void diagnose(const HookFacts& facts, Report& out) {
+    check_hook_conditions(facts, out);
+    check_hook_backlogs(facts, out);
+    check_hooks(facts, out);
+}
+
+}  // namespace muster::diagnostics

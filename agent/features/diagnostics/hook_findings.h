@@ -1,0 +1,18 @@
+// The rules of `muster doctor` that concern hooks. Pure.
+#pragma once
+
+#include "agent/features/diagnostics/report.h"
+#include "agent/features/hooks/scheduler.h"
+
+namespace muster::diagnostics {
+
+struct HookFacts {
+    std::vector<hooks::HookStatus> hooks;
+    std::vector<hooks::Spec> hook_specs = {};  // in the same order
+    bool lacks_voters = false;
+    bool election_is_off = false;
+};
+
+void diagnose(const HookFacts& facts, Report& out);
+
+}  // namespace muster::diagnostics

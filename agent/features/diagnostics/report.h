@@ -1,0 +1,32 @@
+// Report collects the findings of `muster doctor` and the warnings of `muster info`. Pure.
+#pragma once
+
+#include <map>
+
+#include "agent/frontends/api/protocol/status.h"
+#include "agent/platform/format/duration.h"
+
+namespace muster::diagnostics {
+
+// The order of the warnings in `muster info`, which differs from that of the findings.
+enum class Rank : std::uint8_t { Address, Socket, Keys, Health, Partition, Disk, Hooks, Log };
+
+struct Report {
+    void add(api::Finding finding) { findings.push_back(std::move(finding)); }
+    void warn(Rank rank, std::string text) { warnings.emplace(rank, std::move(text)); }
+    std::vector<std::string> ranked_warnings() const {
+        std::vector<std::string> all;
+        for (const auto& [rank, text] : warnings)
+            all.push_back(text);
+        return all;
+    }
+
+    std::vector<api::Finding> findings;
+    std::multimap<Rank, std::string> warnings;  // equal ranks keep their order
+};
+
+inline std::string rounded(Duration time) {
+    return format::duration_to_string(std::chrono::floor<std::chrono::milliseconds>(time));
+}
+
+}  // namespace muster::diagnostics

@@ -1,0 +1,56 @@
+#include "agent/features/diagnostics/service_findings.h"
+
+#include "agent/features/services/spec.h"
+
+namespace muster::diagnostics {
+namespace {
+
+std::string advice_for_check(const ServiceFacts& facts, const api::CheckInfo& check,
+                             const std::string& name) {
+    if (check.kind == to_string(services::CheckKind::Attached))
+        return "start it with muster service run " + name;
+    if (check.kind == to_string(services::CheckKind::Ttl))
+        return "have it run muster service pass " + name + " before its ttl expires";
+    std::string advice = "start or repair the service, or correct its [[provide]] table";
+    if (facts.is_sandboxed && check.kind == to_string(services::CheckKind::Command)) {
+        advice +=
+            "; if the command works in your shell, the unit's sandbox is the likely cause: it "
+            "allows no sudo, home directories, shared /tmp or view of other users' processes (see "
+            "systemctl cat musterd, or report from outside it with check = \"ttl\")";
+    }
+    return advice;
+}
+
+}  // namespace
+
+void diagnose(const ServiceFacts& facts, Report& out) {
+    for (const api::InstanceInfo& instance : facts.instances) {
+        if (!instance.check)
+            continue;
+        const api::CheckInfo& check = *instance.check;
+        const std::string name = cluster::InstanceName{instance.service, instance.id}.to_string();
+        if (instance.endpoint().is_loopback() && !facts.advertises_loopback) {
+            out.add(
+                {"service " + name + " has a loopback address",
+                 "clients on other hosts are sent to " + instance.endpoint().to_string() +
+                     ", which is their own host",
+                 "remove its `address`; to run only the check on loopback, use `check_address`"});
+        }
+        if (check.drained) {
+            out.add({"service " + name + " is drained", "it gets no traffic",
+                     "when it is ready, run muster service undrain " + name});
+        } else if (check.up_in) {
+            out.add({"service " + name + " is still announced as down",
+                     "its check passes again, but failed recently; it is announced as up in " +
+                         rounded(*check.up_in),
+                     "if this recurs, find out why the check fails (see the agent's log)"});
+        } else if (!check.passing) {
+            const std::string last = check.output.empty() ? "failed" : check.output;
+            out.add({"service " + name + " is down on this host",
+                     check.kind + " check: " + (check.checked_ns ? last : "no result yet"),
+                     advice_for_check(facts, check, name)});
+        }
+    }
+}
+
+}  // namespace muster::diagnostics

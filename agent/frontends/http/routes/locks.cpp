@@ -1,0 +1,59 @@
+// The routes about locks and jobs.
+#include "agent/frontends/api/protocol/locks.h"
+#include "agent/frontends/http/routes.h"
+
+namespace muster::http {
+namespace {
+
+// Listing the locks takes one round trip to the leader for each page.
+constexpr Duration locks_ttl = std::chrono::seconds(1);
+// Listing the jobs may also search the history.
+constexpr Duration jobs_ttl = std::chrono::seconds(5);
+
+// A cluster that cannot have locks has none, so the list is empty and says why.
+Response locks_failure_response(const Error& error, std::string_view list) {
+    if (error.code != ErrorCode::NoVoters && error.code != ErrorCode::LocksUnsupported)
+        return error_response(unavailable, error.text);
+    return make_response(api::json_object([&](format::JsonEncoder& json) {
+        api::json_field(json, list, std::vector<api::LockInfo>());
+        json.text_field("reason", error.text);
+        json.text_field("code", api::error_code_name(error.code));
+    }));
+}
+
+// All clients share one list of all locks, so the load on the leader does not depend on the names
+// that they ask for.
+void serve_locks(Routes& routes, const api::LocksRequest& request, const Done& done) {
+    if (auto result = request.validate(); !result)
+        return done(error_response(bad_request, result.error().text));
+    const auto respond = [name = request.name, done](const Routes::Cached& cached) {
+        if (!cached)
+            return done(locks_failure_response(cached.error(), "locks"));
+        if (name.empty())
+            return done((*cached)->response<api::LocksReply>());
+        const auto& all = (*cached)->as<api::LocksReply>();
+        api::LocksReply selected;
+        std::copy_if(all.locks.begin(), all.locks.end(), std::back_inserter(selected.locks),
+                     [&name](const api::LockInfo& lock) { return lock.name == name; });
+        done(make_response(to_json(selected)));
+    };
+    routes.get(respond, routes.connections().locks, commands::locks, {}, locks_ttl);
+}
+
+void serve_jobs(Routes& routes, api::NoBody, const Done& done) {
+    const auto respond = [done](const Routes::Cached& cached) {
+        done(cached ? (*cached)->response<api::JobsReply>()
+                    : locks_failure_response(cached.error(), "jobs"));
+    };
+    routes.get(respond, routes.connections().locks, commands::jobs, {}, jobs_ttl);
+}
+
+}  // namespace
+
+void add_lock_routes(Routes& routes) {
+    routes.add<api::LocksRequest>("/v1/locks", {param("name", &api::LocksRequest::name)},
+                                  serve_locks);
+    routes.add<api::NoBody>("/v1/jobs", {}, serve_jobs);
+}
+
+}  // namespace muster::http

@@ -1,0 +1,56 @@
+// The routes about rings.
+#include "agent/frontends/api/protocol/ring.h"
+#include "agent/frontends/http/routes.h"
+
+namespace muster::http {
+namespace {
+
+// A ring status queries all agents and retries the silent ones once. Both attempts must fit in
+// ApiClient::request_timeout.
+constexpr Duration ring_status_timeout = std::chrono::seconds(2);
+constexpr Duration ring_status_ttl = std::chrono::seconds(5);
+
+// Returns what `muster ring owners` prints for one key.
+std::string owners_json(const Bytes& key, const api::RingOwnersReply& reply) {
+    return api::json_object([&](format::JsonEncoder& json) {
+        json.text_field("ring", reply.ring);
+        json.text_field("fingerprint", reply.fingerprint);
+        json.text_field("key", key);
+        json.text_list_field("owners",
+                             reply.owners.empty() ? std::vector<Bytes>() : reply.owners[0]);
+    });
+}
+
+void serve_ring(Routes& routes, const api::RingRequest& request, const Done& done) {
+    if (request.is_historical())
+        return routes.serve_past(commands::ring, request, done);
+    routes.serve_cached(routes.connections().rings, commands::ring, request, done);
+}
+
+void serve_owners(Routes& routes, const api::RingOwnersRequest& request, const Done& done) {
+    const auto respond = [key = request.keys[0], done](const Result<api::RingOwnersReply>& reply) {
+        done(reply ? make_response(owners_json(key, *reply))
+                   : failure_response(commands::ring_owners, reply.error()));
+    };
+    routes.connections().rings.call(commands::ring_owners, request, respond);
+}
+
+// This queries all agents, so the result is cached for longer and the query has a short timeout.
+void serve_ring_status(Routes& routes, api::RingStatusRequest request, const Done& done) {
+    request.timeout = ring_status_timeout;
+    routes.serve_cached(routes.connections().broadcast, commands::ring_status, request, done,
+                        ring_status_ttl);
+}
+
+}  // namespace
+
+void add_ring_routes(Routes& routes) {
+    using api::RingRequest, api::RingStatusRequest;
+    routes.add<RingRequest>(
+        "/v1/ring", {{"at", set_at<RingRequest>}, param("ring", &RingRequest::ring)}, serve_ring);
+    routes.add<RingStatusRequest>("/v1/ring/status", {param("ring", &RingStatusRequest::ring)},
+                                  serve_ring_status);
+    routes.add("/v1/ring/owners", parse_owners_query, serve_owners);
+}
+
+}  // namespace muster::http

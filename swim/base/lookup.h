@@ -1,0 +1,21 @@
+// Lookups in small collections.
+#pragma once
+
+#include <algorithm>
+#include <initializer_list>
+
+namespace muster {
+
+template <class Value, class Range>
+bool is_in(const Value& value, const Range& range) {
+    return std::find(range.begin(), range.end(), value) != range.end();
+}
+
+// Returns the name of an enumerator. `names` has their order, and they must count from 0.
+template <class Enum>
+constexpr const char* enum_name(Enum value, std::initializer_list<const char*> names) {
+    const auto index = static_cast<std::size_t>(value);
+    return index < names.size() ? names.begin()[index] : "unknown";
+}
+
+}  // namespace muster
