@@ -110,7 +110,8 @@ class ChangedLibraries(ScriptTest):
         return self.bash("mkdir -p tests/unit/{hooks,ring} && bash tests/support/asan_changed.sh list")
 
     def test_a_source_selects_the_tests_of_its_library(self) -> None:
-        self.assertEqual(self.areas("swim/wire/a.h agent/features/hooks/runner/a.cpp agent/runtime/a.cpp tests/unit/ring/a.cpp"),
+        self.assertEqual(self.areas("swim/wire/a.h agent/features/hooks/runner/a.cpp agent/runtime/a.cpp "
+                                    "tests/unit/ring/a.cpp"),
                          (0, "agent hooks ring swim\n"))
 
     def test_other_files_select_nothing(self) -> None:
