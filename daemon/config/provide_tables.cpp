@@ -95,9 +95,7 @@ Result<void> check_specs_fit(const std::vector<services::Spec>& specs, const ser
     if (added != nullptr)
         offers.push_back(added->offer(/*up=*/false));
     const services::Roster roster = services::Roster().with(std::move(offers), room);
-    if (auto result = roster.check_tags(room); !result)
-        return result;
-    return roster.check_section(room);
+    return roster.check_all(room);
 }
 
 // With `room`, it also reports each table that does not fit, which takes quadratic time.
@@ -186,9 +184,13 @@ std::vector<services::Spec> parse_provide_tables(const std::vector<ConfigTable>&
     const std::size_t earlier_errors = errors.size();
     std::vector<services::Spec> specs =
         read_provide_tables(tables, std::nullopt, environment, errors);
-    // If the tags alone do not fit, validate_settings() reports that.
-    if (check_specs_fit(specs, room) || !check_specs_fit({}, room))
+    const Result<void> fit = check_specs_fit(specs, room);
+    if (fit || specs.empty())  // validate_settings() checks the tags alone
         return specs;
+    if (check_specs_fit(specs, {{}, room.muster_tag, room.extra_instances})) {
+        errors.push_back("tag: " + fit.error().text);
+        return specs;
+    }
     errors.resize(earlier_errors);
     return read_provide_tables(tables, room, environment, errors);
 }

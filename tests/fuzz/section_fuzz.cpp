@@ -43,7 +43,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t siz
     }
 
     const Roster roster = Roster(1, input.substr(space)).with(offers, {});
-    if (!roster.section().empty() && roster.check_tags({}) && roster.check_section({}))
+    if (!roster.section().empty() && roster.check_all({}))
         MUSTER_ASSERT(Section::parse(std::make_shared<const Bytes>(roster.section())).has_value());
     return 0;
 }

@@ -337,7 +337,7 @@ Bytes Roster::health() const {
     return has_extras() ? encode_health(bits) : Bytes();
 }
 
-Result<void> Roster::check_tags(const Room& room) const {
+Result<void> Roster::check_names(const Room& room) const {
     if (offers_.size() > max_instances) {
         return Error{fmt::format("a member can have at most {} instances: remove {}", max_instances,
                                  offers_.size() - max_instances)};
@@ -345,15 +345,21 @@ Result<void> Roster::check_tags(const Room& room) const {
     for (const auto& [key, value] : reserved_names(offers_))
         if (room.tags.contains(key))
             return reserved_name_error(key);
+    return {};
+}
+
+Result<void> Roster::check_tags(const Room& room) const {
+    if (auto names = check_names(room); !names)
+        return names;
     Result<void> result = check_room(room.tags, tagged(), room.muster_tag);
     if (!result && check_room(room.tags, {}, room.muster_tag))
         return Error{result.error().text + advice_on_room(room)};
     return result;
 }
 
-Result<void> Roster::check_section(const Room& room) const {
-    if (section_.empty())
-        return {};
+Result<void> Roster::check_all(const Room& room) const {
+    if (section_.empty() || !check_names(room))
+        return check_tags(room);
     if (auto size = data::check_size(section_.size()); !size)
         return size;
     if (room.tags.contains(data::tag_name)) {

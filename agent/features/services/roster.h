@@ -43,11 +43,12 @@ public:
     // are up there, even if they do not fit. Returns nullopt if there are none. Extra instances are
     // not replaced, because their slots change with their endpoints.
     std::optional<Roster> interim(const Roster& announced) const;
-    // Returns an error if there are too many instances, or their tags do not fit.
+    // Returns an error if there are too many instances, or a user's tag has the name of one.
+    Result<void> check_names(const Room& room) const;
+    // Likewise, and if their tags do not fit.
     Result<void> check_tags(const Room& room) const;
-    // Returns an error if section() is too large, or needs the tag `muster.data` and that does not
-    // fit.
-    Result<void> check_section(const Room& room) const;
+    // Likewise, and if section() is too large or the tag `muster.data` does not fit with them.
+    Result<void> check_all(const Room& room) const;
 
     const std::vector<Offer>& offers() const { return offers_; }  // sorted by name
     std::vector<ServiceTag> tagged() const;

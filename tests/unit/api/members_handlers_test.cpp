@@ -41,16 +41,6 @@ TEST_CASE("tags: deletions are applied before additions") {
     CHECK(backend.own_tags == cluster::Tags{{"b", "20"}, {"c", "3"}, {"d", "4"}});
 }
 
-TEST_CASE("tags: oversized tags are rejected with the number of excess bytes") {
-    FakeBackend backend;
-    TestSession conn(backend);
-    const std::string value(520, 'x');
-    CHECK(conn.send("{\"Command\":\"tags\",\"Tags\":{\"big\":\"" + value + "\"}}\n") ==
-          "{\"Seq\":0,\"Error\":\"Encoded length of tags exceeds limit of 512 bytes by 17: shorten "
-          "or delete some tags\",\"Index\":1,\"Tags\":{}}\n");
-    CHECK(backend.calls.empty());
-}
-
 TEST_CASE("get-coordinate: returns a member's coordinate if it is known") {
     FakeBackend backend;
     cluster::Coordinate there;

@@ -53,9 +53,9 @@ TEST_CASE("services and pick: V5, an agent that has not joined returns an error"
 TEST_CASE("service commands: invalid fields are rejected") {
     const auto [command, fields, error] = GENERATE(table<const char*, const char*, const char*>({
         {"services", R"("Name":"a b")", "invalid service name"},
-        {"pick", R"("Name":"a","By":"fastest")", "field By"},
+        {"pick", R"("Name":"a","By":"fastest")", "'by' must be"},
         {"pick", R"("Name":"a","By":"random","Key":"k")", "cannot be combined"},
-        {"pick", R"("Name":"a","N":65536)", "field N"},
+        {"pick", R"("Name":"a","N":65536)", "'n' must be"},
         {"service-attach", R"("Name":"a","Port":65536)", "field Port"},
         {"service-attach", R"("Name":"a","Port":1,"Weight":101)", "field Weight"},
         {"service-report", R"("Name":"a","ID":"-","Up":true)", "invalid instance ID"},

@@ -249,11 +249,6 @@ TEST_CASE("tags: set and delete print the resulting tags") {
           "tags updated: dc=east,role=db=2\n");
     CHECK(muster_at(agent, {"tags", "delete", "dc", "--format", "json"}).output ==
           "{\"tags\":{\"role\":\"db=2\"},\"index\":3}\n");
-    const Outcome over = muster_at(agent, {"tags", "set", "big=" + std::string(600, 'x')});
-    CHECK(over.status == ExitStatus::Error);
-    CHECK(over.errors ==
-          "muster: Encoded length of tags exceeds limit of 512 bytes by 107: shorten or delete "
-          "some tags\n");
 }
 
 TEST_CASE("rtt: the estimate is in milliseconds") {

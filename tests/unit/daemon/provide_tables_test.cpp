@@ -95,9 +95,11 @@ TEST_CASE("Provide tables: an error names the file, the line and the key") {
         {web + "checks = [{id = 'a'}, {id = 'a'}]", "id: another check of this instance has"},
         {web + "checks = [{}, {}, {}, {}, {}, {}, {}, {}, {}]", "at most 8 checks"},
         {web + web, "m.toml:5: provide 'web': name: duplicate instance (first declared at line 1"},
-        {web + "[tag]\n'svc.web' = '1'", "m.toml:2: provide 'web': name: the tag 'svc.web' cannot"},
+        {web + "[tag]\n'svc.web' = '1'", "tag: the tag 'svc.web' cannot"},
         {web + "[tag]\na = '" + std::string(470, 'x') + "'",
-         "m.toml:2: provide 'web': name: Encoded length of tags exceeds limit of 512 bytes by "},
+         "tag: Encoded length of tags exceeds limit of 512 bytes by 4:"},
+        {web + "[tag]\na = '" + std::string(570, 'x') + "'",
+         "tag: Encoded length of tags exceeds limit of 512 bytes by 104:"},
     }));
     const LoadedConfig config = load_provides(file);
     REQUIRE(config.errors.size() == 1);

@@ -102,7 +102,7 @@ TEST_CASE("Roster: it accepts exactly the tags that fit beside all health bits")
         const Room room{{{"fill", Bytes(size, 'x')}}, "1"};
         cluster::Tags all = room.tags;
         all.emplace(data::tag_name, Bytes(data::tag_base_size + max_health_size, 'x'));
-        CHECK(roster.check_section(room).has_value() ==
+        CHECK(roster.check_all(room).has_value() ==
               check_room(all, roster.tagged(), "1").has_value());
     }
 }
@@ -135,7 +135,7 @@ TEST_CASE("Roster: registered instances do not lock attached ones out") {
              {roster, roster.with(attached, {}), Roster(2, roster.save()).with(all, {})}) {
             CHECK(each.is_extra({"web", "9"}));
             CHECK(each.check_tags({}));
-            CHECK(each.check_section({}));
+            CHECK(each.check_all({}));
         }
     }
 }
@@ -147,7 +147,7 @@ TEST_CASE("Roster: a service keeps one tag through blue-green deploys on a full 
             offers.push_back({{{"other" + std::to_string(i)}, 80}});
         const Room room{.extra_instances = true};
         roster = roster.with(std::move(offers), room);
-        CHECK(roster.check_section(room));
+        CHECK(roster.check_all(room));
     };
     Offer active{{{"api", "blue"}, 80, true}};
     Offer standby{{{"api", "green"}, 81, true}};

@@ -23,7 +23,7 @@ Result<void> Publication::validate(const cluster::Tags& tags, const Offers& inst
     const services::Roster& current = announcer_.wanted();
     const services::Room room = room_with(tags);
     const services::Roster next = current.with(instances, room);
-    if (auto result = next.check_tags(room); !result)
+    if (auto result = next.check_names(room); !result)
         return result;
     if (next.section().size() > current.section().size()) {
         if (auto size = data::check_size(next.section().size() + publisher_.values_size()); !size)
@@ -37,22 +37,20 @@ Result<void> Publication::validate(const cluster::Tags& tags, const Offers& inst
     });
     // A document that is already unpublished must not block the instances with tags.
     const bool is_unpublished = has_document(current) && !check_data_tag(metadata_.tags(), current);
-    if (!has_document(next) || (is_unpublished && !adds_extra))
-        return {};
-    return check_data_tag(tags, next);
+    const bool needs_data_tag = has_document(next) && (!is_unpublished || adds_extra);
+    return needs_data_tag ? check_data_tag(tags, next) : next.check_tags(room);
 }
 
 // Returns an error if the tag of a document could not be announced with these tags and instances.
 Result<void> Publication::check_data_tag(cluster::Tags tags, const services::Roster& roster) const {
     if (!roster.section().empty())
-        return roster.check_section(room_with(tags));
+        return roster.check_all(room_with(tags));
     if (!tags.emplace(data::tag_name, Bytes(data::tag_base_size, '0')).second) {
         return Error{
             "member data needs the tag 'muster.data', so it cannot also be set by hand: use a "
             "different name for your tag"};
     }
-    if (auto room = services::check_room(tags, roster.tagged(), metadata_.longest_muster_tag());
-        !room) {
+    if (auto room = roster.check_tags(room_with(tags)); !room) {
         return Error{"there is no room for the tag 'muster.data', which announces member data. " +
                      room.error().text};
     }

@@ -41,7 +41,7 @@ services::Roster roster_at_start(const NodeConfig& config,
     room.tags = cluster::without_keys(room.tags, services::reserved_names(offers));
     services::Roster kept =
         services::Roster(config.seed, saved_roster(config.snapshot)).with(offers, room);
-    if (kept.check_tags(room) && (!config.snapshot.left || kept.check_section(room)))
+    if (config.snapshot.left ? kept.check_all(room) : kept.check_tags(room))
         return kept;
     return services::Roster(config.seed).with(offers, room);
 }

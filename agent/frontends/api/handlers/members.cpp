@@ -117,10 +117,8 @@ void set_tags(MemberBackend& members, const TagsRequest& request, const Call<Tag
         tags.erase(key);
     for (const auto& [key, value] : request.set)
         tags[key] = value;
-    if (const Result<Bytes> encoded = cluster::encode_tags(tags); !encoded) {
-        return call.caller().extended() ? call.fail(encoded.error())
-                                        : call.fail(errors::tags_too_large);
-    }
+    if (!call.caller().extended() && !cluster::encode_tags(tags))
+        return call.fail(errors::tags_too_large);
     members.set_tags(tags, call.then([&members, call](const Result<void>& outcome) {
         call.reply(current_tags(members), outcome);
     }));

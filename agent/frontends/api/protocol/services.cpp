@@ -155,13 +155,11 @@ Result<void> PickRequest::validate() const {
     if (auto result = check_instance_name(name, {}); !result)
         return result;
     if (!by.empty() && by != "round-robin" && by != "random" && by != "nearest")
-        return Error{"field By: expected round-robin, random or nearest"};
+        return Error{"'by' must be round-robin, random or nearest"};
     if (!by.empty() && key)
-        return Error{"the fields By and Key cannot be combined"};
-    if (count > max_picks) {
-        return Error{"field N: at most " + std::to_string(max_picks) +
-                     " instances can be requested, got " + std::to_string(count)};
-    }
+        return Error{"'by' and 'key' cannot be combined"};
+    if (count > max_picks)
+        return Error{"'n' must be at most " + std::to_string(max_picks) + " instances"};
     return check_filter_sizes(*this);
 }
 
