@@ -12,6 +12,7 @@ add_subdirectory(features/diagnostics)
 add_subdirectory(features/events)
 add_subdirectory(features/history)
 add_subdirectory(features/hooks)
+add_subdirectory(features/hosts)
 add_subdirectory(features/locks)
 add_subdirectory(features/services)
 add_subdirectory(storage/journal)
@@ -30,6 +31,7 @@ add_library(muster_agent STATIC
     controllers/config_reloader.cpp
     controllers/data_controller.cpp
     controllers/history_controller.cpp
+    controllers/host_controller.cpp
     controllers/leader_controller.cpp
     controllers/lock_controller.cpp
     controllers/member_controller.cpp
@@ -50,6 +52,8 @@ add_library(muster_agent STATIC
     runtime/health_monitor.cpp
     runtime/heap_trimmer.cpp
     runtime/hook_context.cpp
+    runtime/host_list_writer.cpp
+    runtime/join_command.cpp
     runtime/keyring_updater.cpp
     runtime/listeners/command_socket.cpp
     runtime/listeners/http_frontend.cpp

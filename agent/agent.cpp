@@ -7,6 +7,7 @@
 #include "agent/controllers/data_controller.h"
 #include "agent/controllers/history_controller.h"
 #include "agent/controllers/hook_controller.h"
+#include "agent/controllers/host_controller.h"
 #include "agent/controllers/leader_controller.h"
 #include "agent/controllers/lock_controller.h"
 #include "agent/controllers/member_controller.h"
@@ -37,6 +38,7 @@
 #include "agent/runtime/saved_checks.h"
 #include "agent/runtime/service_monitor.h"
 #include "agent/runtime/shutdown.h"
+#include "swim/wire/digest.h"
 
 namespace muster {
 
@@ -44,6 +46,33 @@ namespace {
 
 // A member that was known before a restart and has not returned within this time counts as gone.
 constexpr Duration settling_time = std::chrono::seconds(10);
+
+// An enrolled agent without a keyring must not fall back to plaintext while it waits for the host
+// list. It gets a key that no other host has.
+swim::Keyring take_first_keys(AgentConfig& config) {
+    swim::Keyring ring = std::exchange(config.keyring, {});
+    if (ring.empty() && config.node.identity) {
+        Bytes key(swim::max_key_size, '\0');
+        os::fill_random(key.data(), key.size());
+        (void)ring.install(*swim::Key::from_bytes(key));
+    }
+    return ring;
+}
+
+Discovery::Seeds seeds_of(const AgentConfig& config) {
+    const auto& identity = config.node.identity;
+    return {config.seeds, config.join_command,
+            identity ? identity->seeds : std::vector<Endpoint>()};
+}
+
+std::vector<Bytes> seed_sources_of(const AgentConfig& config) {
+    std::vector<Bytes> sources = config.seeds;
+    if (!config.discover.empty())
+        sources.push_back("discover " + config.discover);
+    if (!config.join_command.empty())  // hashed, because its arguments may hold a secret
+        sources.push_back(swim::sha256({format::join(config.join_command, " ")}));
+    return sources;
+}
 
 }  // namespace
 
@@ -81,9 +110,9 @@ struct Agent::Impl {
     HeapTrimmer heap;
     NodeDriver driver{loop, [this](Effects effects) { perform(std::move(effects)); }};
     swim::Seal seal{config.label, config.verify};
-    KeyringUpdater keyring{loop.io(), seal, std::exchange(config.keyring, {}), config.keyring_file,
+    KeyringUpdater keyring{loop.io(), seal, take_first_keys(config), config.keyring_file,
                            config.data_dir};
-    Discovery discovery{loop, driver, log, notices, config.seeds};
+    Discovery discovery{loop, driver, log, notices, seeds_of(config)};
     GossipTransport transport{loop, driver, notices, seal, config.node.swim.tcp_timeout, discovery};
 
     store::Snapshotter snapshotter{loop.clock(), loop.poster(), notices.writer(),
@@ -96,6 +125,7 @@ struct Agent::Impl {
     LossReporter losses{loop.clock(), log, journal, dispatcher};
     EventRecorder recorder{driver, log, notices, journal, bus};
     DataWriter data_writer{loop, driver};
+    HostListWriter host_list{loop, driver};
     HealthMonitor health{loop, driver, recorder, log, journal, transport};
     ServiceMonitor checks{loop, driver, snapshotter, notices.writer(), os::random_number()};
     RouteMonitor routes{loop, driver};
@@ -103,6 +133,7 @@ struct Agent::Impl {
 
     MemberController members{loop, driver, discovery, shutdown, snapshotter, barrier};
     DataController member_data{loop, driver, data_writer};
+    HostController hosts{loop, driver, host_list};
     MessagingController messaging{loop, driver, keyring, barrier, config.event_limits};
     RingController rings{loop, driver, snapshotter, bus, log};
     LeaderController leader{loop, driver, log, notices, health};
@@ -136,10 +167,10 @@ struct Agent::Impl {
                              losses.log(),
                              config.api,
                              reloader,
-                             {&leader, &lock_relay, &member_data, &instances, &hooks}}};
-    api::Backend backend{members,    messaging,   rings,        leader, history,
-                         hooks,      reloader,    status,       bus,    instances,
-                         lock_relay, member_data, registrations};
+                             {&hosts, &leader, &lock_relay, &member_data, &instances, &hooks}}};
+    api::Backend backend{members,    messaging,   rings,         leader, history,
+                         hooks,      reloader,    status,        bus,    instances,
+                         lock_relay, member_data, registrations, hosts};
 
     std::optional<api::Server> server;
     HttpFrontend http{config, loop, log, notices, routes};
@@ -229,7 +260,10 @@ Result<void> Agent::Impl::create_node() {
     node.swim.advertise = discovery.address().choice().endpoint;
     node.swim.bind_port = transport.bound().port();
     node.swim.packet_overhead = seal.packet_overhead();
-    node.has_seeds = !config.seeds.empty() || !config.discover.empty();
+    node.seed_sources = seed_sources_of(config);
+    node.has_seeds = !node.seed_sources.empty() || !seeds_of(config).of_identity.empty();
+    if (auto result = host_list.open(snapshotter.directory(), config.keyring_file, node); !result)
+        return result;
     node.cluster.sends_beacons = config.http.has_value();
     // The view's index starts at the wall time in milliseconds. No run makes more changes than it
     // lasts milliseconds, so the index also rises across restarts.
@@ -326,6 +360,8 @@ void Agent::Impl::tick() {
     heap.tick(now);
     data_writer.tick(now);
     member_data.tick(now);
+    host_list.tick(now);
+    hosts.tick(now);
     lock_relay.tick(now);
     journal.tick(now);
     dispatcher.tick(now);
@@ -343,13 +379,18 @@ TimePoint Agent::Impl::next_deadline() const {
          shutdown.next_deadline(), heap.next_deadline(), snapshotter.next_deadline(),
          journal.next_deadline(), dispatcher.next_deadline(), checks.next_deadline(),
          registrations.next_deadline(), lock_relay.next_deadline(), barrier.next_deadline(),
-         data_writer.next_deadline(), member_data.next_deadline(), routes.next_deadline()});
+         data_writer.next_deadline(), member_data.next_deadline(), routes.next_deadline(),
+         host_list.next_deadline(), hosts.next_deadline()});
 }
 
 // ---- Effects ----
 
 void Agent::Impl::perform(Effects effects) {
+    if (effects.keys)
+        keyring.replace(*effects.keys);
     transport.send(effects.wire);
+    if (effects.has_new_host_list)
+        host_list.mark_dirty(loop.now());
     if (effects.election_write)
         leader.store(*std::exchange(effects.election_write, std::nullopt));
 
@@ -432,6 +473,7 @@ void Agent::Impl::stop(int code) {
     if (driver.has_node())
         snapshotter.finish(driver.node_for_snapshot());
     leader.finish();
+    host_list.finish();
     transport.close();
     if (server)
         server->flush();  // HTTP passes these replies on before it stops

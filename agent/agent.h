@@ -44,16 +44,18 @@ struct AgentConfig {
     std::optional<Endpoint> advertise;  // port 0 means the bound port; may have only a port
     bool prefer_ipv4 = false;           // with a dual-stack bind, use IPv6 only where IPv4 fails
     std::vector<std::string> seeds;     // in the syntax of agent/platform/net/seed.h
-    std::string discover;               // the cluster's name in mDNS; empty: mDNS is off
-    Bytes label;                        // empty: packets carry no label
-    swim::Keyring keyring;              // empty: gossip is not encrypted
-    std::string keyring_file;           // where key changes are saved; may be empty
-    bool keyring_was_lost = false;      // keyring_file was missing and has been created again
+    std::vector<std::string> join_command;  // prints seeds; may be empty
+    std::string discover;                   // the cluster's name in mDNS; empty: mDNS is off
+    Bytes label;                            // empty: packets carry no label
+    swim::Keyring keyring;                  // empty: gossip is not encrypted
+    std::string keyring_file;               // where key changes are saved; may be empty
+    bool keyring_was_lost = false;          // keyring_file was missing and has been created again
     swim::Verify verify;
     api::ServerConfig api;
     history::Retention retention;
-    std::optional<http::Config> http;  // nullopt: HTTP is not served
-    std::string http_socket;           // the path; empty: commands are not served over HTTP
+    std::optional<http::Config> http;       // nullopt: HTTP is not served
+    std::string http_socket;                // the path; empty: commands are not served over HTTP
+    std::vector<std::string> http_origins;  // the web origins that may post to http_socket
     dns::Config dns;
     consul::Config consul;
     registry::Config registration;

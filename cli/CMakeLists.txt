@@ -5,6 +5,11 @@ add_library(muster_cli STATIC
     commands/data.cpp
     commands/history.cpp
     commands/hooks.cpp
+    commands/hosts/admin.cpp
+    commands/hosts/enrol.cpp
+    commands/hosts/evict.cpp
+    commands/hosts/hosts.cpp
+    commands/hosts/seed_check.cpp
     commands/keys/fingerprint.cpp
     commands/keys/keygen.cpp
     commands/keys/keys.cpp
@@ -64,7 +69,7 @@ add_library(muster_cli STATIC
     table.cpp)
 target_link_libraries(muster_cli
     PUBLIC muster_api_client
-    PRIVATE muster_cli11 muster_os muster_history muster_hooks muster_lock_holder muster_nettle
+    PRIVATE muster_cli11 muster_os muster_history muster_hooks muster_lock_holder muster_hosts
         muster_http_response muster_process muster_version)
 find_path(MUSTER_MUSTACHE_INCLUDE kainjow/mustache.hpp REQUIRED)
 target_include_directories(muster_cli SYSTEM PRIVATE ${MUSTER_MUSTACHE_INCLUDE})

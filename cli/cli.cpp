@@ -7,6 +7,7 @@
 #include "cli/commands/data.h"
 #include "cli/commands/history.h"
 #include "cli/commands/hooks.h"
+#include "cli/commands/hosts/hosts.h"
 #include "cli/commands/keys/keys.h"
 #include "cli/commands/leader.h"
 #include "cli/commands/locks/locks.h"
@@ -33,7 +34,7 @@ CommandTable all_commands() {
                            add_status_commands,        add_history_commands, add_top_command,
                            add_trace_commands,         add_key_commands,     add_service_commands,
                            add_local_service_commands, add_render_command,   add_lock_commands,
-                           add_revoke_command,         add_job_commands}) {
+                           add_revoke_command,         add_job_commands,     add_host_commands}) {
         add(table);
     }
     return table;

@@ -40,6 +40,7 @@ using MusterdCommand = ConnectingCommand<&Context::connect_to_musterd>;
 // The sections of `muster --help`, in their order.
 enum class Topic : std::uint8_t {
     Members,
+    Hosts,
     Services,
     Messages,
     Rings,
@@ -58,12 +59,16 @@ struct CommandSpec {
     std::string_view details = {};  // paragraphs for the command's own help, such as exit codes
     // Null for a group, such as "ring", that only holds subcommands.
     std::unique_ptr<Command> (*make)() = nullptr;
+    std::string_view alias = {};  // another spelling of the last word, which the help omits
 
     // Returns "ring" for "ring owners", and an empty string for a top-level command.
     std::string_view parent() const {
         return name.find(' ') == std::string_view::npos ? "" : name.substr(0, name.find(' '));
     }
     std::string_view word() const { return name.substr(name.find(' ') + 1); }
+    bool is_called(std::string_view text) const {
+        return text == word() || (!alias.empty() && text == alias);
+    }
 };
 
 class CommandTable {
@@ -76,6 +81,8 @@ public:
         specs_.push_back(spec);
     }
     void add_group(const CommandSpec& spec) { specs_.push_back(spec); }
+    // Gives the command that was added last another spelling.
+    void add_alias(std::string_view word) { specs_.back().alias = word; }
 
     const std::vector<CommandSpec>& all() const { return specs_; }
 

@@ -169,7 +169,6 @@ std::string hint_for_guess(std::string_view parent, const std::string& word) {
         {"", "status", "'muster info' for this agent, or 'muster members' for the cluster"},
         {"", "health", "'muster doctor'"},
         {"", "nodes", "'muster members'"},
-        {"", "hosts", "'muster members'"},
         {"", "peers", "'muster members'"},
         {"", "list", "'muster members'"},
         {"", "logs", "'muster monitor' for the agent's log, or 'muster history' for past changes"},
@@ -219,7 +218,7 @@ public:
             app_.add_subcommand("help")->add_option("command", help_words_);
         // Declaring every command would take longer than the request to the agent.
         for (const CommandSpec& spec : table.all())
-            if (is_mentioned(spec.word()))
+            if (is_mentioned(spec.word()) || (!spec.alias.empty() && is_mentioned(spec.alias)))
                 declare(spec);
     }
 
@@ -253,6 +252,8 @@ void Parser::declare(const CommandSpec& spec) {
     Level& level = levels_.emplace_back();
     level.spec = &spec;
     level.app = parent->app->add_subcommand(std::string(spec.word()));
+    if (!spec.alias.empty())
+        level.app->alias(std::string(spec.alias));
     if (spec.make != nullptr) {
         level.command = spec.make();
         level.command->declare(level.flags);
@@ -292,7 +293,7 @@ Usage Parser::help_command() const {
     std::string name;
     for (const std::string& word : help_words_) {
         const auto is_named = [&](const CommandSpec& spec) {
-            return spec.parent() == name && spec.word() == word;
+            return spec.parent() == name && spec.is_called(word);
         };
         const auto spec = std::find_if(table_.all().begin(), table_.all().end(), is_named);
         if (spec == table_.all().end())

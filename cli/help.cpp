@@ -11,10 +11,11 @@ namespace {
 constexpr std::size_t help_width = 80;
 constexpr std::size_t description_column = 26;
 
-constexpr std::string_view topic_titles[] = {
-    "Membership", "Services",        "Events and queries",
-    "Sharding",   "Leader election", "Locks and jobs",
-    "Hooks",      "Diagnostics",     "Agent and encryption"};
+constexpr std::string_view topic_titles[] = {"Membership",     "Inviting and evicting hosts",
+                                             "Services",       "Events and queries",
+                                             "Sharding",       "Leader election",
+                                             "Locks and jobs", "Hooks",
+                                             "Diagnostics",    "Agent and encryption"};
 
 constexpr std::string_view help_summary = "Show a command's options and examples";
 

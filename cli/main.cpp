@@ -37,6 +37,12 @@ public:
         return text;
     }
     bool is_interactive() const override { return ::isatty(STDOUT_FILENO) == 1; }
+    bool confirm(std::string_view question) override {
+        char answer[16] = {};
+        return ::isatty(STDIN_FILENO) == 1 && err(question) &&
+               std::fgets(answer, sizeof answer, stdin) != nullptr &&
+               muster::format::parse_bool(answer) == true;
+    }
 
 private:
     static bool write(std::string_view text, std::FILE* file) {

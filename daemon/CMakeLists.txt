@@ -22,7 +22,6 @@ add_library(muster_daemon STATIC
     config/toml_file.cpp
     config/toml_text.cpp
     config/validate.cpp
-    directories.cpp
     import/consul_files.cpp
     import/import_consul.cpp
     import/import_output.cpp

@@ -11,12 +11,12 @@
 
 #include "agent/agent.h"
 #include "agent/platform/format/escape.h"
+#include "agent/platform/os/directories.h"
 #include "agent/platform/os/inherited.h"
 #include "agent/storage/store/keyring_file.h"
 #include "daemon/config/addresses.h"
 #include "daemon/config/files.h"
 #include "daemon/config/load.h"
-#include "daemon/directories.h"
 #include "daemon/import/import_consul.h"
 #include "daemon/import/import_serf.h"
 #include "daemon/lifecycle/shutdown_mode.h"
@@ -47,17 +47,20 @@ AgentConfig take_agent_config(Settings& settings) {
 Result<void> make_directories(const Settings& settings) {
     constexpr unsigned public_mode = 0755;
     constexpr unsigned private_mode = 0700;
-    if (auto result = make_directory(parent_of(settings.agent.api.path), public_mode, "see --api");
+    if (auto result =
+            os::make_directory(os::parent_of(settings.agent.api.path), public_mode, "see --api");
         !result) {
         return result;
     }
     if (const std::string& socket = settings.agent.http_socket; !socket.empty()) {
-        if (auto result = make_directory(parent_of(socket), public_mode, "see --http-socket");
+        if (auto result =
+                os::make_directory(os::parent_of(socket), public_mode, "see --http-socket");
             !result) {
             return result;
         }
     }
-    return make_directory(settings.agent.data_dir, private_mode, "see --data-dir and --ephemeral");
+    return os::make_directory(settings.agent.data_dir, private_mode,
+                              "see --data-dir and --ephemeral");
 }
 
 // On the first start, saves the credential's keys to the keyring file.

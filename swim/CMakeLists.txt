@@ -34,6 +34,7 @@ add_library(muster_swim STATIC
     wire/cipher.cpp
     wire/codec.cpp
     wire/crc32.cpp
+    wire/digest.cpp
     wire/fields.cpp
     wire/keyring.cpp
     wire/lzw.cpp

@@ -29,6 +29,8 @@ public:
     virtual std::optional<Departure> find_departure(BytesView /*name*/) const {
         return std::nullopt;
     }
+    // Returns false for a name that must not become a live member.
+    virtual bool admits(BytesView /*name*/) const { return true; }
 };
 
 }  // namespace muster::swim

@@ -51,9 +51,11 @@ Cause cause_of_dead(Origin origin, const Dead& dead, const Member& member) {
 
 }  // namespace
 
-Membership::Membership(const Config& config, MemberTable& table, Sender& sender,
-                       Awareness& awareness, const Slowdown& slowdown, Random& random)
+Membership::Membership(const Config& config, const Delegate& delegate, MemberTable& table,
+                       Sender& sender, Awareness& awareness, const Slowdown& slowdown,
+                       Random& random)
     : config_(config),
+      delegate_(delegate),
       table_(table),
       sender_(sender),
       awareness_(awareness),
@@ -127,6 +129,8 @@ void Membership::alive(TimePoint now, const Alive& alive, Origin origin, Output&
     if (!endpoint)
         return;
     Member* member = table_.find(alive.node);
+    if ((member == nullptr || member->is_gone()) && !delegate_.admits(alive.node))
+        return;
     if (member == nullptr) {
         if (table_.size() >= config_.max_members || alive.incarnation == 0)
             return;

@@ -18,6 +18,7 @@
 #include "swim/base/random.h"
 #include "swim/base/result.h"
 #include "swim/config.h"
+#include "swim/delegate.h"
 #include "swim/member_table.h"
 #include "swim/output.h"
 #include "swim/sender.h"
@@ -45,8 +46,8 @@ void encode_alive(const Member& member, Bytes& message);
 
 class Membership {
 public:
-    Membership(const Config& config, MemberTable& table, Sender& sender, Awareness& awareness,
-               const Slowdown& slowdown, Random& random);
+    Membership(const Config& config, const Delegate& delegate, MemberTable& table, Sender& sender,
+               Awareness& awareness, const Slowdown& slowdown, Random& random);
 
     // Broadcasts an alive message for this node with the next incarnation. Call at startup, and
     // after `meta` or `endpoint` changes. A nonzero ticket is reported when the broadcast finishes.
@@ -167,6 +168,7 @@ private:
     void update_population();
 
     const Config& config_;
+    const Delegate& delegate_;
     MemberTable& table_;
     Sender& sender_;
     Awareness& awareness_;

@@ -104,6 +104,8 @@ void PushPull::handle_request(TimePoint now, StreamId id, const Endpoint& from,
     reply.id = id;
     encode_state(remote.join, /*accuses=*/true, reply.bytes);
     out.replies.push_back(std::move(reply));
+    if (remote.nodes.empty() && remote.user_state.empty())
+        return;  // the peer only wants to see the members
     if (auto merged = merge(now, id, remote, from, /*our_join=*/false, out); !merged)
         out.rejected_states.push_back({from, merged.error().text});
 }

@@ -24,7 +24,7 @@ Swim::Swim(const Config& config, const Delegate& delegate, Random random)
       awareness_(config_.awareness_max),
       slowdown_(config_),
       sender_(config_),
-      membership_(config_, table_, sender_, awareness_, slowdown_, random_),
+      membership_(config_, delegate_, table_, sender_, awareness_, slowdown_, random_),
       pinger_(config_, membership_, sender_, slowdown_, sequences_),
       scheduler_(config_, table_, slowdown_, random_),
       push_pull_(config_, table_, membership_, delegate_, scheduler_, random_, sequences_),
@@ -203,7 +203,10 @@ void Swim::handle_ping(TimePoint now, const Endpoint& from, const Ping& ping, Ou
     message_.clear();
     encode(Ack{ping.sequence, payload_, sender_.recent().offer(now)}, message_);
     const BytesView parts[] = {message_};
-    sender_.send(source, parts, Sender::Fill::Piggyback, /*crc=*/false, out);
+    // An unknown sender may be this host's former cluster, which must not learn of its new one.
+    const bool is_unknown = !ping.source.node.empty() && table_.find(ping.source.node) == nullptr;
+    sender_.send(source, parts, is_unknown ? Sender::Fill::Bare : Sender::Fill::Piggyback,
+                 /*crc=*/false, out);
     repair_.handle_offer(now, ping.source.node, ping.have, Repair::Path::Packet, out);
 }
 

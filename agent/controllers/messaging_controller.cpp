@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "agent/core/cluster/tags/muster_tag.h"
+#include "agent/features/hosts/driver/host_driver.h"
 
 namespace muster {
 
@@ -58,7 +59,10 @@ Result<void> MessagingController::respond(cluster::QueryHandle handle, const Byt
 
 void MessagingController::keys(cluster::KeyAction action, const Bytes& key,
                                NodeDriver::Callback<cluster::KeyReport> done) {
-    if (auto result = check_key_count(action, key); !result) {
+    const Result<void> result = driver_.node().feature<HostDriver>().has_identity()
+                                    ? Error{HostDriver::key_query_refusal}
+                                    : check_key_count(action, key);
+    if (!result) {
         cluster::KeyReport failure;
         failure.error = result.error().text;
         return done(failure);

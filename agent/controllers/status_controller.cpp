@@ -13,6 +13,8 @@ namespace muster {
 
 namespace {
 
+constexpr Duration refusal_shown_for = std::chrono::minutes(5);
+
 // Returns the live members that advertise this agent's address. A failed or left member does not
 // count, because this agent may have replaced it.
 std::vector<std::string> members_at_address(const std::vector<MemberView>& members,
@@ -231,6 +233,12 @@ void StatusController::add_network_facts(diagnostics::Facts& facts) const {
     facts.alone = agent_.driver.reachability().alive <= 1;
     facts.unresolved_seeds = agent_.discovery.unresolved_seeds();
     facts.unreachable_seeds = agent_.discovery.silent_seeds(facts.alone);
+    facts.declined_seeds = agent_.discovery.declined_seeds();
+    facts.join_command_error = agent_.discovery.command_error();
+    if (const auto& refused = node.last_refused_join();
+        refused && now() < refused->at + refusal_shown_for) {
+        facts.refused_cluster = refused->from.ip_text();
+    }
     // Peers that have failed or left explain the silence.
     facts.mdns_problem = agent_.discovery.mdns_problem(/*alone=*/members.size() <= 1);
     facts.left_without_seeds = facts.alone && node.rejoin_skipped();

@@ -3,6 +3,9 @@
 #include <tuple>
 #include <utility>
 
+#include "agent/core/node/join_guard.h"
+#include "agent/features/hosts/driver/host_driver.h"
+#include "agent/platform/format/escape.h"
 #include "agent/platform/net/seed.h"
 
 namespace muster {
@@ -20,6 +23,10 @@ constexpr std::size_t pings_per_check = 3;
 bool is_ip_address(const std::string& seed) {
     const Result<net::Seed> parsed = net::parse_seed(seed, /*default_port=*/1);
     return parsed && parsed->literal;
+}
+
+bool is_declined(const RequestDone::Failure& seed) {
+    return seed.error.find(another_cluster_text) != std::string::npos;
 }
 
 // Returns the members that have not left: the live ones, and then the most recent failures.
@@ -42,16 +49,25 @@ std::vector<net::KnownMember> known_members(const std::vector<Member>& members, 
 
 }  // namespace
 
-Discovery::Discovery(EventLoop& loop, NodeDriver& driver, Log& log, NoticeLog& notices,
-                     std::vector<std::string> seeds)
-    : loop_(loop), driver_(driver), log_(log), notices_(notices), seeds_(std::move(seeds)) {}
+Discovery::Discovery(EventLoop& loop, NodeDriver& driver, Log& log, NoticeLog& notices, Seeds seeds)
+    : loop_(loop),
+      driver_(driver),
+      log_(log),
+      notices_(notices),
+      seeds_(std::move(seeds.configured)),
+      identity_seeds_(std::move(seeds.of_identity)) {
+    if (!seeds.command.empty()) {
+        command_.emplace(loop, std::move(seeds.command),
+                         [this](const auto& listed) { on_command_done(listed); });
+    }
+}
 
 Result<void> Discovery::open(const Endpoint& bound, const std::optional<Endpoint>& advertise,
                              bool prefer_ipv4) {
     address_.emplace(bound, advertise, prefer_ipv4);
     resolved_seeds_.resize(seeds_.size());
     // Seeds that are IP addresses show the route before any name server has responded.
-    std::vector<Endpoint> literals;
+    std::vector<Endpoint> literals = identity_seeds_;
     for (const std::string& seed : seeds_) {
         const Result<net::Seed> parsed = net::parse_seed(seed, bound.port());
         if (!parsed)
@@ -67,7 +83,7 @@ Result<void> Discovery::open(const Endpoint& bound, const std::optional<Endpoint
         loop_.io(),
         net::AddressFamilies{bound.is_ipv4() || dual_stack, !bound.is_ipv4(), prefer_ipv4},
         bound.port());
-    return {};
+    return command_ ? command_->open() : Result<void>();
 }
 
 void Discovery::restore_address(const Snapshot& snapshot) {
@@ -75,7 +91,7 @@ void Discovery::restore_address(const Snapshot& snapshot) {
         return;
     address_->set_members(known_members(snapshot.members, snapshot.name));
     address_->restore(snapshot.advertise,
-                      !std::all_of(seeds_.begin(), seeds_.end(), is_ip_address));
+                      command_ || !std::all_of(seeds_.begin(), seeds_.end(), is_ip_address));
 }
 
 void Discovery::start(TimePoint now, const std::string& mdns_name) {
@@ -91,6 +107,8 @@ void Discovery::start(TimePoint now, const std::string& mdns_name) {
 }
 
 std::vector<Discovery::Ping> Discovery::tick(TimePoint now) {
+    if (command_)
+        command_->tick(now);
     if (now >= partial_join_at_)
         join_seeds();
     const bool has_changed = watch_.take_due(now);
@@ -129,6 +147,10 @@ void Discovery::resolve_seeds() {
     join_due_ = true;
     if (mdns_)
         mdns_->hurry(loop_.now());
+    if (command_ && command_->start(loop_.now()))
+        awaits_command_ = true;
+    if (seeds_.empty() && (command_ || !identity_seeds_.empty()))
+        partial_join_at_ = loop_.now();
     for (std::size_t i = 0; i < seeds_.size(); ++i) {
         if (!resolving_.insert(i).second)
             continue;
@@ -173,6 +195,32 @@ void Discovery::on_seed_resolved(std::size_t position, net::Resolved seed, bool 
         partial_join_at_ = std::min(partial_join_at_, loop_.now() + slow_lookup);
 }
 
+// After a failure, the seeds of the previous run are still tried.
+void Discovery::on_command_done(const Result<std::vector<std::string>>& seeds) {
+    const auto on_resolved = [this](const std::vector<net::Resolved>& results) {
+        std::vector<Endpoint> found;
+        for (const net::Resolved& seed : results) {
+            found.insert(found.end(), seed.endpoints.begin(), seed.endpoints.end());
+            if (!seed.error.empty())
+                command_error_ = seed.seed + ": " + seed.error;
+        }
+        command_seeds_ = std::move(found);
+        join_seeds();
+    };
+    command_error_ = seeds ? "" : seeds.error().text;
+    if (seeds && seeds->empty())
+        command_error_ = "the command printed no seeds";
+    if (!command_error_.empty()) {
+        awaits_command_ = false;
+        notices_.write({Notice::Level::Warning, "join_command: " + command_error_});
+        return join_seeds();
+    }
+    resolver_->resolve(*seeds, [this, on_resolved](const std::vector<net::Resolved>& results) {
+        awaits_command_ = false;
+        on_resolved(results);
+    });
+}
+
 // mDNS is not authenticated, so unlike a seed it never changes the address of a cluster's member.
 void Discovery::on_discovered(std::vector<Endpoint> peers) {
     const auto shows_route = [this](const Endpoint& peer) {
@@ -190,15 +238,22 @@ void Discovery::on_discovered(std::vector<Endpoint> peers) {
 void Discovery::join_seeds() {
     join_due_ = false;
     partial_join_at_ = never;
-    std::vector<Endpoint> endpoints;
+    // An identity never changes, so its seeds may be long gone. They are needed only to find the
+    // listed hosts.
+    std::vector<Endpoint> listed = command_seeds_;
+    if (!driver_.node().feature<HostDriver>().knows_all_hosts())
+        listed.insert(listed.end(), identity_seeds_.begin(), identity_seeds_.end());
+    std::vector<Endpoint> endpoints = listed;
     for (const net::Resolved& seed : resolved_seeds_)
         endpoints.insert(endpoints.end(), seed.endpoints.begin(), seed.endpoints.end());
-    const bool all_resolved = unresolved_seeds_.empty() && resolving_.empty();
+    const bool all_resolved = unresolved_seeds_.empty() && resolving_.empty() && !awaits_command_ &&
+                              command_error_.empty();
     address_->set_seeds(endpoints);
     if (all_resolved)
         address_->on_seeds_resolved();
     check_address();
-    std::vector<Endpoint> peers = discovered_;
+    std::vector<Endpoint> peers = address_->exclude_self(listed, /*is_name=*/false);
+    peers.insert(peers.end(), discovered_.begin(), discovered_.end());
     for (const net::Resolved& seed : resolved_seeds_) {
         const std::vector<Endpoint> others =
             address_->exclude_self(seed.endpoints, /*is_name=*/!is_ip_address(seed.seed));
@@ -258,6 +313,14 @@ void Discovery::check_address(const std::optional<Endpoint>& answered_at) {
     driver_.input(loop_.now(), &Node::set_advertise, choice->endpoint);
 }
 
+std::vector<std::string> Discovery::declined_seeds() const {
+    std::vector<std::string> declined;
+    for (const RequestDone::Failure& seed : driver_.node().unreachable_seeds())
+        if (is_declined(seed))
+            declined.push_back(seed.peer.to_string() + ": " + format::printable(seed.error));
+    return declined;
+}
+
 std::vector<std::string> Discovery::silent_seeds(bool alone) const {
     const auto& failures = driver_.node().unreachable_seeds();
     const auto responds = [&](const Endpoint& endpoint) {
@@ -272,12 +335,16 @@ std::vector<std::string> Discovery::silent_seeds(bool alone) const {
     for (const net::Resolved& seed : resolved_seeds_)
         if (std::any_of(seed.endpoints.begin(), seed.endpoints.end(), responds))
             ignored.insert(ignored.end(), seed.endpoints.begin(), seed.endpoints.end());
-    if (!alone && !failures.empty())
+    if (!alone && !failures.empty()) {
         for (const MemberView& member : driver_.members())
             ignored.push_back(member.endpoint);
+        ignored.insert(ignored.end(), identity_seeds_.begin(), identity_seeds_.end());
+        ignored.insert(ignored.end(), command_seeds_.begin(), command_seeds_.end());
+    }
     std::vector<std::string> silent;
     for (const RequestDone::Failure& seed : failures) {
-        if (std::none_of(ignored.begin(), ignored.end(), [&](const Endpoint& endpoint) {
+        if (!is_declined(seed) &&
+            std::none_of(ignored.begin(), ignored.end(), [&](const Endpoint& endpoint) {
                 return endpoint.plain() == seed.peer.plain();
             })) {
             silent.push_back(seed.peer.to_string() + ": " + seed.error);

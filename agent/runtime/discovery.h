@@ -1,6 +1,6 @@
 // Discovery resolves the configured seeds and keeps the advertised address current. The two belong
 // together because the routes to seeds and members decide which address is advertised. Agents
-// that mDNS finds are joined like seeds.
+// that mDNS finds, and those that `join_command` or the identity list, are joined like seeds.
 //
 // Thread safety: call all methods on the event loop's thread.
 #pragma once
@@ -17,6 +17,7 @@
 #include "agent/platform/net/resolver.h"
 #include "agent/runtime/address_watch.h"
 #include "agent/runtime/event_loop.h"
+#include "agent/runtime/join_command.h"
 #include "agent/runtime/mdns_discovery.h"
 #include "agent/runtime/node_driver.h"
 #include "agent/runtime/notice_log.h"
@@ -25,8 +26,12 @@ namespace muster {
 
 class Discovery {
 public:
-    Discovery(EventLoop& loop, NodeDriver& driver, Log& log, NoticeLog& notices,
-              std::vector<std::string> seeds);
+    struct Seeds {
+        std::vector<std::string> configured;
+        std::vector<std::string> command;  // empty if there is none
+        std::vector<Endpoint> of_identity;
+    };
+    Discovery(EventLoop& loop, NodeDriver& driver, Log& log, NoticeLog& notices, Seeds seeds);
 
     // Checks the seeds and chooses the address to advertise. Call once, before any other method.
     Result<void> open(const Endpoint& bound, const std::optional<Endpoint>& advertise,
@@ -45,7 +50,8 @@ public:
     std::vector<Ping> tick(TimePoint now);
     TimePoint next_deadline() const {
         return std::min({next_address_check_, partial_join_at_, watch_.next_deadline(),
-                         mdns_ ? mdns_->next_deadline() : never});
+                         mdns_ ? mdns_->next_deadline() : never,
+                         command_ ? command_->next_deadline() : never});
     }
 
     // Resolves the configured seeds and passes the result to the node. Seeds are independent: one
@@ -64,17 +70,25 @@ public:
 
     const net::AdvertiseAddress& address() const { return *address_; }
     // Returns whether there is no peer to join: there are no seeds, or all of them are this agent.
-    bool has_no_peers() const { return (seeds_.empty() && !mdns_) || all_seeds_are_self_; }
+    bool has_no_peers() const {
+        return (seeds_.empty() && identity_seeds_.empty() && !command_ && !mdns_) ||
+               all_seeds_are_self_;
+    }
     // Returns "SEED: ERROR" for each seed whose last lookup failed.
     const std::vector<std::string>& unresolved_seeds() const { return unresolved_seeds_; }
     // Returns "ADDRESS: ERROR" for each seed that did not respond. Unless this agent is `alone`,
     // addresses of known members are left out, because their failure is reported elsewhere.
     std::vector<std::string> silent_seeds(bool alone) const;
+    // Returns "ADDRESS: ERROR" for each seed that is in another cluster.
+    std::vector<std::string> declined_seeds() const;
+    // Returns why the last run of `join_command` failed, or an empty string.
+    const std::string& command_error() const { return command_error_; }
     // See MdnsDiscovery::problem().
     std::string mdns_problem(bool alone) const { return mdns_ ? mdns_->problem(alone) : ""; }
 
 private:
     void on_seed_resolved(std::size_t position, net::Resolved seed, bool finished);
+    void on_command_done(const Result<std::vector<std::string>>& seeds);
     void on_discovered(std::vector<Endpoint> peers);
     void join_seeds();
     // Returns true if this agent knows no other member that has not left, so that a change of its
@@ -88,6 +102,11 @@ private:
     Log& log_;
     NoticeLog& notices_;
     const std::vector<std::string> seeds_;
+    const std::vector<Endpoint> identity_seeds_;
+    std::optional<JoinCommand> command_;
+    std::string command_error_;
+    std::vector<Endpoint> command_seeds_;  // from its last successful run
+    bool awaits_command_ = false;
 
     std::optional<net::Resolver> resolver_;
     std::optional<net::AdvertiseAddress> address_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <variant>
 
+#include "agent/features/hosts/driver/host_driver.h"
 #include "agent/platform/net/nonces.h"
 #include "swim/wire/codec.h"
 
@@ -111,7 +112,7 @@ void GossipTransport::reject_datagram(TimePoint now, const Endpoint& from,
                                       swim::RejectReason reason) {
     driver_.count_rejected(reason);
     if (reason == swim::RejectReason::Decrypt)
-        decrypt_failures_.record_failure(now, from);
+        on_undecryptable(now, from);
     notices_.write({Notice::Level::Warning,
                     "packet from " + from.to_string() +
                         (reason == swim::RejectReason::Decrypt
@@ -120,8 +121,19 @@ void GossipTransport::reject_datagram(TimePoint now, const Endpoint& from,
                     to_string(reason)});
 }
 
+void GossipTransport::on_undecryptable(TimePoint now, const Endpoint& from) {
+    decrypt_failures_.record_failure(now, from);
+    if (driver_.node().feature<HostDriver>().has_identity())
+        driver_.input(now, &HostDriver::on_undecryptable, from);
+}
+
 void GossipTransport::stream_message(TimePoint now, swim::StreamId id, const Endpoint& from,
                                      const swim::StreamMessage& message) {
+    if (std::holds_alternative<swim::Unsealed>(message)) {  // must not affect the address
+        if (!is_ping_stream(id))
+            driver_.input(now, &Node::receive_stream, id, from, message);
+        return;
+    }
     const auto* const state = std::get_if<swim::PushPullMessage>(&message);
     const bool is_join =
         id.inbound && state != nullptr && state->join && lists_family_of(*state, from);
@@ -148,8 +160,7 @@ void GossipTransport::stream_rejected(TimePoint now, swim::StreamId id, const En
     if (id.inbound && error.reason == swim::RejectReason::Decrypt) {
         // A stream's source port is ephemeral, so the sender is identified by its host.
         const auto sender = driver_.node().only_member_at(from);
-        decrypt_failures_.record_failure(now,
-                                         sender ? *sender : *Endpoint::from_bytes(from.ip(), 0));
+        on_undecryptable(now, sender ? *sender : *Endpoint::from_bytes(from.ip(), 0));
     }
     notices_.write({Notice::Level::Warning,
                     "stream from " + from.to_string() + " was rejected: " + error.detail,

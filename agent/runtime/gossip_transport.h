@@ -46,6 +46,7 @@ public:
 private:
     void on_datagram(TimePoint now, const Endpoint& from, BytesView datagram);
     void reject_datagram(TimePoint now, const Endpoint& from, swim::RejectReason reason);
+    void on_undecryptable(TimePoint now, const Endpoint& from);
 
     void stream_message(TimePoint now, swim::StreamId id, const Endpoint& from,
                         const swim::StreamMessage& message) override;

@@ -161,6 +161,11 @@ void KeyringUpdater::perform(const cluster::KeyRequest& request, Done done) {
         s.begin_next();
 }
 
+void KeyringUpdater::replace(swim::Keyring ring) {
+    state_->ring = std::move(ring);
+    state_->install_keys();
+}
+
 bool KeyringUpdater::locked() const {
     return state_->locked;
 }

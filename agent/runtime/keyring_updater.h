@@ -33,6 +33,9 @@ public:
     // Queues a request. `done` is called once, on the event loop, and never from within this call.
     void perform(const cluster::KeyRequest& request, Done done);
 
+    // Installs these keys at once, without writing them.
+    void replace(swim::Keyring ring);
+
     const swim::Keyring& ring() const;
     // Returns true if the key material that muster allocates is locked in memory, out of swap.
     bool locked() const;

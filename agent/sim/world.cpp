@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "agent/core/cluster/queries/key_change.h"
+#include "agent/features/hosts/driver/host_driver.h"
 #include "agent/features/locks/driver/lock_driver.h"
 #include "agent/features/services/driver/publication.h"
 #include "agent/sim/nonces.h"
@@ -67,8 +68,16 @@ void World::boot(HostId id) {
     Host& host = at(id);
     MUSTER_ASSERT(run_ids_[id] == 0);
     host.config.swim.advertise = endpoint_of(host.address);
+    if (host.config.identity) {
+        if (host.keys.empty())  // the agent uses a random key until it has a list
+            (void)host.keys.install(host.config.identity->host_key);
+        reseal(host);
+    }
     host.config.swim.packet_overhead = host.seal.packet_overhead();
     host.config.has_seeds = !host.seeds.empty();
+    host.config.seed_sources.clear();
+    for (const Endpoint& seed : host.seeds)
+        host.config.seed_sources.push_back(seed.to_string());
     host.config.saves_snapshots = options_.disks;
     host.config.seed = random_.next();
     if (host.config.election)
@@ -387,6 +396,10 @@ void World::finish_input(Host& host, Effects&& effects) {
     const bool left = effects.left;
     host.persist(effects, now_, options_.snapshot_interval, disk_random_);
     const bool name_lost = effects.name_lost;
+    if (effects.keys)
+        host.seal.set_keys(*effects.keys);
+    if (effects.has_new_host_list)
+        save_host_list(host);
     perform(host, effects);
     const std::uint64_t index = host.node->index();
     if (index != host.index) {
@@ -678,6 +691,29 @@ void World::perform(const Host& receiver, const cluster::KeyRequest& request) {
     });
 }
 
+void World::save_host_list(const Host& writer) {
+    const hosts::List list = *writer.node->feature<HostDriver>().list();
+    schedule_input(writer, std::max(keyring_write_time, writer.disk.health().delay_mean),
+                   [list](Host& host, TimePoint now) {
+                       host.config.host_list = list.sealed;
+                       return host.node->call(now, &HostDriver::on_saved, list.digest);
+                   });
+}
+
+Result<void> World::publish_host_list(HostId host, const Bytes& list) {
+    Result<void> result = node(host).feature<HostDriver>().check_list(list);
+    if (result) {
+        input(at(host), [&](Node& node, TimePoint now) {
+            return node.call(now, &HostDriver::publish, list);
+        });
+    }
+    return result;
+}
+
+void World::refresh_hosts(HostId host) {
+    input(at(host), [](Node& node, TimePoint now) { return node.call(now, &HostDriver::refresh); });
+}
+
 void World::perform(const Host& receiver, const cluster::IncomingQuery& query) {
     std::optional<Bytes> answer = responder_ ? responder_(receiver.id, query) : std::nullopt;
     if (!answer)
@@ -767,7 +803,7 @@ void World::handle_parcel(Host& host, std::uint64_t number) {
     Parcel parcel = std::move(parcels_[number]);
     ++host.traffic.datagrams_received;
     host.traffic.bytes_received += parcel.bytes.size();
-    if (const std::optional<BytesView> packet = open_datagram(host, parcel.bytes)) {
+    if (const std::optional<BytesView> packet = open_datagram(host, parcel.source, parcel.bytes)) {
         transcript_.datagram(now_, "received", parcel.from, host.id, *packet);
         input(host,
               [&](Node& node, TimePoint now) { return node.receive(now, parcel.source, *packet); });
@@ -778,16 +814,22 @@ void World::handle_parcel(Host& host, std::uint64_t number) {
 
 void World::arrive(HostId id, const Endpoint& source, BytesView datagram) {
     Host& host = at(id);
-    if (const std::optional<BytesView> packet = open_datagram(host, datagram))
+    if (const std::optional<BytesView> packet = open_datagram(host, source, datagram))
         inject(id, source, *packet);
 }
 
-std::optional<BytesView> World::open_datagram(Host& host, BytesView datagram) {
+std::optional<BytesView> World::open_datagram(Host& host, const Endpoint& source,
+                                              BytesView datagram) {
     const swim::Opened opened = host.seal.open_packet(datagram);
     if (!opened.reject_reason)
         return opened.content;
     host.decrypt_failures += *opened.reject_reason == swim::RejectReason::Decrypt ? 1U : 0U;
     host.node->count_rejected(*opened.reject_reason);
+    if (host.config.identity && *opened.reject_reason == swim::RejectReason::Decrypt) {
+        input(host, [&](Node& node, TimePoint now) {
+            return node.call(now, &HostDriver::on_undecryptable, source);
+        });
+    }
     return std::nullopt;
 }
 

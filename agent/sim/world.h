@@ -107,6 +107,9 @@ public:
     void drain(HostId host, std::optional<Duration> time);
     // Stores the values in config(), for later processes, and then publishes them.
     Result<void> set_data(HostId host, const data::Values& values);
+    // See HostDriver. REQUIRES: the host has an identity.
+    Result<void> publish_host_list(HostId host, const Bytes& list);
+    void refresh_hosts(HostId host);
     // These three return nullopt if the node rejects the request. Results are passed to the watch()
     // callbacks and recorded in the Host.
     std::optional<RequestId> user_event(HostId host, BytesView name, BytesView payload,
@@ -230,6 +233,7 @@ private:
     void send(Host& host, const Endpoint& target, BytesView packet);
     void dial(Host& host, swim::StreamOpen&& request);
     void reseal(Host& host) const;
+    void save_host_list(const Host& writer);
     void perform(const Host& receiver, const cluster::KeyRequest& request);
     void perform(const Host& receiver, const cluster::IncomingQuery& query);
     template <class Method, class... Arguments>
@@ -237,7 +241,7 @@ private:
                                     const Arguments&... arguments);
     void schedule_input(const Host& host, Duration delay,
                         std::function<Effects(Host&, TimePoint)> call);
-    std::optional<BytesView> open_datagram(Host& host, BytesView datagram);
+    std::optional<BytesView> open_datagram(Host& host, const Endpoint& source, BytesView datagram);
     void observe(Host& host, Effects& effects);
     void rearm(Host& host);
     std::uint64_t take_parcel();

@@ -1,13 +1,12 @@
 #include "daemon/config/keyring_source.h"
 
-#include <nettle/sha2.h>
-
 #include <algorithm>
-#include <array>
 #include <string>
 
+#include "agent/storage/store/host_list_file.h"
 #include "agent/storage/store/marker.h"
 #include "swim/base/lookup.h"
+#include "swim/wire/digest.h"
 
 namespace muster {
 
@@ -17,13 +16,6 @@ constexpr char file_name[] = "/keyring";
 
 bool file_exists(const Environment& environment, const std::string& path) {
     return !path.empty() && environment.exists && environment.exists(path);
-}
-
-// Returns the path of the keyring credential, or an empty string if there is none.
-std::string credential_path(const Environment& environment) {
-    const char* const directory = environment.variable("CREDENTIALS_DIRECTORY");
-    const std::string path = directory == nullptr ? "" : std::string(directory) + file_name;
-    return file_exists(environment, path) ? path : "";
 }
 
 // Returns a warning if the unused credential is unreadable or has keys that `used` lacks. Otherwise
@@ -46,27 +38,14 @@ std::string unused_credential_warning(const swim::Keyring& used, const std::stri
            "; only the keys in that file are used (update or remove the credential)";
 }
 
-// Returns the fingerprint that `muster keys` shows: the first 8 hex digits of the key's SHA-256.
-std::string key_fingerprint(const swim::Key& key) {
-    sha256_ctx state{};
-    sha256_init(&state);
-    sha256_update(&state, key.bytes().size(),
-                  reinterpret_cast<const std::uint8_t*>(key.bytes().data()));
-    std::array<std::uint8_t, sizeof(std::uint64_t)> digest{};
-    sha256_digest(&state, digest.size(), digest.data());
-    std::uint64_t prefix = 0;
-    for (const std::uint8_t byte : digest)
-        prefix = prefix << 8U | byte;
-    return hex16(prefix).substr(0, 8);
-}
-
 // Names the file for changes to encrypt_key, and loads it if an earlier run has written it.
 Result<void> find_rotated_keys(Settings& settings, const Environment& environment) {
     AgentConfig& agent = settings.agent;
     if (agent.data_dir.empty())
         return {};
     const swim::Key configured = agent.keyring.keys().front();
-    agent.keyring_file = agent.data_dir + file_name + "-" + key_fingerprint(configured);
+    agent.keyring_file =
+        agent.data_dir + file_name + "-" + swim::key_fingerprint(configured.bytes());
     if (!file_exists(environment, agent.keyring_file))
         return {};
     Result<swim::Keyring> keyring = environment.read_keyring(agent.keyring_file);
@@ -82,10 +61,8 @@ Result<void> find_rotated_keys(Settings& settings, const Environment& environmen
     return {};
 }
 
-}  // namespace
-
-Result<void> find_keys(Settings& settings, const Environment& environment) {
-    const std::string credential = credential_path(environment);
+Result<void> find_shared_keys(Settings& settings, const Environment& environment) {
+    const std::string credential = credential_path(environment, "keyring");
     if (!settings.agent.keyring.empty()) {
         if (!settings.agent.keyring_file.empty())
             return {};  // validation reports the conflict
@@ -121,7 +98,7 @@ Result<void> find_keys(Settings& settings, const Environment& environment) {
     const bool had_keys =
         !data_dir.empty() && file_exists(environment, data_dir + store::encrypted_marker);
     if (credential.empty()) {
-        if (!had_keys || settings.allow_unencrypted)
+        if (!had_keys || settings.allow_unencrypted || settings.agent.node.identity)
             return {};
         return Error{"the last run in " + data_dir +
                      " encrypted its gossip, but no key is configured and " + file +
@@ -135,6 +112,32 @@ Result<void> find_keys(Settings& settings, const Environment& environment) {
     settings.agent.keyring_file = file;
     settings.agent.keyring_was_lost = had_keys;
     settings.seeds_keyring = !file.empty();
+    return {};
+}
+
+}  // namespace
+
+std::string credential_path(const Environment& environment, const char* name) {
+    const char* const directory = environment.variable("CREDENTIALS_DIRECTORY");
+    const std::string path = directory == nullptr ? "" : std::string(directory) + "/" + name;
+    return file_exists(environment, path) ? path : "";
+}
+
+Result<void> find_keys(Settings& settings, const Environment& environment) {
+    Result<void> result = find_shared_keys(settings, environment);
+    AgentConfig& agent = settings.agent;
+    if (!agent.node.identity || agent.data_dir.empty())
+        return result;
+    const std::string own_file = agent.data_dir + file_name;
+    if (agent.keyring_file.empty())
+        agent.keyring_file = own_file;
+    if (!file_exists(environment, agent.data_dir + store::host_list_name))
+        return result;
+    // The other sources may hold a key that an evicted host knows.
+    const Result<swim::Keyring> stored = environment.read_keyring(own_file);
+    agent.keyring = stored ? *stored : swim::Keyring();
+    agent.keyring_was_lost = settings.seeds_keyring = false;
+    settings.notes.clear();
     return {};
 }
 

@@ -13,6 +13,8 @@
 //
 // If there is no source but the data directory's last run had keys, that is an error unless
 // allow_unencrypted is set.
+//
+// An agent with an identity needs these keys only until it has a host list.
 #pragma once
 
 #include "daemon/config/environment.h"
@@ -20,6 +22,9 @@
 #include "swim/base/result.h"
 
 namespace muster {
+
+// Returns the path of a systemd credential, or an empty string if there is none.
+std::string credential_path(const Environment& environment, const char* name);
 
 // Sets agent.keyring, agent.keyring_file, agent.keyring_was_lost, uses_encrypt_key, seeds_keyring
 // and notes in `settings`.

@@ -105,6 +105,7 @@ public:
         add_services();
         resolve_lock_access();
         resolve_storage();
+        load_identity();
         load_keys();
         load_consul_token();
         if (out_.errors.empty())
@@ -229,7 +230,7 @@ private:
 
     void warn_about_discovery() {
         const AgentConfig& agent = out_.settings.agent;
-        if (!agent.discover.empty() && agent.keyring.empty()) {
+        if (!agent.discover.empty() && agent.keyring.empty() && !agent.node.identity) {
             out_.warnings.emplace_back(
                 "discover is set and gossip has no key: any host on the local network can find and "
                 "join this cluster (see `muster keygen` and --keyring)");
@@ -257,6 +258,8 @@ private:
                     out_.errors.push_back(prefix + result.error().text);
                     continue;
                 }
+                if (option.key == "tag")
+                    remove_secrets(setting);
                 const std::string key = option.full_key();
                 origins_[key] = setting.origin;
                 // Tags accumulate across sources. For other options the last value wins.
@@ -278,6 +281,22 @@ private:
         }
     }
 
+    // Removes the pairs that have the key of a secret option, because every member would get them.
+    // Released versions started with such a configuration, so only --validate fails.
+    void remove_secrets(ConfigValue& pairs) {
+        std::erase_if(pairs.values, [&](const std::string& pair) {
+            const std::string name = pair.substr(0, pair.find('='));
+            const Option* const option = find_option(options_, "", format::keyword(name));
+            if (option == nullptr || !option->value.is_secret)
+                return false;
+            (out_.action == LoadedConfig::Action::Validate ? out_.errors : out_.warnings)
+                .push_back(pairs.origin.error_prefix(*pairs.option) + ": '" + name +
+                           "' is a secret, and is not published (as an option, it belongs at the "
+                           "top of the file, before any [table])");
+            return true;
+        });
+    }
+
     // Call after apply(): hooks are validated against election.mode.
     void add_hooks() {
         Settings& s = out_.settings;
@@ -294,6 +313,11 @@ private:
 
     void add_services() {
         Settings& s = out_.settings;
+        for (ConfigTable& table : provide_tables_) {
+            for (ConfigValue& setting : table.values)
+                if (setting.option->key == "meta" || setting.option->key == "tags")
+                    remove_secrets(setting);
+        }
         s.agent.services = parse_provide_tables(provide_tables_, s, environment_, out_.errors);
         for (const services::Spec& spec : s.agent.services)
             warn_about_address(spec, s.agent.bind, out_.warnings);
@@ -330,6 +354,38 @@ private:
                                         "lock_users: this host has no user named '");
         s.agent.api.lock_groups = ids_of(s.lock_groups, environment_.find_group,
                                          "lock_groups: this host has no group named '");
+    }
+
+    void load_identity() {
+        Settings& s = out_.settings;
+        const std::string path =
+            s.identity_file.empty() ? credential_path(environment_, "identity") : s.identity_file;
+        if (path.empty())
+            return;
+        Result<std::string> text =
+            path == standard_input ? Error{"must name a file"} : environment_.read_file(path);
+        if (!text)
+            return out_.errors.push_back("identity: " + text.error().text);
+        const Result<hosts::Identity> identity = hosts::read_identity(*text);
+        out_.value_hashes["identity"] = hash_of({{*text}});
+        swim::wipe(*text);
+        if (!identity)
+            return out_.errors.push_back(path + ": " + identity.error().text);
+        NodeConfig& node = s.agent.node;
+        if (origins_["node"].source != Source::Default && node.swim.name != identity->name) {
+            out_.errors.push_back("node is '" + node.swim.name + "', but the identity in " + path +
+                                  " is for '" + identity->name +
+                                  "' (remove node, or invite and enrol the host under that name)");
+        }
+        if (!s.agent.verify.incoming || !s.agent.verify.outgoing) {
+            out_.errors.emplace_back(
+                "an identity requires swim.verify_incoming and swim.verify_outgoing (finish "
+                "encrypting the cluster first)");
+        }
+        node.swim.name = identity->name;
+        node.cluster.rejoin_after_leave = true;
+        node.identity = *identity;
+        out_.files_read.push_back(path);
     }
 
     void load_keys() {

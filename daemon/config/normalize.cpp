@@ -51,7 +51,8 @@ std::vector<std::string> split_values(const OptionValue& value, std::string_view
 
 bool is_unset(const Option& option, std::string_view text) {
     // A secret that holds only a line ending must not start the agent without encryption.
-    const bool is_key = option.key == "keyring" || option.key == "encrypt_key";
+    const bool is_key =
+        option.key == "keyring" || option.key == "encrypt_key" || option.key == "identity";
     return (is_verbatim(option) || is_key ? text : format::trim(text)).empty();
 }
 

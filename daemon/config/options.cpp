@@ -107,6 +107,22 @@ Result<void> parse_seeds(const Values& values, Values& out) {
     return {};
 }
 
+Result<void> parse_origins(const Values& values, Values& out) {
+    Values origins;
+    for (const std::string& value : values) {
+        std::string& origin = origins.emplace_back(format::keyword(value));
+        if (origin.ends_with('/'))
+            origin.pop_back();
+        const std::size_t scheme = origin.find("://");
+        if (scheme == std::string::npos ||
+            origin.find_first_of("/*", scheme + 3) != std::string::npos) {
+            return Error{"must be origins such as https://ops.example.org, got '" + value + "'"};
+        }
+    }
+    out = std::move(origins);
+    return {};
+}
+
 Result<void> parse_networks(const Values& values, std::vector<services::IpNetwork>& out) {
     std::vector<services::IpNetwork> networks;
     for (const std::string& value : values) {
@@ -417,6 +433,11 @@ OptionValue with_default(OptionValue::SetDefault set_default, OptionValue value)
     return value;
 }
 
+OptionValue secret(OptionValue value) {
+    value.is_secret = true;
+    return value;
+}
+
 FlagHelp with_flag(FlagGroup group, const char* argument, const char* text) {
     return {group, argument, text};
 }
@@ -477,6 +498,16 @@ OptionValue tags_value() {
         return {};
     };
     return {ValueKind::Pairs, parse};
+}
+
+OptionValue join_command_value() {
+    OptionValue value = list_field<&AgentConfig::join_command>();
+    value.kind = ValueKind::Command;
+    // Like a hook's environment, the arguments may hold a secret.
+    value.show = [](const Settings& s) -> std::string {
+        return s.agent.join_command.empty() ? "" : s.agent.join_command.front();
+    };
+    return value;
 }
 
 // `Name` receives the host name, if the address is given as one.
@@ -699,6 +730,12 @@ std::vector<Option> all_options() {
          "retried until each has responded, and again while known members are unreachable.",
          with_flag(FlagGroup::Cluster, "HOST[:PORT]",
                    "join the cluster through this seed (repeatable)")},
+        {"", "join_command", join_command_value(),
+         "A program and its arguments, as a list. It prints seeds, one per line, for example from "
+         "a cloud's inventory. It runs whenever the seeds are retried, at most every 10 s, and is "
+         "stopped after 30 s. It may print 64 KiB, of which the first 256 seeds are used. It can "
+         "be "
+         "combined with `join`."},
         {"", "discover", text_field<&AgentConfig::discover, parse_discover>(),
          "A cluster name. The agent uses mDNS to find and join the musterd and Serf agents on its "
          "local networks that have the same name. It can be combined with `join`.",
@@ -724,7 +761,7 @@ std::vector<Option> all_options() {
          "An address other than loopback, or a name other than localhost, requires `rpc_auth`.",
          with_flag(FlagGroup::Clients, "ADDR[:PORT]",
                    "also serve Serf's RPC over TCP (default port: 7373)")},
-        {"", "rpc_auth", text_field<&ApiConfig::auth_key>(show_rpc_auth),
+        {"", "rpc_auth", secret(text_field<&ApiConfig::auth_key>(show_rpc_auth)),
          "The secret token that clients on `rpc_addr` must send."},
         {"", "serf_stats", bool_field<&ApiConfig::serf_stats>(),
          "Send only Serf's five sections of `stats` to RPC clients that do not request muster's "
@@ -741,6 +778,9 @@ std::vector<Option> all_options() {
          "Serve the API's commands and the routes of `http_addr` over HTTP on this Unix socket, "
          "with the permissions of `api`. With the packaged unit, use `/run/muster/http.sock`.",
          with_flag(FlagGroup::Clients, "PATH", "serve commands over HTTP on this Unix socket")},
+        {"", "http_origins", list_field<&AgentConfig::http_origins, parse_origins>(),
+         "The web origins, such as `https://ops.example.org`, whose pages may post commands to "
+         "`http_socket` through a proxy. A command with any other Origin header is refused."},
         {"", "http_names", list_field<&http::Config::names>(),
          "A list of host names to accept in the HTTP Host header, in addition to IP addresses and "
          "localhost."},
@@ -782,7 +822,7 @@ std::vector<Option> all_options() {
          "reaches it can read members, services and their tags. `http_names` applies to it too.",
          with_flag(FlagGroup::Clients, "ADDR[:PORT]",
                    "serve Consul's discovery API (default port: 8500)")},
-        {"", "consul_token", consul_token_value(),
+        {"", "consul_token", secret(consul_token_value()),
          "Let clients of `consul_addr` that send this secret token register instances. Writes are "
          "off by default."},
         {"", "consul_token_file", text_field<&registry::Config::token_file>(),
@@ -825,12 +865,19 @@ std::vector<Option> all_options() {
          "rejected, which keeps clusters on one network apart.",
          with_flag(FlagGroup::Security, "LABEL",
                    "accept only packets that carry this cluster label")},
+        {"", "identity", text_field<&Settings::identity_file>(),
+         "The path of a file with the line that `muster invite` printed for this host. It sets "
+         "`node`, adds seeds, turns on `cluster.rejoin_after_leave`, and lets the agent take its "
+         "key from the host list. Defaults to the systemd credential that `muster init` or "
+         "`muster enrol` has stored.",
+         with_flag(FlagGroup::Security, "FILE", "join with the identity from `muster invite`")},
         {"", "keyring", text_field<&AgentConfig::keyring_file>(),
          "The path of the keyring file, which enables encryption; see ENCRYPTION in musterd(8). "
          "Defaults to `keyring` in the data directory if that file exists.",
          with_flag(FlagGroup::Security, "FILE", "encrypt gossip with the keys in this file"),
          "keyring_file"},
-        {"", "encrypt_key", text_field<&AgentConfig::keyring, parse_encrypt_key>(show_encrypt_key),
+        {"", "encrypt_key",
+         secret(text_field<&AgentConfig::keyring, parse_encrypt_key>(show_encrypt_key)),
          "A single secret key of 16, 24 or 32 bytes in base64, instead of `keyring`. Key changes "
          "are saved to `keyring-FINGERPRINT` in the data directory, where the fingerprint is this "
          "key's. The agent then uses that file until `encrypt_key` is changed. After a rotation, "

@@ -43,6 +43,7 @@ struct OptionValue {
     SetDefault set_default = nullptr;  // if null, the default is the field's initializer
     bool keeps_commas = false;         // one string is a single element of this List
     bool takes_numbers = false;        // so is one integer
+    bool is_secret = false;            // its key is refused as the name of a tag or of meta
 };
 
 // The sections of --help.

@@ -59,6 +59,7 @@ struct Settings {
     LogConfig log;
     ServiceSettings service;
     swim::Profile profile = swim::Profile::Lan;  // the base values of agent.node.swim
+    std::string identity_file;                   // as configured
     bool ephemeral = false;                      // keep no state; agent.data_dir is then empty
     bool allow_unencrypted = false;              // start without keys even if the last run had some
     bool uses_encrypt_key = false;   // agent.keyring_file, if any, was derived from encrypt_key

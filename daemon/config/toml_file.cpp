@@ -298,12 +298,18 @@ private:
         const std::size_t before = errors_.size();
         for (const auto& [key, value] : table) {
             const std::string name(key.str());
-            if (find_option(options_, "", name) == nullptr)
+            const Option* const option = find_option(options_, "", name);
+            // The loader refuses the remaining secrets, as it does in any other source of tags.
+            if (option == nullptr || (option->value.is_secret && may_be_tag(name)))
                 continue;
             const std::string error = fmt::format(
-                "'{0}' in [{1}] (it belongs at the top of the file, before any [table]; to set a "
-                "tag with this name, write {1} = {{ {0} = \"...\" }} there)",
-                name, section);
+                "'{}' in [{}] (it belongs at the top of the file, before any [table]{})", name,
+                section,
+                option->value.is_secret
+                    ? ""
+                    : fmt::format(
+                          "; to set a tag with this name, write {} = {{ {} = \"...\" }} there",
+                          section, name));
             const auto line = static_cast<unsigned>(key.source().begin.line);
             if (may_be_tag(name))
                 warn(line, "this sets a tag, not the option: " + error);

@@ -34,6 +34,8 @@ const char* to_string(MessageType type) {
             return "crc";
         case MessageType::Error:
             return "error";
+        case MessageType::Unsealed:
+            return "unsealed";
         case MessageType::Label:
             return "label";
     }
@@ -41,8 +43,8 @@ const char* to_string(MessageType type) {
 }
 
 MessageType type_of(const StreamMessage& message) {
-    constexpr std::array types{MessageType::Ping, MessageType::Ack, MessageType::PushPull,
-                               MessageType::User, MessageType::Error};
+    constexpr std::array types{MessageType::Ping, MessageType::Ack,   MessageType::PushPull,
+                               MessageType::User, MessageType::Error, MessageType::Unsealed};
     static_assert(types.size() == std::variant_size_v<StreamMessage>);
     return types[message.index()];
 }

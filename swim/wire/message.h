@@ -28,9 +28,10 @@ enum class MessageType : std::uint8_t {
     Compress = 9,  // wrapper
     Encrypt = 10,  // wrapper, streams only
     Nack = 11,
-    Crc = 12,     // wrapper
-    Error = 13,   // streams only
-    Label = 244,  // wrapper, outermost
+    Crc = 12,         // wrapper
+    Error = 13,       // streams only
+    Unsealed = 0x51,  // streams only; muster's own
+    Label = 244,      // wrapper, outermost
 };
 const char* to_string(MessageType type);  // "ping", "indirect-ping", ...
 
@@ -155,8 +156,14 @@ struct RemoteError {
     BytesView text;
 };
 
+// A stream message that bypasses the encryption, for a peer that may lack the key. Anyone can send
+// one, so the payload must authenticate itself.
+struct Unsealed {
+    BytesView payload;
+};
+
 // A request or response on a stream.
-using StreamMessage = std::variant<Ping, Ack, PushPullMessage, User, RemoteError>;
+using StreamMessage = std::variant<Ping, Ack, PushPullMessage, User, RemoteError, Unsealed>;
 MessageType type_of(const StreamMessage& message);
 
 }  // namespace muster::swim

@@ -42,7 +42,7 @@ public:
     }
 
 private:
-    std::array<Count, 16> counts_{};  // indexed by type; every counted type is below 16
+    std::array<Count, 16> counts_{};  // by type modulo 16, which is unique per transport
 };
 
 }  // namespace muster::swim

@@ -19,7 +19,14 @@ constexpr std::size_t block_size = 16;
 constexpr std::size_t max_retained_decrypted = std::size_t{16} * 1024;
 
 bool starts_with_label(BytesView bytes) {
-    return !bytes.empty() && octet(bytes[0]) == static_cast<std::uint8_t>(MessageType::Label);
+    return bytes.starts_with(static_cast<char>(MessageType::Label));
+}
+
+Bytes frame_header(MessageType type, std::size_t length) {
+    Bytes header(1, static_cast<char>(type));
+    for (unsigned shift = 32; shift != 0; shift -= 8)
+        header.push_back(static_cast<char>(length >> (shift - 8)));
+    return header;
 }
 
 }  // namespace
@@ -73,6 +80,10 @@ StreamLabel read_stream_label(BytesView prefix, BytesView label) {
 
 // ---- Encryption ----
 
+Bytes encode_unsealed(BytesView payload) {
+    return frame_header(MessageType::Unsealed, payload.size()).append(payload);
+}
+
 Seal::Seal(Bytes label, Verify verify) : label_(std::move(label)), verify_(verify) {
     MUSTER_ASSERT(label_.size() <= max_label);
 }
@@ -116,16 +127,12 @@ Opened Seal::open_packet(BytesView datagram) {
 }
 
 void Seal::seal_stream(BytesView message, const Nonce& nonce, Bytes& out) {
-    if (!encrypts()) {
+    if (!encrypts() || message.starts_with(static_cast<char>(MessageType::Unsealed))) {
         out.append(message);
         return;
     }
     const std::size_t length = seal_overhead + message.size();
-    Bytes aad;
-    aad.reserve(sealed_stream_header + label_.size());
-    aad.push_back(static_cast<char>(MessageType::Encrypt));
-    for (unsigned shift = 32; shift != 0; shift -= 8)
-        aad.push_back(static_cast<char>(length >> (shift - 8)));
+    Bytes aad = frame_header(MessageType::Encrypt, length);
     out.reserve(out.size() + sealed_stream_header + length);
     out.append(aad);
     aad.append(label_);

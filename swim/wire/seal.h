@@ -57,6 +57,13 @@ inline constexpr std::size_t seal_overhead = 1 + nonce_size + tag_size;  // encr
 inline constexpr std::size_t sealed_stream_header = 5;                   // type byte 0A and length
 inline constexpr std::size_t max_sealed_stream = 20 * 1024 * 1024;       // section 4.2
 
+// The limits on the payload of an Unsealed message.
+inline constexpr std::size_t max_unsealed_request = 256;
+inline constexpr std::size_t max_unsealed_response = 1025 * 1024;
+
+// Returns an Unsealed message. It has the same header as an encrypted frame, with its own type.
+Bytes encode_unsealed(BytesView payload);
+
 // Controls how strictly an agent with keys uses encryption. It has no effect without keys.
 //
 // To encrypt a running cluster, first install the keys everywhere with both flags false. Then set
@@ -93,7 +100,8 @@ public:
     Opened open_packet(BytesView datagram);
 
     // Appends the encrypted frame for one encoded stream message, or the message itself if
-    // encrypts() is false. The dialing side must write the label header separately.
+    // encrypts() is false or the message is Unsealed. The dialing side must write the label header
+    // separately.
     void seal_stream(BytesView message, const Nonce& nonce, Bytes& out);
     // Decrypts a frame and replaces the contents of `out` with its message. `header` is the first
     // sealed_stream_header bytes of the frame, and `payload` is the rest. Returns false if no key

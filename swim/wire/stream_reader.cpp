@@ -22,6 +22,8 @@ std::size_t frame_length(BytesView header) {
 StreamReader::Progress StreamReader::feed(Seal& seal, BytesView bytes) {
     if (layer_ == Layer::Failed)
         return Progress::Failed;
+    if (unsealed_)
+        return Progress::Done;
     if (layer_ == Layer::Content)
         return decoder_.feed(bytes);
     buffer_ += bytes;
@@ -49,6 +51,8 @@ StreamReader::Progress StreamReader::parse_label(Seal& seal) {
 StreamReader::Progress StreamReader::parse_type(Seal& seal) {
     if (buffer_.empty())
         return Progress::More;
+    if (buffer_.starts_with(static_cast<char>(MessageType::Unsealed)))
+        return parse_unsealed();
     if (is_sealed(buffer_.front()) && seal.has_keys()) {
         layer_ = Layer::Frame;
         return parse_frame(seal);
@@ -102,6 +106,25 @@ StreamReader::Progress StreamReader::parse_frame(Seal& seal) {
         return progress;
     return fail(RejectReason::Body, "the encrypted stream: its message is truncated",
                 /*outer=*/false);
+}
+
+StreamReader::Progress StreamReader::parse_unsealed() {
+    if (buffer_.size() < sealed_stream_header)
+        return Progress::More;
+    const std::size_t length = frame_length(BytesView(buffer_).substr(0, sealed_stream_header));
+    const std::size_t limit = from_ == From::Dialer ? max_unsealed_request : max_unsealed_response;
+    if (length > limit) {
+        return fail(RejectReason::Body,
+                    "the unsealed stream: expected at most " + std::to_string(limit) +
+                        " bytes, found " + std::to_string(length),
+                    /*outer=*/false);
+    }
+    if (buffer_.size() - sealed_stream_header < length)
+        return Progress::More;
+    unsealed_payload_ = std::make_unique<const Bytes>(buffer_, sealed_stream_header, length);
+    unsealed_ = Unsealed{*unsealed_payload_};
+    Bytes().swap(buffer_);
+    return Progress::Done;
 }
 
 StreamReader::Progress StreamReader::fail(RejectReason reason, std::string detail, bool outer) {

@@ -19,14 +19,15 @@ public:
     enum class From : std::uint8_t { Dialer, Listener };
     using Progress = StreamDecoder::Progress;
 
-    explicit StreamReader(From from) : layer_(from == From::Dialer ? Layer::Label : Layer::Type) {}
+    explicit StreamReader(From from)
+        : from_(from), layer_(from == From::Dialer ? Layer::Label : Layer::Type) {}
 
     // Consumes the next bytes. Input after Done or Failed is ignored.
     Progress feed(Seal& seal, BytesView bytes);
 
     // Returns the decoded message. Its views stay valid for the lifetime of the reader.
     // REQUIRES: the last feed() returned Done.
-    const StreamMessage& message() const { return decoder_.message(); }
+    const StreamMessage& message() const { return unsealed_ ? *unsealed_ : decoder_.message(); }
     // Returns the error. If its reason is RejectReason::Label, the caller must not send a response.
     // REQUIRES: the last feed() returned Failed.
     const StreamError& error() const;
@@ -38,11 +39,16 @@ private:
     Progress parse_label(Seal& seal);
     Progress parse_type(Seal& seal);
     Progress parse_frame(Seal& seal);
+    Progress parse_unsealed();
     Progress fail(RejectReason reason, std::string detail, bool outer);
 
+    From from_;
     Layer layer_;
     Bytes buffer_;  // input that has not been passed to the decoder yet
     StreamDecoder decoder_;
+    // On the heap, so that the message stays valid if the reader is moved.
+    std::unique_ptr<const Bytes> unsealed_payload_;
+    std::optional<StreamMessage> unsealed_;
     StreamError error_{};
 };
 

@@ -11,7 +11,12 @@ start() {
     running && return
     [ -e /etc/muster/musterd.toml ] || return 0     # ConditionPathExists
     mkdir -p /run/muster
-    setsid /usr/bin/musterd --config /etc/muster/musterd.toml >>"$log" 2>&1 </dev/null &
+    local credentials=()
+    if [ -e /etc/credstore/musterd.identity ]; then # LoadCredential
+        install -D -m 400 /etc/credstore/musterd.identity /run/credentials/musterd.service/identity
+        credentials=(CREDENTIALS_DIRECTORY=/run/credentials/musterd.service)
+    fi
+    setsid env "${credentials[@]}" /usr/bin/musterd --config /etc/muster/musterd.toml >>"$log" 2>&1 </dev/null &
     echo $! >"$pid_file"
     disown
     for _ in $(seq 100); do

@@ -81,6 +81,8 @@ void check_there_and_back(Seal& seal, BytesView content, std::size_t changed) {
     MUSTER_ASSERT(forged.reject_reason || forged.content != content);
 
     Bytes frame;
+    if (content.starts_with(static_cast<char>(MessageType::Unsealed)))
+        return;
     seal.seal_stream(content, nonce, frame);
     Bytes plain;
     MUSTER_ASSERT(seal.open_stream(BytesView(frame).substr(0, sealed_stream_header),

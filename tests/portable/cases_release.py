@@ -8,6 +8,7 @@ from pathlib import Path
 
 from harness.agents import run_in
 from harness.cases import case, output_of
+from harness.enrolment import Admin
 from harness.waiting import check, check_equal, wait_until
 from harness.world import World
 from release_files import (DIST, FOREIGN, NATIVE, ChrootedAgent, ContainerAgent, EmulatedAgent, release_file,
@@ -134,3 +135,25 @@ def a_static_an_emulated_and_a_containerised_agent_form_one_cluster(run):
     check_agreement()
     check_equal(container.terminate(), 0, "the container's exit code")
     succeeds(static, "wait", "--member=container=left", "--timeout=60s")
+
+
+@case(budget=120, needs="root")
+def a_container_joins_with_an_identity_and_evicts_a_host(run):
+    hosts, cluster, bundle = run.closing(World(3)).hosts, run.cluster(), unpack_image(run, NATIVE)
+    first, evicted = (cluster.add("muster", data=True, host=host) for host in hosts[:2])
+    admin = Admin(first)
+    first.start()
+    for name, path in ((evicted.name, Path(run.directory, "identity")), ("container", bundle / "rootfs/etc/identity")):
+        path.write_text(admin.invite(first, name))
+        path.chmod(0o644)
+    evicted.extra = [f"--identity={run.directory}/identity"]
+    evicted.start()
+    container = ContainerAgent(bundle, cluster, "container", hosts[2], "--identity=/etc/identity").start()
+    succeeds(container, "wait", "--members=3", "--timeout=30s")
+    shutil.copy(admin.key, bundle / "run/admin-key")
+    (bundle / "run/admin-key").chmod(0o644)
+    succeeds(container, "evict", evicted.name, "--admin-key=/run/muster/admin-key")
+    check_equal([host["name"] for host in first.json("hosts")["hosts"]], ["container", first.name], "the listed hosts")
+    succeeds(container, "init", "--force", "--admin-key=/run/muster/new-key", "--identity=/run/muster/identity")
+    done = container.execute("sh", "-c", "muster enrol --force --identity=/run/muster/identity < /etc/identity")
+    check_equal(done.returncode, 0, f"the exit code of enrol: {done.stderr}")

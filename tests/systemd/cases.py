@@ -573,6 +573,30 @@ def resolved(w):
     check("muster-dns" not in host.run("ip", "link"), "the link outlives its unit")
 
 
+@case("init, invite and enrol form an encrypted cluster without an edited file, and evict removes a host")
+def enrolled(w):
+    def enrol(machine, *options):
+        machine.write("/root/identity", w.m1.run("muster", "invite", machine.name), 0o600)
+        machine.run("sh", "-c", f"muster enrol {' '.join(options)} < /root/identity")
+
+    for each in w.machines:  # in turn, as above
+        each.run("systemctl", "disable", "--now", "musterd")
+        each.run("rm", "-rf", "/var/lib/muster", "/etc/muster/musterd.toml", "/etc/credstore/musterd.keyring")
+        each.run("muster", "init", f"--node={each.name}") if each is w.m1 else enrol(each)
+        each.run("systemctl", "enable", "--now", "musterd")
+    w.m1.run("muster", "wait", "--members", "3", "--timeout", "30s")
+    same([host["state"] for host in w.m1.json("muster", "hosts", "--json")["hosts"]], ["current"] * 3, "the hosts")
+    w.m2.run("systemctl", "reload", "musterd")
+    w.m1.run("muster", "evict", "m3")
+    wait_until("m3 is pruned", lambda: seen(w.m2, "m3") == "unknown")
+    w.m1.run("systemctl", "stop", "musterd")
+    w.m1.run("systemctl", "start", "musterd")
+    enrol(w.m3, "--force")
+    w.m3.run("systemctl", "restart", "musterd")
+    for each in w.machines:
+        each.run("muster", "wait", "--members", "3", "--timeout", "30s")
+
+
 @case("a removal leaves the cluster, and a purge takes the state with it")
 def purged(w):
     w.m2.run("dpkg", "-r", "muster")

@@ -624,9 +624,9 @@ void Cluster::address_changed(TimePoint now, Output& out) {
     }
 }
 
-void Cluster::announce_left(TimePoint now, BytesView name, Output& out) {
-    const Leave intent{clock_.time(), name, /*prune=*/false};
-    apply_intent(now, name, {Intent::Kind::Leave, intent.ltime, /*prune=*/false}, out);
+void Cluster::announce_left(TimePoint now, BytesView name, Output& out, bool prune) {
+    const Leave intent{clock_.time(), name, prune};
+    apply_intent(now, name, {Intent::Kind::Leave, intent.ltime, prune}, out);
     broadcast_leave(intent, out);
     count_members(now);
 }

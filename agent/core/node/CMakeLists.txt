@@ -9,6 +9,7 @@ add_library(muster_node STATIC
     features.cpp
     internal_responder.cpp
     join_coordinator.cpp
+    join_guard.cpp
     joins.cpp
     leader_requests.cpp
     local_metadata.cpp
@@ -22,4 +23,4 @@ add_library(muster_node STATIC
     snapshot.cpp
     snapshot_builder.cpp
     snapshot_tracker.cpp)
-target_link_libraries(muster_node PUBLIC muster_cluster muster_data muster_election muster_locks muster_ring muster_services muster_swim)
+target_link_libraries(muster_node PUBLIC muster_cluster muster_data muster_election muster_hosts muster_locks muster_ring muster_services muster_swim)

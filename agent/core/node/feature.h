@@ -1,5 +1,5 @@
-// Feature is the one way in which locks, member data and services take part in a node. A feature
-// overrides only what it needs. Node calls the features in the order of features.cpp. Pure.
+// Feature is the one way in which locks, services and the other features take part in a node. A
+// feature overrides only what it needs. Node calls the features in the order of features.cpp. Pure.
 #pragma once
 
 #include <functional>
@@ -17,7 +17,8 @@ class Swim;
 }
 namespace cluster {
 class Cluster;
-}
+struct Output;
+}  // namespace cluster
 class ElectionDriver;
 class JoinCoordinator;
 class LocalMetadata;
@@ -28,6 +29,7 @@ struct Core {
     const Bytes& name;
     swim::Swim& swim;
     cluster::Cluster& cluster;
+    cluster::Output& cluster_out;  // for calls to `cluster`; not for use in poll()
     ElectionDriver& election;
     LocalMetadata& metadata;
     const JoinCoordinator& joins;
@@ -40,10 +42,14 @@ public:
     // ---- its messages: each method returns false if the message is not for this feature ----
 
     virtual bool receive(TimePoint, const swim::UserMessage&) { return false; }
-    virtual bool receive_stream(TimePoint, swim::StreamId, const swim::StreamMessage&, Effects&) {
+    virtual bool receive_stream(TimePoint, swim::StreamId, const Endpoint&,
+                                const swim::StreamMessage&, Effects&) {
         return false;
     }
     virtual bool stream_failed(TimePoint, swim::StreamId, const std::string&) { return false; }
+
+    // Returns true if no member may have this name.
+    virtual bool excludes(BytesView) const { return false; }
 
     // ---- its part of the tags ----
 
@@ -59,6 +65,7 @@ public:
 
     // ---- its deadline ----
 
+    virtual void tick(TimePoint, Effects&) {}
     // Called at the end of every input, with the names of the members that it changed or erased.
     virtual void poll(TimePoint, const std::vector<Bytes>&, Effects&) {}
     virtual TimePoint next_deadline() const = 0;

@@ -1,6 +1,7 @@
 #include "agent/core/node/features.h"
 
 #include "agent/features/data/driver/data_driver.h"
+#include "agent/features/hosts/driver/host_driver.h"
 #include "agent/features/locks/driver/lock_driver.h"
 #include "agent/features/services/driver/publication.h"
 #include "agent/features/services/driver/service_directory.h"
@@ -32,6 +33,8 @@ Features::Features(NodeConfig& config, const Core& core) {
     const DataDriver& documents = add<DataDriver>(
         core, config.data.max_cluster_size, own.publisher(), Random(config.seed ^ 0x64617461U));
     add<ServiceDirectory>(core, documents);
+    // This is last, because it holds back what the others send at the start.
+    add<HostDriver>(core, config, Random(config.seed ^ 0x686F7374U));
 }
 
 Features::~Features() = default;

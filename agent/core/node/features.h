@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "agent/features/data/document.h"
+#include "agent/features/hosts/identity.h"
 #include "agent/features/locks/request.h"
 #include "agent/features/services/instance.h"
 #include "agent/features/services/saved_state.h"
@@ -19,11 +20,15 @@ struct FeatureConfig {
     std::vector<services::Offer> services = {};
     bool extra_instances = false;  // see services::Room
     data::Config data = {};
+    std::optional<hosts::Identity> identity = {};
+    Bytes host_list = {};  // as stored; may be empty
 };
 
 struct FeatureEffects {
     std::vector<data::Change> data_changes;  // at most one for each member
     std::vector<locks::Reply> lock_replies;  // replies to LockDriver::submit()
+    std::optional<swim::Keyring> keys;       // replace the gossip keys before sending anything
+    bool has_new_host_list = false;  // store HostDriver::list(), then call HostDriver::on_saved()
 };
 
 struct FeatureSnapshot {
@@ -44,6 +49,7 @@ struct Core;
 struct NodeConfig;
 class Feature;
 class DataDriver;
+class HostDriver;
 class LockDriver;
 class Publication;
 class ServiceDirectory;
@@ -67,7 +73,7 @@ private:
     Added& add(Arguments&&... arguments);
 
     std::vector<std::unique_ptr<Feature>> all_;
-    std::tuple<LockDriver*, Publication*, DataDriver*, ServiceDirectory*> by_type_;
+    std::tuple<LockDriver*, Publication*, DataDriver*, ServiceDirectory*, HostDriver*> by_type_;
 };
 
 }  // namespace muster

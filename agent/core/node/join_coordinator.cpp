@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "agent/core/cluster/tags/service_tag.h"
+#include "swim/wire/codec.h"
 
 namespace muster {
 
@@ -13,13 +14,14 @@ constexpr Duration max_seed_delay = std::chrono::milliseconds(250);
 
 }  // namespace
 
-JoinCoordinator::JoinCoordinator(bool has_seeds, swim::Swim& swim, cluster::Cluster& cluster,
-                                 SnapshotTracker& snapshot_tracker)
-    : has_seeds_(has_seeds),
+JoinCoordinator::JoinCoordinator(const NodeConfig& config, swim::Swim& swim,
+                                 cluster::Cluster& cluster, SnapshotTracker& snapshot_tracker)
+    : has_seeds_(config.has_seeds),
       swim_(swim),
       cluster_(cluster),
       snapshot_tracker_(snapshot_tracker),
-      joins_(swim, cluster),
+      guard_(config.swim.name, cluster, config.seed_sources, config.snapshot.seeds),
+      joins_(swim, cluster, guard_, snapshot_tracker, config.swim.tcp_timeout),
       rejoin_(swim),
       rename_(swim, cluster) {}
 
@@ -58,7 +60,12 @@ void JoinCoordinator::rejoin(TimePoint now, const std::vector<cluster::SavedMemb
 void JoinCoordinator::skip_rejoin(std::vector<cluster::SavedMember> members, Effects& effects) {
     left_behind_ = std::move(members);
     rejoin_skipped_ = !left_behind_.empty();
-    if (rejoin_skipped_) {
+    if (rejoin_skipped_ && has_seeds_) {
+        guard_.note_move();
+        effects.notices.push_back({Notice::Level::Info,
+                                   "this agent does not look for its former members: it left its "
+                                   "cluster gracefully, and its seeds have been replaced"});
+    } else if (rejoin_skipped_) {
         effects.notices.push_back(
             {Notice::Level::Warning,
              "this agent will not rejoin: it left its cluster gracefully and has no seeds (run "
@@ -83,6 +90,38 @@ void JoinCoordinator::join_waiting_seeds(TimePoint now, Effects& effects) {
     const Seeds seeds = *std::exchange(waiting_seeds_, std::nullopt);
     joins_.start(now, {std::nullopt, /*replay=*/has_met_peer_, seeds.unresolved}, seeds.addresses,
                  effects);
+}
+
+bool JoinCoordinator::receive_stream(TimePoint now, swim::StreamId id, const Endpoint& from,
+                                     const swim::StreamMessage& message, Effects& effects) {
+    const auto* const state = std::get_if<swim::PushPullMessage>(&message);
+    if (joins_.is_checking(id)) {
+        if (const auto* error = std::get_if<swim::RemoteError>(&message))
+            return stream_failed(now, id, "remote error: " + std::string(error->text), effects);
+        if (state == nullptr)
+            return stream_failed(now, id, "the peer did not respond with its members", effects);
+        joins_.on_check_result(now, id, state, effects);
+        return true;
+    }
+    if (!id.inbound || state == nullptr)
+        return false;
+    const Result<void> allowed = guard_.check_request(*state, joins_.seeds());
+    if (allowed)
+        return false;
+    swim::StreamReply& reply = effects.wire.replies.emplace_back();
+    reply.id = id;
+    reply.kind = swim::MessageType::Error;
+    swim::encode(swim::RemoteError{allowed.error().text}, reply.bytes);
+    last_refusal_ = {now, from};
+    return true;
+}
+
+bool JoinCoordinator::stream_failed(TimePoint now, swim::StreamId id, const std::string& error,
+                                    Effects& effects) {
+    if (!joins_.is_checking(id))
+        return false;
+    joins_.on_check_result(now, id, Error{error}, effects);
+    return true;
 }
 
 void JoinCoordinator::merge_user_states(TimePoint now, const std::vector<swim::UserState>& states,

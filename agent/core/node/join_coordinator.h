@@ -3,6 +3,7 @@
 //
 //     Joins         joins of the configured seeds, or of addresses that a client specified
 //     Rejoin        finding the members of the previous run after a restart
+//     JoinGuard     the rules that keep two clusters apart
 //     NodeRename    the leave of the previous name after a rename
 //
 // It also reconnects to the failed members that answer a ping again, and routes the result of each
@@ -16,7 +17,9 @@
 
 #include "agent/core/cluster/cluster.h"
 #include "agent/core/node/effects.h"
+#include "agent/core/node/join_guard.h"
 #include "agent/core/node/joins.h"
+#include "agent/core/node/node.h"
 #include "agent/core/node/node_rename.h"
 #include "agent/core/node/rejoin.h"
 #include "agent/core/node/snapshot.h"
@@ -31,7 +34,7 @@ public:
     // How long a node that finds no peer withholds its view.
     static constexpr Duration max_join_wait = std::chrono::seconds(10);
 
-    JoinCoordinator(bool has_seeds, swim::Swim& swim, cluster::Cluster& cluster,
+    JoinCoordinator(const NodeConfig& config, swim::Swim& swim, cluster::Cluster& cluster,
                     SnapshotTracker& snapshot_tracker);
 
     void start(TimePoint now) { wait_ends_ = now + max_join_wait; }
@@ -59,6 +62,11 @@ public:
 
     // ---- output of the layers ----
 
+    // These return false unless the stream is a check of a seed, or a request that is refused.
+    bool receive_stream(TimePoint now, swim::StreamId id, const Endpoint& from,
+                        const swim::StreamMessage& message, Effects& effects);
+    bool stream_failed(TimePoint now, swim::StreamId id, const std::string& error,
+                       Effects& effects);
     // Merges the user states that push/pulls have received into the cluster layer.
     void merge_user_states(TimePoint now, const std::vector<swim::UserState>& states,
                            cluster::Output& cluster_out);
@@ -100,6 +108,10 @@ public:
     const std::vector<RequestDone::Failure>& unreachable_seeds() const {
         return joins_.unreachable_seeds();
     }
+    bool has_seeds() const { return has_seeds_; }
+    const std::vector<Endpoint>& seeds() const { return joins_.seeds(); }
+    const JoinGuard& guard() const { return guard_; }
+    const std::optional<RefusedJoin>& last_refusal() const { return last_refusal_; }
     // These count the push/pulls that were not part of a join, rejoin or reconnect.
     std::uint64_t push_pulls() const { return push_pulls_; }
     std::uint64_t push_pulls_failed() const { return push_pulls_failed_; }
@@ -117,6 +129,8 @@ private:
     swim::Swim& swim_;
     cluster::Cluster& cluster_;
     SnapshotTracker& snapshot_tracker_;
+    JoinGuard guard_;
+    std::optional<RefusedJoin> last_refusal_;
     Joins joins_;
     Rejoin rejoin_;
     NodeRename rename_;

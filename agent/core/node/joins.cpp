@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "swim/base/lookup.h"
+#include "swim/wire/codec.h"
 
 namespace muster {
 
@@ -40,8 +41,14 @@ void Joins::start(TimePoint now, Options options, std::span<const Endpoint> peer
         if (peer.plain() != self && !is_in(peer, known))
             join.waiting.push_back(peer);
     }
-    if (!options.request)
-        seeds_.assign(join.waiting.begin(), join.waiting.end());
+    if (!options.request) {
+        seeds_.clear();
+        for (const Endpoint& seed : join.waiting) {
+            seeds_.push_back(seed.plain());
+            if (is_alive(swim_, seed))
+                note_reached(seed);
+        }
+    }
     if (!options.request && has_joined_)
         std::erase_if(join.waiting, [&](const Endpoint& seed) { return is_alive(swim_, seed); });
     join.next_batch = now + join_batch_interval;
@@ -72,10 +79,7 @@ TimePoint Joins::next_deadline() const {
 }
 
 void Joins::on_member_left(TimePoint now, const Endpoint& endpoint) {
-    const bool is_seed = std::any_of(seeds_.begin(), seeds_.end(), [&](const Endpoint& seed) {
-        return seed.plain() == endpoint.plain();
-    });
-    if (is_seed)
+    if (is_in(endpoint.plain(), seeds_))
         cluster_.seeds_tried(now, /*any_unreachable=*/true);
 }
 
@@ -88,7 +92,10 @@ void Joins::advance(TimePoint now, Running::iterator position, std::size_t limit
                     Effects& effects) {
     Join& join = position->second;
     while (!join.waiting.empty() && join.in_flight < limit) {
-        const auto id = swim_.push_pull(now, join.waiting.front(), /*join=*/true, effects.wire);
+        const Endpoint& peer = join.waiting.front();
+        const auto id = !join.options.request && !is_alive(swim_, peer) && guard_.must_check(peer)
+                            ? open_check(now, peer, effects)
+                            : swim_.push_pull(now, peer, /*join=*/true, effects.wire);
         streams_.emplace(id, position->first);
         join.waiting.pop_front();
         ++join.in_flight;
@@ -108,6 +115,8 @@ bool Joins::on_push_pull_result(TimePoint now, const swim::PushPullResult& resul
     streams_.erase(stream);
     Join& join = position->second;
     --join.in_flight;
+    if (result.error.empty() && is_in(result.peer.plain(), seeds_))
+        note_reached(result.peer);
     if (!result.error.empty()) {
         join.done.failures.push_back({result.peer, result.error});
     } else if (join.done.succeeded++ == 0) {
@@ -116,6 +125,36 @@ bool Joins::on_push_pull_result(TimePoint now, const swim::PushPullResult& resul
     }
     advance(now, position, join_batch_size, effects);
     return true;
+}
+
+// A push/pull without members reveals nothing, and every version replies with its own.
+swim::StreamId Joins::open_check(TimePoint now, const Endpoint& seed, Effects& effects) {
+    swim::StreamOpen& open = effects.wire.opens.emplace_back();
+    open.id = swim_.next_stream();
+    open.to = seed;
+    open.deadline = now + timeout_;
+    swim::encode_push_pull_header(/*join=*/false, 0, 0, open.bytes);
+    checks_.emplace(open.id, seed);
+    return open.id;
+}
+
+void Joins::on_check_result(TimePoint now, swim::StreamId id,
+                            const Result<const swim::PushPullMessage*>& members, Effects& effects) {
+    const Endpoint seed = checks_.extract(id).mapped();
+    const auto position = running_.find(streams_.extract(id).mapped());
+    const Result<void> allowed = members ? guard_.check_seed(**members) : members.error();
+    if (allowed) {
+        streams_.emplace(swim_.push_pull(now, seed, /*join=*/true, effects.wire), position->first);
+        return;
+    }
+    --position->second.in_flight;
+    position->second.done.failures.push_back({seed, allowed.error().text});
+    advance(now, position, join_batch_size, effects);
+}
+
+void Joins::note_reached(const Endpoint& seed) {
+    if (guard_.note_reached(seed))
+        snapshot_.mark_self_dirty();
 }
 
 void Joins::finish(TimePoint now, Join join, Effects& effects) {

@@ -14,13 +14,17 @@
 
 #include "agent/core/cluster/cluster.h"
 #include "agent/core/node/effects.h"
+#include "agent/core/node/join_guard.h"
+#include "agent/core/node/snapshot_tracker.h"
 #include "swim/swim.h"
 
 namespace muster {
 
 class Joins {
 public:
-    Joins(swim::Swim& swim, cluster::Cluster& cluster) : swim_(swim), cluster_(cluster) {}
+    Joins(swim::Swim& swim, cluster::Cluster& cluster, JoinGuard& guard, SnapshotTracker& snapshot,
+          Duration timeout)
+        : swim_(swim), cluster_(cluster), guard_(guard), snapshot_(snapshot), timeout_(timeout) {}
 
     struct Options {
         // For a join of the seeds this is nullopt, and failures are logged instead of returned.
@@ -53,6 +57,12 @@ public:
     // Handles the result of a push/pull. Returns false if it does not belong to a join.
     bool on_push_pull_result(TimePoint now, const swim::PushPullResult& result,
                              cluster::Output& cluster_out, Effects& effects);
+    // Handles the outcome of reading a seed's members (see JoinGuard). REQUIRES: is_checking(id)
+    void on_check_result(TimePoint now, swim::StreamId id,
+                         const Result<const swim::PushPullMessage*>& members, Effects& effects);
+    bool is_checking(swim::StreamId id) const { return checks_.contains(id); }
+    // Returns the addresses of the seeds, other than this node's, as of the last attempt.
+    const std::vector<Endpoint>& seeds() const { return seeds_; }
 
 private:
     struct Join {
@@ -69,15 +79,21 @@ private:
     // Starts push/pulls until `limit` of this join's are in flight. Finishes it if none is left.
     void advance(TimePoint now, Running::iterator position, std::size_t limit, Effects& effects);
     void finish(TimePoint now, Join join, Effects& effects);
+    swim::StreamId open_check(TimePoint now, const Endpoint& seed, Effects& effects);
+    void note_reached(const Endpoint& seed);
 
     swim::Swim& swim_;
     cluster::Cluster& cluster_;
+    JoinGuard& guard_;
+    SnapshotTracker& snapshot_;
+    const Duration timeout_;
     Running running_;
     std::uint64_t last_key_ = 0;
     std::map<swim::StreamId, std::uint64_t> streams_;  // values are keys of running_
+    std::map<swim::StreamId, Endpoint> checks_;        // these are also in streams_
     bool has_joined_ = false;
     bool has_ended_ = false;
-    std::vector<Endpoint> seeds_;  // as of the last attempt
+    std::vector<Endpoint> seeds_;
     std::vector<RequestDone::Failure> unreachable_seeds_;
 };
 

@@ -105,6 +105,7 @@ struct Node::Impl final : swim::Delegate {
     }
     void append_ack_payload(Bytes& out) const override { coordinates.append_payload(out); }
     std::optional<swim::Departure> find_departure(BytesView name) const override;
+    bool admits(BytesView name) const override { return !offer(&Feature::excludes, name); }
 
     template <class Step>
     Effects run(TimePoint now, const Step& step);
@@ -157,9 +158,10 @@ struct Node::Impl final : swim::Delegate {
     InternalResponder responder;
     DeferredEvents deferred_events{cluster, config.cluster.user_event_size_limit};
     ChurnCounters churn;
-    Features features{config, {config.swim.name, swim, cluster, election, metadata, joins}};
-
     cluster::Output cluster_out;  // empty between inputs
+    Features features{config,
+                      {config.swim.name, swim, cluster, cluster_out, election, metadata, joins}};
+
     std::vector<Effects> spare_effects;
     TimePoint last_input;
     // The previous run's address, until this run has reached a member.
@@ -185,7 +187,7 @@ Node::Impl::Impl(NodeConfig initial)
       election(config.election, config.swim.name, swim, cluster,
                config.election ? random.split() : Random(config.seed)),
       snapshot_tracker(config.saves_snapshots),
-      joins(config.has_seeds, swim, cluster, snapshot_tracker),
+      joins(config, swim, cluster, snapshot_tracker),
       rings(cluster.members()),
       responder(config.cluster.query_response_size_limit, swim, cluster,
                 Random(config.seed ^ responder_salt)) {}
@@ -260,8 +262,10 @@ void Node::Impl::run_to_quiescence(TimePoint now, Effects& effects) {
 
 void Node::Impl::fail_stream(TimePoint now, swim::StreamId id, const std::string& error,
                              Effects& effects) {
-    if (!offer(&Feature::stream_failed, now, id, error))
+    if (!offer(&Feature::stream_failed, now, id, error) &&
+        !joins.stream_failed(now, id, error, effects)) {
         swim.stream_failed(now, id, error, effects.wire);
+    }
 }
 
 // A member from the snapshot is only presumed to have failed.
@@ -500,7 +504,8 @@ void Node::Impl::restore_snapshot(TimePoint now, Effects& effects) {
     RestoredMembers restored = restore_members(now, snapshot, config.swim.name, config.cluster);
     for (const Bytes& name : restored.forgotten)
         snapshot_tracker.mark_member_dirty(name);
-    if (should_rejoin(snapshot, config.has_seeds, config.cluster.rejoin_after_leave)) {
+    const bool has_kept_seeds = config.has_seeds && !joins.guard().has_new_seeds();
+    if (should_rejoin(snapshot, has_kept_seeds, config.cluster.rejoin_after_leave)) {
         cluster.restore(now, snapshot.clocks, snapshot.events, snapshot.delivered_events,
                         restored.members,
                         /*reconnect=*/true);
@@ -585,8 +590,10 @@ void Node::count_rejected(swim::RejectReason reason) {
 Effects Node::receive_stream(TimePoint now, swim::StreamId id, const Endpoint& from,
                              const swim::StreamMessage& message) {
     return impl_->run(now, [&](Effects& effects) {
-        if (!impl_->offer(&Feature::receive_stream, now, id, message, effects))
+        if (!impl_->offer(&Feature::receive_stream, now, id, from, message, effects) &&
+            !impl_->joins.receive_stream(now, id, from, message, effects)) {
             impl_->swim.receive_stream(now, id, from, message, effects.wire);
+        }
     });
 }
 
@@ -639,6 +646,8 @@ Effects Node::tick(TimePoint now) {
         }
         impl_->election.tick(now, effects);
         impl_->metadata.expire_updates(now, effects);
+        for (const auto& feature : impl_->features.all())
+            feature->tick(now, effects);
     });
 }
 
@@ -815,6 +824,7 @@ SnapshotDelta Node::take_snapshot(TimePoint /*now*/, bool full) {
         build_snapshot({impl_->swim.self(), impl_->cluster, impl_->coordinates, impl_->metadata,
                         impl_->missing, impl_->joins.left_behind(), impl_->has_left},
                        changed, full);
+    delta.state.seeds = impl_->joins.guard().save();
     for (const auto& feature : impl_->features.all())
         feature->save(delta.state);
     // A host that boots before its tunnel advertises another address, which no member has learned.
@@ -944,6 +954,10 @@ ProbePaths Node::probe_paths(TimePoint now) const {
 
 const std::vector<RequestDone::Failure>& Node::unreachable_seeds() const {
     return impl_->joins.unreachable_seeds();
+}
+
+const std::optional<RefusedJoin>& Node::last_refused_join() const {
+    return impl_->joins.last_refusal();
 }
 
 bool Node::rejoin_skipped() const {

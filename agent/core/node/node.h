@@ -58,8 +58,9 @@ struct NodeConfig : FeatureConfig {
     Snapshot snapshot;                      // from the previous run, with times on this run's clock
     bool saves_snapshots = true;            // the owner stores what take_snapshot() returns
     std::optional<election::Setup> election;  // nullopt turns the election off
-    bool has_seeds = false;  // the owner has seeds to resolve for Effects::resolve_seeds
-    std::uint64_t seed = 1;  // for the node's RNG
+    bool has_seeds = false;           // the owner has seeds to resolve for Effects::resolve_seeds
+    std::vector<Bytes> seed_sources;  // the seeds as configured, to notice when they are replaced
+    std::uint64_t seed = 1;           // for the node's RNG
 };
 
 // A member as this node reports it. The views point into the node and are valid until its next
@@ -80,6 +81,12 @@ struct MemberView : FeatureView {
     std::optional<cluster::HoldReason> hold_reason = {};  // set together with `held_until`
     // When it failed or left. It is `never` if it is present, or was forced to leave after failing.
     TimePoint gone_at = never;
+};
+
+// A push/pull from this node's former cluster that it has refused (see JoinGuard).
+struct RefusedJoin {
+    TimePoint at;
+    Endpoint from;
 };
 
 // Makes a member leave on all agents. With `prune`, they also forget it.
@@ -241,8 +248,9 @@ public:
     const std::optional<cluster::OwnHold>& own_hold() const;
     // Returns the seeds that could not be joined on the last attempt.
     const std::vector<RequestDone::Failure>& unreachable_seeds() const;
-    // Returns true if the node has no seeds and did not look for its saved members, because its
-    // previous run left gracefully.
+    const std::optional<RefusedJoin>& last_refused_join() const;
+    // Returns true if the node did not look for its saved members, because its previous run left
+    // gracefully and it has none of that run's seeds.
     bool rejoin_skipped() const;
     Endpoint advertise() const;
     std::uint32_t incarnation() const;

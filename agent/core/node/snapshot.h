@@ -42,6 +42,7 @@ struct Snapshot : FeatureSnapshot {
     std::vector<cluster::IncomingEvent> delivered_events;
     std::optional<cluster::Coordinate> coordinate;
     cluster::Tags live_tags;
+    Bytes seeds = {};  // see JoinGuard::save(); empty if an older version wrote the snapshot
     // Opaque records of the node's owner. In a delta, nullopt keeps the stored ones.
     std::optional<std::vector<Bytes>> registrations = {};
     std::optional<TimePoint> drained_until;     // nullopt if not drained; may be `never`
@@ -70,8 +71,8 @@ void apply(const SnapshotDelta& delta, Snapshot& snapshot);
 std::optional<swim::PreviousRun> previous_run(const Snapshot& snapshot, BytesView name);
 
 // Returns true if the node should look for its saved members at start. After a graceful leave it
-// does so only if it has seeds or `rejoin_after_leave` is set.
-bool should_rejoin(const Snapshot& snapshot, bool has_seeds, bool rejoin_after_leave);
+// does so only if it has kept a seed or `rejoin_after_leave` is set.
+bool should_rejoin(const Snapshot& snapshot, bool has_kept_seeds, bool rejoin_after_leave);
 
 // ---- members ----
 

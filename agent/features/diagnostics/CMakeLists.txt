@@ -6,6 +6,7 @@ add_library(muster_diagnostics STATIC
     election_findings.cpp
     health_window.cpp
     hook_findings.cpp
+    host_findings.cpp
     lock_findings.cpp
     loop_lag.cpp
     partition_detector.cpp

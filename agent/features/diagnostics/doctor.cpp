@@ -84,6 +84,22 @@ void check_seeds(const Facts& facts, Report& out) {
                  "check that an agent is running there, that its port is open for UDP and TCP, "
                  "and that both agents have the same keys and label; the join is retried"});
     }
+    for (const std::string& seed : facts.declined_seeds) {
+        out.add({prefix + "a seed was not joined, because it is in another cluster", seed,
+                 "remove it from `join` on every host; to move this host there, run muster leave "
+                 "and start it again; to merge the two clusters, run muster join ADDRESS"});
+    }
+    if (!facts.refused_cluster.empty()) {
+        out.add({"this host's former cluster is trying to reconnect",
+                 facts.refused_cluster + " lists this agent, but none of its members or seeds",
+                 "in that cluster, run muster force-leave --prune NAME and remove this host from "
+                 "`join`; to merge the two clusters, run muster join ADDRESS here"});
+    }
+    if (!facts.join_command_error.empty()) {
+        out.add({prefix + "`join_command` is failing", facts.join_command_error,
+                 "run the command as the agent's user, and correct it; it is retried, and other "
+                 "seeds and known members are not affected"});
+    }
     if (!facts.mdns_problem.empty()) {
         out.add({prefix + "mDNS discovery is not finding agents", facts.mdns_problem,
                  "check that the agents have the same `discover` name, that their network carries "
@@ -91,7 +107,8 @@ void check_seeds(const Facts& facts, Report& out) {
     }
     if (facts.left_without_seeds) {
         out.add({"this agent is alone and is not trying to rejoin",
-                 "it left its cluster gracefully before it was restarted, and has no seeds",
+                 "it left its cluster gracefully before it was restarted, and has no seeds from "
+                 "that time",
                  "run muster join ADDRESS with any member's address; to rejoin automatically, set "
                  "`join` or "
                  "`cluster.rejoin_after_leave`"});

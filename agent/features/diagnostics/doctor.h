@@ -30,8 +30,11 @@ struct Facts {
     // Seeds that could not be joined, each with the error. Unless the agent is alone, this lists
     // only seeds at whose address no member is known.
     std::vector<std::string> unreachable_seeds;
+    std::vector<std::string> declined_seeds;  // those in another cluster, each with the error
+    std::string refused_cluster;  // the host of a former cluster that has recently tried to merge
+    std::string join_command_error;
     std::string mdns_problem;         // why `discover` finds no agent; may be empty
-    bool left_without_seeds = false;  // the agent is alone, left earlier, and has no seeds
+    bool left_without_seeds = false;  // it is alone, left earlier, and has kept no seed
     // Set if the agent is alone and its only seed is its own advertised address, which does not
     // belong to this host.
     std::string own_seed;

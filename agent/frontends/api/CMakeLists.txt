@@ -20,7 +20,7 @@ add_library(muster_api_protocol STATIC
     wire/schema.cpp
     wire/value.cpp)
 target_link_libraries(muster_api_protocol
-    PUBLIC muster_format muster_hooks muster_history muster_services muster_cluster
+    PUBLIC muster_format muster_hooks muster_hosts muster_history muster_services muster_cluster
     PRIVATE muster_msgpack)
 
 # A blocking client, for the CLI and for the installed library.
@@ -40,6 +40,7 @@ add_library(muster_api STATIC
     handlers/data.cpp
     handlers/history.cpp
     handlers/hooks.cpp
+    handlers/hosts.cpp
     handlers/instance_list.cpp
     handlers/key_text.cpp
     handlers/leader.cpp

@@ -26,6 +26,7 @@ add_library(muster_http STATIC
     routes.cpp
     routes/data.cpp
     routes/history.cpp
+    routes/hosts.cpp
     routes/locks.cpp
     routes/members.cpp
     routes/rings.cpp

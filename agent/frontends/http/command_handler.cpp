@@ -10,6 +10,8 @@
 #include <utility>
 
 #include "agent/frontends/http/commands_openapi.h"
+#include "agent/platform/format/input.h"
+#include "swim/base/lookup.h"
 
 namespace muster::http {
 
@@ -30,8 +32,12 @@ ListenerOptions CommandHandler::listener_options() {
 }
 
 CommandHandler::CommandHandler(event_base* base, Handler& reads, CommandSpecs specs,
-                               Connect connect)
-    : base_(base), reads_(reads), specs_(std::move(specs)), connect_(std::move(connect)) {}
+                               Connect connect, std::vector<std::string> origins)
+    : base_(base),
+      reads_(reads),
+      specs_(std::move(specs)),
+      connect_(std::move(connect)),
+      origins_(std::move(origins)) {}
 
 void CommandHandler::serve(const SharedExchange& exchange) {
     const std::string& path = exchange->target().path;
@@ -57,6 +63,12 @@ void CommandHandler::serve_command(const SharedExchange& exchange, const std::st
         Response response = command_error(method_not_allowed, "a command needs the method POST");
         response.headers.emplace_back("Allow", "POST");
         return exchange->respond(response);
+    }
+    // Browsers add this header, and send a simple POST to any site without asking it first.
+    if (const std::string_view origin = exchange->header("Origin");
+        !origin.empty() && !is_in(format::keyword(origin), origins_)) {
+        return exchange->respond(command_error(
+            forbidden, "a web page may not send commands (add its origin to http_origins)"));
     }
     if (!exchange->target().parameters.empty()) {
         return exchange->respond(command_error(

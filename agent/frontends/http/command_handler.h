@@ -24,8 +24,10 @@ public:
 
     static ListenerOptions listener_options();
 
-    // REQUIRES: `base` and `reads` outlive this object.
-    CommandHandler(event_base* base, Handler& reads, CommandSpecs specs, Connect connect);
+    // `origins` are the web origins that may post. REQUIRES: `base` and `reads` outlive this
+    // object.
+    CommandHandler(event_base* base, Handler& reads, CommandSpecs specs, Connect connect,
+                   std::vector<std::string> origins = {});
 
     void serve(const SharedExchange& exchange) override;
     void tick() override { reads_.tick(); }
@@ -53,6 +55,7 @@ private:
     Handler& reads_;
     CommandSpecs specs_;
     Connect connect_;
+    const std::vector<std::string> origins_;
     std::list<Call> calls_;
 };
 

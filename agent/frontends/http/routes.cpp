@@ -19,8 +19,8 @@ Routes::Routes(os::Clock& clock, const Connections& connections, std::function<v
       on_changes_(std::move(on_changes)),
       dns_counters_(dns_counters) {
     for (const auto add_routes :
-         {add_data_routes, add_history_routes, add_lock_routes, add_member_routes, add_ring_routes,
-          add_service_routes, add_status_routes}) {
+         {add_data_routes, add_history_routes, add_host_routes, add_lock_routes, add_member_routes,
+          add_ring_routes, add_service_routes, add_status_routes}) {
         add_routes(*this);
     }
 }

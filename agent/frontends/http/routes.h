@@ -241,6 +241,7 @@ private:
 
 void add_data_routes(Routes& routes);
 void add_history_routes(Routes& routes);
+void add_host_routes(Routes& routes);
 void add_lock_routes(Routes& routes);
 void add_member_routes(Routes& routes);
 void add_ring_routes(Routes& routes);

@@ -2,6 +2,7 @@
 add_library(muster_os STATIC
     clock.cpp
     descriptor_limit.cpp
+    directories.cpp
     inherited.cpp
     locked_memory.cpp
     replace_file.cpp

@@ -99,6 +99,7 @@ struct ChildDescriptors {
     int input = -1;
     int output = -1;
     int second = -1;
+    int errors = -1;
 };
 
 void close_from(unsigned first) {
@@ -122,10 +123,10 @@ void close_from(unsigned first) {
     for (int signal = 1; signal < NSIG; ++signal)
         sigaction(signal, &default_action, nullptr);
     dup2(fds.input, STDIN_FILENO);
-    if (fds.output >= 0) {
+    if (fds.output >= 0)
         dup2(fds.output, STDOUT_FILENO);
-        dup2(fds.output, STDERR_FILENO);
-    }
+    if (fds.errors >= 0)
+        dup2(fds.errors, STDERR_FILENO);
     if (fds.second >= 0)
         dup2(fds.second, second_input);
     close_from(fds.second >= 0 ? second_input + 1 : second_input);
@@ -248,8 +249,10 @@ Result<Child> Child::start(const Command& command) {
     {
         const os::SignalsBlocked blocked;
         impl->pid = fork();
-        if (impl->pid == 0)
-            exec_child(*program, {input.get(), output.writing.get(), second.get()});
+        if (impl->pid == 0) {
+            exec_child(*program, {input.get(), output.writing.get(), second.get(),
+                                  command.captures_errors ? output.writing.get() : -1});
+        }
         if (impl->pid < 0)
             return error_of("cannot start a process", command, errno);
     }

@@ -34,6 +34,7 @@ struct Command {
     Bytes input;                           // standard input, followed by EOF
     std::optional<Bytes> second_input;     // descriptor 3; closed if nullopt
     bool capture_output = true;            // if false, stdout and stderr are inherited
+    bool captures_errors = true;           // if false, stderr alone is inherited
     std::size_t output_limit = 8192;       // how many trailing bytes of output to keep
 };
 

@@ -48,16 +48,17 @@ private:
 }  // namespace
 
 Result<http::Site> CommandSocket::open(const std::string& path, unsigned mode,
-                                       api::Server& api_server) {
+                                       api::Server& api_server,
+                                       const std::vector<std::string>& origins) {
     const Result<api::UnixListener> listener = api::listen_unix(path, mode, "--http-socket");
     if (!listener)
         return listener.error();
     path_ = path;
     listener_ = *listener;
-    const auto make_handler = [&api_server](const http::SiteContext& context) {
+    const auto make_handler = [&api_server, origins](const http::SiteContext& context) {
         return std::make_unique<http::CommandHandler>(context.base, *context.reads,
                                                       api_server.command_specs(),
-                                                      PeerConnector(api_server, context));
+                                                      PeerConnector(api_server, context), origins);
     };
     return http::Site{.socket = os::Descriptor(listener->descriptor),
                       .options = http::CommandHandler::listener_options(),

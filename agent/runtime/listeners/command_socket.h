@@ -20,7 +20,8 @@ public:
 
     // Listens on `path`, and returns the site that serves it. REQUIRES: the HTTP server has its
     // read-only routes, and `api_server` exists while the event loop runs.
-    Result<http::Site> open(const std::string& path, unsigned mode, api::Server& api_server);
+    Result<http::Site> open(const std::string& path, unsigned mode, api::Server& api_server,
+                            const std::vector<std::string>& origins);
     // Removes the socket file, if open() created one.
     void remove();
 

@@ -27,8 +27,8 @@ api::Access read_only_access() {
 
 Result<void> HttpFrontend::start(api::Server& api_server) {
     if (!config_.http_socket.empty()) {
-        Result<http::Site> site =
-            command_socket_.open(config_.http_socket, config_.api.mode, api_server);
+        Result<http::Site> site = command_socket_.open(config_.http_socket, config_.api.mode,
+                                                       api_server, config_.http_origins);
         if (!site)
             return site.error();
         add(*std::move(site));

@@ -1,16 +1,17 @@
 # state.db, election.state and the keyring file.
 add_library(muster_store STATIC
+    blob_rows.cpp
     data_dir.cpp
     data_file.cpp
     election_file.cpp
     election_store.cpp
     event_rows.cpp
+    host_list_file.cpp
     keyring_file.cpp
     loss_log.cpp
     majority_rows.cpp
     marker.cpp
     registration_rows.cpp
-    roster_row.cpp
     service_rows.cpp
     snapshotter.cpp
     sqlite.cpp

@@ -1,17 +1,14 @@
 #include "agent/storage/store/data_file.h"
 
-#include <fcntl.h>
-
 #include <system_error>
 
 #include "agent/features/data/document.h"
 #include "agent/features/data/values.h"
-#include "agent/platform/os/descriptor.h"
+#include "agent/platform/os/read_file.h"
 #include "agent/platform/os/replace_file.h"
 #include "agent/storage/store/marker.h"
 #include "agent/storage/store/sqlite.h"
 #include "swim/base/assert.h"
-#include "swim/base/errno_text.h"
 #include "swim/base/hash.h"
 
 namespace muster::store {
@@ -23,23 +20,6 @@ constexpr BytesView data_file_format = "muster-data 1 ";
 
 Bytes data_file_content(const Bytes& section) {
     return Bytes(data_file_format) + std::to_string(xxh3_64(section)) + "\n" + section;
-}
-
-// Truncates a file that is too long to be valid.
-Result<Bytes> read_data_file(const std::string& path) {
-    const os::Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-    Bytes content(2 * data::max_document_size, '\0');
-    for (std::size_t size = 0; file;) {
-        const ssize_t count = ::read(file.get(), content.data() + size, content.size() - size);
-        if (count == 0)
-            return content.substr(0, size);
-        if (count > 0)
-            size += static_cast<std::size_t>(count);
-        else if (errno != EINTR)
-            break;
-    }
-    const std::string reason = errno_text(errno);
-    return Error{"cannot read " + path + ": " + reason};
 }
 
 }  // namespace
@@ -68,7 +48,7 @@ Result<Bytes> DataFile::load() {
             loss_ = path_ + " is missing";
         return Bytes();
     }
-    const Result<Bytes> content = read_data_file(path_);
+    const Result<Bytes> content = os::read_file(path_, 2 * data::max_document_size);
     if (!content)
         return content.error();
     const std::size_t newline = content->find('\n');

@@ -1,28 +1,14 @@
 #include "cli/commands/keys/fingerprint.h"
 
-#include <fmt/core.h>
-#include <nettle/sha2.h>
-
-#include <array>
-
 #include "agent/platform/format/escape.h"
+#include "swim/wire/digest.h"
 
 namespace muster::cli {
 
 namespace {
 
-std::array<std::uint8_t, SHA256_DIGEST_SIZE> sha256_of(std::initializer_list<BytesView> parts) {
-    sha256_ctx state{};
-    sha256_init(&state);
-    for (const BytesView part : parts)
-        sha256_update(&state, part.size(), reinterpret_cast<const std::uint8_t*>(part.data()));
-    std::array<std::uint8_t, SHA256_DIGEST_SIZE> digest{};
-    sha256_digest(&state, digest.size(), digest.data());
-    return digest;
-}
-
 bool raw_follows(BytesView next, BytesView previous) {
-    const auto digest = sha256_of({"muster key rotation", previous, next});
+    const Bytes digest = swim::sha256({"muster key rotation", previous, next});
     return digest[0] == 0 && digest[1] == 0;
 }
 
@@ -30,10 +16,7 @@ bool raw_follows(BytesView next, BytesView previous) {
 
 std::string fingerprint(BytesView base64_key) {
     const auto key = format::decode_base64(base64_key);
-    if (!key || key->empty())
-        return "?";
-    const auto digest = sha256_of({*key});
-    return fmt::format("{:02x}{:02x}{:02x}{:02x}", digest[0], digest[1], digest[2], digest[3]);
+    return key && !key->empty() ? swim::key_fingerprint(*key) : "?";
 }
 
 bool follows(BytesView next_base64, BytesView previous_base64) {

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "cli/commands/hosts/admin.h"
+#include "cli/commands/hosts/hosts.h"
 #include "cli/commands/keys/fingerprint.h"
 #include "cli/commands/keys/key_requests.h"
 #include "cli/commands/keys/keygen.h"
@@ -89,6 +91,8 @@ struct KeyOperation final : Command {
 
 struct KeyStatus final : ClientCommand {
     ExitStatus run_with(const Context& context, Client& client) override {
+        if (const Result<bool> enrolled = is_enrolled(client); enrolled && *enrolled)
+            return show_host_keys(context, client);
         const Result<std::vector<MemberKeys>> members = request_member_keys(client, {});
         if (!members)
             return context.fail(members.error());
@@ -193,7 +197,8 @@ void add_key_commands(CommandTable& table) {
     table.add_group(
         {"keys", Topic::Agent, "Manage the cluster's encryption keys", "keys status\nkeys rotate",
          "`muster keys list` prints the keys themselves, and how many members encrypt with"
-         " each. Pass a key as - to keep it out of process listings."});
+         " each. Pass a key as - to keep it out of process listings. An agent with an identity "
+         "allows only `keys status` and `keys rotate`."});
     table.add<KeyOperation>({"keys list", Topic::Agent,
                              "List the keys and how many members have each", "keys list",
                              exit_codes});

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cli/commands/hosts/evict.h"
 #include "cli/commands/keys/fingerprint.h"
 #include "cli/commands/keys/key_requests.h"
 #include "cli/commands/keys/keygen.h"
@@ -22,9 +23,19 @@ public:
             .option("--to", "FINGERPRINT", to_fingerprint_,
                     "the new key, if --resume cannot identify it")
             .needs("--resume");
+        through_list_.declare(flags);
     }
 
     ExitStatus run_with(const Context& context, Client& client) override {
+        if (const Result<bool> enrolled = is_enrolled(client); enrolled && *enrolled) {
+            if (resume_) {
+                report(context, "no rotation is in progress: hosts catch up by themselves\n",
+                       "none");
+                return ExitStatus::Done;
+            }
+            through_list_.yes = through_list_.yes || force_;
+            return through_list_.run(context, client);
+        }
         const Result<ExitStatus> status = rotate(context, client);
         return status ? *status : context.fail(status.error());
     }
@@ -51,6 +62,7 @@ private:
     bool force_ = false;
     bool show_ = false;
     std::string to_fingerprint_;
+    KeyChange through_list_;
     Rotation rotation_;
     Bytes known_primary_;  // see member_keys()
 };
@@ -181,6 +193,9 @@ void add_rotate_command(CommandTable& table) {
     table.add<RotateKeys>(
         {"keys rotate", Topic::Agent, "Replace the cluster's key with a new one",
          "keys rotate\nkeys rotate --resume",
+         "On a host with an identity, this works like `muster evict` without evicting anyone. It "
+         "needs the admin key, and hosts that are down catch up by themselves. The rest of this "
+         "text is about a shared keyring.\n\n"
          "Installs a new key, makes it the primary key and removes the old one. Each step "
          "waits for all members that have not left. Exits with code 3 if the rotation "
          "stops early. Any member can then resume it.\n\n"

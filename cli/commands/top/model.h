@@ -56,6 +56,8 @@ struct Model {
     std::optional<api::LocksReply> locks;
     std::int64_t locks_polled_ns = 0;            // Unix time to which the ages in `locks` refer
     std::optional<api::ServicesReply> services;  // polled only if a member may have extra instances
+    format::TextMap host_stats;  // that section of `stats`; empty unless the agent has an identity
+    std::int64_t hosts_polled_ns = 0;
     RecentChanges history;
     MemberExplanation explanation;
 

@@ -83,6 +83,17 @@ Result<void> update_locks(Client& client, Model& model) {
     return poll_reply(client, commands::locks, model.locks);
 }
 
+Result<void> update_hosts(Client& client, Model& model) {
+    const std::int64_t now_ns = os::wall_now();
+    if (std::chrono::abs(Duration(now_ns - model.hosts_polled_ns)) < poll_locks_interval)
+        return {};
+    model.hosts_polled_ns = now_ns;
+    std::optional<api::StatsReply> stats;
+    Result<void> result = poll_reply(client, commands::stats, stats);
+    model.host_stats = stats ? stats->sections["hosts"] : format::TextMap();
+    return result;
+}
+
 // The members' tags do not show extra instances.
 Result<void> update_services(Client& client, Model& model) {
     const auto has_extras = [](const api::MemberInfo& member) {
@@ -139,6 +150,8 @@ Result<void> update(Client& client, Model& model) {
             return result;
         }
         if (auto result = update_locks(client, model); !result)
+            return result;
+        if (auto result = update_hosts(client, model); !result)
             return result;
         if (auto result = update_services(client, model); !result)
             return result;

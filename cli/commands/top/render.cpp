@@ -465,8 +465,20 @@ constexpr std::array<std::string_view, 18> top_help{
 };
 
 Frame summary_lines(const Model& model, std::size_t columns, std::int64_t now_ns) {
-    return {members_line(model, columns), leader_line(model, columns), ring_line(model, columns),
-            suspects_line(model, columns, now_ns)};
+    Frame lines{members_line(model, columns), leader_line(model, columns),
+                ring_line(model, columns), suspects_line(model, columns, now_ns)};
+    std::vector<std::string> problems;
+    for (const auto& [key, title] :
+         {std::pair("unlisted", "not listed: "), {"without_key", "without the current key: "}}) {
+        if (const BytesView names = cluster::tag_value(model.host_stats, key); !names.empty())
+            problems.push_back(title + printable(names));
+    }
+    if (!problems.empty()) {
+        LineBuilder line(columns);
+        line.add("Hosts", Style::Bold).go_to(label_width);
+        lines.push_back(line.add(format::join(problems, "; "), Style::Warning).take());
+    }
+    return lines;
 }
 
 }  // namespace

@@ -30,6 +30,14 @@ struct FakeMember {
     std::uint32_t incarnation = 1;
 };
 
+struct FakeHosts final : HostBackend {
+    void list(const HostsRequest& /*request*/, Done done) override { done(reply); }
+    Result<HostsPublishReply> publish(const HostsPublishRequest& /*request*/) override {
+        return Error{"this agent has no identity"};
+    }
+    HostsReply reply;
+};
+
 class FakeBackend final : public MemberBackend,
                           public MessagingBackend,
                           public RingBackend,
@@ -89,11 +97,12 @@ public:
     FakeLocks fake_locks;
     FakeRegistrations fake_registrations;
     FakeData fake_data;
+    FakeHosts fake_hosts;
 
     // The interfaces passed to the server.
     Backend interfaces{
-        *this, *this, *this,         *this,      *this,     fake_hooks,        fake_hooks,
-        *this, *this, fake_services, fake_locks, fake_data, fake_registrations};
+        *this, *this, *this,         *this,      *this,     fake_hooks,         fake_hooks,
+        *this, *this, fake_services, fake_locks, fake_data, fake_registrations, fake_hosts};
 
     // ---- inspected by the test ----
 

@@ -1,4 +1,4 @@
-#include "daemon/directories.h"
+#include "agent/platform/os/directories.h"
 
 #include <sys/stat.h>
 
@@ -22,27 +22,27 @@ unsigned mode(const std::string& path) {
 TEST_CASE("make_directory: creates missing parents and accepts an existing directory") {
     TempDir scratch;
     const std::string path = scratch.path + "/a/b/c";
-    CHECK(make_directory(path, 0700, "hint"));
+    CHECK(os::make_directory(path, 0700, "hint"));
     CHECK(std::filesystem::is_directory(path));
     CHECK(mode(path) == 0700);
-    CHECK(make_directory(path, 0755, "hint"));
+    CHECK(os::make_directory(path, 0755, "hint"));
     CHECK(mode(path) == 0700);
-    CHECK(make_directory("", 0755, "hint"));
+    CHECK(os::make_directory("", 0755, "hint"));
 }
 
 TEST_CASE("make_directory: fails with a hint if the path is a file") {
     TempDir scratch;
     const std::string path = scratch.path + "/file";
     std::ofstream(path) << "x";
-    const Result<void> result = make_directory(path, 0700, "see --data-dir");
+    const Result<void> result = os::make_directory(path, 0700, "see --data-dir");
     REQUIRE(!result);
     CHECK(result.error().text ==
           "cannot create directory " + path + ": File exists (see --data-dir)");
-    CHECK_FALSE(make_directory(path + "/below", 0700, "see --data-dir"));
+    CHECK_FALSE(os::make_directory(path + "/below", 0700, "see --data-dir"));
 }
 
 TEST_CASE("parent_of: returns the parent directory") {
-    CHECK(parent_of("/run/muster/muster.sock") == "/run/muster");
-    CHECK(parent_of("/muster.sock") == "/");
-    CHECK(parent_of("muster.sock").empty());
+    CHECK(os::parent_of("/run/muster/muster.sock") == "/run/muster");
+    CHECK(os::parent_of("/muster.sock") == "/");
+    CHECK(os::parent_of("muster.sock").empty());
 }

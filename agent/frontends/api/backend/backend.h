@@ -12,6 +12,7 @@
 #include "agent/frontends/api/backend/data.h"
 #include "agent/frontends/api/backend/history.h"
 #include "agent/frontends/api/backend/hooks.h"
+#include "agent/frontends/api/backend/hosts.h"
 #include "agent/frontends/api/backend/leader.h"
 #include "agent/frontends/api/backend/locks.h"
 #include "agent/frontends/api/backend/members.h"
@@ -37,6 +38,7 @@ struct Backend {
     LockBackend& locks;
     DataBackend& member_data;
     RegistrationBackend& registrations;
+    HostBackend& hosts;
 };
 
 }  // namespace muster::api

@@ -16,6 +16,7 @@ Application make_application(Backend& backend) {
     auto& queries = router.make<BroadcastQueries>(backend);
     add_member_handlers(router, backend);
     add_data_handlers(router, backend);
+    add_host_handlers(router, backend);
     add_status_handlers(router, backend);
     add_messaging_handlers(router, backend);
     add_ring_handlers(router, backend, queries);

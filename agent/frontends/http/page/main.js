@@ -6,6 +6,7 @@ import * as cluster from "./cluster.js";
 import * as details from "./details.js";
 import {announce, by_id, coalesced, el, set_text} from "./dom.js";
 import * as history from "./history.js";
+import * as hosts from "./hosts.js";
 import * as locks from "./locks.js";
 import * as map from "./map.js";
 import * as filters from "./member-filters.js";
@@ -30,6 +31,7 @@ function draw_now() {
     members.draw();
     services.draw();
     locks.draw();
+    hosts.draw();
     cluster.draw_suspicions();
     cluster.draw_leader();
     ring.draw();
@@ -270,6 +272,7 @@ history.follow();
 trace.follow();
 services.follow(draw);
 locks.follow(draw);
+hosts.follow(hosts.draw);
 
 // What runs down between two answers; rarely where motion is not wanted.
 const calm = matchMedia("(prefers-reduced-motion: reduce)");

@@ -148,6 +148,12 @@ paths:
       responses:
         "200": {description: Findings, content: {application/json: {schema: {$ref: "#/components/schemas/Findings"}}}}
         default: {$ref: "#/components/responses/Refused"}
+  /v1/hosts:
+    get:
+      summary: List the invited hosts and the other members, and who has the current key
+      responses:
+        "200": {description: Hosts, content: {application/json: {schema: {$ref: "#/components/schemas/Hosts"}}}}
+        default: {$ref: "#/components/responses/Refused"}
   /v1/history:
     get:
       summary: List the changes that this agent recorded
@@ -288,6 +294,25 @@ components:
         key_base64: {type: string}
         owners: {type: array, items: {type: string}}
       additionalProperties: false
+    Hosts:
+      type: object
+      required: [enrolled, self, key, key_changes, hosts]
+      properties:
+        enrolled: {type: boolean, description: "False if this agent has no identity. It then lists no hosts."}
+        self: {type: string}
+        key: {type: string, nullable: true, description: "The fingerprint of the gossip key"}
+        key_changes: {type: integer}
+        hosts:
+          type: array
+          items:
+            type: object
+            required: [name, state, status, key, answered]
+            properties:
+              name: {type: string}
+              state: {enum: [current, changing, saving, behind, conflict, unknown, unlisted, evicted]}
+              status: {type: string, nullable: true, description: "The member's status"}
+              key: {type: string, nullable: true}
+              answered: {type: boolean, description: "The host has answered this agent in the last 3 s"}
     Findings:
       type: object
       required: [findings]

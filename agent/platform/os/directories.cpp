@@ -1,11 +1,11 @@
-#include "daemon/directories.h"
+#include "agent/platform/os/directories.h"
 
 #include <sys/stat.h>
 
 #include <cerrno>
 #include <system_error>
 
-namespace muster {
+namespace muster::os {
 
 std::string parent_of(const std::string& path) {
     const std::size_t slash = path.rfind('/');
@@ -30,4 +30,4 @@ Result<void> make_directory(const std::string& path, unsigned mode, const std::s
     return Error{"cannot create directory " + path + ": " + error.message() + " (" + hint + ")"};
 }
 
-}  // namespace muster
+}  // namespace muster::os

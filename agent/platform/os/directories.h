@@ -5,7 +5,7 @@
 
 #include "swim/base/result.h"
 
-namespace muster {
+namespace muster::os {
 
 // Creates `path` with `mode`, and any missing parents with 0755. The umask applies. Does nothing if
 // `path` is empty or already a directory. The error message ends with `hint`.
@@ -14,4 +14,4 @@ Result<void> make_directory(const std::string& path, unsigned mode, const std::s
 // Returns "/run/muster" for "/run/muster/muster.sock", or an empty string if there is no slash.
 std::string parent_of(const std::string& path);
 
-}  // namespace muster
+}  // namespace muster::os

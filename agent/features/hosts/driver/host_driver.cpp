@@ -1,0 +1,370 @@
+#include "agent/features/hosts/driver/host_driver.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "agent/core/node/join_coordinator.h"
+#include "swim/wire/digest.h"
+#include "swim/wire/seal.h"
+
+namespace muster {
+
+namespace {
+
+constexpr std::size_t hosts_per_round = 3;
+constexpr std::size_t max_list_requests = 256;  // at a time
+constexpr Duration list_request_timeout = std::chrono::seconds(2);
+constexpr Duration list_interval = std::chrono::seconds(30);
+constexpr Duration list_interval_alone = std::chrono::seconds(2);
+constexpr Duration list_interval_changing = std::chrono::seconds(1);
+constexpr Duration max_start_hold = std::chrono::seconds(1);
+// After the first answer, a host that is down must not delay the start. A better list has this long
+// to arrive.
+constexpr Duration start_hold_after_answer = std::chrono::milliseconds(100);
+
+void move_outgoing(swim::Output& from, swim::Output& to) {
+    for (const swim::Datagram& datagram : std::exchange(from.datagrams, {})) {
+        to.datagrams.push_back({datagram.to, to.bytes.size(), datagram.size});
+        to.bytes += from.view(datagram);
+    }
+    std::move(from.opens.begin(), from.opens.end(), std::back_inserter(to.opens));
+    from.opens.clear();
+}
+
+}  // namespace
+
+HostDriver::HostDriver(const Core& core, const NodeConfig& config, Random random)
+    : core_(core),
+      identity_(config.identity),
+      run_id_(std::to_string(config.seed) + " "),
+      random_(random),
+      current_(identity_ ? hosts::open_list(config.host_list, identity_->host_key) : std::nullopt) {
+}
+
+// ---- inputs ----
+
+Result<void> HostDriver::check_list(BytesView sealed) const {
+    const std::optional<hosts::List> next = hosts::open_list(sealed, identity_->host_key);
+    if (!next)
+        return Error{"the host list is damaged, or does not include this host"};
+    if (!current_.would_adopt(*next))
+        return Error{"the host list is older than this agent's"};
+    return {};
+}
+
+void HostDriver::publish(TimePoint now, BytesView sealed, Effects& effects) {
+    hosts::List next = *hosts::open_list(sealed, identity_->host_key);
+    const bool has_new_key = list() && list()->contents.key != next.contents.key;
+    adopt(now, std::move(next), effects);
+    if (has_new_key)
+        current_.follow(now, hosts::countdown_length);
+    queue_.reset_limits();
+    refresh(now, effects);
+}
+
+void HostDriver::refresh(TimePoint /*now*/, Effects& /*effects*/) {
+    for (const Peer& member : members())
+        if (is_listed(member))
+            queue_.add({member.address});
+}
+
+void HostDriver::on_undecryptable(TimePoint /*now*/, const Endpoint& from, Effects& /*effects*/) {
+    if (is_known(from))
+        queue_.add({from});
+}
+
+void HostDriver::on_saved(TimePoint /*now*/, const Bytes& digest, Effects& /*effects*/) {
+    is_saving_ = is_saving_ && digest != list()->digest;
+}
+
+// ---- accessors ----
+
+hosts::HostState HostDriver::state(TimePoint now, BytesView name) const {
+    return name == core_.name ? hosts::state_of_holder(current_.remaining(now), is_saving_)
+                              : reports_.state(now, name, *list());
+}
+
+bool HostDriver::knows_all_hosts() const {
+    const auto is_known_or_evicted = [this](const auto& host) {
+        return !list()->contents.is_listed(host.first) ||
+               core_.cluster.members().find(host.first) != nullptr;
+    };
+    return list() && std::all_of(list()->contents.counters.begin(), list()->contents.counters.end(),
+                                 is_known_or_evicted);
+}
+
+// ---- whom to ask ----
+
+// Returns the other members that have not left, including those that are only being reconnected.
+std::vector<HostDriver::Peer> HostDriver::members() const {
+    std::vector<Peer> peers;
+    for (const auto& [name, member] : core_.cluster.members().table())
+        if (name != core_.name && is_present(member.status))
+            peers.push_back({name, member.endpoint.plain(), /*is_live=*/true});
+    core_.cluster.reconnect_list().for_each(
+        [&](const Bytes& name, const Endpoint& address, TimePoint /*failed*/) {
+            peers.push_back({name, address.plain()});
+        });
+    return peers;
+}
+
+std::vector<HostDriver::Peer> HostDriver::seeds() const {
+    std::vector<Peer> peers;
+    for (const auto* addresses : {&identity_->seeds, &core_.joins.seeds()}) {
+        for (const Endpoint& address : *addresses)
+            if (address != core_.swim.local_endpoint().plain())
+                peers.push_back({{}, address});
+    }
+    return peers;
+}
+
+// Older agents log a request as a stream that is not encrypted, so unlisted members get none.
+bool HostDriver::is_listed(const Peer& peer) const {
+    return peer.name.empty() || !list() || list()->contents.is_listed(peer.name);
+}
+
+bool HostDriver::is_known(const Endpoint& address) const {
+    const auto has_address = [&](const std::vector<Peer>& peers) {
+        return std::any_of(peers.begin(), peers.end(),
+                           [&](const Peer& peer) { return peer.address == address.plain(); });
+    };
+    return has_address(members()) || has_address(seeds());
+}
+
+// Asks up to `count` listed peers at random, and prefers the live ones.
+void HostDriver::ask_some(std::vector<Peer> peers, std::size_t count) {
+    std::erase_if(peers, [this](const Peer& peer) { return !is_listed(peer); });
+    random_.shuffle(peers);
+    std::stable_partition(peers.begin(), peers.end(),
+                          [](const Peer& peer) { return peer.is_live; });
+    for (std::size_t i = 0; i < std::min(count, peers.size()); ++i)
+        queue_.add({peers[i].address});
+}
+
+// During a key change every agent spreads the list, in case the command's host has crashed.
+TimePoint HostDriver::next_periodic() const {
+    if (key_changed_at_ && last_periodic_ < *key_changed_at_ + hosts::countdown_length)
+        return last_periodic_ + list_interval_changing;
+    const bool is_alone = !list() || core_.swim.table().live() <= 1;
+    return last_periodic_ + (is_alone ? list_interval_alone : list_interval);
+}
+
+void HostDriver::ask_periodically(TimePoint now) {
+    const bool is_routine = next_periodic() == last_periodic_ + list_interval;
+    last_periodic_ = now;
+    ask_some(members(), is_routine ? 1 : hosts_per_round);
+    if (!list() || core_.swim.table().live() <= 1)
+        ask_some(seeds(), hosts_per_round);
+}
+
+// ---- the exchange ----
+
+void HostDriver::send(TimePoint now, const hosts::RequestQueue::Item& item, Effects& effects) {
+    swim::StreamOpen& open = effects.wire.opens.emplace_back();
+    open.id = core_.swim.next_stream();
+    open.to = item.to;
+    open.deadline = now + list_request_timeout;
+    open.kind = swim::MessageType::Unsealed;
+    const Bytes challenge =
+        swim::hmac_sha256(identity_->host_key.bytes(),
+                          {"muster challenge ", run_id_, std::to_string(open.id.number)})
+            .substr(0, hosts::challenge_size);
+    open.bytes = swim::encode_unsealed(
+        hosts::encode_request({challenge, list() ? BytesView(list()->digest) : BytesView(),
+                               item.is_ask_back ? Endpoint() : core_.swim.local_endpoint()}));
+    streams_.emplace(open.id, Sent{now, item.to.plain(), challenge});
+}
+
+bool HostDriver::receive_stream(TimePoint now, swim::StreamId id, const Endpoint& from,
+                                const swim::StreamMessage& message, Effects& effects) {
+    const auto* const unsealed = std::get_if<swim::Unsealed>(&message);
+    if (id.inbound && unsealed != nullptr) {
+        effects.wire.replies.push_back({id,
+                                        identity_ ? serve(now, from, unsealed->payload) : Bytes(),
+                                        swim::MessageType::Unsealed});
+        return true;
+    }
+    const auto sent = streams_.extract(id);
+    if (sent && unsealed != nullptr)
+        receive_response(now, sent.mapped(), unsealed->payload, effects);
+    return !sent.empty();
+}
+
+bool HostDriver::stream_failed(TimePoint /*now*/, swim::StreamId id, const std::string& /*error*/) {
+    return streams_.erase(id) > 0;
+}
+
+Bytes HostDriver::serve(TimePoint now, const Endpoint& from, BytesView payload) {
+    const std::optional<hosts::Request> request = hosts::decode_request(payload);
+    if (!request) {
+        core_.swim.count_rejected(swim::RejectReason::Body);
+        return {};
+    }
+    const bool is_same = list() && request->digest == list()->digest;
+    if (!is_same && !request->digest.empty() && !request->ask_back.is_unspecified()) {
+        // A rebuilt first host knows nobody. Anyone can name an address, so only the sender's own
+        // host is asked then.
+        const bool is_stranger = !is_known(request->ask_back);
+        if (!is_stranger || (request->ask_back.same_host(from) && now >= next_stranger_))
+            queue_.add({request->ask_back, /*is_ask_back=*/true});
+        if (is_stranger && now >= next_stranger_)
+            next_stranger_ = now + list_interval_changing;
+    }
+    if (!list())
+        return {};
+    const Bytes status = hosts::seal_status({core_.name, current_.remaining(now), is_saving_},
+                                            list()->contents.list_key, request->challenge);
+    return swim::encode_unsealed(
+        hosts::encode_response({is_same ? BytesView() : BytesView(list()->sealed), status}));
+}
+
+// A list is public, so only its status shows that a listed host has sent it, and has done so now.
+void HostDriver::receive_response(TimePoint now, const Sent& sent, BytesView payload,
+                                  Effects& effects) {
+    const std::optional<hosts::Response> response = hosts::decode_response(payload);
+    if (!response)
+        return core_.swim.count_rejected(swim::RejectReason::Body);
+    const std::optional<hosts::List> theirs =
+        response->list.empty() ? list() : hosts::open_list(response->list, identity_->host_key);
+    if (!theirs) {
+        unlisted_at_ = sent.to;
+        return;
+    }
+    const std::optional<hosts::PeerStatus> status =
+        hosts::open_status(response->status, theirs->contents.list_key, sent.challenge);
+    if (!status)
+        return;
+    unlisted_at_.reset();
+    hold_ends_ = held_ ? std::min(hold_ends_, now + start_hold_after_answer) : never;
+    if (current_.would_adopt(*theirs))
+        adopt(now, *theirs, effects);
+    if (theirs->contents.key == list()->contents.key)
+        current_.follow(sent.at, status->countdown);
+    // An evicted host can write a status under an old list, in any name.
+    const cluster::Member* member = core_.cluster.members().find(status->name);
+    if (theirs->digest == list()->digest ||
+        (member != nullptr && member->endpoint.plain() == sent.to)) {
+        reports_.record(now, *status, *theirs, *list());
+    }
+}
+
+// ---- keys ----
+
+void HostDriver::adopt(TimePoint now, hosts::List next, Effects& effects) {
+    const bool had_list = list().has_value();
+    const bool has_new_key = current_.adopt(std::move(next));
+    const hosts::Contents& contents = list()->contents;
+    reports_.on_adopted(*list());
+    is_saving_ = true;
+    may_list_evicted_ = true;
+    effects.has_new_host_list = true;
+    if (has_new_key && had_list)
+        key_changed_at_ = now;
+    // Joins and reconnects may have failed for lack of this key.
+    if (has_new_key && !held_) {
+        effects.resolve_seeds = effects.resolve_seeds || (core_.joins.has_seeds() && !had_list);
+        core_.cluster.expedite_reconnects(now);
+    }
+    effects.notices.push_back(
+        {Notice::Level::Info, "the host list now has " + std::to_string(contents.listed_count()) +
+                                  " hosts and the key " +
+                                  swim::key_fingerprint(contents.key.bytes())});
+}
+
+void HostDriver::update_keys(TimePoint now, Effects& effects) {
+    if (!list())
+        return;
+    if (swim::Keyring keys = current_.keys(now); keys != keys_) {
+        keys_ = keys;
+        effects.keys = std::move(keys);
+        may_list_evicted_ = true;
+    }
+}
+
+// A relay would encrypt any message of an evicted host under the new key, for a later replay.
+bool HostDriver::receive(TimePoint /*now*/, const swim::UserMessage& message) {
+    return keys_.keys().size() > 1 &&
+           message.payload.starts_with(static_cast<char>(cluster::MessageType::Relay));
+}
+
+void HostDriver::hold_or_release(TimePoint now, swim::Output& wire) {
+    move_outgoing(wire, *held_);
+    if (is_asking() && now < hold_ends_)
+        return;
+    move_outgoing(*held_, wire);
+    held_.reset();
+    hold_ends_ = never;
+}
+
+// A live member first leaves. That touches it, and the next call prunes it.
+void HostDriver::remove_evicted(TimePoint now, Effects& effects) {
+    for (const auto& [name, counter] : list()->contents.counters) {
+        if (!current_.excludes(now, name))
+            continue;
+        const swim::Member* member = core_.swim.table().find(name);
+        if (member != nullptr && member->is_live()) {
+            core_.swim.announce_left(now, name, member->incarnation, effects.wire);
+        } else if (core_.cluster.members().find(name) != nullptr ||
+                   core_.cluster.reconnect_list().contains(name)) {
+            core_.cluster.announce_left(now, name, core_.cluster_out, /*prune=*/true);
+            effects.notices.push_back({Notice::Level::Info, "member " + name + " was evicted"});
+        }
+    }
+}
+
+// ---- time ----
+
+void HostDriver::tick(TimePoint now, Effects& effects) {
+    if (!identity_)
+        return;
+    for (const cluster::QueryHandle handle : std::exchange(refused_queries_, {})) {
+        core_.cluster.respond_to_key_query(now, handle, {false, key_query_refusal, {}},
+                                           core_.cluster_out);
+    }
+    if (std::exchange(may_list_evicted_, false) && list())
+        remove_evicted(now, effects);
+    if (now >= next_periodic())
+        ask_periodically(now);
+}
+
+void HostDriver::poll(TimePoint now, const std::vector<Bytes>& touched, Effects& effects) {
+    if (!identity_)
+        return;
+    last_poll_ = now;
+    if (!std::exchange(has_started_, true)) {
+        last_periodic_ = now;
+        held_.emplace();
+        hold_ends_ = now + max_start_hold;
+        ask_some(members(), hosts_per_round);
+        ask_some(seeds(), hosts_per_round);
+    }
+    if (!list() && !core_.joins.seeds().empty() && !std::exchange(has_asked_seeds_, true))
+        ask_some(seeds(), hosts_per_round);
+    // `list-keys` would hand the new key to an evicted host.
+    for (const cluster::KeyRequest& request : std::exchange(effects.key_requests, {}))
+        refused_queries_.push_back(request.handle);
+    may_list_evicted_ =
+        may_list_evicted_ || std::any_of(touched.begin(), touched.end(),
+                                         [this](const Bytes& name) { return excludes(name); });
+    update_keys(now, effects);
+    if (held_)
+        hold_or_release(now, effects.wire);
+    while (streams_.size() < max_list_requests) {
+        const std::optional<hosts::RequestQueue::Item> item = queue_.next(now);
+        if (!item)
+            break;
+        send(now, *item, effects);
+    }
+}
+
+TimePoint HostDriver::next_deadline() const {
+    if (!identity_)
+        return never;
+    if (may_list_evicted_ || !refused_queries_.empty())
+        return last_poll_;
+    return std::min({next_periodic(), current_.next_change(last_poll_), hold_ends_,
+                     streams_.size() < max_list_requests ? queue_.next_deadline() : never});
+}
+
+}  // namespace muster

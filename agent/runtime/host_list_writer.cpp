@@ -1,0 +1,68 @@
+#include "agent/runtime/host_list_writer.h"
+
+#include <algorithm>
+
+#include "agent/features/hosts/driver/host_driver.h"
+#include "agent/storage/store/host_list_file.h"
+
+namespace muster {
+
+Result<void> HostListWriter::open(const std::string& directory, const std::string& keyring_file,
+                                  NodeConfig& node) {
+    if (directory.empty())
+        return {};
+    directory_ = directory;
+    keyring_file_ = keyring_file;
+    Result<Bytes> list = store::load_host_list(directory);
+    if (!list)
+        return list.error();
+    if (!node.identity && !list->empty()) {
+        return Error{"this host was enrolled, but its identity is missing (run `muster invite " +
+                     node.swim.name +
+                     "` on a member and `muster enrol` here; to use a shared keyring again, "
+                     "delete " +
+                     directory + store::host_list_name + ")"};
+    }
+    node.host_list = *std::move(list);
+    if (node.identity) {
+        worker_ = std::make_unique<os::WorkerThread>(
+            2, [this](std::uint64_t /*ticket*/, const Result<void>& result) {
+                loop_.post([this, result] { on_written(result); });
+            });
+    }
+    return {};
+}
+
+void HostListWriter::tick(TimePoint now) {
+    if (now < next_deadline())
+        return;
+    const hosts::List& list = *driver_.node().feature<HostDriver>().list();
+    due_ = never;
+    digest_ = list.digest;
+    if (!worker_)
+        return on_written({});
+    is_writing_ = worker_->submit(0, [directory = directory_, keyring = keyring_file_, list] {
+        return store::save_host_list(directory, keyring, list);
+    });
+}
+
+void HostListWriter::on_written(const Result<void>& result) {
+    constexpr Duration retry_delay = std::chrono::seconds(2);
+    is_writing_ = false;
+    last_error_ = result ? "" : result.error().text;
+    if (result)
+        driver_.input(loop_.now(), &HostDriver::on_saved, digest_);
+    else
+        due_ = std::min(due_, loop_.now() + retry_delay);
+}
+
+void HostListWriter::finish() {
+    if (!worker_)
+        return;
+    is_writing_ = false;
+    if (due_ != never)
+        tick(due_);
+    worker_->flush(std::chrono::seconds(1));
+}
+
+}  // namespace muster

@@ -1,0 +1,63 @@
+#include "agent/storage/store/blob_rows.h"
+
+#include <fmt/core.h>
+
+namespace muster::store {
+
+namespace {
+
+// A table with one row, which holds one value.
+struct BlobTable {
+    const char* name;
+    const char* column;
+
+    // Returns `text` with the table's name for {0} and the column's for {1}.
+    std::string sql(const char* text) const {
+        return fmt::format(fmt::runtime(text), name, column);
+    }
+};
+
+constexpr BlobTable roster_table{"service_roster", "roster"};
+constexpr BlobTable seeds_table{"seeds", "seeds"};
+constexpr char find_blob_table[] = "SELECT 1 FROM sqlite_schema WHERE name = '{0}'";
+
+bool read_blob(Database& db, const BlobTable& table, std::uint32_t incarnation, Bytes& value) {
+    if (Statement found(db.get(), table.sql(find_blob_table).c_str()); !found.step())
+        return !found.failed();
+    Statement row(db.get(), table.sql("SELECT {1} FROM {0} WHERE incarnation = ?1").c_str());
+    if (row.bind(1, incarnation).step())
+        value = row.bytes(0);
+    return !row.failed();
+}
+
+bool write_blob(Database& db, const BlobTable& table, std::uint32_t incarnation,
+                const Bytes& value) {
+    if (value.empty()) {
+        if (Statement found(db.get(), table.sql(find_blob_table).c_str()); !found.step())
+            return !found.failed();
+        return db.run(table.sql("DELETE FROM {0} WHERE id = 1").c_str());
+    }
+    const std::string create = table.sql(
+        "CREATE TABLE IF NOT EXISTS {0} (id INTEGER PRIMARY KEY CHECK (id = 1),"
+        " incarnation INTEGER NOT NULL, {1} BLOB NOT NULL)");
+    // Most writes are about members, and must not rewrite this row's page.
+    const std::string insert = table.sql(
+        "INSERT INTO {0} VALUES (1, ?1, ?2) ON CONFLICT (id) DO UPDATE"
+        " SET (incarnation, {1}) = (?1, ?2) WHERE (incarnation, {1}) != (?1, ?2)");
+    return db.run(create.c_str()) &&
+           Statement(db.get(), insert.c_str()).bind(1, incarnation).bind(2, value).run();
+}
+
+}  // namespace
+
+bool read_blobs(Database& db, Snapshot& snapshot) {
+    return read_blob(db, roster_table, snapshot.incarnation, snapshot.roster) &&
+           read_blob(db, seeds_table, snapshot.incarnation, snapshot.seeds);
+}
+
+bool write_blobs(Database& db, const Snapshot& snapshot) {
+    return write_blob(db, roster_table, snapshot.incarnation, snapshot.roster) &&
+           write_blob(db, seeds_table, snapshot.incarnation, snapshot.seeds);
+}
+
+}  // namespace muster::store

@@ -1,0 +1,20 @@
+// The file `hosts` holds the sealed host list. The list authenticates itself, so the file needs no
+// checksum. These functions block on the disk.
+#pragma once
+
+#include <string>
+
+#include "agent/features/hosts/host_list.h"
+
+namespace muster::store {
+
+inline constexpr char host_list_name[] = "/hosts";
+
+// Returns an empty string if the file does not exist.
+Result<Bytes> load_host_list(const std::string& directory);
+// Also writes the list's key to `keyring` there, and to `keyring_file` if that is writable. An
+// older release thus uses the current key after a downgrade.
+Result<void> save_host_list(const std::string& directory, const std::string& keyring_file,
+                            const hosts::List& list);
+
+}  // namespace muster::store

@@ -1,0 +1,320 @@
+#include "cli/commands/hosts/enrol.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+
+#include "agent/features/hosts/identity.h"
+#include "agent/frontends/api/protocol/status.h"
+#include "agent/platform/os/directories.h"
+#include "agent/platform/os/read_file.h"
+#include "agent/platform/os/replace_file.h"
+#include "cli/commands/hosts/admin.h"
+#include "cli/commands/hosts/seed_check.h"
+#include "cli/commands/keys/key_requests.h"
+#include "swim/wire/digest.h"
+
+namespace muster::cli {
+
+namespace {
+
+constexpr char default_identity[] = "/etc/credstore/musterd.identity";
+constexpr char default_config[] = "/etc/muster/musterd.toml";
+
+bool path_exists(const std::string& path) {
+    return ::access(path.c_str(), F_OK) == 0;
+}
+
+struct SecretFile {
+    std::string path;
+    Bytes content;
+    const char* flag;  // changes the path
+};
+
+// Checks all directories before it writes any file. A file gets its directory's owner, so that an
+// agent that does not run as root can read it.
+Result<void> write_secret_files(const std::vector<SecretFile>& files) {
+    for (const SecretFile& file : files) {
+        const std::string hint = std::string("run this as root, or see ") + file.flag;
+        if (auto result = os::make_directory(os::parent_of(file.path), 0700, hint); !result)
+            return result;
+        if (auto result = os::can_replace(file.path); !result)
+            return Error{result.error().text + " (" + hint + ")"};
+    }
+    for (const SecretFile& file : files) {
+        if (auto result = os::replace_file(file.path, file.content, 0600); !result)
+            return result;
+        const std::string parent = os::parent_of(file.path);
+        struct stat directory{};
+        if (::geteuid() == 0 && ::stat(parent.empty() ? "." : parent.c_str(), &directory) == 0 &&
+            ::chown(file.path.c_str(), directory.st_uid, directory.st_gid) != 0) {
+            return Error{"cannot change the owner of " + file.path + ": " + errno_text(errno)};
+        }
+    }
+    return {};
+}
+
+// What a running agent on this host says about itself.
+struct RunningAgent {
+    Bytes name;
+    bool is_enrolled = false;
+    bool is_encrypted = false;
+    bool has_peers = false;
+};
+
+// Fails if the agent could not start with an identity.
+Result<RunningAgent> inspect_agent(Client& client) {
+    const Result<api::StatsReply> stats = client.call(commands::stats);
+    const Result<api::MembersReply> members = stats ? client.members() : stats.error();
+    const Result<api::ConfigReply> config =
+        members ? client.call(commands::config) : members.error();
+    if (!config)
+        return config.error();
+    for (const api::ConfigEntry& entry : config->entries)
+        if (entry.key.starts_with("swim.verify_") && entry.value == "false")
+            return Error{entry.key + " is off on this host: finish encrypting the cluster first"};
+    const auto is_peer = [](const api::MemberInfo& member) {
+        return member.self != true && member.status != api::MemberStatus::Left;
+    };
+    return RunningAgent{api::stat(*stats, "agent", "name"), stats->sections.contains("hosts"),
+                        api::stat(*stats, "serf", "encrypted") == "true",
+                        std::any_of(members->members.begin(), members->members.end(), is_peer)};
+}
+
+// The options and steps that both commands have.
+class IdentityCommand : public Command {
+public:
+    void declare(FlagSet& flags) override {
+        flags
+            .option("--identity", "FILE", identity_path_,
+                    "where to write the identity (default: the unit's systemd credential)")
+            .not_empty();
+        flags.toggle("--force", force_, "replace an existing identity");
+    }
+
+    ExitStatus run(const Context& context) final {
+        Result<Client> client = context.connect_to_musterd();
+        if (client) {
+            Result<RunningAgent> agent = inspect_agent(*client);
+            if (!agent)
+                return context.fail(agent.error());
+            agent_ = *std::move(agent);
+        }
+        const Result<std::string> report = write(context, client ? &*client : nullptr);
+        if (!report)
+            return context.fail(report.error());
+        const bool is_for_unit = identity_path_ == default_identity;
+        // The unit starts only on hosts that have a configuration file.
+        if (is_for_unit && !path_exists(default_config)) {
+            Result<void> result = os::make_directory(os::parent_of(default_config), 0755, "");
+            if (result)
+                result = os::replace_file(default_config, "", 0644);
+            if (!result || ::chmod(default_config, 0644) != 0)
+                return context.fail(result ? errno_text(errno) : result.error().text);
+        }
+        if (context.json())
+            return context.print(*report);
+        return context.print(*report + "Next: " +
+                             (!is_for_unit ? "start musterd with --identity " + identity_path_
+                              : agent_     ? "systemctl restart musterd"
+                                           : "systemctl enable --now musterd") +
+                             "\n");
+    }
+
+protected:
+    // Writes the files, and returns the report for standard output. `client` is null unless an
+    // agent is running.
+    virtual Result<std::string> write(const Context& context, Client* client) = 0;
+
+    SecretFile identity_file(const hosts::Identity& identity) const {
+        return {identity_path_, hosts::write_identity(identity) + "\n", "--identity"};
+    }
+    const std::string& identity_path() const { return identity_path_; }
+    bool force() const { return force_; }
+    const std::optional<RunningAgent>& agent() const { return agent_; }
+
+private:
+    std::string identity_path_ = default_identity;
+    bool force_ = false;
+    std::optional<RunningAgent> agent_;
+};
+
+class InitCluster final : public IdentityCommand {
+public:
+    void declare(FlagSet& flags) override {
+        flags
+            .option("--node", "NAME", name_,
+                    "this member's name (default: the agent's, or the host name)")
+            .check(check_host_name);
+        flags
+            .option("--admin-key", "FILE", admin_key_path_,
+                    "where to write the admin key (default: /root/muster-admin.key)")
+            .not_empty();
+        flags
+            .option("--data-dir", "DIR", data_dir_,
+                    "the agent's data directory (default: /var/lib/muster)")
+            .not_empty();
+        IdentityCommand::declare(flags);
+    }
+
+    std::string validate(bool /*json*/) override {
+        return admin_key_path_ == "-" ? "--admin-key: init writes the key, so it needs a file" : "";
+    }
+
+private:
+    Result<std::string> write(const Context& context, Client* client) override {
+        const std::string list_path = data_dir_ + "/hosts";
+        for (const std::string& path : {admin_key_path_, identity_path(), list_path}) {
+            if (!force() && path_exists(path)) {
+                return Error{path +
+                             " exists, so this host already belongs to a cluster (to add a host, "
+                             "run `muster invite`; to replace a lost or stolen admin key, add "
+                             "--force)"};
+            }
+        }
+        const Result<Bytes> name = choose_name();
+        const Result<swim::Key> key = name ? choose_key(client) : name.error();
+        if (!key)
+            return key.error();
+        const swim::Key admin_key = new_key();
+        const hosts::Contents contents{
+            .key = *key, .list_key = new_key(), .counters = {{*name, 1}}};
+        if (auto result = write_secret_files(
+                {{admin_key_path_, admin_key.base64() + "\n", "--admin-key"},
+                 identity_file({*name, hosts::derive_host_key(admin_key, *name, 1)}),
+                 {list_path, *hosts::seal_list(contents, admin_key), "--data-dir"}});
+            !result) {
+            return result.error();
+        }
+        const std::string fingerprint = swim::key_fingerprint(key->bytes());
+        if (!context.json()) {
+            return "started a host list with " + format::printable(*name) + " and the key " +
+                   fingerprint + "\nThe admin key is in " + admin_key_path_ +
+                   ". Keep a copy outside the cluster: inviting and evicting need it.\n";
+        }
+        return api::json_object([&](format::JsonEncoder& json) {
+            json.text_field("name", *name);
+            json.text_field("key", fingerprint);
+            json.text_field("admin_key", admin_key_path_);
+            json.text_field("identity", identity_path());
+        });
+    }
+
+    Result<Bytes> choose_name() const {
+        if (agent() && agent()->has_peers && !name_.empty() && name_ != agent()->name)
+            return Error{"the agent on this host is named '" + agent()->name + "': omit --node"};
+        std::array<char, swim::max_name + 1> host_name{};
+        ::gethostname(host_name.data(), host_name.size() - 1);
+        const Bytes name = !name_.empty() ? name_ : agent() ? agent()->name : host_name.data();
+        if (name.empty())
+            return Error{"this host has no name: give one with --node"};
+        return name;
+    }
+
+    // A cluster that exists keeps its key, so that its hosts can be enrolled one at a time.
+    Result<swim::Key> choose_key(Client* client) const {
+        const std::string keyring = data_dir_ + "/keyring";
+        if (agent() ? agent()->is_enrolled : force() && path_exists(keyring)) {
+            const Result<Bytes> text = os::read_file(keyring, swim::max_keyring_file_size);
+            const Result<swim::Keyring> ring = text ? swim::read_keyring(*text) : text.error();
+            if (!ring && agent() && !agent()->has_peers)
+                return new_key();
+            return ring ? Result<swim::Key>(ring->keys().front()) : ring.error();
+        }
+        if (!agent()) {
+            if (!force() && (path_exists(keyring) || path_exists(data_dir_ + "/state.db"))) {
+                return Error{"an agent has used " + data_dir_ +
+                             ": start it first, so that the cluster keeps its key (to start a new "
+                             "cluster here, add --force)"};
+            }
+            return new_key();
+        }
+        if (!agent()->is_encrypted && agent()->has_peers) {
+            return Error{
+                "this cluster is not encrypted, so an enrolled host could not talk to the others: "
+                "encrypt it first (see guides/encrypt.md in the manual)"};
+        }
+        if (!agent()->is_encrypted)
+            return new_key();
+        const Result<KeyOutcome> keys = request_keys(*client, nullptr, {});
+        if (!keys)
+            return keys.error();
+        if (!keys->reply.keys || keys->reply.keys->size() != 1) {
+            return Error{
+                "the cluster must have exactly one key: finish its rotation first (see `muster "
+                "keys status`)"};
+        }
+        return swim::Key::from_base64(keys->reply.keys->begin()->first);
+    }
+
+    std::string name_;
+    std::string admin_key_path_ = default_admin_key;
+    std::string data_dir_ = "/var/lib/muster";
+};
+
+class EnrolHost final : public IdentityCommand {
+    Result<std::string> write(const Context& context, Client* /*client*/) override {
+        if (::isatty(STDIN_FILENO) == 1)
+            context.warn("paste the line from `muster invite`, and press Enter and Ctrl-D");
+        const Result<std::string> text = context.terminal().in(hosts::max_identity_size);
+        const Result<hosts::Identity> identity = text ? hosts::read_identity(*text) : text.error();
+        if (!identity)
+            return identity.error();
+        const Result<Bytes> stored_text = os::read_file(identity_path(), hosts::max_identity_size);
+        const Result<hosts::Identity> stored =
+            stored_text ? hosts::read_identity(*stored_text) : stored_text.error();
+        const bool is_same = stored && stored->host_key == identity->host_key;
+        if (auto result = check_with_seeds(context, *identity); !result)
+            return result.error();
+        if (!force() && !is_same && path_exists(identity_path())) {
+            return Error{"this host already has another identity" +
+                         (stored ? ", as '" + stored->name + "'" : "") +
+                         " (to replace it, add --force)"};
+        }
+        if (!force() && agent() && agent()->has_peers && agent()->name != identity->name) {
+            return Error{"the identity is for '" + identity->name +
+                         "', but the agent on this host is named '" + agent()->name +
+                         "' (invite that name, or add --force to rename the member)"};
+        }
+        if (auto result = write_secret_files({identity_file(*identity)}); !result)
+            return result.error();
+        if (!context.json()) {
+            return (is_same ? "already enrolled as " : "enrolled as ") +
+                   format::printable(identity->name) + "\n";
+        }
+        return api::json_object([&](format::JsonEncoder& json) {
+            json.text_field("name", identity->name);
+            json.text_field("identity", identity_path());
+            json.boolean_field("changed", !is_same);
+        });
+    }
+};
+
+}  // namespace
+
+void add_init_command(CommandTable& table) {
+    table.add<InitCluster>(
+        {"init", Topic::Hosts, "Make this host the first of an encrypted cluster", "init",
+         "Writes the admin key, this host's identity and the first host list, and an empty "
+         "musterd.toml if there is none. It does not start the agent. If the agent is running in "
+         "an encrypted cluster, that cluster keeps its key.\n\n"
+         "If the admin key is lost or stolen, run `muster init --force` and restart the agent. "
+         "Then invite every host again, enrol it with --force, restart it, and finally run "
+         "`muster keys rotate`.\n\n"
+         R"(JSON: {"name":"n1", "key":"1a2b3c4d", "admin_key":"...", "identity":"..."})"});
+}
+
+void add_enrol_command(CommandTable& table) {
+    table.add<EnrolHost>(
+        {"enrol", Topic::Hosts, "Store the identity from `muster invite`", "enrol < n2.identity",
+         "Reads the identity from standard input, and checks it with the hosts that it names. It "
+         "writes an empty musterd.toml if there is none, and does not start the agent. An identity "
+         "that is damaged or evicted is refused, and nothing is overwritten. The spelling enroll "
+         "works too.\n\n"
+         R"(JSON: {"name":"n2", "identity":"/etc/credstore/musterd.identity", "changed":true})"});
+    table.add_alias("enroll");
+}
+
+}  // namespace muster::cli

@@ -1,0 +1,52 @@
+#include "swim/wire/digest.h"
+
+#include <nettle/hmac.h>
+#include <nettle/sha2.h>
+
+#include "swim/wire/keyring.h"
+
+namespace muster::swim {
+
+namespace {
+
+const std::uint8_t* digest_input(BytesView bytes) {
+    return reinterpret_cast<const std::uint8_t*>(bytes.empty() ? "" : bytes.data());
+}
+
+std::uint8_t* digest_output(Bytes& bytes) {
+    return reinterpret_cast<std::uint8_t*>(bytes.data());
+}
+
+}  // namespace
+
+Bytes sha256(std::initializer_list<BytesView> parts) {
+    sha256_ctx state{};
+    sha256_init(&state);
+    for (const BytesView part : parts)
+        sha256_update(&state, part.size(), digest_input(part));
+    Bytes digest(digest_size, '\0');
+    sha256_digest(&state, digest.size(), digest_output(digest));
+    wipe(std::span(reinterpret_cast<char*>(&state), sizeof state));
+    return digest;
+}
+
+Bytes hmac_sha256(BytesView key, std::initializer_list<BytesView> parts) {
+    hmac_sha256_ctx state{};
+    hmac_sha256_set_key(&state, key.size(), digest_input(key));
+    for (const BytesView part : parts)
+        hmac_sha256_update(&state, part.size(), digest_input(part));
+    Bytes digest(digest_size, '\0');
+    hmac_sha256_digest(&state, digest.size(), digest_output(digest));
+    wipe(std::span(reinterpret_cast<char*>(&state), sizeof state));
+    return digest;
+}
+
+std::string key_fingerprint(BytesView key) {
+    constexpr BytesView digits = "0123456789abcdef";
+    std::string text;
+    for (const char byte : sha256({key}).substr(0, 4))
+        text += {digits[octet(byte) >> 4U], digits[octet(byte) & 15U]};
+    return text;
+}
+
+}  // namespace muster::swim

@@ -1,0 +1,155 @@
+// Automatic joins never merge two clusters, and still find the cluster (JoinGuard).
+#include "agent/core/node/join_guard.h"
+#include "tests/sim/sim.h"
+
+namespace muster::sim {
+namespace {
+
+Options remembering() {
+    Options options = lan();
+    options.disks = true;
+    return options;
+}
+
+// Starts `count` hosts whose only seed is the first of them, or `seed`.
+Hosts start_group(Sim& sim, std::size_t count, std::optional<HostId> seed = {}) {
+    Hosts group;
+    for (std::size_t i = 0; i < count; ++i) {
+        group.push_back(sim.add());
+        sim.set_seeds(group.back(), {seed.value_or(group.front())});
+        sim.boot(group.back());
+    }
+    sim.run_for(10s);
+    return group;
+}
+
+void leave_and_exit(Sim& sim, HostId host) {
+    sim.leave(host);
+    REQUIRE(sim.run_until([&] { return !sim.running(host); }, 60s));
+}
+
+void check_apart(const Sim& sim, HostId a, HostId b) {
+    CHECK(sim.sees(a, b, Status::None));
+    CHECK(sim.sees(b, a, Status::None));
+}
+
+bool has_declined_seed(const Sim& sim, HostId host) {
+    const auto& failures = sim.node(host).unreachable_seeds();
+    return !failures.empty() && failures.front().error.find(another_cluster_text) != Bytes::npos;
+}
+
+TEST_CASE("JoinGuard: a host that leaves and gets another cluster's seed does not merge the two") {
+    Sim sim{GENERATE(from_range(seeds(3))), remembering()};
+    const Hosts old_cluster = start_group(sim, GENERATE(2U, 4U));
+    const Hosts new_cluster = start_group(sim, 2);
+    const bool was_seed = GENERATE(false, true);
+    const bool is_new_seed_down = GENERATE(false, true);
+    const HostId mover = was_seed ? old_cluster[0] : old_cluster[1];
+    const HostId stayer = was_seed ? old_cluster[1] : old_cluster[0];
+    leave_and_exit(sim, mover);
+    sim.set_seeds(mover, {new_cluster[0]});
+    if (is_new_seed_down)
+        sim.partition(old_cluster, new_cluster);
+    sim.boot(mover);
+    sim.run_for(1min);
+    sim.restart(mover);
+    sim.run_for(1min);
+    sim.heal();
+    sim.run_for(5min);
+    CHECK(sim.sees(new_cluster[1], mover, Status::Alive));
+    CHECK(sim.sees(stayer, mover, Status::Left));
+    check_apart(sim, stayer, new_cluster[1]);
+    CHECK(has_declined_seed(sim, stayer) == was_seed);
+}
+
+TEST_CASE("JoinGuard: a host that leaves and keeps a seed finds its members without that seed") {
+    Sim sim{GENERATE(from_range(seeds(3))), remembering()};
+    const Hosts group = start_group(sim, 3);
+    const HostId unused = sim.add();
+    leave_and_exit(sim, group[2]);
+    sim.kill(group[0]);
+    sim.set_seeds(group[2], {unused, group[0]});
+    sim.boot(group[2]);
+    CHECK(sim.run_until([&] { return sim.sees(group[1], group[2], Status::Alive); }, 5s));
+}
+
+TEST_CASE("JoinGuard: a member whose seeds are replaced without a leave stays in its cluster") {
+    Sim sim{GENERATE(from_range(seeds(3))), remembering()};
+    const Hosts own = start_group(sim, 3);
+    const Hosts other = start_group(sim, 2);
+    sim.set_seeds(own[2], {other[0]});
+    for (int restarts = 0; restarts < 2; ++restarts) {
+        sim.stop_for_restart(own[2]);
+        sim.boot(own[2]);
+        sim.run_for(2min);
+        CHECK(sim.sees(own[0], own[2], Status::Alive));
+        check_apart(sim, own[2], other[0]);
+        CHECK(has_declined_seed(sim, own[2]));
+    }
+    sim.join(own[2], {other[0]});
+    sim.settle(repair);
+}
+
+TEST_CASE("JoinGuard: a dead seed's address that another cluster reuses is not joined") {
+    Sim sim{GENERATE(from_range(seeds(3))), remembering()};
+    const Hosts own = start_group(sim, GENERATE(2U, 4U));
+    const Hosts other = start_group(sim, 1);
+    sim.kill(own[0]);
+    sim.run_for(3min);
+    if (GENERATE(false, true)) {  // nothing but the snapshot's seeds remembers the address
+        sim.force_leave(own[1], sim.name(own[0]), /*prune=*/true);
+        sim.run_for(1min);
+        sim.restart(own[1]);
+    }
+    const bool knows_others = sim.node(own[1]).member_count() > 1;
+    const HostId foreign = sim.add();
+    sim.move_to_address_of(foreign, own[0]);
+    sim.partition(own, {foreign});
+    sim.set_seeds(foreign, {other[0]});
+    sim.boot(foreign);
+    sim.run_for(1s);
+    sim.heal();
+    sim.run_for(20min);
+    // A host that knows no other has no cluster to protect.
+    CHECK(sim.sees(own[1], other[0], knows_others ? Status::None : Status::Alive));
+    CHECK(has_declined_seed(sim, own[1]) == knows_others);
+}
+
+TEST_CASE("JoinGuard: a failed host that is rebuilt in another cluster refuses its former one") {
+    Sim sim{GENERATE(from_range(seeds(3)))};
+    const Hosts own = start_group(sim, 3);
+    const Hosts other = start_group(sim, 2);
+    sim.kill(own[2]);
+    sim.run_for(2min);
+    sim.set_seeds(own[2], {other[0]});
+    sim.partition({own[0], own[1]}, {own[2]});
+    sim.boot(own[2]);
+    sim.run_for(100ms);
+    sim.heal();
+    for (int round = 0; round < 60; ++round) {  // its acks could carry these updates
+        sim.set_tags(other[1], {{"round", std::to_string(round)}});
+        sim.run_for(1s);
+    }
+    check_apart(sim, own[0], other[1]);
+    CHECK(sim.node(own[2]).last_refused_join().has_value());
+}
+
+TEST_CASE("JoinGuard: a rebuilt seed is found, under its own name or a new one") {
+    Sim sim{GENERATE(from_range(seeds(3)))};
+    const Hosts group = start_group(sim, 3);
+    const bool keeps_name = GENERATE(false, true);
+    GENERATE(false, true) ? leave_and_exit(sim, group[0]) : sim.kill(group[0]);
+    sim.run_for(2min);
+    const HostId rebuilt = keeps_name ? group[0] : sim.add();
+    if (!keeps_name)
+        sim.move_to_address_of(rebuilt, group[0]);
+    sim.partition({group[1], group[2]}, {rebuilt});
+    sim.boot(rebuilt);
+    if (keeps_name)  // a new host gets there first
+        start_group(sim, 1, rebuilt);
+    sim.heal();
+    CHECK(sim.run_until([&] { return sim.all_see(group[1], Status::Alive); }, repair));
+}
+
+}  // namespace
+}  // namespace muster::sim
