@@ -42,8 +42,7 @@ public:
     // ---- its messages: each method returns false if the message is not for this feature ----
 
     virtual bool receive(TimePoint, const swim::UserMessage&) { return false; }
-    virtual bool receive_stream(TimePoint, swim::StreamId, const Endpoint&,
-                                const swim::StreamMessage&, Effects&) {
+    virtual bool receive_stream(TimePoint, swim::StreamId, const swim::StreamMessage&, Effects&) {
         return false;
     }
     virtual bool stream_failed(TimePoint, swim::StreamId, const std::string&) { return false; }

@@ -590,7 +590,7 @@ void Node::count_rejected(swim::RejectReason reason) {
 Effects Node::receive_stream(TimePoint now, swim::StreamId id, const Endpoint& from,
                              const swim::StreamMessage& message) {
     return impl_->run(now, [&](Effects& effects) {
-        if (!impl_->offer(&Feature::receive_stream, now, id, from, message, effects) &&
+        if (!impl_->offer(&Feature::receive_stream, now, id, message, effects) &&
             !impl_->joins.receive_stream(now, id, from, message, effects)) {
             impl_->swim.receive_stream(now, id, from, message, effects.wire);
         }

@@ -41,7 +41,7 @@ void DataDriver::update_member(TimePoint now, const Bytes& name) {
             replicas_.receive(id, publisher_.find(replicas_.request(id)));
 }
 
-bool DataDriver::receive_stream(TimePoint now, swim::StreamId id, const Endpoint& /*from*/,
+bool DataDriver::receive_stream(TimePoint now, swim::StreamId id,
                                 const swim::StreamMessage& message, Effects& effects) {
     const auto* user = std::get_if<swim::User>(&message);
     const BytesView payload = user != nullptr ? user->payload : BytesView();

@@ -24,8 +24,8 @@ public:
     // Fills all fields except those about this node's own document.
     data::Status status() const;
 
-    bool receive_stream(TimePoint now, swim::StreamId id, const Endpoint& from,
-                        const swim::StreamMessage& message, Effects& effects) override;
+    bool receive_stream(TimePoint now, swim::StreamId id, const swim::StreamMessage& message,
+                        Effects& effects) override;
     bool stream_failed(TimePoint now, swim::StreamId id, const std::string& error) override;
     void poll(TimePoint now, const std::vector<Bytes>& touched, Effects& effects) override;
     TimePoint next_deadline() const override { return fetcher_.next_deadline(); }

@@ -69,9 +69,8 @@ void HostDriver::refresh(TimePoint /*now*/, Effects& /*effects*/) {
             queue_.add({member.address});
 }
 
-void HostDriver::on_undecryptable(TimePoint /*now*/, const Endpoint& from, Effects& /*effects*/) {
-    if (is_known(from))
-        queue_.add({from});
+void HostDriver::on_undecryptable(TimePoint now, const Endpoint& from, Effects& /*effects*/) {
+    ask_if_known(now, {from});
 }
 
 void HostDriver::on_saved(TimePoint /*now*/, const Bytes& digest, Effects& /*effects*/) {
@@ -124,12 +123,20 @@ bool HostDriver::is_listed(const Peer& peer) const {
     return peer.name.empty() || !list() || list()->contents.is_listed(peer.name);
 }
 
-bool HostDriver::is_known(const Endpoint& address) const {
+// Anyone can name an address, so an unknown one is asked only by a node that knows no member, such
+// as a rebuilt first host.
+void HostDriver::ask_if_known(TimePoint now, const hosts::RequestQueue::Item& item) {
     const auto has_address = [&](const std::vector<Peer>& peers) {
         return std::any_of(peers.begin(), peers.end(),
-                           [&](const Peer& peer) { return peer.address == address.plain(); });
+                           [&](const Peer& peer) { return peer.address == item.to.plain(); });
     };
-    return has_address(members()) || has_address(seeds());
+    const std::vector<Peer> known = members();
+    if (has_address(known) || has_address(seeds())) {
+        queue_.add(item);
+    } else if (known.empty() && item.to.port() != 0 && now >= next_stranger_) {
+        next_stranger_ = now + list_interval_changing;
+        queue_.add(item);
+    }
 }
 
 // Asks up to `count` listed peers at random, and prefers the live ones.
@@ -176,13 +183,12 @@ void HostDriver::send(TimePoint now, const hosts::RequestQueue::Item& item, Effe
     streams_.emplace(open.id, Sent{now, item.to.plain(), challenge});
 }
 
-bool HostDriver::receive_stream(TimePoint now, swim::StreamId id, const Endpoint& from,
+bool HostDriver::receive_stream(TimePoint now, swim::StreamId id,
                                 const swim::StreamMessage& message, Effects& effects) {
     const auto* const unsealed = std::get_if<swim::Unsealed>(&message);
     if (id.inbound && unsealed != nullptr) {
-        effects.wire.replies.push_back({id,
-                                        identity_ ? serve(now, from, unsealed->payload) : Bytes(),
-                                        swim::MessageType::Unsealed});
+        effects.wire.replies.push_back(
+            {id, identity_ ? serve(now, unsealed->payload) : Bytes(), swim::MessageType::Unsealed});
         return true;
     }
     const auto sent = streams_.extract(id);
@@ -195,22 +201,15 @@ bool HostDriver::stream_failed(TimePoint /*now*/, swim::StreamId id, const std::
     return streams_.erase(id) > 0;
 }
 
-Bytes HostDriver::serve(TimePoint now, const Endpoint& from, BytesView payload) {
+Bytes HostDriver::serve(TimePoint now, BytesView payload) {
     const std::optional<hosts::Request> request = hosts::decode_request(payload);
     if (!request) {
         core_.swim.count_rejected(swim::RejectReason::Body);
         return {};
     }
     const bool is_same = list() && request->digest == list()->digest;
-    if (!is_same && !request->digest.empty() && !request->ask_back.is_unspecified()) {
-        // A rebuilt first host knows nobody. Anyone can name an address, so only the sender's own
-        // host is asked then.
-        const bool is_stranger = !is_known(request->ask_back);
-        if (!is_stranger || (request->ask_back.same_host(from) && now >= next_stranger_))
-            queue_.add({request->ask_back, /*is_ask_back=*/true});
-        if (is_stranger && now >= next_stranger_)
-            next_stranger_ = now + list_interval_changing;
-    }
+    if (!is_same && !request->digest.empty())
+        ask_if_known(now, {request->ask_back, /*is_ask_back=*/true});
     if (!list())
         return {};
     const Bytes status = hosts::seal_status({core_.name, current_.remaining(now), is_saving_},

@@ -55,8 +55,8 @@ public:
     // ---- Feature ----
 
     bool receive(TimePoint now, const swim::UserMessage& message) override;
-    bool receive_stream(TimePoint now, swim::StreamId id, const Endpoint& from,
-                        const swim::StreamMessage& message, Effects& effects) override;
+    bool receive_stream(TimePoint now, swim::StreamId id, const swim::StreamMessage& message,
+                        Effects& effects) override;
     bool stream_failed(TimePoint now, swim::StreamId id, const std::string& error) override;
     bool excludes(BytesView name) const override { return current_.excludes(last_poll_, name); }
     void tick(TimePoint now, Effects& effects) override;
@@ -78,12 +78,12 @@ private:
     std::vector<Peer> members() const;
     std::vector<Peer> seeds() const;
     bool is_listed(const Peer& peer) const;
-    bool is_known(const Endpoint& address) const;
+    void ask_if_known(TimePoint now, const hosts::RequestQueue::Item& item);
     void ask_some(std::vector<Peer> peers, std::size_t count);
     void ask_periodically(TimePoint now);
     TimePoint next_periodic() const;
     void send(TimePoint now, const hosts::RequestQueue::Item& item, Effects& effects);
-    Bytes serve(TimePoint now, const Endpoint& from, BytesView payload);
+    Bytes serve(TimePoint now, BytesView payload);
     void receive_response(TimePoint now, const Sent& sent, BytesView payload, Effects& effects);
     void adopt(TimePoint now, hosts::List list, Effects& effects);
     void update_keys(TimePoint now, Effects& effects);
@@ -105,7 +105,7 @@ private:
     bool may_list_evicted_ = true;  // the member table must be checked
     TimePoint last_poll_;
     TimePoint last_periodic_;
-    TimePoint next_stranger_ = TimePoint::min();  // limits the asks back to unknown addresses
+    TimePoint next_stranger_ = TimePoint::min();  // limits the requests to unknown addresses
     std::optional<TimePoint> key_changed_at_;
     std::optional<Endpoint> unlisted_at_;
     std::vector<cluster::QueryHandle> refused_queries_;
