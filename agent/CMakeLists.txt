@@ -14,6 +14,7 @@ add_subdirectory(features/history)
 add_subdirectory(features/hooks)
 add_subdirectory(features/hosts)
 add_subdirectory(features/locks)
+add_subdirectory(features/remote)
 add_subdirectory(features/services)
 add_subdirectory(storage/journal)
 add_subdirectory(storage/store)
@@ -38,6 +39,7 @@ add_library(muster_agent STATIC
     controllers/messaging_controller.cpp
     controllers/pending_join.cpp
     controllers/registration_controller.cpp
+    controllers/remote_controller.cpp
     controllers/ring_cache.cpp
     controllers/ring_controller.cpp
     controllers/service_controller.cpp

@@ -13,6 +13,7 @@
 #include "agent/controllers/member_controller.h"
 #include "agent/controllers/messaging_controller.h"
 #include "agent/controllers/registration_controller.h"
+#include "agent/controllers/remote_controller.h"
 #include "agent/controllers/ring_controller.h"
 #include "agent/controllers/service_controller.h"
 #include "agent/controllers/status_controller.h"
@@ -76,7 +77,7 @@ std::vector<Bytes> seed_sources_of(const AgentConfig& config) {
 
 }  // namespace
 
-// A part holds references only to parts declared before it, except that StatusController reads the
+// A part holds references only to parts declared before it, except that two controllers use the
 // server. Parts reach those declared later only through the callbacks given here.
 struct Agent::Impl {
     Impl(AgentConfig agent_config, Log& agent_log);
@@ -132,7 +133,7 @@ struct Agent::Impl {
     Shutdown shutdown{loop, driver, dispatcher, log, config.node.cluster, [this] { stop(0); }};
 
     MemberController members{loop, driver, discovery, shutdown, snapshotter, barrier};
-    DataController member_data{loop, driver, data_writer};
+    DataController member_data{loop, driver, data_writer, snapshotter};
     HostController hosts{loop, driver, host_list};
     MessagingController messaging{loop, driver, keyring, barrier, config.event_limits};
     RingController rings{loop, driver, snapshotter, bus, log};
@@ -168,9 +169,10 @@ struct Agent::Impl {
                              config.api,
                              reloader,
                              {&hosts, &leader, &lock_relay, &member_data, &instances, &hooks}}};
+    RemoteController forwarder{loop, driver, notices, server, config.remote_access};
     api::Backend backend{members,    messaging,   rings,         leader, history,
                          hooks,      reloader,    status,        bus,    instances,
-                         lock_relay, member_data, registrations, hosts};
+                         lock_relay, member_data, registrations, hosts,  forwarder};
 
     std::optional<api::Server> server;
     HttpFrontend http{config, loop, log, notices, routes};
@@ -274,6 +276,7 @@ Result<void> Agent::Impl::create_node() {
     node.saves_snapshots = !config.data_dir.empty();
     node.data.saved = data_writer.open(snapshotter.directory());
     losses.report(data_writer.loss());
+    member_data.restore(node);
     if (auto result = leader.open(snapshotter.directory(), node); !result)
         return result;
     losses.report(leader.lost_state());
@@ -413,8 +416,12 @@ void Agent::Impl::perform(Effects effects) {
         recorder.record(query);
         dispatcher.handle_query(query, bus.may_answer(query.name));
     }
-    for (const election::Event& event : effects.leadership)
+    for (const election::Event& event : effects.leadership) {
+        leader.note(event);
         recorder.record(event);
+    }
+    for (const remote::Incoming& call : effects.remote_calls)
+        forwarder.serve(call);
     for (const Notice& notice : effects.notices)
         notices.write(notice);
     bus.publish_view(driver.node().index());

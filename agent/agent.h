@@ -56,6 +56,8 @@ struct AgentConfig {
     std::optional<http::Config> http;       // nullopt: HTTP is not served
     std::string http_socket;                // the path; empty: commands are not served over HTTP
     std::vector<std::string> http_origins;  // the web origins that may post to http_socket
+    bool http_check_output = false;         // http_addr may show why an instance's check fails
+    api::RemoteAccess remote_access = api::RemoteAccess::Change;
     dns::Config dns;
     consul::Config consul;
     registry::Config registration;

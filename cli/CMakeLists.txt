@@ -3,6 +3,8 @@ add_library(muster_cli STATIC
     cli.cpp
     command_line.cpp
     commands/data.cpp
+    commands/doctor.cpp
+    commands/drain.cpp
     commands/history.cpp
     commands/hooks.cpp
     commands/hosts/admin.cpp
@@ -65,6 +67,7 @@ add_library(muster_cli STATIC
     context.cpp
     flag_set.cpp
     help.cpp
+    member_option.cpp
     member_patterns.cpp
     table.cpp)
 target_link_libraries(muster_cli

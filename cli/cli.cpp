@@ -5,6 +5,8 @@
 
 #include "cli/command_line.h"
 #include "cli/commands/data.h"
+#include "cli/commands/doctor.h"
+#include "cli/commands/drain.h"
 #include "cli/commands/history.h"
 #include "cli/commands/hooks.h"
 #include "cli/commands/hosts/hosts.h"
@@ -28,13 +30,14 @@ namespace muster::cli {
 
 CommandTable all_commands() {
     CommandTable table;
-    for (const auto add : {add_member_commands,        add_data_commands,    add_wait_command,
-                           add_messaging_commands,     add_watch_command,    add_ring_commands,
-                           add_leader_commands,        add_run_command,      add_hook_commands,
-                           add_status_commands,        add_history_commands, add_top_command,
-                           add_trace_commands,         add_key_commands,     add_service_commands,
-                           add_local_service_commands, add_render_command,   add_lock_commands,
-                           add_revoke_command,         add_job_commands,     add_host_commands}) {
+    for (const auto add : {add_member_commands,    add_data_commands,    add_wait_command,
+                           add_messaging_commands, add_watch_command,    add_ring_commands,
+                           add_drain_commands,     add_leader_commands,  add_run_command,
+                           add_hook_commands,      add_status_commands,  add_doctor_command,
+                           add_history_commands,   add_top_command,      add_trace_commands,
+                           add_key_commands,       add_service_commands, add_local_service_commands,
+                           add_render_command,     add_lock_commands,    add_revoke_command,
+                           add_job_commands,       add_host_commands}) {
         add(table);
     }
     return table;

@@ -37,6 +37,13 @@ public:
 using ClientCommand = ConnectingCommand<&Context::connect>;
 using MusterdCommand = ConnectingCommand<&Context::connect_to_musterd>;
 
+// Runs a `T` without options. It serves a bare noun, whose options a subcommand would ignore.
+template <class T, auto... Arguments>
+class WithDefaults final : public Command {
+public:
+    ExitStatus run(const Context& context) override { return T(Arguments...).run(context); }
+};
+
 // The sections of `muster --help`, in their order.
 enum class Topic : std::uint8_t {
     Members,

@@ -42,8 +42,10 @@ struct Level {
 // them before --help and split_at_separator(), and cannot give an argument a name like KEY=VALUE.
 void bind_flags(Level& level) {
     for (const Flag& flag : level.flags.all()) {
-        const std::string name = flag.name.empty() ? "arg" + std::to_string(level.options.size())
-                                                   : std::string(flag.name);
+        std::string name = flag.name.empty() ? "arg" + std::to_string(level.options.size())
+                                             : std::string(flag.name);
+        if (!flag.alias.empty())
+            name.append(",").append(flag.alias);
         CLI::Option* option = flag.toggle != nullptr ? level.app->add_flag(name, *flag.toggle)
                                                      : level.app->add_option(name);
         if (flag.toggle == nullptr && !flag.name.empty())
@@ -61,9 +63,11 @@ Result<void> apply_values(const Flag& flag, const std::vector<std::string>& valu
     if (values.size() > 1 && !flag.is_repeatable)
         return Error{label + " can be given only once"};
     // CLI11 takes whatever follows an option as its value, even another option.
-    if (auto result = format::check_has_value(arguments, label, values);
-        !result && !flag.name.empty()) {
-        return result;
+    for (const std::string_view name : {flag.name, flag.alias}) {
+        if (auto result = format::check_has_value(arguments, std::string(name), values);
+            !result && !name.empty()) {
+            return result;
+        }
     }
     for (const std::string& value : values) {
         const std::string text = unmarked(value);
@@ -176,7 +180,11 @@ std::string hint_for_guess(std::string_view parent, const std::string& word) {
         {"", "agent", "'musterd'"},
         {"", "undrain", "'muster drain off'"},
         {"members", "list", "'muster members'"},
-        {"tags", "list", "'muster members', which shows each member's tags"},
+        {"", "exec", "'muster query' with a hook on each host, or 'muster run' for the leader"},
+        {"", "maint", "'muster drain on', or 'muster service drain on' for one instance"},
+        {"", "template", "'muster render'"},
+        {"", "remove", "'muster force-leave' for a failed member, or 'muster evict'"},
+        {"", "events", "'muster watch' or 'muster history', or 'muster event' to send one"},
         {"service", "list", "'muster services'"}};
     for (const Guess& guess : guesses)
         if (guess.parent == parent && guess.word == (word == "ls" ? "list" : word))

@@ -70,13 +70,19 @@ struct Flag {
     std::vector<Check> checks = {};
     std::vector<std::string_view> needed = {};
     std::vector<std::string_view> excluded = {};
-    Check caution = {};  // returns a warning about a valid value; may be null
+    Check caution = {};           // returns a warning about a valid value; may be null
+    std::string_view alias = {};  // a released spelling of `name`, which the help omits
+    bool is_hidden = false;       // the help omits the whole option
 
     // Returns the name of an option or the placeholder of an argument. needs() and excludes() refer
     // to other flags by this label.
     std::string_view label() const { return name.empty() ? placeholder : name; }
 
     Flag& required();
+    Flag& also_called(std::string_view other) {
+        alias = other;
+        return *this;
+    }
     Flag& needs(std::string_view other);
     Flag& excludes(std::string_view other);
     Flag& check(Check rule);

@@ -65,7 +65,7 @@ std::string flag_term(const Flag& flag) {
 std::string flag_entries(const FlagSet& flags, bool arguments) {
     std::string entries;
     for (const Flag& flag : flags.all())
-        if (flag.name.empty() == arguments)
+        if (flag.name.empty() == arguments && !flag.is_hidden)
             entries += help_entry(flag_term(flag), flag.help);
     return entries;
 }

@@ -48,11 +48,27 @@ std::map<Bytes, std::vector<Bytes>> extras_ignored_by_rings(const NodeDriver& dr
 
 }  // namespace
 
+void DataController::restore(const NodeConfig& node) {
+    const Snapshot& snapshot = node.snapshot;
+    const data::Inheritance saved = data::Inheritance::restore(snapshot.inherited_data);
+    const bool is_renamed = !snapshot.empty() && snapshot.name != node.swim.name;
+    inherited_.owner = is_renamed ? snapshot.name : saved.owner;
+    if (const auto stored = data::decode_values(node.data.saved);
+        stored && saved.owner != node.swim.name) {
+        for (const auto& [key, value] : stored->values)
+            if (is_renamed || saved.keys.contains(key))
+                inherited_.keys.insert(key);
+    }
+    snapshotter_.on_write([this](Snapshot& next) { next.inherited_data = inherited_.save(); });
+}
+
 void DataController::write(Bytes key, std::optional<Bytes> value, WriteDone done) {
-    writer_.write(std::move(key), std::move(value),
-                  [done = std::move(done)](const Result<bool>& changed) {
-                      changed ? done(api::DataWriteReply{*changed}) : done(changed.error());
-                  });
+    const auto on_written = [this, key, done = std::move(done)](const Result<bool>& changed) {
+        if (changed && inherited_.keys.erase(key) > 0)
+            snapshotter_.mark_dirty(loop_.now());
+        changed ? done(api::DataWriteReply{*changed}) : done(changed.error());
+    };
+    writer_.write(std::move(key), std::move(value), on_written);
 }
 
 void DataController::read(api::DataRequest request, ReadDone done) {
@@ -164,7 +180,8 @@ void DataController::add_findings(diagnostics::Report& report) const {
     diagnose(diagnostics::DataFacts{.status = data_status(driver_.node()),
                                     .now = loop_.now(),
                                     .store_error = writer_.last_error(),
-                                    .ignored_by_rings = extras_ignored_by_rings(driver_)},
+                                    .ignored_by_rings = extras_ignored_by_rings(driver_),
+                                    .inherited = inherited_},
              report);
 }
 

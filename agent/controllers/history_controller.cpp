@@ -3,6 +3,8 @@
 #include <utility>
 
 #include "agent/core/cluster/coordinates/coordinate.h"
+#include "agent/features/services/driver/service_directory.h"
+#include "agent/features/services/marks.h"
 
 namespace muster {
 
@@ -35,6 +37,15 @@ history::LiveStatus HistoryController::live(const Bytes& member) const {
     facts.endpoint = view->endpoint;
     if (view->held_until)
         facts.held_until_ns = *view->held_until == never ? 0 : clock_.wall(*view->held_until);
+    const services::Host host = host_of(*view);
+    const Bytes marks = services::split_tags(host).counter;
+    for (const services::Instance& instance : services::instances_of(host)) {
+        if (instance.health == services::Health::Down) {
+            const bool is_drained =
+                services::has_mark(marks, services::Mark::Drained, instance.name);
+            (is_drained ? facts.drained : facts.failing).push_back(instance.name.to_string());
+        }
+    }
     facts.crash_loop = view->hold_reason == cluster::HoldReason::CrashLoop;
     if (const std::optional<swim::LastHeard> contact = node.last_heard(member)) {
         facts.direct_ns = wall(contact->direct());

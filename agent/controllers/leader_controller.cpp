@@ -127,8 +127,22 @@ void LeaderController::add_quorum_facts(const election::LeaderStatus& status,
     }
 }
 
+// The first leader that an agent sees is not a change, and neither is one without a term.
+void LeaderController::note(const election::Event& event) {
+    constexpr std::size_t max_kept = 100;
+    if (event.kind != election::Event::Kind::NewLeader || event.term <= last_term_ ||
+        std::exchange(last_term_, event.term) == 0) {
+        return;
+    }
+    leader_changes_.push_back(loop_.now());
+    if (leader_changes_.size() > max_kept)
+        leader_changes_.pop_front();
+}
+
 void LeaderController::add_findings(diagnostics::Report& report) const {
     diagnostics::ElectionFacts facts;
+    for (const TimePoint time : leader_changes_)
+        facts.leader_changes += loop_.now() - time < diagnostics::leader_change_window ? 1U : 0U;
     facts.is_alone = driver_.reachability().alive <= 1;
     const election::LeaderStatus status = driver_.leader();
     add_quorum_facts(status, facts);

@@ -1,6 +1,7 @@
 // LeaderController serves the API's requests about the leader, and owns the voter's state file.
 #pragma once
 
+#include <deque>
 #include <optional>
 #include <string>
 #include <utility>
@@ -32,6 +33,7 @@ public:
         writing_since_ = loop_.now();
         store_.write(std::move(write));
     }
+    void note(const election::Event& event);
     // Waits a bounded time for the write in progress.
     void finish() { store_.finish(); }
 
@@ -62,6 +64,8 @@ private:
     const HealthMonitor& health_;
     election::Config config_;
     std::optional<TimePoint> writing_since_;
+    std::uint64_t last_term_ = 0;
+    std::deque<TimePoint> leader_changes_;  // the latest ones
     store::ElectionStore store_;
 };
 

@@ -30,7 +30,7 @@ std::vector<api::InstanceInfo> ServiceController::local_instances() const {
         api::InstanceInfo& info =
             all.emplace_back(api::InstanceInfo::of(services::instance_of(host, is_drained, tag)));
         info.tags = node.tags();
-        info.set_description(entry.spec.description);
+        info.set_description(monitor_.instances().description_of(entry));
         info.extra = node.feature<Publication>().announcer().wanted().is_extra(name);
         info.check = check_info(entry);
     }
@@ -84,10 +84,24 @@ Result<api::ServiceBackend::Detach> ServiceController::attach(
 
 void ServiceController::drain(const api::ServiceDrainRequest& request,
                               std::function<void(const Result<void>&)> done) {
-    if (auto result = monitor_.drain({request.name, request.id}, !request.undo); !result)
+    if (auto result = monitor_.drain({request.name, request.id}, !request.undo, request.time);
+        !result) {
         return done(result);
+    }
     barrier_.after_snapshot(
         [this, stored = std::move(done)] { when_announced([stored] { stored({}); }); });
+}
+
+void ServiceController::edit_tags(const api::ServiceTagsRequest& request,
+                                  std::function<void(const Result<api::ServiceTagsReply>&)> done) {
+    const services::InstanceName name{request.name, request.id};
+    if (auto result = monitor_.edit_tags(name, request.add, request.remove, request.reset); !result)
+        return done(result.error());
+    const services::LocalInstances& instances = monitor_.instances();
+    const api::ServiceTagsReply reply{instances.description_of(instances.all().at(name)).tags};
+    barrier_.after_snapshot([this, reply, stored = std::move(done)] {
+        when_announced([reply, stored] { stored(reply); });
+    });
 }
 
 void ServiceController::report(const api::ServiceReportRequest& request,

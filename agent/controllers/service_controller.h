@@ -32,6 +32,8 @@ public:
                 std::function<void(const Result<void>&)> done) override;
     void drain(const api::ServiceDrainRequest& request,
                std::function<void(const Result<void>&)> done) override;
+    void edit_tags(const api::ServiceTagsRequest& request,
+                   std::function<void(const Result<api::ServiceTagsReply>&)> done) override;
     void when_announced(std::function<void()> done) override;
 
     void add_stats(api::Stats& stats) const override;

@@ -6,6 +6,8 @@
 #include "agent/features/events/log_lines.h"
 #include "agent/features/history/describe.h"
 #include "agent/features/history/service_changes.h"
+#include "agent/features/services/driver/service_directory.h"
+#include "agent/features/services/published.h"
 
 namespace muster {
 
@@ -57,8 +59,18 @@ std::optional<Bytes> EventRecorder::extras_of(BytesView member) const {
     return view ? history::encode_extras(view->published.get()) : std::nullopt;
 }
 
+void EventRecorder::record_instance_tags(const Bytes& member) {
+    const std::optional<MemberView> view = driver_.node().member(member);
+    if (!view)
+        return instance_tags_.forget(member);
+    if (view->published == nullptr || view->published->is_current)
+        for (history::Change& change : instance_tags_.update(host_of(*view)))
+            append(std::move(change));
+}
+
 // A change of the health bits alone comes with a member event.
 void EventRecorder::record(const data::Change& change) {
+    record_instance_tags(change.member);
     const std::optional<MemberView> view = driver_.node().member(change.member);
     if (!view || view->data == nullptr || view->data->services.body == change.services_before.body)
         return;
@@ -72,6 +84,7 @@ void EventRecorder::record(const MemberEvent& event) {
     log_.write(event.kind == MemberEvent::Kind::Failed ? LogLevel::Warn : LogLevel::Info,
                events::describe(event, driver_.node().name()), events::log_fields_of(change));
     append(std::move(change));
+    record_instance_tags(event.name);
     bus_.publish_event(event);
 }
 

@@ -8,6 +8,7 @@
 
 #include "agent/features/events/event_bus.h"
 #include "agent/features/history/change.h"
+#include "agent/features/history/instance_tags.h"
 #include "agent/features/history/job_event_limiter.h"
 #include "agent/features/history/lock_event_limiter.h"
 #include "agent/platform/log/log.h"
@@ -44,6 +45,7 @@ public:
 
 private:
     std::optional<Bytes> extras_of(BytesView member) const;
+    void record_instance_tags(const Bytes& member);
     void append(history::Change change);
 
     const NodeDriver& driver_;
@@ -51,6 +53,7 @@ private:
     NoticeLog& notices_;
     journal::Journal& journal_;
     events::EventBus& bus_;
+    history::InstanceTagTracker instance_tags_;
     history::LockEventLimiter lock_limiter_;
     history::JobEventLimiter job_limiter_;
 };

@@ -81,6 +81,8 @@ void NodeDriver::deliver_replies(Effects& effects) {
         complete(reply);
     for (const locks::Reply& reply : effects.lock_replies)
         complete(reply);
+    for (const remote::Reply& reply : effects.remote_replies)
+        complete(reply);
 }
 
 }  // namespace muster

@@ -89,7 +89,7 @@ public:
 private:
     using AnyCallback =
         std::variant<Done, Callback<cluster::QueryReply>, Callback<cluster::KeyReport>,
-                     Callback<election::Reply>, Callback<locks::Reply>>;
+                     Callback<election::Reply>, Callback<locks::Reply>, Callback<remote::Reply>>;
 
     template <class Called, class Method, class... Arguments>
     auto invoke(Method Called::* method, TimePoint now, Arguments&&... arguments) {

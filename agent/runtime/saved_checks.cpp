@@ -53,8 +53,11 @@ void load_saved_checks(NodeConfig& node, const journal::Journal& journal, os::Cl
     if (snapshot.name != node.swim.name || boot_id.empty() ||
         (snapshot.checks && snapshot.checks->boot_id != boot_id)) {
         services::SavedState fresh{.boot_id = boot_id};
-        if (snapshot.checks && snapshot.name == node.swim.name)
+        if (snapshot.checks && snapshot.name == node.swim.name) {
             fresh.drained = snapshot.checks->drained;
+            fresh.drain_ends = snapshot.checks->drain_ends;
+            fresh.tag_edits = snapshot.checks->tag_edits;
+        }
         snapshot.checks = std::move(fresh);
         snapshot.service_counter.reset();
     } else if (!snapshot.checks) {

@@ -45,6 +45,11 @@ std::vector<services::Offer> ServiceMonitor::start(const std::vector<services::S
     const TimePoint now = loop_.now();
     add_declared(now, specs);
     instances_.restore(now, saved, node.snapshot.left);
+    const std::int64_t wall = loop_.clock().wall(now);
+    for (const auto& [name, end] : saved.drain_ends) {
+        const Duration left(std::max(end, wall) - wall);
+        drain_ends_[name] = now + std::min<Duration>(left, std::chrono::years(1));
+    }
     // A new configuration may have taken their room or their names.
     while (!check_offers_at_start(node, instances_.offers())) {
         const std::optional<services::InstanceName> name = instances_.evict();
@@ -59,6 +64,9 @@ std::vector<services::Offer> ServiceMonitor::start(const std::vector<services::S
     snapshotter_.on_write([this, boot_id = saved.boot_id](Snapshot& snapshot) {
         snapshot.checks =
             services::SavedState{boot_id, stopped_at_, instances_.save(), instances_.drained()};
+        for (const auto& [name, end] : drain_ends_)
+            snapshot.checks->drain_ends[name] = loop_.clock().stable_wall(end);
+        snapshot.checks->tag_edits = instances_.tag_edits();
     });
     return instances_.offers();
 }
@@ -129,13 +137,41 @@ Result<void> ServiceMonitor::report(const services::InstanceName& name,
     return {};
 }
 
-Result<void> ServiceMonitor::drain(const services::InstanceName& name, bool is_on) {
+Result<void> ServiceMonitor::drain(const services::InstanceName& name, bool is_on, Duration time) {
     const bool was_on = instances_.is_drained(name);
-    if (auto result = instances_.drain(name, is_on); !result || was_on == is_on)
+    if (auto result = instances_.drain(name, is_on); !result)
         return result;
+    const bool had_end = drain_ends_.erase(name) > 0;
+    if (is_on && time > Duration::zero())
+        drain_ends_[name] = loop_.now() + time;
+    else if (was_on == is_on && !had_end)
+        return {};
     log_(Notice::Level::Info,
          "service " + name.to_string() + (is_on ? " is drained" : " is no longer drained"),
          name.to_string());
+    snapshotter_.expedite(loop_.now());
+    publish();
+    return {};
+}
+
+void ServiceMonitor::end_due_drains(TimePoint now) {
+    for (const auto& [name, end] : std::map(drain_ends_)) {
+        if (now >= end) {
+            drain_ends_.erase(name);
+            (void)drain(name, /*is_on=*/false);  // the instance may be gone
+        }
+    }
+}
+
+Result<void> ServiceMonitor::edit_tags(const services::InstanceName& name,
+                                       std::span<const Bytes> add, std::span<const Bytes> remove,
+                                       bool reset) {
+    LocalInstances next = instances_;
+    if (auto result = next.edit_tags(name, add, remove, reset); !result)
+        return result;
+    if (auto result = driver_.node().feature<Publication>().check_services(next.offers()); !result)
+        return result;
+    instances_ = std::move(next);
     snapshotter_.expedite(loop_.now());
     publish();
     return {};
@@ -152,6 +188,7 @@ void ServiceMonitor::tick(TimePoint now) {
     if (runner_)
         runner_->poll(now);  // a result that is waiting takes precedence over its timeout
     instances_.expire(now);
+    end_due_drains(now);
     if (runner_)
         runner_->tick(now);
     if (const std::optional<LocalInstances::Run> check =
@@ -163,7 +200,10 @@ void ServiceMonitor::tick(TimePoint now) {
 
 TimePoint ServiceMonitor::next_deadline() const {
     const bool needs_review = reviewed_index_ && *reviewed_index_ != driver_.node().index();
-    return std::min({publish_at_, needs_review ? reviewed_at_ + services::announcement_gap : never,
+    TimePoint next = publish_at_;
+    for (const auto& [name, end] : drain_ends_)
+        next = std::min(next, end);
+    return std::min({next, needs_review ? reviewed_at_ + services::announcement_gap : never,
                      instances_.next_deadline(processes_from()),
                      runner_ ? runner_->next_deadline() : never});
 }

@@ -52,8 +52,12 @@ public:
                                                      std::function<void()> on_revoked);
     Result<void> report(const services::InstanceName& name, services::CheckResult result,
                         std::string_view check_id = {});
-    // See LocalInstances::drain(). The next snapshot stores it.
-    Result<void> drain(const services::InstanceName& name, bool is_on);
+    // See LocalInstances::drain(). The next snapshot stores it. It ends after `time`, unless that
+    // is zero.
+    Result<void> drain(const services::InstanceName& name, bool is_on, Duration time = {});
+    // See LocalInstances::edit_tags(). The next snapshot stores it.
+    Result<void> edit_tags(const services::InstanceName& name, std::span<const Bytes> add,
+                           std::span<const Bytes> remove, bool reset);
     // Gives the node the current instances without waiting for the next tick.
     void publish();
 
@@ -72,6 +76,7 @@ private:
     Result<void> open_runner();
     void run(TimePoint now, const services::LocalInstances::Run& check);
     bool can_spare(BytesView service) const;
+    void end_due_drains(TimePoint now);
     void review_damping();
     void log_changes();
 
@@ -82,6 +87,7 @@ private:
     services::LocalInstances instances_;
     std::unique_ptr<services::CheckRunner> runner_;  // null until a check has to run
     TimePoint publish_at_ = never;                   // set after a detach
+    std::map<services::InstanceName, TimePoint> drain_ends_;
     std::uint64_t published_revision_ = 0;
     std::map<services::InstanceName, bool> logged_;  // whether each check passed, as last logged
     std::map<services::LocalInstances::Ticket, std::function<void()>> on_revoked_;

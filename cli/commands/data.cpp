@@ -101,7 +101,7 @@ struct DataGet final : Command {
 
     void declare(FlagSet& flags) override {
         flags.argument("KEY", request.key, "the key").required().not_empty();
-        flags.option("--member", "NAME", request.member, "the key's owner (default: this member)")
+        flags.option("--member", "MEMBER", request.member, "the key's owner (default: this member)")
             .not_empty();
     }
 
@@ -142,10 +142,11 @@ struct DataList final : MusterdCommand {
     api::DataRequest request;
 
     void declare(FlagSet& flags) override {
-        flags.option("--member", "NAME", request.member, "only this member's keys").not_empty();
+        flags.option("--member", "MEMBER", request.member, "only this member's keys").not_empty();
         flags.option("--prefix", "PREFIX", request.prefix, "only keys that start with this text");
         flags.toggle("--wait", request.wait,
-                     "wait up to 5s for stale copies, and exit with code 3 if one remains");
+                     "wait up to 5s for stale copies, and exit with code 3 if that of a live "
+                     "member remains");
     }
 
     ExitStatus run_with(const Context& context, Client& client) override {
@@ -154,7 +155,12 @@ struct DataList final : MusterdCommand {
             [&](const api::DataRequest& page) { return client.call(commands::data, page); });
         if (!reply)
             return fail_data_request(context, reply.error());
-        const bool is_stale = warn_of_stale_data(context, *reply);
+        warn_of_stale_data(context, *reply);
+        // Waiting cannot help with a member that has failed or left.
+        const bool is_stale = std::any_of(
+            reply->members.begin(), reply->members.end(), [this](const api::MemberData& each) {
+                return each.stale && (each.status == "alive" || !request.member.empty());
+            });
         return context.print(context.json() ? to_json(*reply) : data_table(*reply),
                              is_stale && request.wait ? ExitStatus::NotReached : ExitStatus::Done);
     }
@@ -164,18 +170,25 @@ struct DataList final : MusterdCommand {
 
 bool warn_of_stale_data(const Context& context, const api::DataReply& reply) {
     std::string names;
-    for (const api::MemberData& each : reply.members)
+    bool is_any_alive = false;
+    for (const api::MemberData& each : reply.members) {
         if (each.stale)
             names += (names.empty() ? "" : ", ") + each.member + " (" + each.status + ")";
-    if (!names.empty())
-        context.warn("this agent lacks the latest data of " + names + "; see `muster doctor`");
+        is_any_alive = is_any_alive || (each.stale && each.status == "alive");
+    }
+    if (!names.empty()) {
+        context.warn("this agent lacks the latest data of " + names +
+                     (is_any_alive
+                          ? "; if this lasts, see `muster doctor`"
+                          : "; `muster force-leave --prune MEMBER` forgets such a member"));
+    }
     return !names.empty();
 }
 
 void add_data_commands(CommandTable& table) {
     constexpr Topic topic = Topic::Members;
-    table.add_group({"data", topic, "Publish and read values too large for tags",
-                     "data set routes 10.1.0.0/16\ndata get routes --member n2"});
+    table.add<WithDefaults<DataList>>({"data", topic, "Publish and read values too large for tags",
+                                       "data set routes 10.1.0.0/16\ndata get routes --member n2"});
     table.add<DataSet>({"data set", topic, "Set one of this member's keys",
                         "data set routes 10.1.0.0/16\ndata set ssh/host-key -",
                         "Returns once the value is stored on this host. A member can publish 64 "
@@ -193,10 +206,11 @@ void add_data_commands(CommandTable& table) {
          "The table shortens the values.\n\n"
          R"(JSON: {"index":7, "members":[{"member":"n2", "status":"alive", "stale":false, )"
          R"("data": {"routes":"10.1.0.0/16"}}], "next":null})"});
-    table.add<DataDelete>({"data delete", topic, "Delete one of this member's keys",
-                           "data delete routes",
+    table.add<DataDelete>({"data remove", topic, "Remove one of this member's keys",
+                           "data remove routes",
                            "Succeeds even if the key is not set.\n\n"
                            R"(JSON: {"changed":true})"});
+    table.add_alias("delete");
 }
 
 }  // namespace muster::cli

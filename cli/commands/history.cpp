@@ -143,6 +143,10 @@ std::string raw_description(const ChangeRecord& change) {
                     ? " was drained"
                     : " is unhealthy (" + change.cause + ")");
     }
+    if (event == "service-tags") {
+        return "service " + change.payload + " on " + subject +
+               " changed its tags: " + change.cause;
+    }
     if (event.starts_with("lock-")) {
         if (const std::optional<history::Change> known = history::change_from(change))
             return history::describe_lock_change(*known, subject);
@@ -209,10 +213,10 @@ struct ShowHistory final : MusterdCommand {
                           "only events since then: 10m, 09:30, 2026-01-31 or a timestamp");
         declare_range_end(flags, api::RangeEnd::Until, until_ns, "only events up to then")
             .not_empty()
-            .excludes("--follow");
+            .excludes("--watch");
         flags.option("--from", "N", request.from, "start at change N (default: the oldest)")
             .check(format::whole_number_error);
-        flags.toggle("--follow", follow, "keep printing new events");
+        flags.toggle("--watch", follow, "keep printing new events").also_called("--follow");
     }
 
     std::string validate(bool /*json*/) override {
@@ -295,10 +299,10 @@ void add_history_commands(CommandTable& table) {
     table.add<ShowHistory>(
         {"history", Topic::Diagnostics, "List the changes that this agent has observed",
          "history --since 1h\nhistory --since 2h --until 1h\nhistory --member "
-         "web-5\nhistory --follow",
+         "web-5\nhistory --watch",
          "Each agent keeps its own history and numbers the changes itself. Times are in "
          "UTC. Expired changes are printed as a gap, as by `muster watch`.\n\n"
-         "--since and --until take no change number. --follow cannot be combined with "
+         "--since and --until take no change number. --watch cannot be combined with "
          "--until, and fails when the agent exits.\n\n"
          R"(JSON: {"seq":2, "time":"...", "event":"member-join", "member":"n1", )"
          R"("from":"none", "to":"alive", "cause": {"kind":"alive", ...}, ...})"});

@@ -111,7 +111,7 @@ struct HooksShow final : Command {
     }
 };
 
-// `hooks replay` and `hooks drop`.
+// `hooks replay` and `hooks remove`.
 struct HooksChangeLetters final : Command {
     enum Action : std::uint8_t { Replay, Drop };
 
@@ -274,8 +274,9 @@ std::string hook_test_text(const api::HookTestReply& test) {
 
 void add_hook_commands(CommandTable& table) {
     constexpr Topic topic = Topic::Hooks;
-    table.add_group({"hooks", topic, "Inspect, test and replay the agent's hooks",
-                     "hooks status\nhooks replay page --all"});
+    table.add<WithDefaults<HooksShow, HooksShow::List>>(
+        {"hooks", topic, "Inspect, test and replay the agent's hooks",
+         "hooks status\nhooks replay page --all"});
     table.add<HooksShow, HooksShow::List>(
         {"hooks list", topic, "List the hooks, or their dead letters",
          "hooks list\nhooks list --dead page",
@@ -299,10 +300,11 @@ void add_hook_commands(CommandTable& table) {
          "replaces them.\n\n"
          R"(JSON: {"hook":"page", "replayed":1, "not_dead":[]})"});
     table.add<HooksChangeLetters, HooksChangeLetters::Drop>(
-        {"hooks drop", topic, "Discard dead letters or queued events",
-         "hooks drop page 17\nhooks drop page --all",
+        {"hooks remove", topic, "Discard dead letters or queued events",
+         "hooks remove page 17\nhooks remove page --all",
          "A dropped event that is running is not retried.\n\n"
          R"(JSON: {"hook":"page", "dropped":1, "not_dead":[]})"});
+    table.add_alias("drop");
     table.add<HooksTest>(
         {"hooks test", topic, "Run a hook once with a synthetic event", "hooks test page",
          "Prints the hook's output. Exits with code 4 if the hook fails. A test ignores "

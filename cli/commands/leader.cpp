@@ -2,8 +2,10 @@
 
 #include <algorithm>
 
+#include "agent/core/cluster/tags/muster_tag.h"
 #include "agent/frontends/api/protocol/leader.h"
 #include "agent/frontends/api/protocol/session.h"
+#include "cli/member_option.h"
 #include "cli/table.h"
 
 namespace muster::cli {
@@ -111,20 +113,58 @@ struct LeaderShow final : MusterdCommand {
     }
 };
 
-// Sends a request that changes the election's state, and returns `on_success(client, reply)`. A
-// request that fails because this host is not the leader has the exit code "no".
+// Returns the outcome of the request on `member`.
+template <class Request>
+Result<api::Outcome<api::ElectionReply>> exchange_with(
+    const Context& context, const Bytes& member, const commands::ElectionCommand<Request>& command,
+    const Request& request) {
+    const auto all = forward(
+        context, api::ForwardRequest::of({member}, command, request, remote_change_timeout));
+    if (!all)
+        return all.error();
+    const api::ForwardedReply& answer = all->replies.front();
+    if (!answer.answered)
+        return Error{error_text(answer)};
+    return api::Outcome<api::ElectionReply>{
+        answer.error.empty() ? std::nullopt : std::optional(Error{error_text(answer)}),
+        api::decode<api::ElectionReply>(answer.reply.value, "reply")
+            .value_or(api::ElectionReply())};
+}
+
+// Where a request that changes the election's state takes effect.
+struct Place {
+    bool is_leader = false;  // on whichever member is the leader
+    Bytes member = {};       // otherwise on this one, which is empty for this agent
+};
+const Place on_the_leader{.is_leader = true};
+
+// Sends the request, and returns `on_success(member, reply)`, where the member is the one that has
+// performed it. A request that does not reach the leader has the exit code "no".
 template <class Request, class OnSuccess>
-ExitStatus change_election(const Context& context,
+ExitStatus change_election(const Context& context, const Place& place,
                            const commands::ElectionCommand<Request>& command,
                            const std::type_identity_t<Request>& request, OnSuccess on_success) {
     Result<Client> client = context.connect_to_musterd();
     if (!client)
         return context.fail(client.error());
-    const auto outcome = client->exchange(command, request);
+    MemberOption member{place.member};
+    auto outcome = member.name.empty() ? client->exchange(command, request)
+                                       : exchange_with(context, member.name, command, request);
+    if (place.is_leader && outcome && outcome->reply.not_leader) {
+        if (const auto status = client->call(commands::leader);
+            status && status->fenced && status->leader) {
+            member.name = *status->leader;
+            outcome = exchange_with(context, member.name, command, request);
+            if (!outcome) {
+                context.warn("cannot forward this to the leader: " + outcome.error().text);
+                return ExitStatus::No;
+            }
+        }
+    }
     if (!outcome)
         return context.fail(outcome.error());
     if (!outcome->error)
-        return on_success(*client, outcome->reply);
+        return on_success(member, outcome->reply);
     context.warn(outcome->error->text);
     return outcome->reply.not_leader ? ExitStatus::No : ExitStatus::Error;
 }
@@ -137,16 +177,19 @@ ExitStatus show_ended_term(const Context& context, const std::string& action, st
 
 struct LeaderResign final : Command {
     api::ResignRequest request;
+    MemberOption member;
 
     void declare(FlagSet& flags) override {
         flags.option("--hold-off", "DURATION", request.hold_off,
                      "do not campaign for this long (default: a few election timeouts)");
+        member.declare(flags, "make another member resign");
     }
     ExitStatus run(const Context& context) override {
-        const auto show = [&](Client&, const api::ElectionReply& reply) {
-            return show_ended_term(context, "this host resigned as leader", reply.term);
+        const auto show = [&](const MemberOption&, const api::ElectionReply& reply) {
+            return show_ended_term(context, member.host() + " resigned as leader", reply.term);
         };
-        return change_election(context, commands::leader_resign, request, show);
+        return change_election(context, {.member = member.name}, commands::leader_resign, request,
+                               show);
     }
 };
 
@@ -157,10 +200,10 @@ struct LeaderTransfer final : Command {
         flags.argument("MEMBER", voter, "the voter that should become leader").required();
     }
     ExitStatus run(const Context& context) override {
-        const auto show = [&](Client&, const api::ElectionReply& reply) {
+        const auto show = [&](const MemberOption&, const api::ElectionReply& reply) {
             return show_ended_term(context, "handed over to " + printable(voter), reply.term);
         };
-        return change_election(context, commands::leader_transfer, {voter}, show);
+        return change_election(context, on_the_leader, commands::leader_transfer, {voter}, show);
     }
 };
 
@@ -209,7 +252,7 @@ struct LeaderReset final : Command {
                      "reset even if the voter set has a leader (if it is this host, it resigns)");
     }
     ExitStatus run(const Context& context) override {
-        const auto show = [&](Client&, const api::ElectionReply& reply) {
+        const auto show = [&](const MemberOption&, const api::ElectionReply& reply) {
             if (!context.json()) {
                 return context.print("this host now belongs to no voter set and has voter id " +
                                      printable(reply.id) +
@@ -223,11 +266,30 @@ struct LeaderReset final : Command {
                 json_field(json, "waits_ms", reply.waits_ms);
             }));
         };
-        return change_election(context, commands::leader_reset, {force}, show);
+        return change_election(context, {}, commands::leader_reset, {force}, show);
     }
 };
 
-std::string voters_text(const api::LeaderReply& reply) {
+// Returns the members that were started as voters, but are not in the set. It is empty if the
+// members cannot be listed.
+std::vector<api::LeaderReply::Voter> spares_of(const Context& context,
+                                               const api::LeaderReply& reply) {
+    std::vector<api::LeaderReply::Voter> spares;
+    const Result<api::MembersReply> list = context.request(commands::members);
+    if (!list || reply.voters.empty())
+        return spares;
+    for (const api::MemberInfo* member : api::by_name(list->members)) {
+        const auto is_member = [&](const auto& voter) { return voter.name == member->name; };
+        if (cluster::is_candidate(member->tags) && member->status != api::MemberStatus::Left &&
+            std::none_of(reply.voters.begin(), reply.voters.end(), is_member)) {
+            spares.push_back({member->name, {}, member->status == api::MemberStatus::Alive});
+        }
+    }
+    return spares;
+}
+
+std::string voters_text(const api::LeaderReply& reply,
+                        const std::vector<api::LeaderReply::Voter>& spares) {
     if (reply.voters.empty()) {
         return "no voters are known" +
                (reply.reason.empty() ? "" : ": " + printable(reply.reason)) + "\n";
@@ -238,6 +300,8 @@ std::string voters_text(const api::LeaderReply& reply) {
                         voter.reachable ? "yes" : "no",
                         voter.name == reply.leader ? "leader" : "voter"});
     }
+    for (const api::LeaderReply::Voter& spare : spares)
+        rows.push_back({printable(spare.name), "-", spare.reachable ? "yes" : "no", "spare"});
     if (reply.target == 0 || reply.target == reply.voters.size())
         return render_table(rows);
     return render_table(rows) + "target number of voters: " + std::to_string(reply.target) + "\n";
@@ -246,8 +310,9 @@ std::string voters_text(const api::LeaderReply& reply) {
 ExitStatus show_voters(const Context& context, const Result<api::LeaderReply>& reply) {
     if (!reply)
         return context.fail(reply.error());
+    const std::vector<api::LeaderReply::Voter> spares = spares_of(context, *reply);
     if (!context.json())
-        return context.print(voters_text(*reply));
+        return context.print(voters_text(*reply, spares));
     return context.print(api::json_object([&](format::Encoder& json) {
         json_field(json, "version", reply->version, api::Field::JsonNullIfEmpty);
         json_field(json, "target", reply->target, api::Field::JsonNullIfEmpty);
@@ -261,6 +326,7 @@ ExitStatus show_voters(const Context& context, const Result<api::LeaderReply>& r
             json.end_map();
         }
         json.end_list();
+        json_field(json, "spares", spares);
     }));
 }
 
@@ -293,10 +359,12 @@ struct VotersChange final : Command {
         }
     }
     ExitStatus run(const Context& context) override {
-        const auto show = [&](Client& client, const api::ElectionReply&) {
-            return show_voters(context, client.call(commands::leader));
+        const auto show = [&](const MemberOption& leader, const api::ElectionReply&) {
+            // The change is made even if the leader does not answer again.
+            const auto reply = leader.request(context, commands::leader);
+            return show_voters(context, reply ? reply : context.request(commands::leader));
         };
-        return change_election(context, commands::voters_change, request, show);
+        return change_election(context, on_the_leader, commands::voters_change, request, show);
     }
 };
 
@@ -310,8 +378,8 @@ struct VotersRecover final : Command {
                      "continue if no listed voter has the newest jobs and kept holds");
     }
     ExitStatus run(const Context& context) override {
-        const auto show = [&](Client& client, const api::ElectionReply&) {
-            const Result<api::LeaderReply> reply = client.call(commands::leader);
+        const auto show = [&](const MemberOption&, const api::ElectionReply&) {
+            const Result<api::LeaderReply> reply = context.request(commands::leader);
             if (reply && !context.json()) {
                 context.warn(
                     "if the omitted voters are still running, their leader can act until each "
@@ -319,8 +387,8 @@ struct VotersRecover final : Command {
             }
             return show_voters(context, reply);
         };
-        return change_election(context, commands::voters_recover, {survivors, accept_annex_loss},
-                               show);
+        return change_election(context, {}, commands::voters_recover,
+                               {survivors, accept_annex_loss}, show);
     }
 };
 
@@ -330,7 +398,7 @@ struct VotersAnnex final : Command {
     explicit VotersAnnex(bool chosen) : enable(chosen) {}
 
     ExitStatus run(const Context& context) override {
-        const auto show = [&](Client&, const api::ElectionReply&) {
+        const auto show = [&](const MemberOption&, const api::ElectionReply&) {
             if (!context.json()) {
                 return context.print(enable ? "the annex is enabled\n"
                                             : "the annex is disabled on every voter\n");
@@ -338,8 +406,8 @@ struct VotersAnnex final : Command {
             return context.print(
                 api::json_object([&](auto& json) { json_field(json, "annex", enable); }));
         };
-        return change_election(context, commands::voters_annex, {enable ? "enable" : "disable"},
-                               show);
+        return change_election(context, on_the_leader, commands::voters_annex,
+                               {enable ? "enable" : "disable"}, show);
     }
 };
 
@@ -348,7 +416,7 @@ struct VotersAnnex final : Command {
 void add_leader_commands(CommandTable& table) {
     constexpr Topic topic = Topic::Leader;
     constexpr std::string_view on_leader =
-        "Run this on the leader. On any other host it exits with code 4.";
+        "It works on any member, and exits with code 4 if no leader can be reached.";
     table.add<LeaderShow>(
         {"leader", topic, "Show the leader, or change it",
          "leader\nleader --am-i\nleader --wait --timeout 30s",
@@ -360,15 +428,15 @@ void add_leader_commands(CommandTable& table) {
          R"(JSON: {"mode":"quorum", "fenced":true, "leader":"n1", "addr":"10.0.0.1:7946", )"
          R"("self":false, "term":7, "lease_ms":812, "needed":2, "reachable":3, )"
          R"("cluster_id":"...", "age_ms":0, "voters":[{"name":"n1", "reachable":true}, ...]})"});
-    table.add<LeaderResign>(
-        {"leader resign", topic, "Resign, so that a new leader is elected",
-         "leader resign --hold-off 1m",
-         "Run this on the leader. On any other host it exits with code 4. It prints the "
-         "term that ended.\n\n"
-         R"(JSON: {"term":7})"});
+    table.add<LeaderResign>({"leader resign", topic, "Resign, so that a new leader is elected",
+                             "leader resign --hold-off 1m",
+                             "Exits with code 4 if this host, or the member that --member names, "
+                             "is not the leader. It prints the term that ended.\n\n"
+                             R"(JSON: {"term":7})"});
     table.add<LeaderTransfer>(
         {"leader transfer", topic, "Hand leadership over to another voter", "leader transfer db-2",
-         "Run this on the leader. On any other host it exits with code 4. It fails without"
+         "It works on any member, and exits with code 4 if no leader can be reached. It fails "
+         "without"
          " any change if the voter does not respond, has just started, is drained or has "
          "priority 0. The JSON is that of `muster leader resign`."});
     table.add<LeaderCheckToken>(
@@ -384,15 +452,15 @@ void add_leader_commands(CommandTable& table) {
          "and their set's committed state is lost with its last voter. With --force, the "
          "set's leader may lose its majority.\n\n"
          R"(JSON: {"id":"e111b4e72d689026", "waits_ms":818})"});
-    table.add_group(
-        {"voters", topic, "List or change voters (run changes on the leader)",
-         "voters list\nvoters replace db-3 db-4",
+    table.add<VotersList>(
+        {"voters", topic, "List or change voters", "voters\nvoters replace db-3 db-4",
          "A spare is an agent that was started as a voter but is not in the set. A change "
          "prints the list of voters once it is committed. The leader pauses for 10s "
          "between changes, so a second change takes that much longer."});
-    table.add<VotersList>({"voters list", topic, "List the voters", "voters list",
-                           R"(JSON: {"version":4, "target":3, "voters":[{"name":"n1", "id":"...", )"
-                           R"("reachable":true}, ...]})"});
+    table.add<VotersList>(
+        {"voters list", topic, "List the voters and the spares", "voters list",
+         R"(JSON: {"version":4, "target":3, "voters":[{"name":"n1", "id":"...", )"
+         R"("reachable":true}, ...], "spares":[{"name":"n4", "reachable":true}]})"});
     table.add<VotersChange, VotersChange::Add>(
         {"voters add", topic, "Make a spare an additional voter", "voters add db-4", on_leader});
     table.add<VotersChange, VotersChange::Remove>({"voters remove", topic,
@@ -408,12 +476,12 @@ void add_leader_commands(CommandTable& table) {
                                   "voters enable-annex",
                                   "The annex has room for 1,000 jobs, with their names, and 256 "
                                   "kept holds. The leader enables it when it needs the room, "
-                                  "unless you have disabled it. Run this on the leader."});
+                                  "unless you have disabled it."});
     table.add<VotersAnnex, false>(
         {"voters disable-annex", topic, "Prepare the voters for a downgrade",
          "voters disable-annex",
          "Moves the jobs and kept holds back to the voters' record, where older versions can read "
-         "them. At most 32 jobs and 8 kept holds fit. Run this on the leader."});
+         "them. At most 32 jobs and 8 kept holds fit."});
     table.add<VotersRecover>(
         {"voters recover", topic, "Form a new voter set after the majority is lost",
          "voters recover db-1 db-2",

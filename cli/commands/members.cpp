@@ -196,11 +196,28 @@ struct ChangeTags final : Command {
         if (sets)
             flags.argument("KEY=VALUE", request.set, "a tag to add or change").required();
         else
-            flags.argument("KEY", request.remove, "the key of a tag to delete").required();
+            flags.argument("KEY", request.remove, "the key of a tag to remove").required();
     }
 
     ExitStatus run(const Context& context) override {
         return context.show(context.request(commands::tags, request), own_tags_text);
+    }
+};
+
+struct ListTags final : Command {
+    ExitStatus run(const Context& context) override {
+        Result<api::StatsReply> stats = context.request(commands::stats);
+        if (!stats)
+            return context.fail(stats.error());
+        const format::TextMap& tags = stats->sections["tags"];
+        if (context.json()) {
+            return context.print(
+                api::json_object([&](auto& json) { api::json_field(json, "tags", tags); }));
+        }
+        std::string text;
+        for (const std::string& tag : user_tag_texts(api::stat(*stats, "agent", "name"), tags))
+            text += tag + "\n";
+        return context.print(text);
     }
 };
 
@@ -277,7 +294,8 @@ std::string rtt_text(const RttEstimate& estimate) {
 void declare_member_filter(FlagSet& flags, api::FilterRequest& filter, bool& exclude_drained) {
     flags.option("--status", "REGEX", filter.status, "only members whose status matches").assign =
         [&filter](const std::string& text) { return parse_status_filter(text, filter.status); };
-    flags.option("--name", "REGEX", filter.name, "only members whose name matches");
+    flags.option("--member", "REGEX", filter.name, "only members whose name matches")
+        .also_called("--name");
     flags.option("--tag", "KEY=REGEX", filter.tags, "only members whose tag matches; repeatable")
         .assign = [&filter](const std::string& text) {
         // A repeated key is not an error here. Its first regex applies.
@@ -327,14 +345,18 @@ void add_member_commands(CommandTable& table) {
          " An unknown member is an error, and so is one that has failed or left and is not"
          " held out.\n\n"
          R"(JSON: {"released":true})"});
-    table.add_group({"tags", Topic::Members, "Change this agent's tags", "tags set role=web"});
+    table.add<ListTags>(
+        {"tags", Topic::Members, "List or change this agent's tags", "tags\ntags set role=web"});
+    table.add<ListTags>({"tags list", Topic::Members, "List the tags", "tags list",
+                         R"(JSON: {"tags": {"role":"web"}})"});
     table.add<ChangeTags, true>({"tags set", Topic::Members, "Add or change tags",
                                  "tags set role=web zone=eu-1",
                                  "Prints all resulting tags.\n\n"
                                  R"(JSON: {"tags": {"role":"web"}, "index":42})"});
-    table.add<ChangeTags, false>({"tags delete", Topic::Members, "Delete tags", "tags delete zone",
+    table.add<ChangeTags, false>({"tags remove", Topic::Members, "Remove tags", "tags remove zone",
                                   "Prints all resulting tags.\n\n"
                                   R"(JSON: {"tags": {"role":"web"}, "index":42})"});
+    table.add_alias("delete");
     table.add<EstimateRtt>(
         {"rtt", Topic::Diagnostics, "Estimate the round-trip time between two members",
          "rtt web-1\nrtt web-1 db-2",

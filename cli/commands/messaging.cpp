@@ -4,8 +4,10 @@
 #include <functional>
 #include <set>
 
+#include "agent/platform/format/suggest.h"
 #include "agent/platform/format/utf8_regex.h"
 #include "cli/table.h"
+#include "swim/base/lookup.h"
 
 namespace muster::cli {
 
@@ -92,6 +94,38 @@ Result<void> add_full_matches(const format::TextMap& tags, format::TextMap& filt
     return {};
 }
 
+// Returns false if one of `names` is unknown or has left.
+bool warn_of_absent_members(const Context& context, Client& client,
+                            const std::vector<Bytes>& names) {
+    const Result<api::MembersReply> list = names.empty() ? api::MembersReply() : client.members();
+    if (!list)
+        return true;
+    std::vector<std::string> known;
+    std::vector<std::string> left;
+    for (const api::MemberInfo& member : list->members)
+        (member.status == api::MemberStatus::Left ? left : known).push_back(member.name);
+    const std::vector<Bytes> absent = names_except(names, known);
+    for (const Bytes& name : absent) {
+        const std::string closest = format::closest_match(name, known);
+        context.warn(is_in(name, left)
+                         ? "warning: member '" + name + "' has left"
+                         : "warning: there is no member '" + name + "'" +
+                               (closest.empty() ? "" : "; did you mean '" + closest + "'?"));
+    }
+    return absent.empty();
+}
+
+// A member has succeeded if it has responded, or if its hook has ended well without output.
+ExitStatus query_verdict(const api::QueryResponse& last) {
+    ExitStatus status = ExitStatus::Done;
+    for (const api::Unanswered& member : *last.unanswered)
+        if (member.outcome == "timeout")
+            status = ExitStatus::NotReached;
+        else if (member.outcome != "no-output")
+            return ExitStatus::No;
+    return status;
+}
+
 struct SendEvent final : Command {
     api::EventRequest request;
 
@@ -115,13 +149,15 @@ struct SendQuery final : Command {
     api::QueryRequest request;
     format::TextMap tags;
     bool no_ack = false;
+    bool require_all = false;
 
     void declare(FlagSet& flags) override {
         flags.argument("NAME", request.name, "the query's name").required();
         flags.argument("PAYLOAD", request.payload, payload_help);
         flags
-            .option("--filter-node", "MEMBER", request.filter_nodes,
+            .option("--member", "MEMBER", request.filter_nodes,
                     "query only this member; repeatable")
+            .also_called("--filter-node")
             .caution = [](const std::string& text) -> std::string {
             if (text.find(',') == std::string::npos)
                 return {};
@@ -133,6 +169,7 @@ struct SendQuery final : Command {
                      "like --tag, but matches anywhere, as in Serf: role=web also selects webdb");
         flags.option("--timeout", "DURATION", request.timeout,
                      "the longest wait for responses (default: depends on the cluster size)");
+        flags.toggle("--require-all", require_all, "fail unless every matching member succeeds");
         flags.toggle("--no-ack", no_ack, "do not request acknowledgements");
         flags
             .option("--relay-factor", "N", request.relay_factor,
@@ -149,9 +186,13 @@ struct SendQuery final : Command {
         Result<Client> client = context.connect();
         if (!client)
             return context.fail(client.error());
+        if (auto result = require_musterd(*client); !result && require_all)
+            return context.fail(result.error());
+        const bool knows_all = warn_of_absent_members(context, *client, request.filter_nodes);
         request.wants_acks = !no_ack;
         request.wants_outcomes = true;
         QueryCounts counts;
+        api::QueryResponse last;
         ExitStatus status = ExitStatus::Done;
         const Result<void> result =
             stream_query(*client, request, [&](const api::QueryResponse& record) {
@@ -159,9 +200,22 @@ struct SendQuery final : Command {
                 counts.responses += record.type == "response" ? 1U : 0U;
                 status = context.print(context.json() ? query_record_json(record, counts)
                                                       : query_record_text(record, counts, !no_ack));
+                last = record;
                 return status == ExitStatus::Done;
             });
-        return !result ? context.fail(result.error()) : status;
+        if (!result || status != ExitStatus::Done)
+            return !result ? context.fail(result.error()) : status;
+        const bool has_match = counts.acks + counts.responses > 0 ||
+                               (last.unanswered ? !last.unanswered->empty() : no_ack);
+        if (!has_match && knows_all &&
+            !(request.filter_nodes.empty() && request.filter_tags.empty())) {
+            context.warn("warning: no member matches the filters (see `muster members`)");
+        }
+        if (!require_all)
+            return ExitStatus::Done;
+        if (!last.unanswered)
+            return context.fail("the agent is too old for --require-all");
+        return has_match && knows_all ? query_verdict(last) : ExitStatus::No;
     }
 };
 
@@ -284,16 +338,21 @@ void add_messaging_commands(CommandTable& table) {
     table.add<SendQuery>(
         {"query", Topic::Messages, "Send a query and print the responses",
          "query uptime\nquery load 15m --tag role=web --timeout 2s",
-         "Prints the responses as they arrive, and then why the other members sent none, which "
-         "does not change the exit code. Returns once every member that matches in this agent's "
+         "Prints the responses as they arrive, and then why the other members sent none, with the "
+         "end of a failed hook's output. A hook that is still running at the timeout continues "
+         "until its own. Returns once every member that matches in this agent's "
          "list has answered. It waits for the timeout if none matches, or if a Serf agent, an "
          "older musterd or a client that streams the query stays silent. A missing tag counts as "
          "empty. Relays help to tolerate packet loss. JSON payloads are in base64.\n\n"
+         "With --require-all, the exit code is 4 if no member matches, or if one is unknown or "
+         "down, has no hook or fails. Otherwise it is 3 if a member has not finished in time. A "
+         "hook that succeeds without output counts as a success.\n\n"
          R"(JSON: {"type":"ack", "from":"n2"} or {"type":"response", "from":"n2", )"
          R"("payload":"MS4wMgo="}, and finally {"type":"done", "acks":2, "responses":1, )"
          R"("lost":0, "unanswered":[{"from":"n3", "outcome":"failed", "detail":"..."}]}. )"
          "`unanswered` is omitted if empty. The outcomes are no-hook, skipped, no-output, "
-         "too-large, failed, timeout and down."});
+         "too-large, failed, timeout and down. A timeout has `running` if the hook is still "
+         "running."});
     table.add<CheckReachability>(
         {"reachability", Topic::Diagnostics, "Check that every live member responds",
          "reachability",

@@ -301,45 +301,6 @@ struct RingExport final : MusterdCommand {
     }
 };
 
-std::string drain_text(const api::DrainReply& drain) {
-    if (!drain.draining)
-        return "this host is not drained\n";
-    return "this host is drained until " +
-           (drain.until_ns ? format::to_rfc3339(*drain.until_ns) : "`muster drain off`") + "\n";
-}
-
-struct DrainOn final : Command {
-    Duration time{};  // zero drains until `drain off`
-
-    void declare(FlagSet& flags) override {
-        flags.option("--for", "DURATION", time, "end the drain after this long (default: never)")
-            .not_empty()
-            .check([](const std::string& text) -> std::string {
-                const Result<Duration> parsed = format::parse_duration(text);
-                if (!parsed || (*parsed > Duration::zero() && *parsed <= api::max_drain))
-                    return {};  // the conversion reports a malformed value
-                return "duration must be greater than 0 and at most 365 days, got '" + text + "'";
-            });
-    }
-    ExitStatus run(const Context& context) override {
-        return context.show(context.request(commands::drain, {.on = true, .time = time}),
-                            drain_text);
-    }
-};
-
-struct DrainOff final : Command {
-    ExitStatus run(const Context& context) override {
-        return context.show(context.request(commands::drain, {.on = false}), drain_text);
-    }
-};
-
-struct DrainStatus final : Command {
-    ExitStatus run(const Context& context) override {
-        return context.show(context.request(commands::drain_status), drain_text,
-                            &api::DrainReply::draining);
-    }
-};
-
 }  // namespace
 
 void add_ring_commands(CommandTable& table) {
@@ -378,20 +339,6 @@ void add_ring_commands(CommandTable& table) {
          "ring status --timeout 2s",
          "Exits with code 4 if an agent uses a different ring or does not respond.\n\n"
          R"(JSON: {"fingerprint":"9f0c...", "agree":["n1"], "differ":[], "silent":[], ...})"});
-    table.add_group({"drain", topic, "Take this host out of services, rings and leadership",
-                     "drain on --for 10m\ndrain off"});
-    table.add<DrainOn>(
-        {"drain on", topic, "Drain this host", "drain on\ndrain on --for 10m",
-         "Takes this host out of rings and leadership, and all of its service instances "
-         "out of use. The drain survives restarts of an agent that has a data directory. "
-         "--for is at most 365 days, and counts wall-clock time even while the agent is "
-         "down."});
-    table.add<DrainOff>({"drain off", topic, "End the drain", "drain off"});
-    table.add<DrainStatus>(
-        {"drain status", topic, "Show whether this host is drained", "drain status",
-         "Exits with code 4 if it is not drained. All drain commands print the same JSON."
-         "\n\n"
-         R"(JSON: {"draining":true, "until":null})"});
 }
 
 }  // namespace muster::cli

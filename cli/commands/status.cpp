@@ -85,24 +85,6 @@ struct ShowInfo final : ClientCommand {
     }
 };
 
-// ---- doctor ----
-
-std::string doctor_text(const api::DoctorReply& reply) {
-    std::string text;
-    for (const api::Finding& each : reply.findings) {
-        text += printable(each.finding) + "\n  evidence: " + printable(each.evidence) +
-                "\n  remedy: " + printable(each.remedy) + "\n";
-    }
-    return text.empty() ? "no problems found\n" : text;
-}
-
-struct RunDoctor final : Command {
-    ExitStatus run(const Context& context) override {
-        return context.show(context.request(commands::doctor), doctor_text,
-                            [](const api::DoctorReply& reply) { return reply.findings.empty(); });
-    }
-};
-
 // ---- monitor ----
 
 std::string lost_records_text(std::uint64_t count) {
@@ -206,23 +188,6 @@ void add_status_commands(CommandTable& table) {
          "round-trip times that the text omits.\n\n"
          R"(JSON: {"node":"n1", "version":"...", "index":41, "members": {"alive":3, ...}, )"
          R"("rejected": {"decrypt":0, ...}, "health":0, "warnings":[], ...})"});
-    table.add<RunDoctor>(
-        {"doctor", Topic::Diagnostics, "Check this agent for problems and suggest remedies",
-         "doctor",
-         "Checks the last few minutes, and exits with code 4 if it finds a problem.\n\n"
-         "On this host, it looks for stalls, a poor health score, clock steps, service "
-         "instances that are down or damped, hooks that fail or cannot run, an incomplete reload, "
-         "and state, history or logs "
-         "that cannot be written. It reports lost data until you remove the file data-loss"
-         " from the data directory.\n\n"
-         "In the network, it looks for blocked UDP, a small MTU, one-way packet loss, "
-         "packets that cannot be decrypted, an unreachable address, two hosts with one "
-         "address or name, and fewer than half of the known members being reachable.\n\n"
-         "It also reports a missing leader or voter, a ring with too few owners, two voter sets, "
-         "locks that "
-         "were lost or refused or are near their limits, and, on a voter, a kept hold "
-         "whose member is down.\n\n"
-         R"(JSON: {"findings":[{"finding":"...", "evidence":"...", "remedy":"..."}]})"});
     table.add<MonitorLog>({"monitor", Topic::Diagnostics, "Stream the agent's log",
                            "monitor --log-level debug",
                            "The level err is the same as error.\n\n"

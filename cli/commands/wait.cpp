@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <thread>
+#include <utility>
 
 #include "agent/frontends/api/client/reconnecting_client.h"
 #include "agent/frontends/api/protocol/ring.h"
@@ -60,8 +61,13 @@ Result<void> discount_reserves(Client& client, std::vector<api::InstanceInfo>& i
 
 // Returns why the service does not meet the condition, or an empty string if it does.
 Result<std::string> missing_instances(Client& client, const ServiceCondition& condition) {
-    auto list = client.call(commands::services, {.name = condition.name.service});
+    auto list = client.call(commands::services, {.name = condition.name.service,
+                                                 .instance_tags = condition.instance_tags});
     if (list) {
+        if (auto result = api::check_filters_applied(list->instances, condition.instance_tags, {});
+            !result) {
+            return result.error();
+        }
         if (auto result = discount_reserves(client, list->instances); !result)
             return result.error();
         return condition.unmet(*list);
@@ -83,9 +89,10 @@ struct WaitForCluster final : Command {
     void declare(FlagSet& flags) override {
         flags.option("--members", "N", conditions.members, "at least N members are alive")
             .check(format::whole_number_error);
-        flags.option("--member", "NAME=STATUS", member_flags,
-                     "this member is alive, suspect, leaving, left, failed or none (unknown); "
-                     "repeatable");
+        flags.option(
+            "--member", "MEMBER[=STATUS]", member_flags,
+            "this member is alive, suspect, leaving, left, failed or none (unknown); "
+            "repeatable. Without a status, it is alive or, with --service, has the instances");
         flags
             .option("--service", "NAME[.ID]", service.name.service,
                     "the service has a healthy instance")
@@ -100,6 +107,12 @@ struct WaitForCluster final : Command {
             .range(1, api::max_picks)
             .needs("--service");
         flags.option("--on", "MEMBER", service.member, "count only this member's instances")
+            .not_empty()
+            .needs("--service")
+            .is_hidden = true;
+        flags
+            .option("--instance-tag", "TAG", service.instance_tags,
+                    "count only instances with this tag; repeatable")
             .not_empty()
             .needs("--service");
         flags.toggle("--leader", conditions.leader, "there is a leader");
@@ -119,6 +132,13 @@ struct WaitForCluster final : Command {
     std::string validate(bool /*json*/) override {
         for (const std::string& text : member_flags) {
             const std::size_t equals = text.rfind('=');  // a name may contain '='
+            if (equals == std::string::npos && !text.empty()) {
+                if (!needs_service())
+                    conditions.statuses.emplace_back(text, "alive");
+                else if (!std::exchange(service.member, text).empty())
+                    return "--member: only one member can limit --service";
+                continue;
+            }
             const std::string status = format::keyword(text.substr(equals + 1));
             if (equals == 0 || equals == std::string::npos || !is_member_status(status)) {
                 return "--member: expected NAME=STATUS with the status alive, suspect, leaving, "
@@ -278,7 +298,7 @@ void add_wait_command(CommandTable& table) {
     table.add<WaitForCluster>(
         {"wait", Topic::Members, "Wait until the cluster meets the given conditions",
          "wait --members 3 --leader --timeout 30s\nwait --member web-3=left --timeout 1m\n"
-         "wait --service web --on web-3 --timeout 1m",
+         "wait --service web --member web-3 --timeout 1m",
          "All conditions must hold at once. If no agent is running yet, the command waits "
          "for it. Exits with code 3 if the timeout expires. The JSON then has the unmet "
          "conditions in `missing`. The command fails if the agent exits, because a "

@@ -31,7 +31,8 @@ struct WaitConditions {
 struct ServiceCondition {
     cluster::InstanceName name = {};  // without an ID, every instance of the service counts
     std::uint64_t count = 1;
-    Bytes member = {};  // if not empty, only this member's instances count
+    Bytes member = {};                      // if not empty, only this member's instances count
+    std::vector<Bytes> instance_tags = {};  // only instances with all of these count
 
     // Describes what is missing. Returns an empty string if enough instances are healthy.
     std::string unmet(const api::ServicesReply& list) const;

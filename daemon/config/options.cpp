@@ -205,6 +205,17 @@ Result<void> parse_log_format(const std::string& text, LogFormat& out) {
     return {};
 }
 
+Result<void> parse_remote_access(const std::string& text, api::RemoteAccess& out) {
+    using enum api::RemoteAccess;
+    for (const api::RemoteAccess level : {None, Read, Change}) {
+        if (format::keyword(text) == to_string(level)) {
+            out = level;
+            return {};
+        }
+    }
+    return Error{"must be change, read or none, got '" + text + "'"};
+}
+
 Result<void> parse_election_mode(const std::string& text, election::Mode& out) {
     const std::string word = format::keyword(text);
     if (word == "quorum")
@@ -294,6 +305,10 @@ std::string show_address(const std::optional<Endpoint>& endpoint, const std::str
 }
 
 std::string show_value(LogLevel value) {
+    return to_string(value);
+}
+
+std::string show_value(api::RemoteAccess value) {
     return to_string(value);
 }
 
@@ -763,6 +778,11 @@ std::vector<Option> all_options() {
                    "also serve Serf's RPC over TCP (default port: 7373)")},
         {"", "rpc_auth", secret(text_field<&ApiConfig::auth_key>(show_rpc_auth)),
          "The secret token that clients on `rpc_addr` must send."},
+        {"", "remote_access", text_field<&AgentConfig::remote_access, parse_remote_access>(),
+         "What this agent does for commands that are run on other members. With `read`, it reports "
+         "its findings and the output of its checks. With `change`, it can also be drained, its "
+         "instances can be drained and tagged, and as the leader it changes the voters. With "
+         "`none`, it refuses all of these."},
         {"", "serf_stats", bool_field<&ApiConfig::serf_stats>(),
          "Send only Serf's five sections of `stats` to RPC clients that do not request muster's "
          "extensions. Some of Serf's clients cannot decode more. muster(1) and the client "
@@ -781,6 +801,9 @@ std::vector<Option> all_options() {
         {"", "http_origins", list_field<&AgentConfig::http_origins, parse_origins>(),
          "The web origins, such as `https://ops.example.org`, whose pages may post commands to "
          "`http_socket` through a proxy. A command with any other Origin header is refused."},
+        {"", "http_check_output", bool_field<&AgentConfig::http_check_output>(),
+         "Let the web page and `/v1/explain` show why an instance fails its check. This agent then "
+         "asks the instance's host. Anyone who can reach `http_addr` can read that output."},
         {"", "http_names", list_field<&http::Config::names>(),
          "A list of host names to accept in the HTTP Host header, in addition to IP addresses and "
          "localhost."},

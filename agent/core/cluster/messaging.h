@@ -56,14 +56,17 @@ struct IncomingQuery {
     Endpoint from = {};  // sender of the first copy received; unspecified for a local query
 };
 
+inline constexpr std::size_t max_outcome_detail = 200;  // bytes; the rest is cut off
+
 // Why a member sent no response to a query.
 struct QueryOutcome {
-    // The numbers up to Failed are sent. Of the outcomes of several hooks, the greatest is
+    // The numbers up to Timeout are sent. Of the outcomes of several hooks, the greatest is
     // reported.
     enum class Kind : std::uint8_t { NoHook, Skipped, NoOutput, TooLarge, Failed, Timeout, Down };
     Kind kind = Kind::NoHook;
     std::string detail = {};  // for people
-    bool is_final = true;     // false if a client of that member may still respond
+    bool is_final = true;     // false if a hook or a client of that member may still respond
+    bool is_running = false;  // a hook is still running; the kind is then Timeout
 };
 const char* to_string(QueryOutcome::Kind kind);  // "no-hook", "too-large", ...
 

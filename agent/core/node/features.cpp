@@ -3,6 +3,7 @@
 #include "agent/features/data/driver/data_driver.h"
 #include "agent/features/hosts/driver/host_driver.h"
 #include "agent/features/locks/driver/lock_driver.h"
+#include "agent/features/remote/driver/remote_driver.h"
 #include "agent/features/services/driver/publication.h"
 #include "agent/features/services/driver/service_directory.h"
 #include "agent/features/services/driver/start_roster.h"
@@ -33,6 +34,7 @@ Features::Features(NodeConfig& config, const Core& core) {
     const DataDriver& documents = add<DataDriver>(
         core, config.data.max_cluster_size, own.publisher(), Random(config.seed ^ 0x64617461U));
     add<ServiceDirectory>(core, documents);
+    add<RemoteDriver>(core, Random(config.seed ^ 0x63616C6CU));
     // This is last, because it holds back what the others send at the start.
     add<HostDriver>(core, config, Random(config.seed ^ 0x686F7374U));
 }

@@ -10,6 +10,7 @@
 #include "agent/features/data/document.h"
 #include "agent/features/hosts/identity.h"
 #include "agent/features/locks/request.h"
+#include "agent/features/remote/call.h"
 #include "agent/features/services/instance.h"
 #include "agent/features/services/saved_state.h"
 
@@ -25,9 +26,11 @@ struct FeatureConfig {
 };
 
 struct FeatureEffects {
-    std::vector<data::Change> data_changes;  // at most one for each member
-    std::vector<locks::Reply> lock_replies;  // replies to LockDriver::submit()
-    std::optional<swim::Keyring> keys;       // replace the gossip keys before sending anything
+    std::vector<data::Change> data_changes;     // at most one for each member
+    std::vector<locks::Reply> lock_replies;     // replies to LockDriver::submit()
+    std::vector<remote::Reply> remote_replies;  // replies to RemoteDriver::call()
+    std::vector<remote::Incoming> remote_calls;
+    std::optional<swim::Keyring> keys;  // replace the gossip keys before sending anything
     bool has_new_host_list = false;  // store HostDriver::list(), then call HostDriver::on_saved()
 };
 
@@ -36,7 +39,8 @@ struct FeatureSnapshot {
     // The node's owner runs the checks, so it sets and reads this. It is nullopt if an older
     // version wrote the snapshot.
     std::optional<services::SavedState> checks = {};
-    Bytes roster = {};  // see services::Roster::save()
+    Bytes inherited_data = {};  // see data::Inheritance::save(); set by the node's owner
+    Bytes roster = {};          // see services::Roster::save()
 };
 
 struct FeatureView {
@@ -52,6 +56,7 @@ class DataDriver;
 class HostDriver;
 class LockDriver;
 class Publication;
+class RemoteDriver;
 class ServiceDirectory;
 
 class Features {
@@ -73,7 +78,9 @@ private:
     Added& add(Arguments&&... arguments);
 
     std::vector<std::unique_ptr<Feature>> all_;
-    std::tuple<LockDriver*, Publication*, DataDriver*, ServiceDirectory*, HostDriver*> by_type_;
+    std::tuple<LockDriver*, Publication*, DataDriver*, ServiceDirectory*, RemoteDriver*,
+               HostDriver*>
+        by_type_;
 };
 
 }  // namespace muster

@@ -1,6 +1,7 @@
 # Member data: documents that are announced in a tag and fetched over TCP (docs/internals/data.md). Pure.
 add_library(muster_data STATIC
     fetcher.cpp
+    inheritance.cpp
     messages.cpp
     publisher.cpp
     replicas.cpp

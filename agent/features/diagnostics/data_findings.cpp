@@ -71,6 +71,14 @@ void diagnose(const DataFacts& facts, Report& out) {
         out.add({"this agent cannot store its member data", facts.store_error,
                  "check the disk of the data directory, and repeat the muster data command"});
     }
+    if (const auto& [owner, keys] = facts.inherited; !keys.empty()) {
+        out.add({"this agent publishes data that was set on " + events::quote_name(owner),
+                 "its data directory was copied or its name has changed, and it still has " +
+                     format::pluralize(keys.size(), "key", "keys") + " from then, such as " +
+                     events::quote_name(*keys.begin()),
+                 "run muster data set for each key that belongs to this host, even with the same "
+                 "value, and muster data remove for the others"});
+    }
     check_data_fetches(facts, out);
     check_data_limit(facts.status, out);
     for (const auto& [ring, members] : facts.ignored_by_rings) {

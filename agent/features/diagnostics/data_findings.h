@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "agent/features/data/document.h"
+#include "agent/features/data/inheritance.h"
 #include "agent/features/diagnostics/report.h"
 
 namespace muster::diagnostics {
@@ -16,6 +17,7 @@ struct DataFacts {
     std::string store_error = {};  // empty if writes succeed
     // By ring, the members that have extra instances of its service.
     std::map<Bytes, std::vector<Bytes>> ignored_by_rings = {};
+    data::Inheritance inherited = {};
 };
 
 void diagnose(const DataFacts& facts, Report& out);

@@ -16,9 +16,8 @@ void check_missing_voters(const ElectionFacts& facts, Report& out) {
          std::to_string(reachable) + " of " + format::pluralize(found.voters, "voter", "voters") +
              " reachable, " + std::to_string(found.needed) + " needed; degraded since " +
              found.since + "; unreachable: " + format::join(found.missing_voters),
-         "start each one, or run muster doctor there if it is running; if one is gone permanently, "
-         "run "
-         "muster voters replace OLD NEW on the leader"});
+         "start each one, or run muster doctor --all if it is running; if one is gone permanently, "
+         "run muster voters replace OLD NEW"});
 }
 
 void check_leader(const ElectionFacts& facts, Report& out) {
@@ -38,8 +37,7 @@ void check_leader(const ElectionFacts& facts, Report& out) {
     if (found.missing_voters.empty()) {
         out.add({"this agent finds no leader", found.reason + " (since " + found.since + ")",
                  "see \"There is no leader\" in docs/guides/troubleshoot.md; check that UDP passes "
-                 "between this host and the voters, and run muster doctor on "
-                 "each voter"});
+                 "between this host and the voters, and run muster doctor --all"});
         return;
     }
     if (2 * found.missing_voters.size() < found.voters) {
@@ -63,15 +61,13 @@ void check_voter_count(const ElectionFacts& facts, Report& out) {
     if (count.actual == 0 || count.actual >= wanted)
         return;
     const bool is_target = count.target == wanted;
-    out.add(
-        {"there are fewer voters than configured",
-         "the cluster has " + format::pluralize(count.actual, "voter", "voters") +
-             (is_target ? ", but its target is " : ", but this agent expects ") +
-             std::to_string(wanted),
-         std::string(
-             "start spares with --voter, and run muster voters add NAME on the leader; or lower ") +
-             (is_target ? "the target with muster voters target"
-                        : "`expect` or shorten `election.voters`, and restart musterd")});
+    out.add({"there are fewer voters than configured",
+             "the cluster has " + format::pluralize(count.actual, "voter", "voters") +
+                 (is_target ? ", but its target is " : ", but this agent expects ") +
+                 std::to_string(wanted),
+             std::string("start spares with --voter, and run muster voters add NAME; or lower ") +
+                 (is_target ? "the target with muster voters target"
+                            : "`expect` or shorten `election.voters`, and restart musterd")});
 }
 
 void check_stranded_commands(const ElectionFacts& facts, Report& out) {
@@ -80,7 +76,7 @@ void check_stranded_commands(const ElectionFacts& facts, Report& out) {
                  "it is waiting on " + command.standby + ", but the leader " + command.leader +
                      " does not run it",
                  "start it on " + command.leader + ", or run muster leader transfer " +
-                     command.standby + " there, which also moves the leader's other commands"});
+                     command.standby + ", which also moves the leader's other commands"});
     }
 }
 
@@ -92,11 +88,22 @@ void check_voter_clusters(const ElectionFacts& facts, Report& out) {
     }
 }
 
+void check_leader_changes(const ElectionFacts& facts, Report& out) {
+    if (facts.leader_changes < frequent_leader_changes)
+        return;
+    out.add({"the leader changes often",
+             "this agent saw " + std::to_string(facts.leader_changes) + " new leaders in " +
+                 rounded(leader_change_window),
+             "see muster history for the times; look for stalls, slow disks and packet loss on the "
+             "voters with muster doctor --all, or set election.timing to steady"});
+}
+
 }  // namespace
 
 void diagnose(const ElectionFacts& facts, Report& out) {
     check_leader(facts, out);
     check_missing_voters(facts, out);
+    check_leader_changes(facts, out);
     check_voter_count(facts, out);
     check_stranded_commands(facts, out);
     check_voter_clusters(facts, out);

@@ -5,6 +5,10 @@
 
 namespace muster::diagnostics {
 
+inline constexpr Duration leader_change_window = std::chrono::minutes(10);
+// A rolling restart of five voters can cause five changes.
+inline constexpr std::size_t frequent_leader_changes = 6;
+
 struct ElectionFacts {
     // No leader can be elected.
     struct NoLeader {
@@ -38,6 +42,7 @@ struct ElectionFacts {
     };
     std::vector<StrandedCommand> stranded_commands;
     std::vector<std::string> other_clusters;  // the leader or ID of each foreign voter set
+    std::size_t leader_changes = 0;           // within leader_change_window
     bool is_alone = false;                    // no other member is present
 };
 

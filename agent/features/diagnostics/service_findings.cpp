@@ -38,7 +38,7 @@ void diagnose(const ServiceFacts& facts, Report& out) {
         }
         if (check.drained) {
             out.add({"service " + name + " is drained", "it gets no traffic",
-                     "when it is ready, run muster service undrain " + name});
+                     "when it is ready, run muster service drain off " + name});
         } else if (check.up_in) {
             out.add({"service " + name + " is still announced as down",
                      "its check passes again, but failed recently; it is announced as up in " +

@@ -9,5 +9,6 @@ add_library(muster_history STATIC
     member_snapshot.cpp
     retention.cpp
     ring_diff.cpp
+    instance_tags.cpp
     service_changes.cpp)
 target_link_libraries(muster_history PUBLIC muster_cluster muster_election muster_format muster_ring muster_services)

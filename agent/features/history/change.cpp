@@ -38,6 +38,10 @@ constexpr Field service_down_fields[] = {{Source::Subject, "member", "MUSTER_MEM
                                          {Source::Drained, "drained", "MUSTER_DRAINED"}};
 constexpr std::span<const Field> service_up_fields(service_down_fields,
                                                    std::size(service_down_fields) - 1);
+constexpr Field service_tags_fields[] = {{Source::Subject, "member", "MUSTER_MEMBER"},
+                                         {Source::ServiceName, "service", "MUSTER_SERVICE"},
+                                         {Source::InstanceId, "id", "MUSTER_SERVICE_ID"},
+                                         {Source::CauseIfAny, "change", "MUSTER_TAG_CHANGE"}};
 constexpr Field acquisition_fields[] = {{Source::Subject, "lock", "MUSTER_LOCK"},
                                         {Source::PayloadText, "token", "MUSTER_LOCK_TOKEN"},
                                         {Source::Number, "slot", "MUSTER_LOCK_SLOT"},
@@ -80,6 +84,7 @@ constexpr KindInfo kind_table[] = {
     {Kind::LockKept, "lock-kept", Category::Lock, Streams::ByName, lock_fields},
     {Kind::JobClaimed, "job-claimed", Category::Job, Streams::None, job_fields},
     {Kind::JobSkipped, "job-skipped", Category::Job, Streams::None, job_fields},
+    {Kind::ServiceTags, "service-tags", Category::Other, Streams::None, service_tags_fields},
 };
 
 constexpr bool has_each_kind_in_order() {

@@ -51,10 +51,11 @@ enum class Kind : std::uint8_t {
     LockReleased,
     LockLost,
     LockKept,
-    JobClaimed,  // by a client of this agent
-    JobSkipped,  // a client of this agent found the period claimed
+    JobClaimed,   // by a client of this agent
+    JobSkipped,   // a client of this agent found the period claimed
+    ServiceTags,  // an instance's tags changed; `payload` is the instance and `cause` the change
 };
-inline constexpr Kind last_kind = Kind::JobSkipped;
+inline constexpr Kind last_kind = Kind::ServiceTags;
 
 // A set of kinds, with one bit for each.
 using KindBits = std::uint32_t;

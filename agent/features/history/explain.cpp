@@ -379,9 +379,26 @@ private:
         if (is_drained()) {
             add_sentence(
                 "What to do: it is drained. To return it to services, rings and leadership, run "
-                "muster drain off on its host.");
+                "muster drain off --member " +
+                shell_quote(explanation_.member) + ".");
         }
+        add_instance_advice();
         add_state_advice(port, /*is_advised=*/explanation_.sentences.size() > count_before);
+    }
+
+    void add_instance_advice() {
+        const std::string member = " --member " + shell_quote(explanation_.member);
+        if (!live_.failing.empty()) {
+            add_sentence("What to do: repair " + format::join(live_.failing) +
+                         " on its host. For the output of the checks, run muster services" +
+                         member + ".");
+        }
+        if (!live_.drained.empty()) {
+            add_sentence("What to do: " + format::join(live_.drained) +
+                         (live_.drained.size() == 1 ? " is" : " are") +
+                         " drained. To end that, run muster service drain off " +
+                         live_.drained.front() + member + ".");
+        }
     }
 
     bool is_drained() const {
@@ -425,8 +442,8 @@ private:
         }
         if (live_.held_until_ns) {
             return add_sentence(
-                "What to do: check the load and network of its host (run muster doctor there). The "
-                "hold ends automatically.");
+                "What to do: check the load and network of its host (muster doctor --member " +
+                shell_quote(explanation_.member) + "). The hold ends automatically.");
         }
         if (live_.state == MemberState::Failed) {
             return add_sentence(
@@ -439,8 +456,8 @@ private:
         }
         if (count_recoveries(changes_, explainer_.now_ns - hour) >= flapping_threshold) {
             return add_sentence(
-                "What to do: check the load and network of its host (run muster doctor there). It "
-                "is flapping.");
+                "What to do: check the load and network of its host (muster doctor --member " +
+                shell_quote(explanation_.member) + "). It is flapping.");
         }
         if (!is_advised)
             add_sentence("What to do: nothing.");

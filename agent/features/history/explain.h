@@ -46,6 +46,8 @@ struct LiveStatus {
     std::optional<Duration> probe_time;  // round-trip time of the last direct ack
     std::optional<Duration> distance;    // round-trip time estimated from the coordinates
     std::uint64_t decrypt_failures = 0;  // packets from the member that failed to decrypt
+    std::vector<std::string> failing;    // its instances that are down, as NAME or NAME.ID
+    std::vector<std::string> drained;    // its instances that are drained one by one
     unsigned health = 0;                 // this agent's health score; 0 is healthy
     // How long this agent tries to reconnect to a failed member.
     Duration forget_after = cluster::Config().forget_after;

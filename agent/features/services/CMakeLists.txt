@@ -19,6 +19,7 @@ add_library(muster_services STATIC
     saved_state.cpp
     section.cpp
     spec.cpp
+    tag_edits.cpp
     target_limit.cpp)
 target_link_libraries(muster_services PUBLIC muster_cluster muster_data muster_ring)
 

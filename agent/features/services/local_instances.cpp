@@ -119,6 +119,7 @@ std::vector<std::string> LocalInstances::replace(TimePoint now, const std::vecto
         if (entry.declared && entry.spec.registered == registered) {
             changes.push_back(label_of(name) + " removed");
             drained_.erase(name);
+            tag_edits_.erase(name);
         } else {
             entries_.emplace(name, std::move(entry));
         }
@@ -143,6 +144,7 @@ void LocalInstances::restore(TimePoint now, const SavedState& saved, bool has_le
     ++revision_;
     const bool is_restart = !has_left && saved.stopped_at.value_or(now) >= now - max_restart_time;
     drained_.insert(saved.drained.begin(), saved.drained.end());
+    tag_edits_ = saved.tag_edits;
     // No check is new, even if a reboot has discarded its state, so none starts as passing.
     for (auto& [name, entry] : entries_)
         for (Check& check : entry.checks)
@@ -155,10 +157,13 @@ void LocalInstances::restore(TimePoint now, const SavedState& saved, bool has_le
         if (!first.declared && first.tag.address.is_unspecified() && !entries_.contains(name))
             add_undeclared(now, name, {first.tag.port, first.tag.weight, first.description});
         const auto found = entries_.find(name);
-        if (found == entries_.end())
+        if (found == entries_.end()) {
             drained_.erase(name);
-        else if (found->second.restore(now, records, is_restart) && first.series.failed_at <= now)
+            tag_edits_.erase(name);
+        } else if (found->second.restore(now, records, is_restart) &&
+                   first.series.failed_at <= now) {
             damper_.restore(name, first.series);
+        }
     }
     erase_detached();
 }
@@ -294,6 +299,38 @@ Result<void> LocalInstances::drain(const InstanceName& name, bool is_on) {
     return {};
 }
 
+Result<void> LocalInstances::edit_tags(const InstanceName& name, std::span<const Bytes> add,
+                                       std::span<const Bytes> remove, bool reset) {
+    const auto found = entries_.find(name);
+    if (found == entries_.end())
+        return unknown_instance_error(name);
+    Description description = found->second.spec.description;
+    TagEdits edits = reset || !tag_edits_.contains(name) ? TagEdits() : tag_edits_.at(name);
+    edits.edit(description.tags, add, remove);
+    description.tags = edits.applied_to(description.tags);
+    if (auto result = validate(description); !result)
+        return result;
+    if (tag_edits_.size() >= max_drains) {
+        std::erase_if(tag_edits_,
+                      [this](const auto& each) { return !entries_.contains(each.first); });
+    }
+    tag_edits_.erase(name);
+    if (!edits.empty())
+        tag_edits_.emplace(name, std::move(edits));
+    ++revision_;
+    return {};
+}
+
+// A new declaration may have so many tags that the added ones no longer fit.
+Description LocalInstances::description_of(const Entry& entry) const {
+    Description description = entry.spec.description;
+    if (const auto edits = tag_edits_.find(entry.spec.name); edits != tag_edits_.end()) {
+        description.tags = edits->second.applied_to(std::move(description.tags));
+        description.tags.resize(std::min(description.tags.size(), max_instance_tags));
+    }
+    return description;
+}
+
 std::optional<LocalInstances::Run> LocalInstances::start_next(TimePoint now,
                                                               TimePoint processes_from) {
     Entry* owner = nullptr;
@@ -400,6 +437,8 @@ std::vector<Offer> LocalInstances::offers() const {
     found.reserve(entries_.size());
     for (const auto& [name, entry] : entries_) {
         Offer& offer = found.emplace_back(entry.spec.offer(is_up(entry)));
+        if (tag_edits_.contains(name))
+            offer.description = description_of(entry);
         offer.drained = is_drained(name);
         // Other lookups rely on release_last(), which spares them an announcement for each flap.
         offer.damped = is_withheld(entry) && !offer.description.tags.empty();

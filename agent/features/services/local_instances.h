@@ -77,6 +77,14 @@ public:
     bool is_drained(const InstanceName& name) const { return drained_.contains(name); }
     std::vector<InstanceName> drained() const { return {drained_.begin(), drained_.end()}; }
 
+    // Changes an instance's tags, after discarding the earlier changes if `reset` is set. The
+    // changes last as long as a drain would.
+    Result<void> edit_tags(const InstanceName& name, std::span<const Bytes> add,
+                           std::span<const Bytes> remove, bool reset);
+    const std::map<InstanceName, TagEdits>& tag_edits() const { return tag_edits_; }
+    // Returns the instance's description with those changes.
+    Description description_of(const Entry& entry) const;
+
     // Returns the check that has been due for longest, if any. Call finish() when it has ended.
     // Checks that need a process wait until `processes_from`.
     std::optional<Run> start_next(TimePoint now, TimePoint processes_from = TimePoint::min());
@@ -116,6 +124,7 @@ private:
 
     std::map<InstanceName, Entry> entries_;
     std::set<InstanceName> drained_;
+    std::map<InstanceName, TagEdits> tag_edits_;
     std::uint64_t revision_ = 0;
     Damper damper_;
     Random random_;

@@ -3,11 +3,13 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <vector>
 
 #include "agent/features/services/damper.h"
 #include "agent/features/services/spec.h"
+#include "agent/features/services/tag_edits.h"
 
 namespace muster::services {
 
@@ -34,7 +36,10 @@ struct SavedState {
     Bytes boot_id = {};
     std::optional<TimePoint> stopped_at = {};  // nullopt if the agent crashed
     std::vector<SavedInstance> instances = {};
-    std::vector<InstanceName> drained = {};  // these also survive a reboot
+    // The remaining fields also survive a reboot.
+    std::vector<InstanceName> drained = {};
+    std::map<InstanceName, std::int64_t> drain_ends = {};  // wall-clock time, in nanoseconds
+    std::map<InstanceName, TagEdits> tag_edits = {};
 
     bool operator==(const SavedState&) const = default;
 };

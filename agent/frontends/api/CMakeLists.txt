@@ -1,6 +1,8 @@
 # The messages of the local API. Clients link these, so they do not use Asio.
 add_library(muster_api_protocol STATIC
     protocol/command.cpp
+    protocol/command_spec.cpp
+    protocol/forward.cpp
     protocol/history.cpp
     protocol/history_range.cpp
     protocol/local_services.cpp
@@ -13,6 +15,7 @@ add_library(muster_api_protocol STATIC
     protocol/status.cpp
     protocol/time_spec.cpp
     protocol/watch.cpp
+    wire/any_record.cpp
     wire/framer.cpp
     wire/json_parser.cpp
     wire/msgpack_parser.cpp
@@ -38,6 +41,7 @@ add_library(muster_api STATIC
     handlers/broadcast_query.cpp
     handlers/catalog_cache.cpp
     handlers/data.cpp
+    handlers/forward.cpp
     handlers/history.cpp
     handlers/hooks.cpp
     handlers/hosts.cpp
@@ -59,6 +63,7 @@ add_library(muster_api STATIC
     handlers/watch.cpp
     server/access.cpp
     server/event_filter.cpp
+    server/internal_request.cpp
     server/listeners.cpp
     server/pending_queries.cpp
     server/router.cpp

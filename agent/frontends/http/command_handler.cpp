@@ -94,6 +94,7 @@ Result<void> CommandHandler::start(const SharedExchange& exchange, const api::Co
     calls_.push_front({this, command, exchange, Owned<bufferevent>(connection)});
     Call& call = calls_.front();
     call.position = calls_.begin();
+    call.request = exchange->body();
     const auto on_close = [](bufferevent*, std::int16_t, void* self) {
         finish(*static_cast<Call*>(self),
                command_error(unavailable,
@@ -122,7 +123,7 @@ void CommandHandler::read(Call& call) {
     evbuffer_remove(input, text.data() + before, text.size() - before);
     const std::size_t second_line = text.find('\n') + 1;
     if (text.ends_with('\n') && second_line < text.size())
-        finish(call, command_response(call.command, text.substr(second_line)));
+        finish(call, command_response(call.command, text.substr(second_line), call.request));
 }
 
 void CommandHandler::finish(Call& call, const Response& response) {

@@ -42,6 +42,7 @@ private:
         SharedExchange exchange;
         Owned<bufferevent> connection;
         std::string received = {};
+        std::string request = {};
         std::list<Call>::iterator position = {};
     };
 

@@ -158,8 +158,16 @@ Result<std::string> command_line(const api::CommandSpec& command, std::string_vi
     return line + '\n';
 }
 
-Response command_response(const api::CommandSpec& command, std::string line) {
+Response command_response(const api::CommandSpec& command, std::string line,
+                          std::string_view request) {
     const int status = reply_status(command, line);
+    const Result<api::Value> fields = api::parse_json(request, {});
+    const std::string warning = fields ? api::short_duration_warning(command, *fields) : "";
+    if (!warning.empty() && line.ends_with("}\n")) {
+        const std::string object =
+            api::json_object([&](auto& json) { api::json_field(json, "Warning", warning); });
+        line.replace(line.size() - 2, 2, "," + object.substr(1));
+    }
     return make_response(std::move(line), status);
 }
 

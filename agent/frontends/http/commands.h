@@ -27,7 +27,9 @@ bool has_base64_form(const api::FieldType::Member& field);
 // Checks a body, and returns the line that makes the request. An empty body means `{}`.
 Result<std::string> command_line(const api::CommandSpec& command, std::string_view body);
 // Returns the response that carries a line of the agent's reply.
-Response command_response(const api::CommandSpec& command, std::string line);
+// A `request` with an implausibly short duration adds the field Warning.
+Response command_response(const api::CommandSpec& command, std::string line,
+                          std::string_view request = {});
 // Returns true if an error of the API may pass by itself, so that its status is 503.
 bool is_temporary(const Error& error);
 // Returns a response whose body looks like an error of the API.

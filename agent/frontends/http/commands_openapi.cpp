@@ -32,7 +32,8 @@ std::string value_schema(const api::FieldType& type, unsigned options) {
         case Kind::Number:
             return R"("type":"number")";
         case Kind::Nanoseconds:
-            return R"("type":"integer","format":"int64","description":"Nanoseconds")";
+            return R"("oneOf":[{"type":"integer","format":"int64"},{"type":"string"}],)"
+                   R"("description":"Nanoseconds, or in a request also text such as 10m")";
         case Kind::Nullable:
             return value_schema(type.element(), options) + R"(,"nullable":true)";
         case Kind::List:

@@ -19,8 +19,8 @@ namespace {
 constexpr std::size_t reserved_descriptors = 768;
 constexpr std::size_t min_http_clients = 16;
 
-api::Access read_only_access() {
-    return {.denial = "HTTP access is read-only"};
+api::Access read_only_access(bool may_ask_members = false) {
+    return {.denial = "HTTP access is read-only", .may_ask_members = may_ask_members};
 }
 
 }  // namespace
@@ -43,7 +43,8 @@ Result<void> HttpFrontend::start(api::Server& api_server) {
     http::Server::Descriptors descriptors{};
     descriptors.fill(-1);
     for (int& descriptor : std::span(descriptors).first(has_reads ? descriptors.size() : 0)) {
-        Result<os::Descriptor> connection = api_server.connect(read_only_access());
+        Result<os::Descriptor> connection =
+            api_server.connect(read_only_access(config_.http_check_output));
         if (!connection)
             return connection.error();
         descriptor = connection->release();

@@ -19,6 +19,7 @@ struct BlobTable {
 
 constexpr BlobTable roster_table{"service_roster", "roster"};
 constexpr BlobTable seeds_table{"seeds", "seeds"};
+constexpr BlobTable inherited_table{"inherited_data", "keys"};
 constexpr char find_blob_table[] = "SELECT 1 FROM sqlite_schema WHERE name = '{0}'";
 
 bool read_blob(Database& db, const BlobTable& table, std::uint32_t incarnation, Bytes& value) {
@@ -52,11 +53,13 @@ bool write_blob(Database& db, const BlobTable& table, std::uint32_t incarnation,
 
 bool read_blobs(Database& db, Snapshot& snapshot) {
     return read_blob(db, roster_table, snapshot.incarnation, snapshot.roster) &&
+           read_blob(db, inherited_table, snapshot.incarnation, snapshot.inherited_data) &&
            read_blob(db, seeds_table, snapshot.incarnation, snapshot.seeds);
 }
 
 bool write_blobs(Database& db, const Snapshot& snapshot) {
     return write_blob(db, roster_table, snapshot.incarnation, snapshot.roster) &&
+           write_blob(db, inherited_table, snapshot.incarnation, snapshot.inherited_data) &&
            write_blob(db, seeds_table, snapshot.incarnation, snapshot.seeds);
 }
 

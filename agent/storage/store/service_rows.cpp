@@ -1,5 +1,7 @@
 #include "agent/storage/store/service_rows.h"
 
+#include <charconv>
+
 #include <algorithm>
 #include <charconv>
 #include <cstdint>
@@ -87,32 +89,42 @@ void apply_detail(SavedInstance& record, BytesView field, BytesView key, BytesVi
         record.description.meta.emplace(key, value);
 }
 
+// Reads a row about what an operator has done to an instance.
+void apply_override(services::SavedState& state, BytesView field, BytesView key, BytesView value) {
+    const auto name = services::InstanceName::parse(field == "drain" ? value : key);
+    if (!name)
+        return;
+    if (field == "drain" && state.drained.size() < services::max_drains)
+        state.drained.push_back(*name);
+    else if (field == "drain-end")
+        (void)std::from_chars(value.data(), value.data() + value.size(), state.drain_ends[*name]);
+    else if (field == "added-tag")
+        state.tag_edits[*name].added.emplace_back(value);
+    else if (field == "removed-tag")
+        state.tag_edits[*name].removed.emplace_back(value);
+}
+
 // Ignores the details if an older version, which does not update them, has written the checks.
 bool read_details(Database& db, const Snapshot& snapshot,
-                  std::map<std::int64_t, SavedInstance>& records,
-                  std::vector<services::InstanceName>& drained) {
+                  std::map<std::int64_t, SavedInstance>& records, services::SavedState& state) {
     Statement table(db.get(), "SELECT 1 FROM sqlite_schema WHERE name = 'service_details'");
     if (!table.step())
         return !table.failed();
     Statement row(db.get(), "SELECT record, field, key, value FROM service_details ORDER BY rowid");
     if (!row.step() || row.bytes(3) != std::to_string(snapshot.incarnation))
         return !row.failed();
-    while (row.step()) {
-        if (row.bytes(1) == "drain") {
-            const auto name = services::InstanceName::parse(row.bytes(3));
-            if (name && drained.size() < services::max_drains)
-                drained.push_back(*name);
-        } else if (const auto found = records.find(row.number(0)); found != records.end()) {
+    while (row.step())
+        if (row.number(0) == 0)
+            apply_override(state, row.bytes(1), row.bytes(2), row.bytes(3));
+        else if (const auto found = records.find(row.number(0)); found != records.end())
             apply_detail(found->second, row.bytes(1), row.bytes(2), row.bytes(3));
-        }
-    }
     return !row.failed();
 }
 
 bool write_details(Database& db, const Snapshot& snapshot) {
     const services::SavedState& state = *snapshot.checks;
     bool ok = db.run("DELETE FROM service_details WHERE rowid IS NOT NULL");
-    if (state.instances.empty() && state.drained.empty())
+    if (state.instances.empty() && state.drained.empty() && state.tag_edits.empty())
         return ok;
     Statement row(db.get(), "INSERT INTO service_details VALUES (?1, ?2, ?3, ?4)");
     std::int64_t record = 0;
@@ -122,6 +134,14 @@ bool write_details(Database& db, const Snapshot& snapshot) {
     add("incarnation", "", std::to_string(snapshot.incarnation));
     for (const services::InstanceName& name : state.drained)
         add("drain", "", name.to_string());
+    for (const auto& [name, end] : state.drain_ends)
+        add("drain-end", name.to_string(), std::to_string(end));
+    for (const auto& [name, edits] : state.tag_edits) {
+        for (const Bytes& tag : edits.added)
+            add("added-tag", name.to_string(), tag);
+        for (const Bytes& tag : edits.removed)
+            add("removed-tag", name.to_string(), tag);
+    }
     for (const SavedInstance& each : state.instances) {
         ++record;  // the rowids of an emptied table start at 1
         add("check", "", each.check_id);
@@ -170,7 +190,7 @@ bool read_services(Database& db, Snapshot& snapshot) {
     snapshot.service_counter = unsigned_of<std::uint8_t>(row.number(1));
     snapshot.checks = services::SavedState{Bytes(row.bytes(0)), boot_time_of(row.number(2))};
     std::map<std::int64_t, SavedInstance> records;
-    if (!read_checks(db, records) || !read_details(db, snapshot, records, snapshot.checks->drained))
+    if (!read_checks(db, records) || !read_details(db, snapshot, records, *snapshot.checks))
         return false;
     for (auto& [id, record] : records)
         if (services::validate(record.description))

@@ -125,7 +125,8 @@ void Snapshotter::write(TimePoint now, Node& node) {
                               std::make_move_iterator(next_callbacks_.end()));
     next_callbacks_.clear();
     SnapshotDelta delta = node.take_snapshot(now, full);
-    complete_(delta.state);
+    for (const auto& complete : completions_)
+        complete(delta.state);
     if (std::exchange(registrations_changed_, false) || full)
         delta.state.registrations = registrations_;
     delta.wall_offset = offset;

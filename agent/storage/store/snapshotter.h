@@ -47,8 +47,10 @@ public:
     // Sets the callback that receives each loss of stored state, which is also logged. Call it
     // before open().
     void on_loss(std::function<void(const std::string& text)> lost) { lost_ = std::move(lost); }
-    // Sets the callback that adds the state that the node does not own to each snapshot.
-    void on_write(std::function<void(Snapshot&)> complete) { complete_ = std::move(complete); }
+    // Adds a callback that adds state that the node does not own to each snapshot.
+    void on_write(std::function<void(Snapshot&)> complete) {
+        completions_.push_back(std::move(complete));
+    }
     // Locks `directory` and returns the saved snapshot. If `directory` is empty, nothing is
     // persisted. An error is fatal to startup. Call once.
     Result<Snapshot> open(const std::string& directory);
@@ -93,7 +95,7 @@ private:
     const LogFn log_;
     const UnwrittenLtimeFn earliest_unwritten_;
     std::function<void(const std::string&)> lost_ = [](const std::string&) {};
-    std::function<void(Snapshot&)> complete_ = [](Snapshot&) {};
+    std::vector<std::function<void(Snapshot&)>> completions_;
     std::string directory_;
     WriteThrottle throttle_;
     TimePoint write_deadline_ = never;  // when the current write counts as stalled

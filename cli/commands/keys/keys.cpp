@@ -194,9 +194,10 @@ void add_key_commands(CommandTable& table) {
         "Exits with code 1 if a member reports an error, or else with code 3 if a live "
         "member does not respond.\n\n"
         R"(JSON: {"ok":3, "total":4, "keys":null, "errors": {"n4":"..."}, "silent":[], ...})";
-    table.add_group(
+    table.add<KeyStatus>(
         {"keys", Topic::Agent, "Manage the cluster's encryption keys", "keys status\nkeys rotate",
-         "`muster keys list` prints the keys themselves, and how many members encrypt with"
+         "Without a subcommand, this is `muster keys status`. `muster keys list` prints the keys "
+         "themselves, and how many members encrypt with"
          " each. Pass a key as - to keep it out of process listings. An agent with an identity "
          "allows only `keys status` and `keys rotate`."});
     table.add<KeyOperation>({"keys list", Topic::Agent,

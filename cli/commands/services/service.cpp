@@ -4,8 +4,10 @@
 
 #include "agent/features/services/http_check.h"
 #include "agent/platform/format/duration.h"
+#include "cli/commands/drain.h"
 #include "cli/commands/services/errors.h"
 #include "cli/commands/services/service_run.h"
+#include "cli/member_option.h"
 
 namespace muster::cli {
 
@@ -42,7 +44,10 @@ struct RunService final : Command {
             .option("--weight", "N", request.weight,
                     "the weight, if the instance is not declared (default: 1)")
             .range(0, cluster::max_service_weight);
-        flags.option("--tag", "TAG", request.instance_tags, "a tag of the instance; repeatable")
+        flags
+            .option("--instance-tag", "TAG", request.instance_tags,
+                    "a tag of the instance; repeatable")
+            .also_called("--tag")
             .not_empty();
         flags.option("--meta", "KEY=VALUE", request.meta, "metadata of the instance; repeatable");
         flags
@@ -102,14 +107,51 @@ struct ReportService final : Command {
     }
 };
 
+// `service drain`, and with `undo` the released `service undrain`.
 struct DrainService final : Command {
     api::ServiceDrainRequest request;
+    std::vector<std::string> words;
+    MemberOption member;
 
     explicit DrainService(bool undo) { request.undo = undo; }
 
-    void declare(FlagSet& flags) override { declare_instance(flags, request); }
+    void declare(FlagSet& flags) override {
+        if (request.undo) {
+            declare_instance(flags, request);
+        } else {
+            flags.argument("on|off NAME[.ID]", words, "start or end the drain of this instance");
+            declare_drain_time(flags, request.time);
+        }
+        member.declare(flags);
+    }
+    // A single word is the instance, as in released versions, even if it is `on`.
+    std::string validate(bool /*json*/) override {
+        if (request.undo)
+            return {};
+        if (words.size() == 2 && !is_switch(words.front()))
+            std::swap(words.front(), words.back());
+        if (words.empty() || words.size() > 2 || (words.size() == 2 && !is_switch(words.front())))
+            return "expected on or off, and NAME[.ID]";
+        request.undo = words.size() == 2 && words.front() == "off";
+        if (request.undo && request.time > Duration::zero())
+            return "--for cannot be combined with off";
+        const Result<cluster::InstanceName> name = cluster::InstanceName::parse(words.back());
+        if (!name)
+            return "NAME[.ID]: " + name.error().text;
+        request.name = name->service;
+        request.id = name->id;
+        return {};
+    }
+    static bool is_switch(const std::string& word) { return word == "on" || word == "off"; }
+
     ExitStatus run(const Context& context) override {
-        if (const auto reply = context.request(commands::service_drain, request); !reply) {
+        // An older agent would ignore the limit. It is recognised by a command that it lacks.
+        if (request.time > Duration::zero() && member.name.empty()) {
+            const auto probe = context.request(commands::service_tags, {request.name, request.id});
+            if (!probe && probe.error().code == ErrorCode::UnknownCommand)
+                return context.fail("the agent is too old for --for");
+        }
+        if (const auto reply = member.request(context, commands::service_drain, request); !reply) {
             return context.fail(
                 reply.error().code == ErrorCode::UnknownCommand
                     ? "the agent cannot drain one instance (it is Serf or an older musterd)"
@@ -119,6 +161,34 @@ struct DrainService final : Command {
             return ExitStatus::Done;
         return context.print(api::json_object(
             [&](format::Encoder& json) { api::json_field(json, "drained", !request.undo); }));
+    }
+};
+
+struct TagService final : Command {
+    api::ServiceTagsRequest request;
+    MemberOption member;
+
+    void declare(FlagSet& flags) override {
+        declare_instance(flags, request);
+        flags.option("--add", "TAG", request.add, "add this tag; repeatable").not_empty();
+        flags.option("--remove", "TAG", request.remove, "remove this tag; repeatable").not_empty();
+        flags.toggle("--reset", request.reset, "first return to the declared tags");
+        member.declare(flags);
+    }
+    std::string validate(bool /*json*/) override {
+        const Result<void> valid = request.validate();
+        return valid ? "" : valid.error().text;
+    }
+    ExitStatus run(const Context& context) override {
+        const auto reply = member.request(context, commands::service_tags, request);
+        if (!reply && reply.error().code == ErrorCode::UnknownCommand)
+            return context.fail("the agent is too old to change an instance's tags");
+        return context.show(reply, [](const api::ServiceTagsReply& each) {
+            std::string text;
+            for (const Bytes& tag : each.instance_tags)
+                text += format::printable(tag) + "\n";
+            return text;
+        });
     }
 };
 
@@ -160,13 +230,22 @@ void add_local_service_commands(CommandTable& table) {
                                      "service fail worker --note overloaded",
                                      "The instance must be declared with check = \"ttl\".\n\n"
                                      R"(JSON: {"passing":false})"});
-    table.add<DrainService, false>({"service drain", topic, "Stop sending traffic to one instance",
-                                    "service drain web",
-                                    "The instance is announced as down until `muster service "
-                                    "undrain`, even if it, the agent or the host restarts.\n\n"
-                                    R"(JSON: {"drained":true})"});
-    table.add<DrainService, true>({"service undrain", topic, "End the drain of an instance",
+    table.add<DrainService, false>(
+        {"service drain", topic, "Stop or resume the traffic to one instance",
+         "service drain on web --for 10m\nservice drain off web --member web-2",
+         "A drained instance is announced as down, even if it, the agent or the host restarts. The "
+         "command returns once the instance's host has stored the change. Without on or off, it "
+         "starts a drain.\n\n"
+         R"(JSON: {"drained":true})"});
+    table.add<DrainService, true>({"service undrain", topic, "The same as `service drain off`",
                                    "service undrain web", R"(JSON: {"drained":false})"});
+    table.add<TagService>(
+        {"service tags", topic, "Change an instance's tags",
+         "service tags db --add primary --remove replica --member db-2\nservice tags db --reset",
+         "Applies all changes in one step, and prints the resulting tags. The changes apply on top "
+         "of the declared or registered tags. They survive restarts and reloads, and end with "
+         "--reset or when the instance is removed.\n\n"
+         R"(JSON: {"instance_tags":["primary"]})"});
 }
 
 }  // namespace muster::cli

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <set>
 
 #include "agent/frontends/api/protocol/services.h"
 #include "agent/platform/format/duration.h"
@@ -11,6 +12,7 @@
 #include "cli/commands/services/incomplete.h"
 #include "cli/commands/services/proxy_config.h"
 #include "cli/commands/services/service_watch.h"
+#include "cli/member_option.h"
 #include "cli/table.h"
 
 namespace muster::cli {
@@ -28,6 +30,13 @@ std::string check_member_tag_filter(const std::string& text) {
     return "expected KEY=VALUE, got '" + text + "'; for an instance's own tag, use --instance-tag";
 }
 
+std::string member_tag_filter_warning(const std::string& text) {
+    if (text.find_first_of("|*?+^$[(\\", text.find('=')) == std::string::npos)
+        return format::pair_list_warning(text);
+    return "'" + text +
+           "' must match exactly here; it is not a regex, as it is in `muster members`";
+}
+
 template <class Filter>
 Flag& declare_filter(FlagSet& flags, std::string_view name, std::string_view placeholder,
                      Filter& filter, std::string_view help) {
@@ -43,7 +52,8 @@ template <class Request>
 void declare_instance_filters(FlagSet& flags, Request& request) {
     declare_filter(flags, "--tag", "KEY=VALUE", request.tags,
                    "only instances on members with exactly this tag value; repeatable")
-        .check(check_member_tag_filter);
+        .check(check_member_tag_filter)
+        .caution = member_tag_filter_warning;
     declare_filter(flags, "--instance-tag", "TAG", request.instance_tags,
                    "only instances that have this tag of their own; repeatable");
     declare_filter(flags, "--meta", "KEY=VALUE", request.meta,
@@ -53,8 +63,8 @@ void declare_instance_filters(FlagSet& flags, Request& request) {
 // Sends the request, and fails if an older agent has ignored a filter.
 template <class Request, class Reply>
 Result<Reply> request_instances(const Context& context, const api::Command<Request, Reply>& command,
-                                const Request& request) {
-    Result<Reply> reply = context.request(command, request);
+                                const Request& request, const MemberOption& member = {}) {
+    Result<Reply> reply = member.request(context, command, request);
     if (!reply)
         return reply;
     if (auto result =
@@ -140,10 +150,47 @@ std::string instances_text(const api::ServicesReply& reply, bool local) {
     return render_table(rows);
 }
 
+// Asks the hosts of the instances that are down for the reasons, and returns a line for each.
+std::string reasons_for_down(const Context& context, const api::ServicesReply& list) {
+    constexpr std::size_t max_asked = 32;
+    std::set<Bytes> members;
+    std::set<std::string> labels;
+    const auto label_of = [](const api::InstanceInfo& each) {
+        return cluster::InstanceName{each.service, each.id}.to_string() + " on " + each.member;
+    };
+    for (const api::InstanceInfo& instance : list.instances) {
+        if (instance.reason == services::Health::Down && members.size() < max_asked) {
+            members.insert(instance.member);
+            labels.insert(label_of(instance));
+        }
+    }
+    if (members.empty())
+        return {};
+    const auto all = forward(
+        context,
+        api::ForwardRequest::of({members.begin(), members.end()}, commands::services,
+                                api::ServicesRequest{.local = true}, api::check_output_timeout));
+    std::string text;
+    for (const api::ForwardedReply& answer :
+         all ? all->replies : std::vector<api::ForwardedReply>()) {
+        const Result<api::ServicesReply> reply = answer.as<api::ServicesReply>();
+        if (!reply) {
+            text +=
+                format::printable(answer.member + " gave no reason: " + reply.error().text) + "\n";
+            continue;
+        }
+        for (const api::InstanceInfo& each : reply->instances)
+            if (labels.contains(label_of(each)) && each.check && !each.check->problem().empty())
+                text += format::printable(label_of(each) + ": " + each.check->problem()) + "\n";
+    }
+    return text;
+}
+
 struct ListServices final : Command {
     api::ServicesRequest request;
     std::string output_format;
     OutputOptions output;
+    MemberOption member;
 
     void declare(FlagSet& flags) override {
         flags.argument("NAME", request.name, "the service (default: all)")
@@ -153,6 +200,9 @@ struct ListServices final : Command {
         flags
             .toggle("--local", request.local,
                     "only this agent's instances, with the last output of their checks")
+            .excludes("--watch")
+            .excludes("--write");
+        member.declare(flags, "like --local, for another member")
             .excludes("--watch")
             .excludes("--write");
         flags
@@ -165,6 +215,7 @@ struct ListServices final : Command {
     bool is_for_proxy() const { return output_format != "text" && output_format != "json"; }
 
     std::string validate(bool json) override {
+        request.local = request.local || !member.name.empty();
         if (output_format.empty())
             output_format = json ? "json" : "text";
         if (json && output_format != "json")
@@ -185,7 +236,7 @@ struct ListServices final : Command {
             return watch_services(context, {request, render_list, output});
         }
         const Result<api::ServicesReply> reply =
-            request_instances(context, commands::services, request);
+            request_instances(context, commands::services, request, member);
         if (!reply)
             return context.fail(service_error_text(reply.error()));
         if (reply->instances.empty() && (request.name == "list" || request.name == "ls")) {
@@ -196,7 +247,11 @@ struct ListServices final : Command {
             context.warn(incomplete_warning(*reply));
         if (is_too_incomplete_to_write(*reply) && ::access(output.file.c_str(), F_OK) == 0)
             return context.fail(output.file + " is unchanged: try again later, or use --watch");
-        return output.emit(context, render(*reply));
+        const ExitStatus status = output.emit(context, render(*reply));
+        // The reasons go to standard error, so that a script that reads the table is not confused.
+        if (output_format == "text" && output.file.empty() && !request.local)
+            context.terminal().err(reasons_for_down(context, *reply));
+        return status;
     }
 
     std::string render(const api::ServicesReply& reply) const {
@@ -270,6 +325,8 @@ void add_service_commands(CommandTable& table) {
          "services\n"
          "services web --healthy --format json\n"
          "services web --format nginx --write web.conf --watch -- nginx -s reload",
+         "Below the table, standard error shows why instances are down. The command asks their "
+         "hosts, up to 32, and waits up to 2s for them.\n\n"
          "The nginx and haproxy formats print an upstream block or a backend section in "
          "which unhealthy instances are disabled. nginx-servers prints only the server lines.\n\n"
          "`healthy (by connection test)` means that this agent is cut off from the member, which "

@@ -38,6 +38,27 @@ struct FakeHosts final : HostBackend {
     HostsReply reply;
 };
 
+// Answers with `replies`. Other members are older agents.
+struct FakeRemote final : RemoteBackend {
+    void forward(const ForwardRequest& request, Done done) override {
+        requests.push_back(request);
+        ForwardReply reply;
+        for (const Bytes& member : request.members)
+            if (!replies.contains(member))
+                reply.replies.push_back({.member = member, .error = "it cannot answer"});
+        for (const auto& [member, each] : replies)
+            if (request.all || is_in(member, request.members))
+                reply.replies.push_back(each);
+        done(reply);
+    }
+    template <class Reply>
+    void answer(const Bytes& member, const Reply& reply) {
+        replies[member] = {member, true, {}, {*parse_msgpack(encode(reply), {})}};
+    }
+    std::map<Bytes, ForwardedReply> replies;
+    std::vector<ForwardRequest> requests;
+};
+
 class FakeBackend final : public MemberBackend,
                           public MessagingBackend,
                           public RingBackend,
@@ -98,11 +119,13 @@ public:
     FakeRegistrations fake_registrations;
     FakeData fake_data;
     FakeHosts fake_hosts;
+    FakeRemote fake_remote;
 
     // The interfaces passed to the server.
     Backend interfaces{
-        *this, *this, *this,         *this,      *this,     fake_hooks,         fake_hooks,
-        *this, *this, fake_services, fake_locks, fake_data, fake_registrations, fake_hosts};
+        *this,      *this, *this,         *this,      *this,     fake_hooks,         fake_hooks,
+        *this,      *this, fake_services, fake_locks, fake_data, fake_registrations, fake_hosts,
+        fake_remote};
 
     // ---- inspected by the test ----
 

@@ -54,6 +54,11 @@ public:
         calls->push_back((request.undo ? "undrain " : "drain ") + request.name);
         done({});
     }
+    void edit_tags(const ServiceTagsRequest& request,
+                   std::function<void(const Result<ServiceTagsReply>&)> done) override {
+        calls->push_back("tag " + request.name);
+        done(ServiceTagsReply{request.add});
+    }
     void when_announced(std::function<void()> done) override { done(); }
 
 private:

@@ -28,6 +28,7 @@ struct Querier {
     std::uint32_t id = 0;
     std::uint8_t relay_factor = 0;
     bool wants_outcome = false;
+    bool wants_progress = false;
 };
 
 struct IncomingQueryState {

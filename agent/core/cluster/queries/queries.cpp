@@ -121,8 +121,8 @@ Result<void> Queries::publish(TimePoint now, Purpose purpose, RequestId request,
     query.ip = self->endpoint.ip();
     query.port = self->endpoint.port();
     query.filters.assign(filters->begin(), filters->end());
-    query.flags =
-        (spec.wants_acks ? query_wants_ack : 0) | (spec.wants_outcomes ? query_wants_outcome : 0);
+    query.flags = (spec.wants_acks ? query_wants_ack : 0) |
+                  (spec.wants_outcomes ? query_wants_outcome | query_wants_progress : 0);
     query.id = static_cast<std::uint32_t>(random_.next() >> 33U);
     query.ltime = buffers.query_time();
     query.name = spec.name;
@@ -310,7 +310,8 @@ void Queries::receive(TimePoint now, const Endpoint& from, const Query& query,
                           query.ltime,
                           query.id,
                           std::min(query.relay_factor, max_relays),
-                          (query.flags & query_wants_outcome) != 0};
+                          (query.flags & query_wants_outcome) != 0,
+                          (query.flags & query_wants_progress) != 0};
     if ((query.flags & query_wants_ack) != 0) {
         std::ignore =
             send(now, querier, response_to(querier, response_is_ack, std::nullopt), members, out);
@@ -436,7 +437,7 @@ void Queries::decline(TimePoint now, QueryHandle handle, const QueryOutcome& out
                       const Members& members, Output& out) {
     const IncomingQueryState* query = incoming_.find(handle);
     if (query == nullptr || !query->querier.wants_outcome || query->responded ||
-        now >= query->deadline) {
+        now >= query->deadline || (outcome.is_running && !query->querier.wants_progress)) {
         return;
     }
     const auto send_outcome = [&](const QueryOutcome& sent) {

@@ -26,8 +26,10 @@ QueryOutcome decode_outcome(BytesView payload) {
     const auto body = decode_record<outcome_fields>("query outcome", payload);
     if (!body)
         return {QueryOutcome::Kind::Failed, body.error().text, /*is_final=*/false};
-    return {std::min(static_cast<QueryOutcome::Kind>(body->kind), QueryOutcome::Kind::Failed),
-            Bytes(body->detail.substr(0, max_outcome_detail)), body->is_final};
+    const auto kind = static_cast<QueryOutcome::Kind>(body->kind);
+    const bool is_running = kind == QueryOutcome::Kind::Timeout && !body->is_final;
+    return {is_running ? kind : std::min(kind, QueryOutcome::Kind::Failed),
+            Bytes(body->detail.substr(0, max_outcome_detail)), body->is_final, is_running};
 }
 
 // Returns the members that the filters select, or none if matching could delay a probe.
@@ -100,7 +102,8 @@ void QueryTally::add(const QueryResponse& response) {
     } else if ((response.flags & response_is_ack) != 0) {
         is_final = false;
         const auto [known, is_new] = unanswered_.try_emplace(name);
-        if (is_new || known->second.kind >= QueryOutcome::Kind::Timeout) {
+        if (is_new ||
+            (known->second.kind >= QueryOutcome::Kind::Timeout && !known->second.is_running)) {
             known->second = {QueryOutcome::Kind::Timeout,
                              "only its ack arrived before the timeout"};
         }

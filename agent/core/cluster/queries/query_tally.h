@@ -13,8 +13,6 @@
 
 namespace muster::cluster {
 
-inline constexpr std::size_t max_outcome_detail = 200;  // bytes; the rest is cut off
-
 // Returns the payload of a response with the flag response_is_outcome.
 Bytes encode_outcome(const QueryOutcome& outcome);
 

@@ -37,6 +37,11 @@ bool has_muster_tag(const Tags& tags) {
     return !tag_value(tags, muster_tag_name).empty();
 }
 
+bool is_candidate(const Tags& tags) {
+    const auto found = tags.find(muster_tag_name);
+    return found != tags.end() && found->second.starts_with("1v");
+}
+
 bool is_drained(const Tags& tags) {
     BytesView text = tag_value(tags, muster_tag_name);
     if (!text.starts_with(plain_muster_tag.front()))

@@ -26,6 +26,8 @@ Result<Bytes> encode_local_meta(const Tags& tags, BytesView base_value, bool dra
 
 // Returns true if a member with these tags is a musterd, even of an unknown version.
 bool has_muster_tag(const Tags& tags);
+// Returns true if a member with these tags was started as a voter.
+bool is_candidate(const Tags& tags);
 // Returns true if a member with these tags is drained (`muster drain`). A Serf agent never is.
 bool is_drained(const Tags& tags);
 

@@ -33,6 +33,8 @@ struct UserEvent {
 inline constexpr std::uint32_t query_wants_ack = 1;
 inline constexpr std::uint32_t query_is_not_rebroadcast = 2;
 inline constexpr std::uint32_t query_wants_outcome = 64;  // muster's own; Serf ignores it
+// The querier understands an outcome that reports a running hook.
+inline constexpr std::uint32_t query_wants_progress = 128;
 
 struct Query {
     BytesView ip;  // the querier's advertised address, 4 or 16 bytes

@@ -25,6 +25,18 @@ std::string failure_reason(const process::ProcessPool::Completion& completion, D
     return process::describe_failure(completion.end);
 }
 
+// Appends as much of the end of `output` as fits into the outcome of a query.
+std::string with_output_end(const std::string& why, BytesView output, std::size_t hook_name_size) {
+    constexpr std::size_t punctuation = std::string_view("hook : : ...").size();
+    output = output.substr(0, output.find_last_not_of(" \t\r\n") + 1);
+    const std::size_t used = hook_name_size + why.size() + punctuation;
+    if (output.empty() || used >= cluster::max_outcome_detail)
+        return why;
+    const std::size_t room = cluster::max_outcome_detail - used;
+    return why + (output.size() > room ? ": ..." : ": ") +
+           Bytes(output.substr(output.size() - std::min(output.size(), room)));
+}
+
 RunResult to_run_result(const process::ProcessPool::Completion& completion, Duration timeout) {
     RunResult result;
     result.why = failure_reason(completion, timeout);
@@ -179,6 +191,7 @@ void Dispatcher::tick(TimePoint now) {
     if (finished_)
         return;
     processes_.tick(now);
+    report_progress(now);
     // Return the queued runs to the scheduler, which checks `only` again once the journal works.
     if (!journal_.last_error().empty())
         for (const Scheduler::Start& start : std::exchange(starts_, {}))
@@ -192,8 +205,9 @@ TimePoint Dispatcher::next_deadline() const {
     if (finished_)
         return never;
     const bool paused = loading_ != Loading::Done || !journal_.last_error().empty();
-    return paused ? processes_.next_deadline()
-                  : std::min(processes_.next_deadline(), scheduler_.next_deadline(clock_.now()));
+    return std::min({processes_.next_deadline(),
+                     progress_reports_.empty() ? never : progress_reports_.begin()->first,
+                     paused ? never : scheduler_.next_deadline(clock_.now())});
 }
 
 void Dispatcher::on_readable() {
@@ -405,6 +419,22 @@ void Dispatcher::handle_query(const cluster::IncomingQuery& query, bool has_clie
         if (hook.filter.matches_query(query.name))
             run_query_hook(hook, open);
     decline_if_unanswered(*open);
+    // Most hooks end sooner, and then cost no further packet.
+    if (const TimePoint now = clock_.now(); open->running > 0) {
+        progress_reports_.emplace(
+            now + std::min<Duration>((query.deadline - now) / 2, std::chrono::seconds(1)), open);
+    }
+}
+
+void Dispatcher::report_progress(TimePoint now) {
+    while (!progress_reports_.empty() && progress_reports_.begin()->first <= now) {
+        const auto open = progress_reports_.extract(progress_reports_.begin()).mapped().lock();
+        if (open && open->running > 0 && !open->answered) {
+            deps_.decline(open->query.handle,
+                          {OpenQuery::Kind::Timeout, "its hook is still running",
+                           /*is_final=*/false, /*is_running=*/true});
+        }
+    }
 }
 
 void Dispatcher::run_query_hook(Hook& hook, const std::shared_ptr<OpenQuery>& open) {
@@ -427,7 +457,7 @@ void Dispatcher::run_query_hook(Hook& hook, const std::shared_ptr<OpenQuery>& op
         return skip(why);
     }
     const QueryCall call{query.name, query.payload, query.source, query.ltime, time_left};
-    const Duration timeout = std::min(time_left, spec.timeout);
+    const Duration timeout = spec.timeout;
     const auto on_done = [this, open, name = spec.name,
                           timeout](const process::ProcessPool::Completion& completion) {
         const auto found = hooks_.find(name);
@@ -449,7 +479,10 @@ void Dispatcher::run_query_hook(Hook& hook, const std::shared_ptr<OpenQuery>& op
 void Dispatcher::on_query_hook_finished(const std::string& name, OpenQuery& open,
                                         RunResult result) {
     if (!result.ok) {
-        open.note(OpenQuery::Kind::Failed, name, result.why);
+        open.note(OpenQuery::Kind::Failed, name,
+                  with_output_end(result.why, result.output, name.size()));
+    } else if (clock_.now() >= open.query.deadline) {
+        // The hook has done its work, but nobody is waiting for its output any more.
     } else if (result.output.empty()) {
         open.note(OpenQuery::Kind::NoOutput, name, "succeeded without output");
     } else if (const Result<void> sent = deps_.respond(open.query.handle, result.output)) {
@@ -510,7 +543,7 @@ Invocation Dispatcher::make_test_invocation(const Spec& spec, const Caller& call
         change.incarnation = self->second.incarnation;
     }
     change.from = change.to = history::MemberState::Alive;
-    if (history::is_service_event(change.kind))
+    if (history::is_service_event(change.kind) || change.kind == history::Kind::ServiceTags)
         change.payload = test_name;
     if (history::is_job_event(change.kind))
         change.payload = std::exchange(change.subject, test_name);

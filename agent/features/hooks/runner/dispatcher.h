@@ -91,6 +91,7 @@ private:
     struct OpenQuery;
     void run_query_hook(Hook& hook, const std::shared_ptr<OpenQuery>& open);
     void on_query_hook_finished(const std::string& name, OpenQuery& open, RunResult result);
+    void report_progress(TimePoint now);
     void decline_if_unanswered(const OpenQuery& open) const;
     void load();
     void on_loaded(const std::vector<history::Delivery>& waiting);
@@ -122,6 +123,7 @@ private:
     std::map<std::string, Hook> hooks_;
     enum class Loading : std::uint8_t { Needed, InProgress, Done } loading_ = Loading::Needed;
     std::vector<history::Delivery> written_while_loading_;
+    std::multimap<TimePoint, std::weak_ptr<OpenQuery>> progress_reports_;  // by when they are due
     std::string journal_id_;
     bool finished_ = false;
 };

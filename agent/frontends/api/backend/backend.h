@@ -18,6 +18,7 @@
 #include "agent/frontends/api/backend/members.h"
 #include "agent/frontends/api/backend/messaging.h"
 #include "agent/frontends/api/backend/registrations.h"
+#include "agent/frontends/api/backend/remote.h"
 #include "agent/frontends/api/backend/ring.h"
 #include "agent/frontends/api/backend/services.h"
 #include "agent/frontends/api/backend/status.h"
@@ -39,6 +40,7 @@ struct Backend {
     DataBackend& member_data;
     RegistrationBackend& registrations;
     HostBackend& hosts;
+    RemoteBackend& remote;
 };
 
 }  // namespace muster::api

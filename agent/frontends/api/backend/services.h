@@ -41,6 +41,9 @@ public:
     // Calls `done` once the drain, or its end, is stored and announced.
     virtual void drain(const ServiceDrainRequest& request,
                        std::function<void(const Result<void>&)> done) = 0;
+    // Calls `done` once the change is stored and announced.
+    virtual void edit_tags(const ServiceTagsRequest& request,
+                           std::function<void(const Result<ServiceTagsReply>&)> done) = 0;
     // Calls `done` once the member list has this agent's instances as they are now. It does not
     // wait for a join's quiet period.
     virtual void when_announced(std::function<void()> done) = 0;

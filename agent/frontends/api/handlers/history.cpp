@@ -72,6 +72,40 @@ void list_past_members(Backend& backend, const MembersAtRequest& request,
                                call.then(done));
 }
 
+// Returns a sentence for each instance that is down, from the reply of its own agent.
+std::vector<Bytes> check_sentences(const ForwardedReply& answer) {
+    const Result<ServicesReply> reply = answer.as<ServicesReply>();
+    if (!reply)
+        return {"Its host did not say why an instance is down: " + reply.error().text + "."};
+    std::vector<Bytes> sentences;
+    for (const InstanceInfo& instance : reply->instances) {
+        if (!instance.healthy && instance.check && !instance.check->problem().empty()) {
+            sentences.push_back("Its instance " +
+                                cluster::InstanceName{instance.service, instance.id}.to_string() +
+                                " is down: " + format::printable(instance.check->problem()));
+            sentences.back() += sentences.back().ends_with('.') ? "" : ".";
+        }
+    }
+    return sentences;
+}
+
+// Asks the member why its instances are down, and puts the answers before the advice.
+void reply_with_checks(Backend& backend, const ExplainReply& explanation,
+                       const Call<ExplainReply>& call) {
+    const auto done = [call, explanation](const ForwardReply& forwarded) {
+        ExplainReply reply = explanation;
+        const std::vector<Bytes> added = check_sentences(forwarded.replies.front());
+        const auto is_advice = [](const Bytes& each) { return each.starts_with("What to do"); };
+        reply.sentences.insert(
+            std::find_if(reply.sentences.begin(), reply.sentences.end(), is_advice), added.begin(),
+            added.end());
+        call.reply(reply);
+    };
+    backend.remote.forward(ForwardRequest::of({explanation.member}, commands::services,
+                                              ServicesRequest{.local = true}, check_output_timeout),
+                           call.then(done));
+}
+
 // A member that is still listed can be explained in part without the journal.
 void explain_member(Backend& backend, const ExplainRequest& request,
                     const Call<ExplainReply>& call) {
@@ -80,9 +114,9 @@ void explain_member(Backend& backend, const ExplainRequest& request,
     query.limit = history::max_explained_changes;
     query.newest = true;
     const auto done = [&backend, call, member = request.member](const Result<history::Page>& page) {
+        const history::LiveStatus live = backend.history.live(member);
         std::optional<history::Explanation> explanation =
-            history::explain(member, page ? page->changes : std::vector<history::Change>(),
-                             backend.history.live(member),
+            history::explain(member, page ? page->changes : std::vector<history::Change>(), live,
                              {.self = backend.members.self(),
                               .now_ns = backend.status.wall_time(backend.status.now())});
         if (!page && !explanation)
@@ -96,8 +130,11 @@ void explain_member(Backend& backend, const ExplainRequest& request,
                 "The cause is unknown because the history cannot be read: " + page.error().text +
                 ".");
         }
-        call.reply({explanation->member, explanation->status, explanation->since_ns,
-                    explanation->sentences, records_of(explanation->evidence)});
+        const ExplainReply reply{explanation->member, explanation->status, explanation->since_ns,
+                                 explanation->sentences, records_of(explanation->evidence)};
+        if (live.failing.empty() || !call.caller().access().may_ask_members)
+            return call.reply(reply);
+        reply_with_checks(backend, reply, call);
     };
     backend.history.changes(query, call.then(done));
 }

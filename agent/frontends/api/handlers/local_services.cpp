@@ -67,6 +67,13 @@ public:
             request, call.then([call](const Result<void>& outcome) { call.reply({}, outcome); }));
     }
 
+    void edit_tags(const ServiceTagsRequest& request, const Call<ServiceTagsReply>& call) {
+        backend_.services.edit_tags(request,
+                                    call.then([call](const Result<ServiceTagsReply>& reply) {
+                                        reply ? call.reply(*reply) : call.fail(reply.error());
+                                    }));
+    }
+
 private:
     // Fails the call and returns false unless the client may change the instance's health.
     bool authorize(const services::InstanceName& name, const UntypedCall& call) const {
@@ -94,6 +101,7 @@ void add_local_service_handlers(Router& router, Backend& backend) {
     router.add(commands::service_detach, &LocalServiceHandlers::detach, handlers).acts_at_once =
         true;
     router.add(commands::service_drain, &LocalServiceHandlers::drain, handlers).acts_at_once = true;
+    router.add(commands::service_tags, &LocalServiceHandlers::edit_tags, handlers);
     router.add(commands::service_report, &LocalServiceHandlers::report, handlers).acts_at_once =
         true;
 }

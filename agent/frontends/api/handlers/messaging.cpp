@@ -16,7 +16,7 @@ std::vector<Unanswered> unanswered_members(const cluster::QueryReply& reply) {
     std::vector<Unanswered> members;
     members.reserve(reply.unanswered.size());
     for (const auto& [name, outcome] : reply.unanswered)
-        members.push_back({name, to_string(outcome.kind), outcome.detail});
+        members.push_back({name, to_string(outcome.kind), outcome.detail, outcome.is_running});
     return members;
 }
 

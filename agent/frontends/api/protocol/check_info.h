@@ -5,6 +5,9 @@
 
 namespace muster::api {
 
+// How long a command waits for another host's checks, which only add to its output.
+inline constexpr Duration check_output_timeout = std::chrono::seconds(2);
+
 struct CheckState {
     Bytes id = {};
     Bytes name = {};  // only a registered check has a name and notes
@@ -44,6 +47,15 @@ struct CheckInfo {
             {"Passing", "passing", passing}, {"Checked", "checked", checked_ns, Field::Timestamp},
             {"Output", "output", output},    {"UpIn", "up_in_ms", up_in, Field::WholeMillis},
             {"Drained", "drained", drained}, {"All", "all", all}};
+    }
+    // Returns why the instance is down, or an empty string if the reason lies with its host.
+    std::string problem() const {
+        const Bytes text = output.substr(0, output.find_last_not_of(" \r\n") + 1);
+        if (drained)
+            return "it is drained";
+        if (!passing)
+            return "its " + kind + " check fails" + (text.empty() ? "" : " (" + text + ")");
+        return up_in ? "it has been flapping, and must pass its check for longer" : "";
     }
 };
 

@@ -21,6 +21,10 @@ Result<void> check_decoding(const Value& body, std::string_view name) {
     return request ? Result<void>() : request.error();
 }
 
+// Returns a warning if a duration in `request` is so short that its sender must have meant another
+// unit than nanoseconds. Returns an empty string otherwise.
+std::string short_duration_warning(const CommandSpec& command, const Value& request);
+
 // REQUIRES: `command` outlives the result.
 template <class Request, class Reply>
 CommandSpec command_spec(const Command<Request, Reply>& command) {

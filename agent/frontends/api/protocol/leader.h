@@ -143,8 +143,7 @@ struct HoldRequest {
 // `hold_off` is how long the agent does not campaign after it resigns.
 inline Result<void> validate_hold_off(Duration hold_off) {
     const bool is_valid = hold_off >= Duration::zero() && hold_off <= std::chrono::hours(24);
-    return is_valid ? Result<void>()
-                    : Error{"field HoldOff: expected 0 to 24 hours, in nanoseconds"};
+    return is_valid ? Result<void>() : Error{"field HoldOff: expected 0 to 24 hours"};
 }
 
 struct ReleaseRequest {

@@ -1,6 +1,8 @@
 #include "agent/frontends/api/protocol/local_services.h"
 
 #include "agent/features/services/description.h"
+#include "agent/frontends/api/protocol/ring.h"
+#include "swim/base/lookup.h"
 
 namespace muster::api {
 
@@ -44,6 +46,21 @@ Result<void> ServiceReportRequest::validate() const {
                      " bytes are allowed, got " + std::to_string(note.size())};
     }
     return {};
+}
+
+Result<void> ServiceDrainRequest::validate() const {
+    if (time < Duration::zero() || time > max_drain)
+        return Error{"field For: expected 0 to 365 days"};
+    return check_instance_name(name, id);
+}
+
+Result<void> ServiceTagsRequest::validate() const {
+    if (std::max(add.size(), remove.size()) > services::max_instance_tags)
+        return Error{"at most 128 tags can be added or removed"};
+    for (const Bytes& tag : add)
+        if (is_in(tag, remove))
+            return Error{"the tag '" + format::printable(tag) + "' is both added and removed"};
+    return check_instance_name(name, id);
 }
 
 }  // namespace muster::api

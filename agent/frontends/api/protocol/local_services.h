@@ -61,9 +61,35 @@ struct ServiceDrainRequest {
     Bytes name = {};
     Bytes id = {};
     bool undo = false;
+    Duration time = {};  // zero drains until further notice
 
-    Fields fields() { return {{"Name", name}, {"ID", id}, {"Undo", undo, Field::OmitIfEmpty}}; }
-    Result<void> validate() const { return check_instance_name(name, id); }
+    Fields fields() {
+        return {{"Name", name},
+                {"ID", id},
+                {"Undo", undo, Field::OmitIfEmpty},
+                {"For", time, Field::OmitIfEmpty}};
+    }
+    Result<void> validate() const;
+};
+
+// Changes an instance's tags in one step. Without a change, it only returns them.
+struct ServiceTagsRequest {
+    Bytes name = {};
+    Bytes id = {};
+    std::vector<Bytes> add = {};
+    std::vector<Bytes> remove = {};
+    bool reset = false;  // first return to the declared tags
+
+    Fields fields() {
+        return {{"Name", name}, {"ID", id}, {"Add", add}, {"Remove", remove}, {"Reset", reset}};
+    }
+    Result<void> validate() const;
+};
+
+struct ServiceTagsReply {
+    std::vector<Bytes> instance_tags = {};
+
+    Fields fields() { return {{"InstanceTags", "instance_tags", instance_tags}}; }
 };
 
 namespace commands {
@@ -74,6 +100,8 @@ inline constexpr Command<ServiceReportRequest, NoBody> service_report{"service-r
 inline constexpr Command<ServiceDrainRequest, NoBody> service_drain{"service-drain", Read};
 // Ends this connection's attachments as a planned stop, which does not count towards damping.
 inline constexpr Command<NoBody, NoBody> service_detach{"service-detach", Read, PerConnection};
+
+inline constexpr Command<ServiceTagsRequest, ServiceTagsReply> service_tags{"service-tags", Write};
 }  // namespace commands
 
 }  // namespace muster::api

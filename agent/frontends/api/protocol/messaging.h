@@ -59,10 +59,13 @@ struct Unanswered {
     Bytes from = {};
     Bytes outcome = {};  // see cluster::QueryOutcome
     Bytes detail = {};
+    bool running = false;  // its hook is still running; the outcome is then "timeout"
 
     Fields fields() {
-        return {
+        Fields all{
             {"From", "from", from}, {"Outcome", "outcome", outcome}, {"Detail", "detail", detail}};
+        all.emplace_back("Running", running ? "running" : "", running, Field::OmitIfEmpty);
+        return all;
     }
 };
 

@@ -267,7 +267,7 @@ struct DrainRequest {
         if (!on)
             return Error{"field On is missing (true or false)"};
         if (time < Duration::zero() || time > max_drain)
-            return Error{"field For: expected 0 to 365 days, in nanoseconds"};
+            return Error{"field For: expected 0 to 365 days"};
         return {};
     }
 };

@@ -58,6 +58,14 @@ void log_unknown_field(const Value::Map& request, const Route& route, const Serv
                        (closest.empty() ? "" : " (did you mean '" + closest + "'?)")});
 }
 
+void log_short_duration(const Value& request, const Route& route, const ServerConfig& config) {
+    const std::string warning = short_duration_warning(route.spec, request);
+    if (!warning.empty() && config.notice) {
+        config.notice({Notice::Level::Warning,
+                       "API request " + std::string(route.command->name) + ": " + warning});
+    }
+}
+
 }  // namespace
 
 struct RpcSession::Commands {
@@ -344,8 +352,10 @@ void RpcSession::take_request(const Value& body) {
             is_lock ? "; to let other users take locks, set lock_users or lock_groups" : "";
         return answer({"permission denied: " + access_.denial + hint}, nullptr);
     }
-    if (encoding_ == format::Encoding::Json && body.map() != nullptr)
+    if (encoding_ == format::Encoding::Json && body.map() != nullptr) {
         log_unknown_field(*body.map(), *route_, context_.config);
+        log_short_duration(body, *route_, context_.config);
+    }
     if (!command.is(CommandInfo::WaitsForIndex) ||
         header_.min_index <= context_.application.index()) {
         return dispatch(body);

@@ -7,12 +7,14 @@
 #include <asio/io_context.hpp>
 #include <asio/ip/tcp.hpp>
 #include <asio/local/stream_protocol.hpp>
+#include <asio/post.hpp>
 #include <asio/steady_timer.hpp>
 #include <chrono>
 #include <list>
 #include <set>
 #include <utility>
 
+#include "agent/frontends/api/server/internal_request.h"
 #include "agent/frontends/api/server/listeners.h"
 #include "agent/frontends/api/server/rpc_session.h"
 #include "agent/frontends/api/server/socket_connection.h"
@@ -84,6 +86,7 @@ struct Server::Impl final : ConnectionOwner, events::Subscriber {
     // Oldest first. Of two clients with equally much unread, enforce_output_limit() then drops the
     // older one, not the one that has only just been sent its reply.
     std::list<std::shared_ptr<SocketConnection>> connections;
+    std::list<InternalRequest> internal_requests;
     bool subscribed = false;
     // Completion handlers hold a weak pointer to this, which expires in stop().
     std::shared_ptr<Impl*> self = std::make_shared<Impl*>(this);
@@ -137,6 +140,20 @@ void Server::stop() {
     impl.tcp_pause.cancel();
     for (const auto& connection : std::exchange(impl.connections, {}))
         connection->close();
+    impl.internal_requests.clear();
+}
+
+void Server::run(const Bytes& line, Access access, std::function<void(Bytes)> done) {
+    Impl& impl = *impl_;
+    const auto on_reply = [&impl, done = std::move(done)](Bytes reply) {
+        asio::post(impl.loop, [alive = std::weak_ptr(impl.self), done, reply = std::move(reply)] {
+            if (const std::shared_ptr<Impl*> self = alive.lock()) {
+                (*self)->internal_requests.remove_if(std::mem_fn(&InternalRequest::is_done));
+                done(reply);
+            }
+        });
+    };
+    impl.internal_requests.emplace_back(impl.context(), std::move(access), on_reply).start(line);
 }
 
 void Server::adopt(int descriptor, Access access) {

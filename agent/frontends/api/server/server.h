@@ -7,6 +7,7 @@
 // Thread safety: call all methods on the thread that runs the io_context.
 #pragma once
 
+#include <functional>
 #include <memory>
 
 #include "agent/frontends/api/server/access.h"
@@ -45,6 +46,9 @@ public:
     // Serves a connected socket as if `peer` had connected to the Unix socket, with the same
     // permissions and limits.
     void admit(os::Descriptor socket, const PeerCredentials& peer);
+    // Runs one line of the JSON-lines API (see InternalRequest). `done` gets the reply in a later
+    // iteration of the event loop, unless the server stops first.
+    void run(const Bytes& line, Access access, std::function<void(Bytes)> done);
     // Writes the queued replies as far as that is possible without waiting. Call it only just
     // before stop().
     void flush();

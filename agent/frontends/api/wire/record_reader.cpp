@@ -3,6 +3,7 @@
 #include <functional>
 #include <utility>
 
+#include "agent/platform/format/duration.h"
 #include "agent/platform/format/input.h"
 
 namespace muster::api {
@@ -104,6 +105,13 @@ void RecordReader::read(std::string_view key, double& target) {
 }
 
 void RecordReader::read(std::string_view key, Duration& target) {
+    if (const Value* value = find(key); value != nullptr && value->text() != nullptr) {
+        const Result<Duration> parsed = format::parse_duration(*value->text());
+        if (!parsed)
+            return fail("field " + std::string(key) + ": " + parsed.error().text);
+        target = *parsed;
+        return;
+    }
     std::int64_t ns = target.count();
     read(key, ns);
     target = Duration(ns);

@@ -42,7 +42,7 @@ public:
     void read(std::string_view key, std::uint64_t& target);
     void read(std::string_view key, std::int64_t& target);
     void read(std::string_view key, double& target);
-    void read(std::string_view key, Duration& target);  // from nanoseconds
+    void read(std::string_view key, Duration& target);  // from nanoseconds, or text such as "10m"
     void read(std::string_view key, std::vector<Bytes>& target);
     void read(std::string_view key, std::vector<std::vector<Bytes>>& target);
     void read(std::string_view key, std::vector<std::uint64_t>& target);

@@ -1,0 +1,31 @@
+// Derives `service-tags` events from the descriptions that members publish. Pure.
+//
+// An instance that is seen for the first time has no event, and neither has a change while this
+// agent was down.
+#pragma once
+
+#include <map>
+#include <vector>
+
+#include "agent/features/history/change.h"
+#include "agent/features/services/instance.h"
+#include "agent/features/services/section.h"
+
+namespace muster::history {
+
+class InstanceTagTracker {
+public:
+    // Returns the changes since the member was last seen. REQUIRES: its descriptions are current.
+    std::vector<Change> update(const services::Host& host);
+    void forget(const Bytes& member) { seen_.erase(member); }
+
+private:
+    struct Seen {
+        std::vector<cluster::InstanceName> instances;  // sorted
+        services::Section section;
+    };
+
+    std::map<Bytes, Seen> seen_;  // only members with instances
+};
+
+}  // namespace muster::history

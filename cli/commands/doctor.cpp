@@ -1,0 +1,174 @@
+#include "cli/commands/doctor.h"
+
+#include <algorithm>
+#include <thread>
+
+#include "agent/frontends/api/protocol/ring.h"
+#include "agent/frontends/api/protocol/status.h"
+#include "cli/member_option.h"
+#include "cli/table.h"
+
+namespace muster::cli {
+
+namespace {
+
+using format::printable;
+
+constexpr Duration ring_comparison_timeout = std::chrono::milliseconds(500);
+constexpr Duration ring_comparison_pause = std::chrono::seconds(1);
+
+// Returns the fingerprint of each member whose ring differs from this agent's. It ignores members
+// that are about to apply a change, and those that do not have the ring.
+format::TextMap differing_rings(const Context& context, const Bytes& ring) {
+    const auto status = context.request(commands::ring_status, {ring, ring_comparison_timeout});
+    format::TextMap differing;
+    if (!status || status->pending)
+        return differing;
+    for (const api::RingStatusReply::Differing& each : status->differ)
+        if (each.fingerprint && !each.pending)
+            differing[each.name] = status->fingerprint + " " + *each.fingerprint;
+    return differing;
+}
+
+// News takes a moment to spread, so only a difference that stays the same is a finding.
+void add_ring_findings(const Context& context, std::vector<api::Finding>& findings) {
+    Result<api::StatsReply> stats = context.request(commands::stats);
+    if (!stats)
+        return;
+    for (const auto& [ring, fingerprint] : stats->sections["ring_fingerprints"]) {
+        format::TextMap before = differing_rings(context, ring);
+        if (before.empty())
+            continue;
+        std::this_thread::sleep_for(ring_comparison_pause);
+        std::vector<Bytes> members;
+        for (const auto& [member, difference] : differing_rings(context, ring))
+            if (before[member] == difference)
+                members.push_back(member);
+        if (!members.empty()) {
+            findings.push_back({"the members disagree about ring " + ring,
+                                "another ring than this agent's is in use on " + name_list(members),
+                                "see muster ring status --ring " + ring +
+                                    ", and give the ring the same settings on all hosts"});
+        }
+    }
+}
+
+std::string doctor_text(const api::DoctorReply& reply) {
+    std::string text;
+    for (const api::Finding& each : reply.findings) {
+        text += printable(each.finding) + "\n  evidence: " + printable(each.evidence) +
+                "\n  remedy: " + printable(each.remedy) + "\n";
+    }
+    return text.empty() ? "no problems found\n" : text;
+}
+
+struct MemberFindings {
+    Bytes member = {};
+    bool answered = false;
+    Bytes error = {};
+    std::vector<api::Finding> findings = {};
+
+    api::Fields fields() {
+        return {{"Member", "member", member},
+                {"Answered", "answered", answered},
+                {"Error", "error", error, api::Field::JsonNullIfEmpty},
+                {"Findings", "findings", findings}};
+    }
+};
+
+struct ClusterFindings {
+    std::vector<api::Finding> findings = {};  // that belong to no single member
+    std::vector<MemberFindings> members = {};
+
+    api::Fields fields() {
+        return {{"Findings", "findings", findings}, {"Members", "members", members}};
+    }
+    bool is_healthy() const {
+        return findings.empty() &&
+               std::all_of(members.begin(), members.end(), [](const MemberFindings& each) {
+                   return each.answered && each.findings.empty();
+               });
+    }
+};
+
+std::string cluster_findings_text(const ClusterFindings& all) {
+    std::vector<Row> rows{{"MEMBER", "FINDING"}};
+    const auto add = [&rows](const Bytes& member, const std::vector<api::Finding>& findings) {
+        for (const api::Finding& each : findings) {
+            rows.push_back({printable(member), printable(each.finding)});
+            rows.push_back({"", "  evidence: " + printable(each.evidence)});
+            rows.push_back({"", "  remedy: " + printable(each.remedy)});
+        }
+    };
+    add("(all)", all.findings);
+    std::size_t healthy = 0;
+    for (const MemberFindings& each : all.members) {
+        add(each.member, each.findings);
+        if (!each.answered)
+            rows.push_back({printable(each.member), "no answer: " + printable(each.error)});
+        healthy += each.answered && each.findings.empty() ? 1U : 0U;
+    }
+    return (rows.size() > 1 ? render_table(rows) : "") + "no problems found on " +
+           std::to_string(healthy) + " of " +
+           format::pluralize(all.members.size(), "member\n", "members\n");
+}
+
+Result<ClusterFindings> collect_findings(const Context& context) {
+    const auto forwarded = forward(context, {.all = true, .name = Bytes(commands::doctor.name)});
+    if (!forwarded)
+        return forwarded.error();
+    ClusterFindings all;
+    for (const api::ForwardedReply& each : forwarded->replies) {
+        const Result<api::DoctorReply> reply = each.as<api::DoctorReply>();
+        all.members.push_back(reply ? MemberFindings{each.member, true, {}, reply->findings}
+                                    : MemberFindings{each.member, false, reply.error().text});
+    }
+    add_ring_findings(context, all.findings);
+    return all;
+}
+
+struct RunDoctor final : Command {
+    bool all = false;
+    MemberOption member;
+
+    void declare(FlagSet& flags) override {
+        flags.toggle("--all", all, "check every member that has not left");
+        member.declare(flags, "check another member").excludes("--all");
+    }
+    ExitStatus run(const Context& context) override {
+        if (all) {
+            return context.show(collect_findings(context), cluster_findings_text,
+                                &ClusterFindings::is_healthy);
+        }
+        Result<api::DoctorReply> reply = member.request(context, commands::doctor);
+        if (reply && member.name.empty())
+            add_ring_findings(context, reply->findings);
+        return context.show(reply, doctor_text,
+                            [](const api::DoctorReply& each) { return each.findings.empty(); });
+    }
+};
+
+}  // namespace
+
+void add_doctor_command(CommandTable& table) {
+    table.add<RunDoctor>(
+        {"doctor", Topic::Diagnostics, "Check agents for problems and suggest remedies",
+         "doctor\ndoctor --all",
+         "Checks the last few minutes, and exits with code 4 if it finds a problem. With --all, a "
+         "member that does not answer is a problem too. A remedy is meant for the host that "
+         "reports it.\n\n"
+         "On the host, it looks for stalls, a poor health score, clock steps, service instances "
+         "that are down or damped, hooks that fail or cannot run, an incomplete reload, member "
+         "data from a cloned disk, and state, history or logs that cannot be written. It reports "
+         "lost data until you remove the file data-loss from the data directory.\n\n"
+         "In the network, it looks for blocked UDP, a small MTU, one-way packet loss, "
+         "packets that cannot be decrypted, an unreachable address, two hosts with one "
+         "address or name, and fewer than half of the known members being reachable.\n\n"
+         "It also reports a missing leader or voter, frequent leader changes, two voter sets, "
+         "rings that differ or have too few owners, locks that were lost or refused or are near "
+         "their limits, and, on a voter, a kept hold whose member is down.\n\n"
+         R"(JSON: {"findings":[{"finding":"...", "evidence":"...", "remedy":"..."}]}. --all adds )"
+         R"("members":[{"member":"n2", "answered":true, "error":null, "findings":[...]}].)"});
+}
+
+}  // namespace muster::cli
