@@ -5,6 +5,7 @@
 #include "agent/controllers/stats.h"
 #include "agent/core/ring/rings.h"
 #include "agent/features/events/log_lines.h"
+#include "agent/features/hosts/driver/host_driver.h"
 #include "agent/platform/net/error_text.h"
 #include "agent/platform/net/interfaces.h"
 #include "agent/platform/os/replace_file.h"
@@ -176,6 +177,7 @@ diagnostics::Facts StatusController::shared_facts() const {
         facts.decrypt_failures =
             diagnostics::recent_senders(failures, now(), agent_.driver.members());
     }
+    facts.is_enrolled = agent_.driver.node().feature<HostDriver>().has_identity();
     if (agent_.seal.has_keys() && agent_.api_config.auth_key.empty())
         facts.rpc_without_token = agent_.api_config.rpc;
     facts.recent = agent_.health.recent_counters();

@@ -47,6 +47,14 @@ std::vector<net::KnownMember> known_members(const std::vector<Member>& members, 
     return known;
 }
 
+bool has_member_at(const NodeDriver& driver, const Endpoint& address) {
+    const std::vector<MemberView> members = driver.members();
+    return std::any_of(members.begin(), members.end(), [&](const MemberView& member) {
+        return member.status == cluster::Status::Alive &&
+               member.endpoint.plain() == address.plain();
+    });
+}
+
 }  // namespace
 
 Discovery::Discovery(EventLoop& loop, NodeDriver& driver, Log& log, NoticeLog& notices, Seeds seeds)
@@ -315,9 +323,12 @@ void Discovery::check_address(const std::optional<Endpoint>& answered_at) {
 
 std::vector<std::string> Discovery::declined_seeds() const {
     std::vector<std::string> declined;
-    for (const RequestDone::Failure& seed : driver_.node().unreachable_seeds())
-        if (is_declined(seed))
+    for (const RequestDone::Failure& seed : driver_.node().unreachable_seeds()) {
+        if (is_declined(seed) &&
+            !has_member_at(driver_, seed.peer)) {  // it may have been merged since
             declined.push_back(seed.peer.to_string() + ": " + format::printable(seed.error));
+        }
+    }
     return declined;
 }
 

@@ -45,6 +45,8 @@ TEST_CASE("Identity: it survives a round trip and a paste, and no truncation is 
            read->seeds == identity.seeds));
     for (std::size_t size = 1; size < line.size(); ++size)
         CHECK_THAT(read_identity(line.substr(0, size)).error().text, Contains("truncated"));
+    CHECK(read_identity("Welcome\n'" + line + "'\n"));
+    CHECK_THAT(read_identity(line + "\n" + line).error().text, Contains("several"));
     std::string edited = line;
     edited[30] = edited[30] == 'A' ? 'B' : 'A';
     CHECK_FALSE(read_identity(edited));

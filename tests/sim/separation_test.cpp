@@ -134,6 +134,20 @@ TEST_CASE("JoinGuard: a failed host that is rebuilt in another cluster refuses i
     CHECK(sim.node(own[2]).last_refused_join().has_value());
 }
 
+TEST_CASE("JoinGuard: a host that is rebuilt elsewhere at once fails in its former cluster") {
+    Sim sim{GENERATE(from_range(seeds(3)))};
+    const Hosts own = start_group(sim, 3);
+    const Hosts other = start_group(sim, 2);
+    sim.run_for(1min);
+    sim.kill(own[2]);
+    sim.set_seeds(own[2], {other[0]});
+    sim.boot(own[2]);
+    CHECK(sim.run_until([&] { return sim.sees(own[0], own[2], Status::Failed); }, 5min));
+    sim.run_for(20min);
+    CHECK(sim.sees(own[0], own[2], Status::Failed));
+    check_apart(sim, own[0], other[1]);
+}
+
 TEST_CASE("JoinGuard: a rebuilt seed is found, under its own name or a new one") {
     Sim sim{GENERATE(from_range(seeds(3)))};
     const Hosts group = start_group(sim, 3);

@@ -103,6 +103,11 @@ bool JoinCoordinator::receive_stream(TimePoint now, swim::StreamId id, const End
         joins_.on_check_result(now, id, state, effects);
         return true;
     }
+    if (const auto* ping = std::get_if<swim::Ping>(&message);
+        id.inbound && ping != nullptr && guard_.is_former_member(now, ping->source.node)) {
+        effects.wire.replies.push_back({id, {}});
+        return true;
+    }
     if (!id.inbound || state == nullptr)
         return false;
     const Result<void> allowed = guard_.check_request(*state, joins_.seeds());
@@ -112,6 +117,7 @@ bool JoinCoordinator::receive_stream(TimePoint now, swim::StreamId id, const End
     reply.id = id;
     reply.kind = swim::MessageType::Error;
     swim::encode(swim::RemoteError{allowed.error().text}, reply.bytes);
+    guard_.note_refused(now, *state);
     last_refusal_ = {now, from};
     return true;
 }

@@ -12,6 +12,8 @@ namespace muster {
 namespace {
 
 constexpr std::size_t max_reached_seeds = 256;
+constexpr std::size_t max_former_members = 256;
+constexpr Duration former_member_time = std::chrono::minutes(5);
 
 // The members in a push/pull that SWIM's table no longer has, and all that have not left.
 struct RemoteNames {
@@ -149,6 +151,32 @@ Result<void> JoinGuard::check_request(const swim::PushPullMessage& request,
         return {};
     return Error{self_ + " now " + another_cluster_text +
                  " (to merge the two, run `muster join` on that host)"};
+}
+
+void JoinGuard::note_refused(TimePoint now, const swim::PushPullMessage& request) {
+    former_members_.clear();
+    for (const swim::NodeState& node : request.nodes)
+        if (node.name != self_ && former_members_.size() < max_former_members)
+            former_members_.emplace_back(node.name, address_of(node));
+    former_until_ = now + former_member_time;
+}
+
+bool JoinGuard::is_former_member(TimePoint now, const Endpoint& address) const {
+    const cluster::Members::Table& members = cluster_.members().table();
+    const auto is_there = [&](const auto& each) { return each.second == address.plain(); };
+    const auto is_here = [&](const auto& each) {
+        return each.second.endpoint.plain() == address.plain();
+    };
+    return now < former_until_ &&
+           std::any_of(former_members_.begin(), former_members_.end(), is_there) &&
+           std::none_of(members.begin(), members.end(), is_here);
+}
+
+bool JoinGuard::is_former_member(TimePoint now, BytesView name) const {
+    return now < former_until_ && !knows(name) &&
+           std::any_of(
+               former_members_.begin(), former_members_.end(),
+               [&](const auto& each) { return each.first == name; });
 }
 
 }  // namespace muster

@@ -5,7 +5,9 @@
 // 2. A seed may bring in unknown members only the first time that it is reached, so that groups
 //    which start in isolation can merge. Later, or after all seeds were replaced, the node first
 //    reads the seed's members. It joins only if it knows one of them, or if the seed is alone.
-// 3. A node whose seeds lead elsewhere refuses the push/pull of a cluster that remembers it.
+// 3. A node whose seeds lead elsewhere refuses the push/pull of a cluster that remembers it. It
+// then
+//    ignores that cluster's probes, because its acks would keep it alive there.
 //
 // Pure.
 #pragma once
@@ -45,6 +47,12 @@ public:
     Result<void> check_request(const swim::PushPullMessage& request,
                                std::span<const Endpoint> seeds) const;
 
+    // Records that a request has been refused.
+    void note_refused(TimePoint now, const swim::PushPullMessage& request);
+    // These return true for a member of that request that has not since become a member here.
+    bool is_former_member(TimePoint now, const Endpoint& address) const;
+    bool is_former_member(TimePoint now, BytesView name) const;
+
     Bytes save() const;
 
 private:
@@ -57,6 +65,8 @@ private:
     // The old seeds stay on record until a new one is reached, so that a restart changes nothing.
     std::vector<Bytes> old_sources_;
     std::vector<Endpoint> reached_;  // oldest first
+    std::vector<std::pair<Bytes, Endpoint>> former_members_;
+    TimePoint former_until_ = TimePoint::min();
     bool has_new_seeds_ = false;
     bool has_moved_ = false;
     bool has_reached_seed_ = false;  // in this run

@@ -579,8 +579,10 @@ Node& Node::operator=(Node&&) noexcept = default;
 // ---- network input ----
 
 Effects Node::receive(TimePoint now, const Endpoint& from, BytesView packet) {
-    return impl_->run(
-        now, [&](Effects& effects) { impl_->swim.receive(now, from, packet, effects.wire); });
+    return impl_->run(now, [&](Effects& effects) {
+        if (!impl_->joins.guard().is_former_member(now, from))
+            impl_->swim.receive(now, from, packet, effects.wire);
+    });
 }
 
 void Node::count_rejected(swim::RejectReason reason) {

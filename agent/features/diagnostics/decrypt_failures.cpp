@@ -38,6 +38,8 @@ std::vector<RecentSender> recent_senders(const DecryptFailures& failures, TimePo
             members.begin(), members.end(),
             [&](const MemberView& view) { return view.endpoint.plain() == sender.from.plain(); });
         const bool is_member = member != members.end();
+        if (is_member && member->status == cluster::Status::Alive && member->since > sender.last)
+            continue;  // it has joined since
         const std::string name = is_member ? " (" + events::quote_name(member->name) + ")" : "";
         all.push_back({sender.from.ip_text() + name, sender.packets, is_member});
     }

@@ -92,7 +92,8 @@ void check_seeds(const Facts& facts, Report& out) {
     if (!facts.refused_cluster.empty()) {
         out.add({"this host's former cluster is trying to reconnect",
                  facts.refused_cluster + " lists this agent, but none of its members or seeds",
-                 "in that cluster, run muster force-leave --prune NAME and remove this host from "
+                 "once that cluster lists this host as failed, run muster force-leave --prune NAME "
+                 "there, and remove this host from "
                  "`join`; to merge the two clusters, run muster join ADDRESS here"});
     }
     if (!facts.join_command_error.empty()) {
@@ -306,10 +307,14 @@ void check_keys(const Facts& facts, Report& out) {
             out.warn(Rank::Keys, packets + " from " + sender.description +
                                      " could not be decrypted: check its keyring");
         }
-        out.add({"packets from " + sender.description + " cannot be decrypted",
-                 packets + " matched no key in this agent's keyring",
-                 "compare the keys on both hosts (muster keys status, or the keyring files), and "
-                 "check that the sender encrypts"});
+        out.add(
+            {"packets from " + sender.description + " cannot be decrypted",
+             packets + " matched no key in this agent's keyring",
+             facts.is_enrolled
+                 ? "the sender was evicted, is not enrolled or has just caught up (see muster "
+                   "hosts); stop the agent on an evicted host, or invite and enrol it"
+                 : "compare the keys on both hosts (muster keys status, or the keyring files), and "
+                   "check that the sender encrypts"});
     }
     for (const std::string& warning : facts.key_warnings)
         out.warn(Rank::Keys, warning);

@@ -69,6 +69,7 @@ struct Facts {
     HealthCounters recent;
     Duration worst_lag{};  // the recent maximum of the event loop's lag
     std::vector<RecentSender> decrypt_failures;
+    bool is_enrolled = false;
     std::vector<std::string> key_warnings;  // about the encryption settings
     // Set to `rpc_addr` if it has no token and this agent has gossip keys.
     std::optional<Endpoint> rpc_without_token;

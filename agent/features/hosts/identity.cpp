@@ -69,6 +69,10 @@ std::string write_identity(const Identity& identity) {
 Result<Identity> read_identity(std::string_view text) {
     if (text.starts_with("\xef\xbb\xbf"))
         text.remove_prefix(3);
+    if (const std::size_t start = text.find(identity_magic); start != std::string_view::npos)
+        text = text.substr(start, text.find_first_of("\"'", start) - start);  // a banner or quotes
+    if (text.find(identity_magic, 1) != std::string_view::npos)
+        return Error{"there are several identities: pass only the one for this host"};
     std::string line(text);
     std::erase_if(line, [](char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; });
     Bytes bytes;

@@ -280,6 +280,11 @@ class EnrolHost final : public IdentityCommand {
         }
         if (auto result = write_secret_files({identity_file(*identity)}); !result)
             return result.error();
+        if (stored && !is_same) {
+            context.warn(
+                "if this host comes from another cluster, also empty its data directory "
+                "before the agent starts (see guides/maintain.md in the manual)");
+        }
         if (!context.json()) {
             return (is_same ? "already enrolled as " : "enrolled as ") +
                    format::printable(identity->name) + "\n";

@@ -47,8 +47,10 @@ public:
             return result.error();
         if (auto result = await_earlier_change(); !result)
             return result.error();
-        if (auto result = replace_key(); !result)
-            return result.error();
+        if (auto result = replace_key(); !result) {
+            return Error{result.error().text +
+                         (has_published_ ? "; the key change continues (see `muster hosts`)" : "")};
+        }
         return report();
     }
 
@@ -204,7 +206,7 @@ private:
         if (!waiting.empty()) {
             text += "not confirmed by " + name_list(waiting) +
                     ". A host accepts the old key until it reaches a member and catches up (see "
-                    "`muster hosts`).\n";
+                    "`muster hosts`). Evict a name that is no longer used.\n";
         }
         return context_.print(text + (change_.evicted.empty() ? "" : remaining_steps()), status);
     }

@@ -16,7 +16,7 @@ using hosts::HostState;
 
 const char* host_note(const api::HostInfo& host) {
     if (host.state == HostState::Unlisted)
-        return "never invited; the next key change cuts it off";
+        return "not in the list; invite it, or the next key change cuts it off";
     if (host.state == HostState::Conflict)
         return "run `muster keys rotate` to merge the lists";
     if (host.state == HostState::Behind && !host.answered)
@@ -24,7 +24,7 @@ const char* host_note(const api::HostInfo& host) {
     if (host.state != HostState::Unknown)
         return "";
     if (host.status == to_string(api::MemberStatus::Alive))
-        return "no answer; enrol it and restart its agent";
+        return "no answer; it is not enrolled, or it has evicted this host";
     return host.status.empty() ? "invited, but not a member" : "no answer";
 }
 

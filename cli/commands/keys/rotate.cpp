@@ -29,7 +29,9 @@ public:
     ExitStatus run_with(const Context& context, Client& client) override {
         if (const Result<bool> enrolled = is_enrolled(client); enrolled && *enrolled) {
             if (resume_) {
-                report(context, "no rotation is in progress: hosts catch up by themselves\n",
+                report(context,
+                       "there is nothing to resume: hosts finish a key change by themselves (see "
+                       "`muster hosts`)\n",
                        "none");
                 return ExitStatus::Done;
             }
@@ -167,6 +169,9 @@ std::string RotateKeys::stopped_text(const NextStep& step) const {
         step.kind == Kind::Wait ? "no key list from " : describe(step.kind) + " failed on ";
     return "stopped: " + cause + name_list(step.members) + "\n" +
            (force_ ? "" : "All members can still communicate: no key in use was removed.\n") +
+           (step.kind == Kind::Wait
+                ? "An enrolled member sends no key list. In that case, enrol this host too.\n"
+                : "") +
            "Repair each member named above, or remove it with `muster force-leave`. Then run:\n"
            "    muster keys rotate --resume\n";
 }

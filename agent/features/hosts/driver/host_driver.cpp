@@ -39,8 +39,8 @@ HostDriver::HostDriver(const Core& core, const NodeConfig& config, Random random
       identity_(config.identity),
       run_id_(std::to_string(config.seed) + " "),
       random_(random),
-      current_(identity_ ? hosts::open_list(config.host_list, identity_->host_key) : std::nullopt) {
-}
+      current_(identity_ ? hosts::open_list(config.host_list, identity_->host_key) : std::nullopt),
+      has_foreign_list_(!config.host_list.empty() && !current_.list()) {}
 
 // ---- inputs ----
 
@@ -312,6 +312,28 @@ void HostDriver::remove_evicted(TimePoint now, Effects& effects) {
     }
 }
 
+// A host that has been enrolled in another cluster still has the members of its former one on its
+// disk. They would count as cut off, and their instances would stay in use.
+void HostDriver::forget_former_cluster(TimePoint now, Effects& effects) {
+    std::vector<Bytes> former;
+    for (const Bytes& name : std::exchange(restored_, {})) {
+        if (list()->contents.is_listed(name))
+            return;
+        former.push_back(name);
+    }
+    for (const Bytes& name : former)
+        core_.cluster.announce_left(now, name, core_.cluster_out, /*prune=*/true);
+    effects.notices.push_back(
+        {Notice::Level::Info,
+         "this host was enrolled in another cluster, so it forgets its former members"});
+}
+
+void HostDriver::restore(TimePoint /*now*/, const std::vector<cluster::SavedMember>& members) {
+    for (const cluster::SavedMember& member : members)
+        if (has_foreign_list_)
+            restored_.push_back(member.name);
+}
+
 // ---- time ----
 
 void HostDriver::tick(TimePoint now, Effects& effects) {
@@ -321,6 +343,8 @@ void HostDriver::tick(TimePoint now, Effects& effects) {
         core_.cluster.respond_to_key_query(now, handle, {false, key_query_refusal, {}},
                                            core_.cluster_out);
     }
+    if (list() && !restored_.empty())
+        forget_former_cluster(now, effects);
     if (std::exchange(may_list_evicted_, false) && list())
         remove_evicted(now, effects);
     if (now >= next_periodic())

@@ -62,6 +62,7 @@ public:
     void tick(TimePoint now, Effects& effects) override;
     void poll(TimePoint now, const std::vector<Bytes>& touched, Effects& effects) override;
     TimePoint next_deadline() const override;
+    void restore(TimePoint now, const std::vector<cluster::SavedMember>& members) override;
 
 private:
     struct Sent {
@@ -88,6 +89,7 @@ private:
     void adopt(TimePoint now, hosts::List list, Effects& effects);
     void update_keys(TimePoint now, Effects& effects);
     void hold_or_release(TimePoint now, swim::Output& wire);
+    void forget_former_cluster(TimePoint now, Effects& effects);
     void remove_evicted(TimePoint now, Effects& effects);
 
     const Core core_;
@@ -98,7 +100,8 @@ private:
     hosts::Reports reports_;
     hosts::RequestQueue queue_;
     std::map<swim::StreamId, Sent> streams_;
-    swim::Keyring keys_;  // as last reported in Effects::keys
+    swim::Keyring keys_;             // as last reported in Effects::keys
+    bool has_foreign_list_ = false;  // the stored list does not open with this identity
     bool is_saving_ = false;
     bool has_started_ = false;
     bool has_asked_seeds_ = false;
@@ -108,6 +111,7 @@ private:
     TimePoint next_stranger_ = TimePoint::min();  // limits the requests to unknown addresses
     std::optional<TimePoint> key_changed_at_;
     std::optional<Endpoint> unlisted_at_;
+    std::vector<Bytes> restored_;  // the saved members, only with has_foreign_list_
     std::vector<cluster::QueryHandle> refused_queries_;
     // At the start, the node's gossip waits here until peers have confirmed or replaced its key.
     std::optional<swim::Output> held_;
