@@ -702,16 +702,13 @@ void World::save_host_list(const Host& writer) {
 
 Result<void> World::publish_host_list(HostId host, const Bytes& list) {
     Result<void> result = node(host).feature<HostDriver>().check_list(list);
-    if (result) {
-        input(at(host), [&](Node& node, TimePoint now) {
-            return node.call(now, &HostDriver::publish, list);
-        });
-    }
+    if (result)
+        call(host, &HostDriver::publish, list);
     return result;
 }
 
 void World::refresh_hosts(HostId host) {
-    input(at(host), [](Node& node, TimePoint now) { return node.call(now, &HostDriver::refresh); });
+    call(host, &HostDriver::refresh);
 }
 
 void World::perform(const Host& receiver, const cluster::IncomingQuery& query) {
@@ -934,6 +931,8 @@ void World::dial(Host& host, swim::StreamOpen&& request) {
 }
 
 void World::observe(Host& host, Effects& effects) {
+    if (feature_watcher_)
+        feature_watcher_(host.id, effects);
     for (MemberEvent& event : effects.events)
         transcript_.event(now_, host.id, event);
     for (const cluster::IncomingEvent& event : effects.user_events)

@@ -108,6 +108,16 @@ public:
     // Stores the values in config(), for later processes, and then publishes them.
     Result<void> set_data(HostId host, const data::Values& values);
     // See HostDriver. REQUIRES: the host has an identity.
+    // Gives one of the host's features an input, as Node::call() does.
+    template <class Method, class... Arguments>
+    void call(HostId host, Method method, const Arguments&... arguments) {
+        input(at(host),
+              [&](Node& node, TimePoint now) { return node.call(now, method, arguments...); });
+    }
+    // Shows `watcher` the features' effects of every input. It must not give a node input.
+    void watch_features(std::function<void(HostId, const FeatureEffects&)> watcher) {
+        feature_watcher_ = std::move(watcher);
+    }
     Result<void> publish_host_list(HostId host, const Bytes& list);
     void refresh_hosts(HostId host);
     // These three return nullopt if the node rejects the request. Results are passed to the watch()
@@ -277,6 +287,7 @@ private:
     std::uint64_t steps_ = 0;
     std::size_t same_time_wakes_ = 0;  // catches a node whose deadline never advances
     mutable Convergence convergence_;
+    std::function<void(HostId, const FeatureEffects&)> feature_watcher_;
 };
 
 }  // namespace muster::sim

@@ -21,7 +21,7 @@ def a_query_reports_the_outcome_of_each_member(run):
     cluster = run.cluster()
     web = cluster.add("muster", tags={"role": "web"}, config="".join([
         hook("good", "query:response", shell="sleep 0.2; echo yes"),
-        hook("bad", "query:failed,query:response", shell="echo secret; exit 3"),
+        hook("bad", "query:failed,query:response", shell="echo oops; exit 3"),
         hook("large", "query:too-large", shell="head -c 3000 /dev/zero"),
         hook("quiet", "query:no-output,query:failed", shell="true")])).start()
     check_equal(outcomes(web, "other"), {web.name: "no-hook"}, "the outcome on a single host")
@@ -34,7 +34,7 @@ def a_query_reports_the_outcome_of_each_member(run):
     counts = {each["name"]: (each["done"], each["failed"]) for each in hooks}
     check_equal(counts, {"good": (2, 0), "bad": (0, 4), "large": (0, 2), "quiet": (4, 0)}, "the hooks' counters")
     text = webdb.cli("query", "failed").stdout
-    check(f"no answer from {web.name}: hook bad: exit code 3\n" in text and "secret" not in text, text)
+    check(f"no answer from {web.name}: hook bad: exit code 3: oops\n" in text, text)
     check_equal(set(outcomes(webdb, "other", "--tag=role=web", "--no-ack")), {web.name}, "the members for --tag")
     check_equal(len(outcomes(webdb, "other", "--filter-tag=role=web")), 2, "the members for --filter-tag")
 

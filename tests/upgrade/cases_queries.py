@@ -71,3 +71,16 @@ def a_key_query_is_repeated_after_its_responses_were_lost(run, previous):
             holds_for(lambda: not command.done(), 0.2, "the command waits for the responses")
             world.heal()
             check_equal(command.result().returncode, 0, f"the exit code of {command.result()}")
+
+
+@case_for_each_release((FIRST, SECOND, THIRD), budget=90)
+def older_agents_and_serf_are_reported_as_unable_to_answer(run, previous):
+    new, old, serf = mixed_cluster(run, previous)
+    done = new.cli("doctor", "--all")
+    rows = {line.split()[0]: line for line in done.stdout.splitlines()}
+    check(done.returncode == 4 and "older" in rows[old.name] and "Serf" in rows[serf.name], done.stdout)
+    for agent in old, serf:
+        check_equal(new.cli("drain", "on", f"--member={agent.name}").returncode, 1, f"the drain of {agent}")
+    check_equal(old.cli("drain", "on", f"--member={new.name}", by=TODAY).returncode, 1, "a drain through the release")
+    for agent in new, old:
+        check_equal(agent.cli("drain", "status").returncode, 4, f"the drain status of {agent}")

@@ -25,6 +25,7 @@ muster_test(cli_tests
     ring_test.cpp
     rotation_plan_test.cpp
     services_test.cpp
+    spelling_test.cpp
     status_test.cpp
     table_test.cpp
     termination_signals_test.cpp
