@@ -91,6 +91,8 @@ struct ClusterFindings {
     }
 };
 
+using api::to_json;  // for Context::show()
+
 std::string cluster_findings_text(const ClusterFindings& all) {
     std::vector<Row> rows{{"MEMBER", "FINDING"}};
     const auto add = [&rows](const Bytes& member, const std::vector<api::Finding>& findings) {

@@ -125,10 +125,10 @@ Result<api::Outcome<api::ElectionReply>> exchange_with(
     const api::ForwardedReply& answer = all->replies.front();
     if (!answer.answered)
         return Error{error_text(answer)};
+    const auto reply = api::decode<api::ElectionReply>(answer.reply.value, "reply");
     return api::Outcome<api::ElectionReply>{
         answer.error.empty() ? std::nullopt : std::optional(Error{error_text(answer)}),
-        api::decode<api::ElectionReply>(answer.reply.value, "reply")
-            .value_or(api::ElectionReply())};
+        reply ? *reply : api::ElectionReply()};
 }
 
 // Where a request that changes the election's state takes effect.

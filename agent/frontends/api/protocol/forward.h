@@ -2,6 +2,8 @@
 // members").
 #pragma once
 
+#include <limits>
+
 #include "agent/frontends/api/protocol/command.h"
 #include "agent/frontends/api/wire/any_record.h"
 #include "swim/base/lookup.h"
@@ -42,7 +44,8 @@ struct ForwardRequest {
                              const Request& request, Duration timeout = {}) {
         return {.members = std::move(members),
                 .name = Bytes(command.name),
-                .request = {parse_msgpack(encode(request), {}).value_or(Value())},
+                .request = {*parse_msgpack(encode(request),
+                                           {.values = std::numeric_limits<std::size_t>::max()})},
                 .timeout = timeout};
     }
 };
