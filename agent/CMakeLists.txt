@@ -16,6 +16,7 @@ add_subdirectory(features/hosts)
 add_subdirectory(features/locks)
 add_subdirectory(features/remote)
 add_subdirectory(features/services)
+add_subdirectory(storage/backup)
 add_subdirectory(storage/journal)
 add_subdirectory(storage/store)
 add_subdirectory(frontends/api)
@@ -29,6 +30,7 @@ add_subdirectory(sim)
 # The agent: runs the node (runtime/) and serves the API from it (controllers/).
 add_library(muster_agent STATIC
     agent.cpp
+    controllers/backup_controller.cpp
     controllers/config_reloader.cpp
     controllers/data_controller.cpp
     controllers/history_controller.cpp
@@ -70,4 +72,4 @@ add_library(muster_agent STATIC
     runtime/shutdown.cpp)
 target_link_libraries(muster_agent
     PUBLIC muster_api muster_check_runner muster_diagnostics muster_hook_runner muster_journal muster_log muster_net muster_node muster_store
-    PRIVATE muster_asio muster_consul_server muster_dns muster_http muster_registry muster_version)
+    PRIVATE muster_asio muster_backup muster_consul_server muster_dns muster_http muster_registry muster_version)

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "agent/controllers/backup_controller.h"
 #include "agent/controllers/config_reloader.h"
 #include "agent/controllers/data_controller.h"
 #include "agent/controllers/history_controller.h"
@@ -146,6 +147,7 @@ struct Agent::Impl {
     RegistrationController registrations{
         {loop, driver, checks, instances, snapshotter, barrier, notices.writer()},
         config.registration};
+    BackupController backups{loop, driver, snapshotter, journal};
     ConfigReloader reloader{
         checks,          dispatcher, log, std::move(config.reload), std::move(config.entries),
         config.node.tags};
@@ -170,9 +172,9 @@ struct Agent::Impl {
                              reloader,
                              {&hosts, &leader, &lock_relay, &member_data, &instances, &hooks}}};
     RemoteController forwarder{loop, driver, notices, server, config.remote_access};
-    api::Backend backend{members,    messaging,   rings,         leader, history,
-                         hooks,      reloader,    status,        bus,    instances,
-                         lock_relay, member_data, registrations, hosts,  forwarder};
+    api::Backend backend{members,       messaging, rings,     leader,    history,    hooks,
+                         reloader,      status,    bus,       instances, lock_relay, member_data,
+                         registrations, hosts,     forwarder, backups};
 
     std::optional<api::Server> server;
     HttpFrontend http{config, loop, log, notices, routes};
@@ -365,6 +367,7 @@ void Agent::Impl::tick() {
     member_data.tick(now);
     host_list.tick(now);
     hosts.tick(now);
+    backups.tick(now);
     lock_relay.tick(now);
     journal.tick(now);
     dispatcher.tick(now);
@@ -383,7 +386,7 @@ TimePoint Agent::Impl::next_deadline() const {
          journal.next_deadline(), dispatcher.next_deadline(), checks.next_deadline(),
          registrations.next_deadline(), lock_relay.next_deadline(), barrier.next_deadline(),
          data_writer.next_deadline(), member_data.next_deadline(), routes.next_deadline(),
-         host_list.next_deadline(), hosts.next_deadline()});
+         host_list.next_deadline(), hosts.next_deadline(), backups.next_deadline()});
 }
 
 // ---- Effects ----
@@ -424,6 +427,8 @@ void Agent::Impl::perform(Effects effects) {
         forwarder.serve(call);
     for (const Notice& notice : effects.notices)
         notices.write(notice);
+    for (const std::string& loss : effects.losses)
+        losses.report(loss);
     bus.publish_view(driver.node().index());
     for (const ring::Change& change : effects.ring_changes) {
         recorder.record(change);

@@ -2,6 +2,7 @@
 add_library(muster_cli STATIC
     cli.cpp
     command_line.cpp
+    commands/backup.cpp
     commands/data.cpp
     commands/doctor.cpp
     commands/drain.cpp

@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "cli/command_line.h"
+#include "cli/commands/backup.h"
 #include "cli/commands/data.h"
 #include "cli/commands/doctor.h"
 #include "cli/commands/drain.h"
@@ -37,7 +38,7 @@ CommandTable all_commands() {
                            add_history_commands,   add_top_command,      add_trace_commands,
                            add_key_commands,       add_service_commands, add_local_service_commands,
                            add_render_command,     add_lock_commands,    add_revoke_command,
-                           add_job_commands,       add_host_commands}) {
+                           add_job_commands,       add_host_commands,    add_backup_command}) {
         add(table);
     }
     return table;

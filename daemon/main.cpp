@@ -24,6 +24,7 @@
 #include "daemon/lifecycle/systemd.h"
 #include "daemon/rehearse.h"
 #include "daemon/resident_memory.h"
+#include "daemon/restore.h"
 #include "swim/base/build_commit.h"
 #include "swim/base/errno_text.h"
 
@@ -224,6 +225,8 @@ int dispatch(LoadedConfig loaded, const std::vector<std::string>& arguments) {
             return 0;
         case LoadedConfig::Action::Rehearse:
             return rehearse(loaded.settings, loaded.rehearsal);
+        case LoadedConfig::Action::Restore:
+            return restore_backup(loaded.backup_path, loaded.settings.agent.data_dir);
         case LoadedConfig::Action::ImportSerf:
             return print_import(import_serf(loaded.serf_sources, {read_whole_file, json_files_in}));
         case LoadedConfig::Action::ImportConsul:

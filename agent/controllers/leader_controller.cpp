@@ -95,7 +95,8 @@ void LeaderController::on_stored(std::uint64_t ticket, const Result<void>& resul
     writing_since_.reset();
     if (!driver_.has_node())
         return;
-    if (!result)
+    // The node retries a failed write, so an error is logged only when it changes.
+    if (std::exchange(logged_error_, store_error()) != store_error() && !result)
         notices_.write({Notice::Level::Error, result.error().text});
     driver_.input(loop_.now(), result ? &Node::stored : &Node::store_failed, ticket);
 }

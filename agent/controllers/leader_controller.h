@@ -66,6 +66,7 @@ private:
     std::optional<TimePoint> writing_since_;
     std::uint64_t last_term_ = 0;
     std::deque<TimePoint> leader_changes_;  // the latest ones
+    std::string logged_error_;
     store::ElectionStore store_;
 };
 

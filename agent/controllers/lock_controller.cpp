@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
 namespace muster {
 
@@ -80,6 +81,8 @@ void LockController::on_reply(const locks::Request& request, const locks::Reply&
 
 void LockController::log_intervention(const locks::Request& request) {
     if (const auto* revoked = std::get_if<locks::Revoke>(&request)) {
+        if (std::exchange(last_revoked_, revoked->token) == revoked->token)
+            return;  // the client repeats the request until the token is gone
         log_.info("a client revoked lock " + events::quote_name(revoked->name) + " (token " +
                   std::to_string(revoked->token) + ")");
     } else if (const auto* removal = std::get_if<locks::RemoveJob>(&request)) {

@@ -63,6 +63,7 @@ private:
     std::multimap<std::pair<Bytes, std::uint64_t>, bool> pending_holds_;
     // A connection may be destroyed after this object.
     const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
+    locks::Token last_revoked_ = 0;
 };
 
 }  // namespace muster

@@ -57,6 +57,13 @@ void LossReporter::report(const std::string& text) {
 void LossReporter::start() {
     is_started_ = true;
     losses_.flush();
+    // `musterd restore` has already told the operator what may be lost.
+    if (const std::string marker = directory_ + store::restored_marker;
+        !directory_.empty() && store::may_exist(marker)) {
+        log_.info("this is the first start after a restore from a backup");
+        needs_resync_ = true;
+        (void)store::set_marker(marker, false);
+    }
     resync_hooks();
 }
 

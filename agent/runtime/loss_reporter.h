@@ -28,7 +28,7 @@ public:
     void note_keys(bool has_keys, const std::string& recreated_file);
     // Logs and records a loss that does not affect hooks. Does nothing if `text` is empty.
     void report(const std::string& text);
-    // Resyncs the hooks if a loss during startup requires it. Call it once they are configured.
+    // Resyncs the hooks after a restore or a loss during startup. Call it once they are configured.
     void start();
 
     const store::LossLog& log() const { return losses_; }

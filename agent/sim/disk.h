@@ -18,6 +18,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <utility>
 
 #include "swim/base/bytes.h"
 #include "swim/base/random.h"
@@ -68,6 +69,11 @@ public:
     void crash(Random& random);
     // Makes all acknowledged writes durable. Only matters for a disk that lies.
     void flush() { unsynced_.clear(); }
+    // Replaces the content. REQUIRES: no write is pending.
+    void replace(Records records) {
+        records_ = std::move(records);
+        flush();
+    }
 
     // Returns whether a background write, which is not stored among the records, would succeed now.
     bool accepts_write(Random& random) const;

@@ -64,7 +64,9 @@ void Host::load_election_state() {
 
 std::optional<bool> Host::election_write_result(const Disk::Completion& completion) {
     slot_failed = slot_failed || !completion.stored;
-    return completion.ticket == no_ticket ? std::nullopt : std::optional(!slot_failed);
+    if (completion.ticket == no_ticket)
+        return std::nullopt;
+    return !std::exchange(slot_failed, false);
 }
 
 }  // namespace muster::sim

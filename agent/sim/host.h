@@ -120,7 +120,7 @@ struct Host {
     std::vector<cluster::QueryReply> query_answers;  // responses to this host's queries
     std::vector<cluster::KeyReport> key_reports;
     std::vector<election::Event> leadership;
-    bool slot_failed = false;  // an election write failed, so all later ones of this run fail too
+    bool slot_failed = false;  // a part of the current election write has failed
 };
 
 }  // namespace muster::sim

@@ -431,12 +431,15 @@ void World::rearm(Host& host) {
 
 // ---- elections ----
 
-// Writes the two slots in sequence, as ElectionStore does. Only the second write has the ticket.
+// Writes the slots in sequence, as ElectionFile does. Only the last write has the ticket.
 void World::write_election(Host& host, const election::Write& write) {
     if (write.annex)
         store(host.id, {no_ticket, annex_slot_key(write.annex_slot), write.annex->bytes()});
     store(host.id, {no_ticket, election_slot_key(write.first), write.slot});
-    store(host.id, {write.ticket, election_slot_key(1 - write.first), write.slot});
+    store(host.id,
+          {write.annex ? no_ticket : write.ticket, election_slot_key(1 - write.first), write.slot});
+    if (write.annex)
+        store(host.id, {write.ticket, annex_slot_key(1 - write.annex_slot), write.annex->bytes()});
 }
 
 RequestId World::leader_request(HostId id, const election::Request& request) {
@@ -551,6 +554,12 @@ void World::step_wall(HostId id, Duration by) {
 void World::copy_disk(HostId from, HostId to) {
     at(to).snapshot = at(from).snapshot;
     at(to).unsynced = at(from).unsynced;
+}
+
+void World::replace_records(HostId id, Disk::Records records) {
+    MUSTER_ASSERT(run_ids_[id] == 0);
+    transcript_.line(now_, id, "gets another disk");
+    at(id).disk.replace(std::move(records));
 }
 
 void World::set_disk(HostId id, const DiskHealth& health) {

@@ -74,6 +74,8 @@ public:
     void leap(HostId id, Duration by);          // moves the host's clock forward
     void step_wall(HostId id, Duration by);  // moves the wall clock either way, but not before 1970
     void set_disk(HostId id, const DiskHealth& health);
+    // Replaces the election state, as reverting or wiping a disk does. REQUIRES: it has no process.
+    void replace_records(HostId id, Disk::Records records);
     const Disk& disk(HostId host) const { return at(host).disk; }
     // Submits a disk write. The node is notified when it completes. REQUIRES: the process is
     // running.

@@ -152,6 +152,8 @@ FlagValues read_flags(const std::vector<std::string>& arguments,
     import_command->add_option("files", serf_sources.paths);
     CLI::App* const consul_command = app.add_subcommand("import-consul");
     consul_command->add_option("files", out.consul_paths);
+    CLI::App* const restore_command = app.add_subcommand("restore");
+    restore_command->add_option("file", out.backup_path);
     app.require_subcommand(0, 1);
     try {
         std::vector<std::string> reversed(std::make_reverse_iterator(own_end), arguments.rend());
@@ -184,11 +186,16 @@ FlagValues read_flags(const std::vector<std::string>& arguments,
     }
     if (consul_command->parsed() && out.consul_paths.empty() && !help)
         out.errors.emplace_back("import-consul requires a file, a directory or - (see --help)");
+    if (restore_command->parsed() && out.backup_path.empty() && !help)
+        out.errors.emplace_back("restore requires a file of `muster backup` (see --help)");
+    if (restore_command->parsed() && out.validate)
+        out.errors.emplace_back("restore and --validate cannot be combined");
     if (help) {
-        out.help = rehearse->parsed()         ? rehearse_help()
-                   : import_command->parsed() ? import_serf_help()
-                   : consul_command->parsed() ? import_consul_help()
-                                              : main_help(options);
+        out.help = rehearse->parsed()          ? rehearse_help()
+                   : import_command->parsed()  ? import_serf_help()
+                   : consul_command->parsed()  ? import_consul_help()
+                   : restore_command->parsed() ? restore_help()
+                                               : main_help(options);
     }
     for (std::string& error : unknown_argument_errors(app.remaining(/*recurse=*/true), arguments,
                                                       options, import_command->parsed())) {

@@ -30,6 +30,7 @@ struct FlagValues {
     std::optional<RehearseFlags> rehearsal;   // set for the `rehearse` command
     std::optional<SerfSources> serf_sources;  // set for the `import-serf` command
     std::vector<std::string> consul_paths;    // not empty for the `import-consul` command
+    std::string backup_path;                  // not empty for the `restore` command
     std::string help;                         // the help text if --help was given, else empty
 };
 

@@ -40,6 +40,7 @@ Options:
     return text + R"(
 Subcommands:
   rehearse                      simulate a cluster with this configuration under faults
+  restore                       recreate the data directory from a file of `muster backup`
   import-serf                   convert a Serf agent's configuration to TOML
   import-consul                 convert Consul's service definitions to TOML
 
@@ -70,6 +71,22 @@ Examples:
   musterd rehearse --scenario partition --config /etc/muster/musterd.toml --format json
 
 The options of musterd itself set the configuration to simulate. See musterd(8).
+)";
+}
+
+std::string restore_help() {
+    return R"(Recreate the data directory from a file of `muster backup`, and print what may be lost.
+
+Usage: musterd restore FILE [OPTIONS]
+
+Positionals:
+  file FILE                     the archive
+
+Examples:
+  musterd restore /root/muster.backup
+  musterd restore /root/muster.backup --data-dir /srv/muster
+
+The options of musterd itself select the directory. Stop its agent first. See musterd(8).
 )";
 }
 

@@ -11,6 +11,7 @@ namespace muster {
 
 std::string main_help(const std::vector<Option>& options);
 std::string rehearse_help();
+std::string restore_help();
 std::string import_serf_help();
 std::string import_consul_help();
 

@@ -80,11 +80,13 @@ public:
                       : flags_.version               ? LoadedConfig::Action::Version
                       : flags_.serf_sources          ? LoadedConfig::Action::ImportSerf
                       : !flags_.consul_paths.empty() ? LoadedConfig::Action::ImportConsul
+                      : !flags_.backup_path.empty()  ? LoadedConfig::Action::Restore
                       : flags_.validate              ? LoadedConfig::Action::Validate
                       : flags_.rehearsal             ? LoadedConfig::Action::Rehearse
                                                      : LoadedConfig::Action::Run;
         out_.serf_sources = flags_.serf_sources.value_or(SerfSources{});
         out_.consul_paths = flags_.consul_paths;
+        out_.backup_path = flags_.backup_path;
         const bool is_import = out_.action == LoadedConfig::Action::ImportSerf ||
                                out_.action == LoadedConfig::Action::ImportConsul;
         if (is_import)
@@ -105,6 +107,11 @@ public:
         add_services();
         resolve_lock_access();
         resolve_storage();
+        if (out_.action == LoadedConfig::Action::Restore) {  // the keys may be in the backup
+            if (out_.settings.agent.data_dir.empty() || out_.settings.ephemeral)
+                out_.errors.emplace_back("restore needs a data directory (set --data-dir)");
+            return std::move(out_);
+        }
         load_identity();
         load_keys();
         load_consul_token();

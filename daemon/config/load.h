@@ -20,6 +20,7 @@ struct LoadedConfig {
         Version,
         Help,
         Rehearse,
+        Restore,
         ImportSerf,
         ImportConsul
     };
@@ -27,6 +28,7 @@ struct LoadedConfig {
     RehearseFlags rehearsal;                // for Action::Rehearse
     SerfSources serf_sources;               // for Action::ImportSerf
     std::vector<std::string> consul_paths;  // for Action::ImportConsul
+    std::string backup_path;                // for Action::Restore
     std::string help;
     Settings settings;
     std::vector<std::string> errors;    // each names the origin, the problem and the fix

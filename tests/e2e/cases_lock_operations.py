@@ -29,7 +29,7 @@ def a_stuck_holder_shows_its_age_and_can_be_revoked(run):
     with LockApi(first) as api:
         tokens = [api.until("held", "lock-hold", Name="pool", ID=i, Limit=2, Ttl=60 * 10**9)["Token"] for i in (1, 2)]
         expect(voter, "revoke pool", 1, "2 holders")
-        check(voter.json("revoke", "pool", "--token", tokens[1])["revoked"], "the revocation")
+        check(voter.json("revoke", "pool", "--token", tokens[1], "--no-wait")["revoked"], "the revocation")
         check_equal([each["revoked"] for each in wait_for_lock(voter, "pool", [first, first])], [False, True],
                     "revoked")
         expect(second, "lock pool --limit 2 --no-wait -- true", 4, "is busy")
@@ -38,6 +38,21 @@ def a_stuck_holder_shows_its_age_and_can_be_revoked(run):
 
     expect(first, "lock reboot --keep -- true", 0)
     expect(voter, "revoke reboot", 1, "muster unlock")
+
+
+@case(needs="muster", budget=120)
+def a_revocation_is_repeated_after_the_leader_has_forgotten_it(run):
+    (voter,), first, second = start_cluster(run, 1)
+    with LockApi(first) as api:
+        hold = api.acquire("db", 1, ttl=20)
+        revoke = Background.muster(run, second, "revoke", "db")
+        wait_until(lambda: wait_for_lock(voter, "db", [first])[0]["revoked"], TIMEOUT, "the revocation")
+        voter.kill()
+        voter.start(first)
+        wait_until(lambda: api.call("lock-hold", **hold).get("Reason") == "revoked", TIMEOUT, "the second revocation")
+        api.release("db", 1)
+        check_equal(revoke.wait(), 0, "the exit code")
+    check_equal(voter.json("locks")["locks"], [], "the locks after the command has succeeded")
 
 
 @case(needs="muster", budget=240)

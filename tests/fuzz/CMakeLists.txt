@@ -28,6 +28,7 @@ endfunction()
 # One fuzz target for each decoder, and one for the node.
 muster_fuzz(annex annex_fuzz.cpp LIBS muster_locks)
 muster_fuzz(api api_fuzz.cpp LIBS muster_fake_backend)
+muster_fuzz(backup backup_fuzz.cpp LIBS muster_backup)
 muster_fuzz(config config_fuzz.cpp LIBS muster_daemon)
 muster_fuzz(data data_fuzz.cpp LIBS muster_data)
 muster_fuzz(definition definition_fuzz.cpp LIBS muster_daemon muster_registry)

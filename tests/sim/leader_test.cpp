@@ -437,7 +437,7 @@ TEST_CASE("Leader: a recovery from a lost majority replies once it is stored") {
     election.check();
 }
 
-TEST_CASE("Leader: a failing disk disables only its own voter") {
+TEST_CASE("Leader: a failing disk disables only its own voter, until it works again") {
     Sim sim{5, musterds()};
     Election election(sim, 3, 3);
     const HostId leader = election.elect();
@@ -452,6 +452,10 @@ TEST_CASE("Leader: a failing disk disables only its own voter") {
     CHECK(sim.node(leader).election()->write_failed());
     CHECK(election.leader() == other);
     CHECK(sim.sees(other, leader, Status::Alive));  // it is still a member
+    sim.set_disk(leader, {});
+    sim.run_for(6s);
+    sim.kill(other);
+    CHECK(sim.run_until([&] { return election.leader() && election.leader() != other; }, 10s));
     election.check();
 }
 

@@ -287,7 +287,7 @@ TEST_CASE("Member data: an owner with an empty disk replaces a document with a h
     CHECK(value_at(sim, 2, 1) == "new");
 }
 
-TEST_CASE("Member data: members without a document are never asked") {
+TEST_CASE("Member data: members without a document are not asked while the owner is alive") {
     Sim sim{GENERATE(from_range(seeds(3)))};
     sim.start(3);
     sim.block(0, 1, Traffic::Streams);
@@ -374,6 +374,32 @@ TEST_CASE("Member data: a document beyond the cluster's limit is fetched once th
     CHECK(fetches(sim, 0) == 2);
     publish(sim, 1, "a");
     CHECK(value_at(sim, 0, 2) == Bytes(1000, 'b'));
+}
+
+TEST_CASE("Member data: a member without a document supplies that of a failed owner") {
+    Sim sim{GENERATE(from_range(seeds(3))), with_disks()};
+    sim.start(4);
+    publish(sim, 1, "a");
+    sim.kill(1);
+    sim.run_for(30s);
+    sim.restart(0);
+    CHECK(sim.run_until([&] { return value_at(sim, 0, 1) == "a"; }, 10s));
+}
+
+TEST_CASE("Member data: a write just before a leave reaches the other members") {
+    Sim sim{GENERATE(from_range(seeds(3)))};
+    sim.start(GENERATE(std::size_t{2}, std::size_t{15}));
+    publish(sim, 1, "starting");
+    REQUIRE(sim.set_data(1, {{"k", "serving"}}));
+    REQUIRE(sim.set_data(1, {{"k", "stopped"}}));  // this one has to wait for a second
+    sim.leave(1);
+    sim.run_for(10s);
+    for (HostId host = 0; host < sim.size(); ++host) {
+        if (host != 1) {
+            CHECK(value_at(sim, host, 1) == "stopped");
+            CHECK(sim.sees(host, 1, cluster::Status::Left));
+        }
+    }
 }
 
 }  // namespace

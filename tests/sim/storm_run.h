@@ -13,11 +13,21 @@
 namespace muster::sim {
 
 // What a lock storm counts, to show that its checks had something to check.
-inline constexpr std::array lock_count_names = {"grants",      "survived failovers",
-                                                "reclaims",    "adopted tables",
-                                                "kept holds",  "job claims",
-                                                "recoveries",  "adopted mirrors",
-                                                "revocations", "storms with older voters"};
+inline constexpr std::array lock_count_names = {"grants",
+                                                "survived failovers",
+                                                "reclaims",
+                                                "adopted tables",
+                                                "kept holds",
+                                                "job claims",
+                                                "recoveries",
+                                                "adopted mirrors",
+                                                "revocations",
+                                                "storms with older voters",
+                                                "reverted or wiped voters",
+                                                "storms that wipe all voters",
+                                                "reported losses",
+                                                "ms in which a lock was wanted",
+                                                "ms of those in which it was in use"};
 using LockCounts = std::array<std::uint64_t, lock_count_names.size()>;
 
 struct StormReport {

@@ -14,7 +14,11 @@ public:
     enum class Progress : std::uint8_t { None, TornFirstSlot, FirstSlot, Complete };
 
     VoterFile() = default;
-    explicit VoterFile(const HardState& state) { slots_[0] = slots_[1] = encode_slot(state, 1); }
+    explicit VoterFile(const HardState& state) {
+        slots_[0] = slots_[1] = encode_slot(state, 1);
+        if (state.annex())
+            annexes_[0] = annexes_[1] = state.annex()->bytes();
+    }
 
     // Returns the file of `voter` just after the bootstrap that created `record`.
     static VoterFile bootstrapped(const Record& record, const Voter& voter) {
@@ -40,9 +44,12 @@ public:
             first.replace(slot_size / 2, slot_size / 2, slot_size / 2, '\x55');
         if (progress == Progress::Complete)
             second = write.slot;
+        if (progress == Progress::Complete && write.annex)
+            annexes_[1 - write.annex_slot] = write.annex->bytes();
     }
 
     void damage_annex() { annexes_[0] = annexes_[1] = "damaged"; }
+    void damage_annex(std::size_t slot) { annexes_.at(slot) = "damaged"; }
 
     // These return what the voter called `name` would read if it started now.
     LoadedState load(BytesView name) const {

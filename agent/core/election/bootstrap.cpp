@@ -14,6 +14,8 @@ constexpr Duration attempt_timeout = std::chrono::seconds(3);
 constexpr Duration prepare_retry_interval = std::chrono::milliseconds(500);
 constexpr Duration outcome_retry_interval = std::chrono::seconds(1);
 constexpr unsigned max_backoff_doublings = 6;
+constexpr Duration ask_interval = std::chrono::milliseconds(500);
+constexpr std::size_t max_asked_members = 32;  // in each round
 
 std::vector<Bytes> sorted(std::vector<Bytes> names) {
     std::sort(names.begin(), names.end());
@@ -74,6 +76,29 @@ std::vector<Voter> initial_voters(const Config& config, const HardState& state,
     return voters;
 }
 
+// Returns the names of the record's voters if all of them are back with new ids, and this node has
+// the lowest name. None of the old ids can vote any more, so a recovery is safe without an
+// operator.
+std::vector<Bytes> restored_voters(const Config& config, const HardState& state,
+                                   const GossipHints& hints) {
+    if (!state.has_lost_id() || state.prepared)
+        return {};
+    for (const Voter& voter : state.record->voters) {
+        if (voter.name == config.name)
+            continue;
+        const MemberHint* member = hints.find(voter.name);
+        if (voter.name < config.name || member == nullptr || !member->alive ||
+            member->tag.cluster != state.record->cluster || member->tag.id == voter.id) {
+            return {};
+        }
+    }
+    return sorted_names(state.record->voters);
+}
+
+bool may_schedule(const HardState& state) {
+    return !state.prepared && (!state.record || state.has_lost_id());
+}
+
 // Returns a participant with the id that it has until the decision, or null if that is unknown. The
 // plan of a recovery contains new ids, so the old one comes from the record.
 const Voter* current_identity(const HardState& state, const PreparedBootstrap& prepared,
@@ -98,6 +123,8 @@ Result<void> check_prepare(const Config& config, const HardState& state,
         // With the same id, this node could vote twice in one term.
         if (self->id == state.id)
             return Error{"the recovery does not assign it a new id"};
+        if (request.restored && !state.has_lost_id())
+            return Error{"it was not restored from a backup"};
         if (isolated)
             return {};
         return Error{
@@ -134,6 +161,11 @@ bool Bootstrap::matches_attempt(const HardState& state, const Body& body) {
         return is_ours(ack->attempt);
     const auto* query = std::get_if<BootstrapOutcomeRequest>(&body);
     return query != nullptr && is_ours(query->attempt);
+}
+
+bool Bootstrap::is_for_lost_id(const HardState& state, const Body& body) {
+    return state.has_lost_id() &&
+           (std::holds_alternative<BootstrapPrepare>(body) || std::holds_alternative<Cancel>(body));
 }
 
 bool Bootstrap::is_coordinator(const HardState& state) {
@@ -190,25 +222,31 @@ std::string Bootstrap::blocked_reason(const Config& config, const HardState& sta
 
 void Bootstrap::reschedule(TimePoint now, const Config& config, const HardState& state,
                            const GossipHints& hints) {
-    if (!joined_ || initial_voters(config, state, hints).empty()) {
+    const bool is_bootstrap = joined_ && !initial_voters(config, state, hints).empty();
+    ask_at_ = is_bootstrap ? std::min(ask_at_, now + ask_interval) : never;
+    if (!is_bootstrap && (!joined_ || restored_voters(config, state, hints).empty())) {
         complete_since_ = never;
         begin_at_ = never;
         return;
     }
     if (complete_since_ == never)
         complete_since_ = now;
-    begin_at_ = std::max(complete_since_ + bootstrap_delay, not_before_);
+    // The promises of a lost cluster are unknown, so the configured lease stands for them.
+    const std::chrono::milliseconds promise(
+        predecessor_.term == 0 ? 0 : promise_ms(config.timing.lease_ms, config.timing.drift_ppm));
+    begin_at_ =
+        std::max({complete_since_ + bootstrap_delay, complete_since_ + promise, not_before_});
 }
 
 TimePoint Bootstrap::next_deadline(const HardState& state) const {
     TimePoint next = retransmit_at_;
     if (is_coordinator(state))
         next = std::min(next, timeout_at_);
-    return state.prepared || state.record ? next : std::min(next, begin_at_);
+    return may_schedule(state) ? std::min({next, begin_at_, state.record ? never : ask_at_}) : next;
 }
 
 bool Bootstrap::is_due(TimePoint now, const HardState& state) const {
-    return !state.prepared && !state.record && now >= begin_at_;
+    return may_schedule(state) && now >= begin_at_;
 }
 
 bool Bootstrap::timed_out(TimePoint now, const HardState& state) const {
@@ -236,6 +274,42 @@ void Bootstrap::reset() {
 }
 
 // ---- As the coordinator ----
+
+std::vector<Envelope> Bootstrap::ask_members(TimePoint now, const Config& config,
+                                             const GossipHints& hints, Random& random) {
+    if (now < ask_at_)
+        return {};
+    ask_at_ = now + ask_interval;
+    std::vector<Envelope> requests;
+    for (const auto& [name, member] : hints.members())
+        if (member.alive && name != config.name)
+            requests.push_back({no_voter, name, LastTermRequest{}});
+    if (requests.size() > max_asked_members) {
+        random.shuffle(requests);
+        requests.resize(max_asked_members);
+    }
+    return requests;
+}
+
+// A lock's token has 32 bits for the term, so a cluster that began above those could grant none.
+void Bootstrap::on_last_term(const LastTerm& last) {
+    if (last.term > predecessor_.term && last.term < UINT32_MAX - recovery_step)
+        predecessor_ = last;
+}
+
+std::optional<PreparedBootstrap> Bootstrap::plan_scheduled(const Config& config,
+                                                           const HardState& state,
+                                                           const GossipHints& hints,
+                                                           Random& random) {
+    if (!state.record)
+        return plan_bootstrap(config, state, hints, random);
+    Result<PreparedBootstrap> prepared =
+        plan_recovery(config, state, hints, restored_voters(config, state, hints), random);
+    if (!prepared)
+        return std::nullopt;
+    prepared->plan.target = state.record->target;
+    return *std::move(prepared);
+}
 
 std::optional<PreparedBootstrap> Bootstrap::plan_bootstrap(const Config& config,
                                                            const HardState& state,
@@ -299,7 +373,7 @@ Result<PreparedBootstrap> Bootstrap::plan_recovery(const Config& config, const H
 }
 
 std::vector<Envelope> Bootstrap::begin(TimePoint now, const HardState& state) {
-    begin_at_ = never;
+    begin_at_ = ask_at_ = never;
     timeout_at_ = now + attempt_timeout;
     prepared_.clear();
     term_floor_ = 0;
@@ -317,15 +391,15 @@ std::vector<Envelope> Bootstrap::begin(TimePoint now, const HardState& state) {
 std::vector<Envelope> Bootstrap::send_prepares(TimePoint now, const HardState& state) {
     retransmit_at_ = now + prepare_retry_interval;
     const PreparedBootstrap& prepared = *state.prepared;
+    BootstrapPrepare request{prepared.attempt, prepared.recover, prepared.plan};
+    if (prepared.recover && is_scheduled_)
+        request.restored = true;
     std::vector<Envelope> messages;
     for (const Voter& voter : prepared.plan.voters) {
         if (has_prepared(voter.name))
             continue;
-        if (const Voter* current = current_identity(state, prepared, voter)) {
-            messages.push_back(
-                {current->id, voter.name,
-                 BootstrapPrepare{prepared.attempt, prepared.recover, prepared.plan}});
-        }
+        if (const Voter* current = current_identity(state, prepared, voter))
+            messages.push_back({current->id, voter.name, request});
     }
     return messages;
 }
@@ -352,8 +426,11 @@ bool Bootstrap::all_prepared(const Record& plan) const {
 Result<Record> Bootstrap::decide(const PreparedBootstrap& prepared) const {
     if (!prepared.recover || !newest_record_) {
         Record record = prepared.plan;
-        record.key = {term_floor_ + 1, 1};
-        if (term_floor_ > 0)
+        const Term floor = predecessor_.term == 0
+                               ? term_floor_
+                               : std::max(term_floor_, predecessor_.term + replacement_step);
+        record.key = {floor + 1, 1};
+        if (floor > 0)
             record.after_reset = true;
         return record;
     }

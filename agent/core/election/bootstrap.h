@@ -6,6 +6,10 @@
 // five hosts that expect three voters could form two clusters (F2). The coordinator's write of the
 // record is the decision. It may cancel the attempt before that write, but never after it.
 //
+// Voters that have all lost their disks would create a second cluster, unaware of the first one's
+// leases and tokens. The coordinator therefore asks the members for their last term while it waits
+// to begin (F30). Voters that were all restored from backups recover by themselves.
+//
 // This class owns the timers and the coordinator's tally. The prepared attempt is part of the hard
 // state, which this class only reads. Election changes it and enqueues the returned messages.
 #pragma once
@@ -29,6 +33,9 @@ public:
     // A recovered cluster's first term is this far above every term that its voters have seen. Its
     // first write to a resource therefore fences off the old majority, if that is alive (F23).
     static constexpr Term recovery_step = Term{1} << 20U;
+    // A cluster that replaces a lost one begins this far above the last term that the members
+    // report, because they may have missed elections.
+    static constexpr Term replacement_step = 1024;
 
     // Returns true for the message types of this protocol.
     static bool is_bootstrap_message(const Body& body);
@@ -36,6 +43,9 @@ public:
     // or last saw decided. A recovery gives its voters new ids, so the ids in the header depend on
     // who has the decision already. Such messages are matched by attempt instead.
     static bool matches_attempt(const HardState& state, const Body& body);
+    // Returns true if the message is addressed to the id that this node has lost, and concerns a
+    // recovery. The coordinator may know no other.
+    static bool is_for_lost_id(const HardState& state, const Body& body);
     static bool is_coordinator(const HardState& state);
     // Returns a human-readable reason why there is no cluster yet, such as "2 of 3 voters are
     // there". Returns an empty string if there is a cluster, or if no candidate is known.
@@ -46,12 +56,13 @@ public:
 
     // Records that this node has joined its seeds. No bootstrap is scheduled before that.
     void set_joined() { joined_ = true; }
-    // Schedules a bootstrap for when all participants have been present for 3 s, or unschedules it
-    // if one is missing. Call after the hints or the prepared attempt have changed.
+    // Schedules a bootstrap, or the recovery of restored voters, for when all participants have
+    // been present for 3 s, or unschedules it if one is missing. Call after the hints or the
+    // prepared attempt have changed.
     void reschedule(TimePoint now, const Config& config, const HardState& state,
                     const GossipHints& hints);
     TimePoint next_deadline(const HardState& state) const;
-    // Returns true if this node should begin a bootstrap now.
+    // Returns true if this node should begin the scheduled attempt now.
     bool is_due(TimePoint now, const HardState& state) const;
     // Returns true if this node coordinates an attempt that has taken too long.
     bool timed_out(TimePoint now, const HardState& state) const;
@@ -64,6 +75,18 @@ public:
 
     // ---- As the coordinator ----
 
+    // Returns the requests for the members' last term that are due.
+    std::vector<Envelope> ask_members(TimePoint now, const Config& config, const GossipHints& hints,
+                                      Random& random);
+    // Records a member's last term, or this node's own. Call reschedule() afterwards.
+    void on_last_term(const LastTerm& last);
+    // Returns the highest of those. A bootstrap replaces that cluster if its term is not 0.
+    const LastTerm& predecessor() const { return predecessor_; }
+    // Returns the attempt that is due, or nullopt if it is no longer possible.
+    static std::optional<PreparedBootstrap> plan_scheduled(const Config& config,
+                                                           const HardState& state,
+                                                           const GossipHints& hints,
+                                                           Random& random);
     // Returns the attempt for a new cluster, or nullopt if the present candidates form no valid
     // record.
     static std::optional<PreparedBootstrap> plan_bootstrap(const Config& config,
@@ -83,6 +106,8 @@ public:
     // Sets whether a recovery may continue with older rows, or none, if no participant has the
     // newest annex.
     void set_accept_annex_loss(bool accept) { accept_annex_loss_ = accept; }
+    // Sets whether the attempt is one of plan_scheduled(), and not an operator's.
+    void set_scheduled(bool scheduled) { is_scheduled_ = scheduled; }
     bool all_prepared(const Record& plan) const;
     // Returns the record that the attempt results in. REQUIRES: all_prepared(prepared.plan)
     Result<Record> decide(const PreparedBootstrap& prepared) const;
@@ -127,6 +152,7 @@ private:
     TimePoint complete_since_ = never;  // all participants have been present since then
     TimePoint not_before_ = TimePoint::min();
     TimePoint begin_at_ = never;
+    TimePoint ask_at_ = never;
     TimePoint timeout_at_ = never;
     TimePoint retransmit_at_ = never;
     unsigned cancellations_ = 0;
@@ -136,6 +162,8 @@ private:
     std::optional<Record> newest_complete_;  // the newest of those that do not lack their annex
     Bytes outdated_;                         // a participant that cannot store an annex
     bool accept_annex_loss_ = false;
+    bool is_scheduled_ = false;
+    LastTerm predecessor_;
     std::set<Bytes, std::less<>> unacked_;  // participants that have not acknowledged the decision
 };
 

@@ -14,6 +14,9 @@ using Phase = Campaign::Phase;
 
 namespace {
 
+constexpr char unwritable_state_error[] =
+    "the election state could not be written (see `muster doctor` on this host)";
+
 HardState initial_state(const Config& config, const LoadedState& loaded, Random& random) {
     if (loaded.slot)
         return loaded.slot->state;
@@ -28,6 +31,8 @@ HardState initial_state(const Config& config, const LoadedState& loaded, Random&
 bool bypasses_write_queue(const Body& body) {
     return is_annex_transfer(body) || std::holds_alternative<AppendResponse>(body) ||
            std::holds_alternative<LeaderRequest>(body) ||
+           std::holds_alternative<LastTermRequest>(body) ||
+           std::holds_alternative<LastTermResponse>(body) ||
            std::holds_alternative<LeaderResponse>(body);
 }
 
@@ -55,6 +60,11 @@ void log_cluster_conflict(BytesView name, Output& out) {
                                    "reset` on the voters of one cluster)"});
 }
 
+std::string describe_cluster(const LastTerm& last) {
+    return "cluster " + hex16(static_cast<std::uint64_t>(last.cluster)) + " (term " +
+           std::to_string(last.term) + ")";
+}
+
 // Returns true if the message carries an implausibly high term. Adopting a term near the maximum
 // would end all elections. The limit leaves room for recoveries, which add 2^20 each. A node
 // without a record accepts any term, because the cluster may be of any age.
@@ -78,6 +88,7 @@ void Output::clear() {
     release.clear();
     done.clear();
     notices.clear();
+    losses.clear();
     refused = 0;
 }
 
@@ -161,10 +172,18 @@ bool Election::is_for_this_node(const Message& message) const {
     const Header& header = message.header;
     if (Bootstrap::matches_attempt(state(), message.body))
         return true;
-    if (header.to != state().id || header.from == state().id)
+    if (header.from == state().id)
         return false;
-    if (std::holds_alternative<LeaderResponse>(message.body))
+    if (std::holds_alternative<LastTermRequest>(message.body) ||
+        Bootstrap::is_for_lost_id(state(), message.body)) {
         return true;
+    }
+    if (header.to != state().id)
+        return false;
+    if (std::holds_alternative<LeaderResponse>(message.body) ||
+        std::holds_alternative<LastTermResponse>(message.body)) {
+        return true;
+    }
     if (!config_.candidate)
         return false;
     if (Bootstrap::is_bootstrap_message(message.body) || is_annex_transfer(message.body) ||
@@ -214,8 +233,13 @@ void Election::update_clusters(const MemberHint& member, Output& out) {
 void Election::stored(TimePoint now, std::uint64_t ticket, Output& out) {
     catch_up(now, out);
     const bool is_vote = has_unwritten_vote(state(), stored_state());
+    const bool had_failed = write_gate_.failed();
     if (!write_gate_.complete_write(ticket))
         return;
+    if (had_failed) {
+        out.notices.push_back(
+            {Notice::Level::Info, "the election state was written: this agent votes again"});
+    }
     if (is_vote)
         campaign_.allow_for_write(now - write_gate_.write_began());
     mailbox_.send_deferred(state(), out);
@@ -231,12 +255,13 @@ void Election::stored(TimePoint now, std::uint64_t ticket, Output& out) {
 
 void Election::store_failed(TimePoint now, std::uint64_t ticket, Output& out) {
     catch_up(now, out);
-    if (!write_gate_.fail_write(ticket))
+    const bool had_failed = write_gate_.failed();
+    if (!write_gate_.fail_write(now, ticket) || had_failed)
         return;
     mailbox_.drop_deferred();
     out.notices.push_back({Notice::Level::Error,
                            "the election state could not be written: this agent will not vote or "
-                           "lead until musterd is restarted (check the disk)"});
+                           "lead until a retry succeeds (check the disk)"});
     campaign_.reset_election_timer(now, /*long_wait=*/true, random_);
     if (lease_)
         step_down(now, "the election state could not be written", out);
@@ -257,6 +282,7 @@ void Election::persist(TimePoint now, Output& out) {
     if (!write_gate_.busy())
         repair_annex();
     annexes_.set_own(now, state().annex());
+    update_last_term(out);
     if (config_.candidate && !write_gate_.busy() && !write_gate_.failed() &&
         !write_gate_.is_durable(state())) {
         out.write = write_gate_.begin_write(now, state());
@@ -301,12 +327,14 @@ void Election::tick(TimePoint now, Output& out) {
         tick_bootstrap(now, out);
     if (!lease_ && !write_gate_.busy() && !write_gate_.failed() && now >= campaign_.due(ballot_))
         start_pre_vote(now, out);
+    if (now >= write_gate_.repeat_at())
+        out.write = write_gate_.repeat_write(now);
     persist(now, out);
 }
 
 TimePoint Election::next_deadline() const {
     if (write_gate_.failed())
-        return never;
+        return write_gate_.repeat_at();
     if (!lease_) {
         if (write_gate_.busy())
             return never;
@@ -626,10 +654,9 @@ void Election::send_append(TimePoint now, const Voter& peer, std::uint64_t seq, 
     append.seq = seq;
     append.promise_ms = record.requested_promise_ms();
     append.key = record.key;
-    const LeaderLease::Peer* known = lease_->peer(peer.id);
-    if (known == nullptr || known->key != record.key)
+    if (lease_->needs_record(peer.id, now, record))
         append.record = record;
-    else if (known->wants)  // a datagram has no room for both
+    else if (lease_->peer(peer.id)->wants)  // a datagram has no room for both
         append.held = Standbys::encode_held(handover_.held_names(now));
     append.committed = lease_->committed;
     append.answering = lease_->answering(record, state().id, now);
@@ -646,11 +673,17 @@ void Election::handle(TimePoint now, const Message& message, const AppendRespons
     if (message.header.term > lease_->term() && state().record->in_electorate(message.header.from))
         return step_down(now, "a voter is in a higher term", out);
     if (message.header.term == lease_->term()) {
-        lease_->on_response(now, message.header.from, body);
-        if (const Voter* voter = state().record->voter(message.header.from);
-            voter != nullptr && body.stranded) {
-            standbys_.on_report(now, voter->name, *body.stranded);
+        const bool went_back = lease_->on_response(now, message.header.from, body);
+        const Voter* voter = state().record->voter(message.header.from);
+        // A voter with a damaged annex acknowledges no record, and reports that itself.
+        if (voter != nullptr && went_back && body.key != Key{}) {
+            out.losses.push_back(
+                "voter " + voter->name +
+                " has lost changes that it had stored, as if its disk was reverted; the leader "
+                "sent them again (restore a voter only with `musterd restore`)");
         }
+        if (voter != nullptr && body.stranded)
+            standbys_.on_report(now, voter->name, *body.stranded);
         advance(now, out);
     }
 }
@@ -906,8 +939,13 @@ void Election::reschedule_bootstrap(TimePoint now) {
 void Election::tick_bootstrap(TimePoint now, Output& out) {
     if (bootstrap_.timed_out(now, state()))
         cancel_attempt(now, out);
+    if (!state().record && !state().prepared)
+        send_all(bootstrap_.ask_members(now, config_, hints_, random_), out);
     if (bootstrap_.is_due(now, state())) {
-        if (auto prepared = Bootstrap::plan_bootstrap(config_, state(), hints_, random_)) {
+        auto prepared = Bootstrap::plan_scheduled(config_, state(), hints_, random_);
+        if (prepared && (!prepared->recover || is_isolated(now))) {
+            bootstrap_.set_scheduled(true);
+            bootstrap_.set_accept_annex_loss(false);
             begin_attempt(now, std::move(*prepared), out);
         } else {
             bootstrap_.back_off(now, random_);
@@ -979,6 +1017,13 @@ void Election::decide_attempt(TimePoint now, Output& out) {
                    : record.error();
         return cancel_attempt(now, out);
     }
+    // After a reset, the operator knows of the loss.
+    if (!prepared.recover && bootstrap_.predecessor().term != 0 && !state().forsaken) {
+        out.losses.push_back("all voters of " + describe_cluster(bootstrap_.predecessor()) +
+                             " have lost their election state, with its kept holds and jobs; the "
+                             "new voters grant no lock for a minute (give each voter a persistent "
+                             "data directory)");
+    }
     adopt_decision(now, prepared, *record);
     enqueue_all(bootstrap_.announce(now, config_, state(), prepared.plan), out);
 }
@@ -1046,7 +1091,7 @@ Result<void> Election::recover(TimePoint now, const std::vector<Bytes>& names, O
                                bool accept_annex_loss) {
     catch_up(now, out);
     if (write_gate_.failed())
-        return Error{"the election state could not be written: fix the disk and restart musterd"};
+        return Error{unwritable_state_error};
     if (!state().record || state().prepared || write_gate_.busy()) {
         return Error{
             "cannot recover voters: this agent has no stored voter set, or a recovery or write "
@@ -1061,6 +1106,7 @@ Result<void> Election::recover(TimePoint now, const std::vector<Bytes>& names, O
     if (!prepared)
         return prepared.error();
     recovery_error_.reset();
+    bootstrap_.set_scheduled(false);
     bootstrap_.set_accept_annex_loss(accept_annex_loss);
     begin_attempt(now, std::move(*prepared), out);
     persist(now, out);
@@ -1070,7 +1116,7 @@ Result<void> Election::recover(TimePoint now, const std::vector<Bytes>& names, O
 Result<void> Election::reset(TimePoint now, bool force, Output& out) {
     catch_up(now, out);
     if (write_gate_.failed())
-        return Error{"the election state could not be written: fix the disk and restart musterd"};
+        return Error{unwritable_state_error};
     if (!force && lease_)
         return Error{"this agent is the leader; use --force to resign and reset"};
     if (!force && now < ballot_.promise().until) {
@@ -1099,6 +1145,47 @@ void Election::forget_cluster(TimePoint now) {
     bootstrap_.reset();
     lookup_.forget_observed();
     resetting_ = false;
+    reschedule_bootstrap(now);
+}
+
+// ---- The last term ----
+
+void Election::restore_last_term(TimePoint now, const LastTerm& last) {
+    last_term_ = last;
+    if (!state().record)
+        bootstrap_.on_last_term(last);
+    reschedule_bootstrap(now);
+}
+
+// A bootstrap that has heard of the previous cluster begins replacement_step above the last term
+// of some member. Much less than that shows that it has heard nothing.
+void Election::update_last_term(Output& out) {
+    const LastTerm current = lookup_.last_term(config_, state());
+    if (current.term == 0 ||
+        (current.cluster == last_term_.cluster && current.term <= last_term_.term)) {
+        return;
+    }
+    if (last_term_.term != 0 && current.cluster != last_term_.cluster && !state().forsaken &&
+        current.term < last_term_.term + Bootstrap::replacement_step / 2) {
+        out.losses.push_back(describe_cluster(last_term_) + " was replaced by " +
+                             describe_cluster(current) +
+                             ", whose voters did not know of it; its locks, kept holds and jobs "
+                             "are lost, and fencing tokens may have fallen");
+    }
+    last_term_ = current;
+}
+
+void Election::handle(TimePoint /*now*/, const Message& message, const LastTermRequest& /*body*/,
+                      Output& out) {
+    if (last_term_.term != 0)
+        send({message.header.from, message.header.from_name, LastTermResponse{last_term_}}, out);
+}
+
+void Election::handle(TimePoint now, const Message& /*message*/, const LastTermResponse& body,
+                      Output& /*out*/) {
+    if (state().record)
+        return;
+    bootstrap_.on_last_term(body.last);
     reschedule_bootstrap(now);
 }
 

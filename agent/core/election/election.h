@@ -128,6 +128,9 @@ public:
     // Sets whether the operator has drained this node, so that others should lead.
     void set_drained(bool drained) { campaign_.set_drained(drained); }
 
+    // Sets the last_term() of the previous run.
+    void restore_last_term(TimePoint now, const LastTerm& last);
+
     // ---- Accessors ----
 
     LeaderStatus leader(TimePoint now) const;
@@ -147,6 +150,9 @@ public:
     Term inherited_term() const { return inherited_term_; }
     // Returns the highest term that this node has taken part in or knows a leader of.
     Term newest_term() const;
+    // Returns the last leader's cluster and term. The owner saves it, so that a bootstrap can learn
+    // of voters that have all lost their disks.
+    const LastTerm& last_term() const { return last_term_; }
     // Returns the wall clocks of this node and of the voters that have responded within one lease.
     // REQUIRES: lease() is set.
     std::vector<std::uint64_t> wall_clocks(TimePoint now) const;
@@ -170,7 +176,7 @@ public:
     bool writing() const { return write_gate_.busy() || resetting_; }
     // Returns a fingerprint of the state, for the state explorer.
     Bytes digest(TimePoint now) const;
-    // Returns true if a write has failed. The node then takes no part until it is restarted.
+    // Returns true if a write has failed. The node takes no part until a retry succeeds.
     bool write_failed() const { return write_gate_.failed(); }
     // Returns a voter that is not known to be able to store an annex, or null. Leader only.
     const Voter* voter_without_annex_support() const;
@@ -240,6 +246,9 @@ private:
     void cancel_attempt(TimePoint now, Output& out);
     void adopt_decision(TimePoint now, const PreparedBootstrap& prepared, const Record& record);
     void forget_cluster(TimePoint now);
+    void update_last_term(Output& out);
+    void handle(TimePoint now, const Message& message, const LastTermRequest& body, Output& out);
+    void handle(TimePoint now, const Message& message, const LastTermResponse& body, Output& out);
     void handle(TimePoint now, const Message& message, const BootstrapPrepare& body, Output& out);
     void handle(TimePoint now, const Message& message, const BootstrapPrepareResponse& body,
                 Output& out);
@@ -287,6 +296,7 @@ private:
     bool quorum_reachable_ = true;
     std::uint64_t wall_clock_ = 0;
     Term inherited_term_ = 0;
+    LastTerm last_term_;
     Term greatest_foreign_term_ = 0;  // becomes part of the term floor on a reset
 };
 

@@ -12,12 +12,14 @@
 namespace muster::election {
 
 // A request to write `slot` synchronously to both slots of the file, one after the other. The
-// caller then reports `ticket` to the election.
+// caller then reports `ticket` to the election. A write that has failed is repeated unchanged, and
+// the caller should resume it at the step that failed.
 struct Write {
     std::uint64_t ticket = 0;
     std::size_t first = 0;  // the slot to write first: 0 or 1
     Bytes slot;
-    // If set, this must be on disk first, in the given slot of the annex file.
+    // If set, this must be in the given slot of the annex file before `slot` is written, and is
+    // copied to the other slot afterwards.
     AnnexPtr annex = {};
     std::size_t annex_slot = 0;
 };

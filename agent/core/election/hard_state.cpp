@@ -1,6 +1,7 @@
 #include "agent/core/election/hard_state.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "agent/core/election/field_codec.h"
 #include "swim/base/assert.h"
@@ -201,16 +202,33 @@ void choose_annex(BytesView first, BytesView second, LoadedState& loaded) {
     if (!loaded.slot || !loaded.slot->state.lacks_annex())
         return;
     AnnexRef& annex = *loaded.slot->state.record->annex;
-    annex.content = Annex::decode(first, annex.hash);
-    if (!annex.content) {
-        annex.content = Annex::decode(second, annex.hash);
-        loaded.annex_slot = 1;
-    }
+    const AnnexPtr copies[] = {Annex::decode(first, annex.hash), Annex::decode(second, annex.hash)};
+    loaded.annex_slot = copies[0] ? 0 : 1;
+    annex.content = copies[loaded.annex_slot];
+    if (annex.content && !copies[1 - loaded.annex_slot])
+        loaded.in_both_slots = false;
     if (!annex.content) {
         loaded.problem =
             "election.annex is missing or damaged: this agent votes, but cannot lead until it has "
             "fetched a copy from another voter";
     }
+}
+
+// The term itself stays, so that the node accepts the Appends of a leader that has survived.
+HardState restored_state(HardState archived, VoterId id, std::uint64_t age_s) {
+    // This allows for 16 recoveries. The age allows for one election per second.
+    constexpr Term margin = Term{16} << 20U;
+    constexpr std::uint64_t max_age_s = std::uint64_t{10} * 366 * 24 * 3600;
+    HardState state = std::move(archived);
+    state.id = id;
+    state.voted_for = no_voter;
+    state.prepared.reset();
+    state.decided = no_cluster;
+    if (state.record) {
+        state.term_floor =
+            std::max(state.term_floor, state.term + margin + std::min(age_s, max_age_s));
+    }
+    return state;
 }
 
 }  // namespace muster::election

@@ -18,6 +18,13 @@ inline constexpr ClusterId no_cluster{0};
 // A term is also the fencing token within one cluster. 0 means none.
 using Term = std::uint64_t;
 
+// The newest term in which a node knows that a cluster had a leader.
+struct LastTerm {
+    ClusterId cluster = no_cluster;
+    Term term = 0;  // 0 if the node has never learned of a leader
+    bool operator==(const LastTerm&) const = default;
+};
+
 // Orders records: first by the term of the leader that wrote them, then by index.
 struct Key {
     Term term = 0;

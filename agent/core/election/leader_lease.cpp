@@ -56,16 +56,24 @@ void LeaderLease::on_sent(VoterId id, TimePoint now) {
     peer.last_sent_at = now;
 }
 
-void LeaderLease::on_response(TimePoint now, VoterId id, const AppendResponse& response) {
+bool LeaderLease::on_response(TimePoint now, VoterId id, const AppendResponse& response) {
     const auto known = peers_.find(id);
     const Round& round = rounds_[response.seq % rounds_kept];
     if (known == peers_.end() || round.seq != response.seq || response.seq > known->second.sent_seq)
-        return;
+        return false;
     Peer& peer = known->second;
     peer.responded_at = now;
-    peer.key = std::max(peer.key, response.key);
+    // Responses may overtake each other. A lower key is therefore believed only in the response to
+    // an Append that was sent after the higher one had arrived.
+    const bool went_back = response.key < peer.key && response.seq > peer.key_seq;
+    if (went_back || (response.key > peer.key && response.seq >= peer.reverted_seq)) {
+        peer.key = response.key;
+        peer.key_seq = seq_;
+    }
+    if (went_back)
+        peer.reverted_seq = response.seq;
     if (response.seq < peer.acked_seq)
-        return;
+        return went_back;
     peer.acked_seq = response.seq;
     peer.ready = response.ready;
     peer.wants = response.wants;
@@ -79,6 +87,7 @@ void LeaderLease::on_response(TimePoint now, VoterId id, const AppendResponse& r
         peer.sent = round.sent;
         peer.lease_ms = round.lease_ms;
     }
+    return went_back;
 }
 
 TimePoint LeaderLease::end_for_set(const std::vector<Voter>& set, const Record& record,
@@ -122,6 +131,14 @@ bool LeaderLease::responded_within(VoterId id, TimePoint now, Duration within) c
     const Peer* known = peer(id);
     return known != nullptr && known->responded_at != TimePoint::min() &&
            now - known->responded_at <= within;
+}
+
+// A peer whose disk went back to before its first record ignores an Append without one.
+bool LeaderLease::needs_record(VoterId id, TimePoint now, const Record& record) const {
+    const Peer* known = peer(id);
+    return known == nullptr || known->key != record.key ||
+           (known->acked_seq < known->sent_seq &&
+            !responded_within(id, now, milliseconds(record.counted_lease_ms())));
 }
 
 std::vector<VoterId> LeaderLease::answering(const Record& record, VoterId self,

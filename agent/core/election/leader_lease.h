@@ -38,7 +38,9 @@ public:
         TimePoint last_sent_at = TimePoint::min();  // when that was sent
         TimePoint responded_at = TimePoint::min();  // its last response, with or without a promise
         TimePoint steady_since = never;             // it has responded to every Append since then
-        Key key;  // the newest record it has acknowledged in this term
+        Key key;                         // the record on its disk, as acknowledged in this term
+        std::uint64_t key_seq = 0;       // the latest round when that acknowledgement arrived
+        std::uint64_t reverted_seq = 0;  // responses to earlier Appends describe a lost disk
         bool ready = false;
         bool wants = false;
         bool departing = false;
@@ -64,8 +66,9 @@ public:
     // Records that the current round was sent to this peer. If too many peers are known, evicts the
     // one that was last sent to longest ago, which is typically a host that has been replaced.
     void on_sent(VoterId id, TimePoint now);
-    // Records a response. REQUIRES: it belongs to this term.
-    void on_response(TimePoint now, VoterId id, const AppendResponse& response);
+    // Records a response. Returns true if it shows that the peer's disk has lost a record that it
+    // had acknowledged (F29). REQUIRES: it belongs to this term.
+    bool on_response(TimePoint now, VoterId id, const AppendResponse& response);
     TimePoint last_round() const { return last_round_; }
 
     // ---- Lease and commit ----
@@ -85,6 +88,8 @@ public:
     const Peer* peer(VoterId id) const;
     // Returns true if the peer has responded within the given duration.
     bool responded_within(VoterId id, TimePoint now, Duration within) const;
+    // Returns true if the next Append to this peer must carry the record.
+    bool needs_record(VoterId id, TimePoint now, const Record& record) const;
     // Returns the voters that currently respond to renewals, including `self`.
     std::vector<VoterId> answering(const Record& record, VoterId self, TimePoint now) const;
 

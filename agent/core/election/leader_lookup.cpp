@@ -330,4 +330,11 @@ Term LeaderLookup::newest_leader_term(const Config& config, const HardState& sta
     return own == nullptr ? observed_term : std::max(observed_term, own->term);
 }
 
+LastTerm LeaderLookup::last_term(const Config& config, const HardState& state) const {
+    if (state.record)
+        return {state.record->cluster, newest_leader_term(config, state)};
+    const KnownLeader* own = find_own(config, state);
+    return own == nullptr ? LastTerm{} : LastTerm{own->cluster, own->term};
+}
+
 }  // namespace muster::election

@@ -85,6 +85,8 @@ public:
                                const GossipHints& hints, LeaderStatus& status) const;
     // Returns the highest term of this node's cluster that is known to have had a leader, or 0.
     Term newest_leader_term(const Config& config, const HardState& state) const;
+    // Returns that term together with the cluster.
+    LastTerm last_term(const Config& config, const HardState& state) const;
 
 private:
     static constexpr std::size_t max_clusters = 8;

@@ -107,6 +107,11 @@ void describe_bootstrap_and_query(Fields& field, M& body) {
     if constexpr (is<M, BootstrapPrepare>) {
         field("recover", body.recover);
         field("plan", body.plan);
+        field("restored", body.restored);
+    }
+    if constexpr (is<M, LastTermResponse>) {
+        field("last_cluster", body.last.cluster);
+        field("last_term", body.last.term);
     }
     if constexpr (is<M, BootstrapPrepareResponse>) {
         field("locked", body.prepared);
@@ -179,6 +184,8 @@ constexpr std::array kind_names = {
     "LeaderResponse",
     "AnnexRequest",
     "AnnexPage",
+    "LastTermRequest",
+    "LastTermResponse",
 };
 static_assert(std::variant_size_v<Body> == kind_names.size());
 

@@ -92,6 +92,8 @@ struct BootstrapPrepare {
     ClusterId attempt = no_cluster;
     bool recover = false;
     Record plan;
+    // Set in a recovery that no operator has requested. Every participant must have lost its id.
+    std::optional<bool> restored = {};
 };
 struct BootstrapPrepareResponse {
     static constexpr std::uint8_t kind = 10;
@@ -158,11 +160,21 @@ struct AnnexPage {
     std::uint32_t total = 0;
     Data data;
 };
+// Asks any member for the last leader that it knew of, before a bootstrap. It has no recipient id.
+struct LastTermRequest {
+    static constexpr std::uint8_t kind = 19;
+};
+// Sent only by a member that has known a leader.
+struct LastTermResponse {
+    static constexpr std::uint8_t kind = 20;
+    LastTerm last;
+};
 
-using Body = std::variant<PreVote, PreVoteResponse, Vote, VoteResponse, Append, AppendResponse,
-                          Release, TransferNow, BootstrapPrepare, BootstrapPrepareResponse,
-                          BootstrapCommit, BootstrapCommitResponse, Cancel, BootstrapOutcomeRequest,
-                          LeaderRequest, LeaderResponse, AnnexRequest, AnnexPage>;
+using Body =
+    std::variant<PreVote, PreVoteResponse, Vote, VoteResponse, Append, AppendResponse, Release,
+                 TransferNow, BootstrapPrepare, BootstrapPrepareResponse, BootstrapCommit,
+                 BootstrapCommitResponse, Cancel, BootstrapOutcomeRequest, LeaderRequest,
+                 LeaderResponse, AnnexRequest, AnnexPage, LastTermRequest, LastTermResponse>;
 
 struct Header {
     ClusterId cluster = no_cluster;

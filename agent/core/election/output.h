@@ -5,6 +5,7 @@
 #pragma once
 
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "agent/core/election/event.h"
@@ -39,6 +40,7 @@ struct Output {
     std::vector<HolderId> release;  // holders that must stop, and then be reported as released()
     std::vector<RequestDone> done;
     std::vector<Notice> notices;
+    std::vector<std::string> losses;  // of stored data; the operator must acknowledge each
     // Number of messages that were malformed, stale or meant for another voter.
     unsigned refused = 0;
 

@@ -65,7 +65,7 @@ struct Record {
     // They belong to agent/features/locks or to a newer version, and are passed on unchanged.
     Bytes extension;
     std::uint8_t extension_entries = 0;
-    // Set if one of the first voters had been reset out of an earlier cluster.
+    // Set if the cluster replaces an earlier one, whose voters were reset or lost.
     std::optional<bool> after_reset;
     std::optional<AnnexRef> annex;
 

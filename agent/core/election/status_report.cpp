@@ -103,6 +103,11 @@ LeaderStatus leader_status(const StatusContext& context) {
     } else {
         context.lookup.fill_non_voter_status(context.now, context.config, state, context.hints,
                                              status);
+        if (state.has_lost_id() && !status.leader) {
+            status.reason =
+                "this host has a new voter id, and waits for a leader or for all other voters to "
+                "be restored (if some cannot be, see `muster voters recover --help`)";
+        }
     }
     return status;
 }

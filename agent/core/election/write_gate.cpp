@@ -1,5 +1,6 @@
 #include "agent/core/election/write_gate.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "swim/base/assert.h"
@@ -9,6 +10,8 @@ namespace muster::election {
 namespace {
 
 constexpr std::size_t max_queued_messages = 64;
+constexpr Duration min_repeat_delay = std::chrono::milliseconds(100);
+constexpr Duration max_repeat_delay = std::chrono::seconds(5);
 
 }  // namespace
 
@@ -36,11 +39,25 @@ Write WriteGate::begin_write(TimePoint now, const HardState& state) {
     in_flight_ = state;
     ++counter_;
     write_began_ = now;
-    Write write{counter_, in_both_slots_ ? 0 : stale_slot_, encode_slot(state, counter_)};
     const AnnexPtr annex = state.annex();
-    if (annex && (!stored_.annex() || stored_.annex()->hash() != annex->hash())) {
+    writes_annex_ =
+        annex && (!in_both_slots_ || !stored_.annex() || stored_.annex()->hash() != annex->hash());
+    if (writes_annex_)
         annex_slot_ = 1 - annex_slot_;  // a crash must leave the stored state its annex
-        write.annex = annex;
+    return make_write();
+}
+
+Write WriteGate::repeat_write(TimePoint now) {
+    MUSTER_ASSERT(!busy() && failed_);
+    in_flight_ = std::exchange(unwritten_, std::nullopt);
+    write_began_ = now;
+    return make_write();
+}
+
+Write WriteGate::make_write() const {
+    Write write{counter_, in_both_slots_ ? 0 : stale_slot_, encode_slot(*in_flight_, counter_)};
+    if (writes_annex_) {
+        write.annex = in_flight_->annex();
         write.annex_slot = annex_slot_;
     }
     return write;
@@ -52,13 +69,16 @@ bool WriteGate::complete_write(std::uint64_t ticket) {
     stored_ = std::move(*in_flight_);
     in_flight_.reset();
     in_both_slots_ = true;
+    failed_ = false;
     return true;
 }
 
-bool WriteGate::fail_write(std::uint64_t ticket) {
+bool WriteGate::fail_write(TimePoint now, std::uint64_t ticket) {
     if (!busy() || ticket != counter_)
         return false;
-    in_flight_.reset();
+    unwritten_ = std::exchange(in_flight_, std::nullopt);
+    repeat_delay_ = failed_ ? std::min(2 * repeat_delay_, max_repeat_delay) : min_repeat_delay;
+    repeat_at_ = now + repeat_delay_;
     failed_ = true;
     queued_.clear();
     return true;

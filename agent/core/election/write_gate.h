@@ -1,8 +1,9 @@
 // WriteGate tracks which hard state is on disk and which is being written. One write runs at a
 // time. Incoming messages that could change the hard state are queued here until it completes.
 //
-// A failed write is never retried, because the kernel may have dropped the dirty page and a second
-// fsync would then report success. After a failure nothing is written until the process restarts.
+// A failed write is repeated with a backoff, and nothing else is written until it succeeds. That is
+// safe because each attempt writes all of its bytes again. A second fsync alone would not be: the
+// kernel may have dropped the dirty page, and would report success.
 #pragma once
 
 #include <cstddef>
@@ -25,6 +26,7 @@ public:
     explicit WriteGate(const LoadedState& loaded);
 
     bool busy() const { return in_flight_.has_value(); }
+    // Returns true from the failure of a write until it has been repeated successfully.
     bool failed() const { return failed_; }
     bool annex_reserved() const { return annex_reserved_; }
     // Returns true if the current write has been running for 10 s or more.
@@ -33,7 +35,7 @@ public:
     const HardState& stored() const { return stored_; }
     // Returns true if both slots contain `state` and no write is running.
     bool is_durable(const HardState& state) const {
-        return in_both_slots_ && !busy() && stored_ == state;
+        return in_both_slots_ && !busy() && !failed_ && stored_ == state;
     }
 
     // Returns true if a promise of this length may be sent in `term` without waiting for a write.
@@ -45,10 +47,14 @@ public:
 
     // Returns the write that the caller must perform. REQUIRES: !busy() && !failed()
     Write begin_write(TimePoint now, const HardState& state);
+    // Returns when to call repeat_write(), or `never`.
+    TimePoint repeat_at() const { return failed_ && !busy() ? repeat_at_ : never; }
+    // Returns the failed write again. REQUIRES: failed() && !busy()
+    Write repeat_write(TimePoint now);
     // These record the outcome of the current write. They return false, and do nothing, if `ticket`
     // belongs to another write. A failure also drops the queued messages.
     bool complete_write(std::uint64_t ticket);
-    bool fail_write(std::uint64_t ticket);
+    bool fail_write(TimePoint now, std::uint64_t ticket);
 
     // Queues an incoming message. Drops the oldest one if the queue is full. An Append with a
     // complete record replaces the earlier ones of its term, so that a slow disk skips the records
@@ -63,14 +69,20 @@ public:
     void digest_queue(Digest& digest) const;
 
 private:
+    Write make_write() const;
+
     HardState stored_;
     std::optional<HardState> in_flight_;
-    std::uint64_t counter_;   // of the last write that was begun; also its ticket
-    std::size_t stale_slot_;  // the slot that was older or damaged at startup
-    bool in_both_slots_;      // both slots contain `stored_`
+    std::optional<HardState> unwritten_;  // of the failed write, until that is repeated
+    std::uint64_t counter_;               // of the last write that was begun; also its ticket
+    std::size_t stale_slot_;              // the slot that was older or damaged at startup
+    bool in_both_slots_;                  // both slots contain `stored_`
     std::size_t annex_slot_;  // the slot of the annex file that was loaded or last written
     bool annex_reserved_;
+    bool writes_annex_ = false;  // the latest write includes the annex
     bool failed_ = false;
+    Duration repeat_delay_{};
+    TimePoint repeat_at_ = never;
     TimePoint write_began_ = never;
     std::deque<Message> queued_;
 };

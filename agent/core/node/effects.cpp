@@ -19,6 +19,7 @@ void Effects::clear() {
     static_cast<FeatureEffects&>(*this) = {};
     done.clear();
     notices.clear();
+    losses.clear();
     resolve_seeds = false;
     snapshot_dirty = false;
     snapshot_can_wait = false;

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "agent/core/cluster/membership/events.h"
@@ -38,10 +39,11 @@ struct [[nodiscard]] Effects : FeatureEffects {
     std::uint64_t missed_events = 0;  // at least this many user events will never be delivered
     std::vector<RequestDone> done;
     std::vector<Notice> notices;
-    bool resolve_seeds = false;      // resolve the seeds, then call Node::seeds_resolved()
-    bool snapshot_dirty = false;     // Node::take_snapshot() has changes to save
-    bool snapshot_can_wait = false;  // those changes are routine (see SnapshotTracker::can_wait())
-    bool left = false;               // the graceful leave is complete, so the process may exit
+    std::vector<std::string> losses;  // of the voters' stored data; report each to the operator
+    bool resolve_seeds = false;       // resolve the seeds, then call Node::seeds_resolved()
+    bool snapshot_dirty = false;      // Node::take_snapshot() has changes to save
+    bool snapshot_can_wait = false;   // those changes are routine (see SnapshotTracker::can_wait())
+    bool left = false;                // the graceful leave is complete, so the process may exit
     bool name_lost = false;  // a majority gives our name to another host; exit without leaving
 
     void clear();

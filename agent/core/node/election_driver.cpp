@@ -105,6 +105,7 @@ void ElectionDriver::start(TimePoint now, Effects& effects) {
 void ElectionDriver::create_election(TimePoint now, Effects& effects) {
     election_ = std::make_unique<Election>(setup_->config, setup_->loaded, now, random_.split());
     election_->set_wall_clock(wall_);
+    election_->restore_last_term(now, saved_term_);
     if (!setup_->loaded.problem.empty())
         effects.notices.push_back({Notice::Level::Error, setup_->loaded.problem});
     election_->start(now, out_);
@@ -275,6 +276,7 @@ void ElectionDriver::flush(TimePoint now, Effects& effects) {
     for (const RequestDone& done : out_.done)
         requests_.on_done(done);
     effects.notices.insert(effects.notices.end(), out_.notices.begin(), out_.notices.end());
+    effects.losses.insert(effects.losses.end(), out_.losses.begin(), out_.losses.end());
     out_.clear();
     report_new_leader(now, effects);
     requests_.poll(now, *election_, effects.leader_replies);
@@ -410,6 +412,10 @@ LeaderStatus ElectionDriver::leader(TimePoint now) const {
     off.mode = Mode::Off;
     off.reason = "leader election is disabled on this agent (mode = \"off\")";
     return off;
+}
+
+election::LastTerm ElectionDriver::last_term() const {
+    return election_ ? election_->last_term() : saved_term_;
 }
 
 bool ElectionDriver::may_use_voters() const {

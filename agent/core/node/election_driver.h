@@ -55,6 +55,8 @@ public:
 
     // ---- inputs ----
 
+    // Sets the last_term() of the previous run. Call before start().
+    void restore(const election::LastTerm& last) { saved_term_ = last; }
     void start(TimePoint now, Effects& effects);
     // Handles an election message. Returns false if `message` is of another type.
     bool receive(TimePoint now, const swim::UserMessage& message, Effects& effects);
@@ -100,6 +102,8 @@ public:
     // ---- accessors ----
 
     election::LeaderStatus leader(TimePoint now) const;
+    // See Election::last_term().
+    election::LastTerm last_term() const;
     // Returns false if this agent is configured to ignore voters.
     bool may_use_voters() const;
     // Returns null if no election has been created.
@@ -141,6 +145,7 @@ private:
     TimePoint leave_deadline_ = never;
     bool for_good_ = false;
     std::uint64_t wall_ = 0;
+    election::LastTerm saved_term_;
     // The cluster and term of the last NewLeader event.
     election::ClusterId reported_cluster_ = election::no_cluster;
     election::Term reported_term_ = 0;

@@ -59,6 +59,8 @@ public:
     virtual void on_tags_changed(TimePoint) {}
     // Returns true if the feature has just changed its tags, so that the node announces them.
     virtual bool update_tags(TimePoint) { return false; }
+    // Called before the last update_tags() of a leave, which must not hold back any change.
+    virtual void on_leaving() {}
     // Adds the feature's tags, as far as they fit.
     virtual void add_tags(cluster::Tags&, const Fits&) const {}
 

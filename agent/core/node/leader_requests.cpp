@@ -30,7 +30,8 @@ constexpr Duration annex_timeout = std::chrono::seconds(8);
 constexpr std::size_t max_held_off_names = 256;
 
 constexpr char write_failed_error[] =
-    "the election state could not be written (see `muster doctor` on this host)";
+    "the election state could not be written, and the change takes effect if a retry "
+    "succeeds (see `muster doctor` on this host)";
 constexpr char not_fenced_error[] =
     "leadership is not fenced: no voters are configured (start musterd with --voter and --expect "
     "on some hosts, or use --unfenced to accept that two leaders are possible)";

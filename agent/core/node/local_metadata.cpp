@@ -64,6 +64,13 @@ bool LocalMetadata::announce_due(TimePoint now, Effects& effects) {
     return true;
 }
 
+void LocalMetadata::stop_announcing(TimePoint now, Effects& effects) {
+    for (const auto& feature : features_.all())
+        feature->on_leaving();
+    announce_due(now, effects);
+    has_left_ = true;
+}
+
 bool LocalMetadata::set_muster_tag(TimePoint now, Bytes muster_tag, Effects& effects) {
     muster_tag_deferred_ = muster_tag != muster_tag_ && now < quiet_period_.end();
     if (muster_tag == muster_tag_ || muster_tag_deferred_)

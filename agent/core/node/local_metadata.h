@@ -47,9 +47,9 @@ public:
     // draining() changed.
     bool set_drain(TimePoint now, RequestId request, std::optional<TimePoint> until,
                    Effects& effects);
-    // Stops broadcasting changes because the node is leaving. Later changes are still saved in
-    // the snapshot, for the next run.
-    void stop_announcing() { has_left_ = true; }
+    // Announces what the features have held back, and then stops broadcasting changes because the
+    // node is leaving. Later changes are still saved in the snapshot, for the next run.
+    void stop_announcing(TimePoint now, Effects& effects);
 
     // Completes the request that waits for this broadcast. Returns false if there is none.
     bool on_broadcast_finished(std::uint64_t ticket, Effects& effects);

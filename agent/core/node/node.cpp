@@ -498,6 +498,7 @@ void Node::Impl::restore_snapshot(TimePoint now, Effects& effects) {
         return;
     if (snapshot.name != config.swim.name && !snapshot.left)
         joins.retire_previous_name(now, snapshot, effects.wire);
+    election.restore(snapshot.last_term);
     if (snapshot.coordinate)
         coordinates.restore(*snapshot.coordinate);
     missing.restore(now, snapshot.failures_settled_before);
@@ -522,8 +523,8 @@ void Node::Impl::restore_snapshot(TimePoint now, Effects& effects) {
 }
 
 SnapshotTracker::Counters Node::Impl::snapshot_counters() const {
-    return {cluster.clocks(), swim.self().incarnation, cluster.events_revision(),
-            cluster.missed_events(), cluster.min_event_time()};
+    return {cluster.clocks(),        swim.self().incarnation,  cluster.events_revision(),
+            cluster.missed_events(), cluster.min_event_time(), election.last_term()};
 }
 
 // ---- limits and counts ----
@@ -685,7 +686,7 @@ Effects Node::seeds_resolved(TimePoint now, std::span<const Endpoint> seeds, boo
 Effects Node::leave(TimePoint now, RequestId request, bool for_good) {
     return impl_->run(now, [&](Effects& effects) {
         const bool repeated = std::exchange(impl_->has_left, true);
-        impl_->metadata.stop_announcing();
+        impl_->metadata.stop_announcing(now, effects);
         impl_->snapshot_tracker.mark_self_dirty();
         if (impl_->leave_request) {
             cluster::finish(request, cluster::leave_in_progress, effects.done);
@@ -829,6 +830,7 @@ SnapshotDelta Node::take_snapshot(TimePoint /*now*/, bool full) {
     delta.state.seeds = impl_->joins.guard().save();
     for (const auto& feature : impl_->features.all())
         feature->save(delta.state);
+    delta.state.last_term = impl_->election.last_term();
     // A host that boots before its tunnel advertises another address, which no member has learned.
     if (impl_->address_at_peers)
         delta.state.advertise = *impl_->address_at_peers;

@@ -22,6 +22,7 @@
 #include "agent/core/cluster/messaging.h"
 #include "agent/core/cluster/snapshot.h"
 #include "agent/core/cluster/tags/tags.h"
+#include "agent/core/election/ids.h"
 #include "agent/core/node/features.h"
 #include "swim/base/bytes.h"
 #include "swim/base/endpoint.h"
@@ -41,6 +42,7 @@ struct Snapshot : FeatureSnapshot {
     // journal and are not stored with the snapshot.
     std::vector<cluster::IncomingEvent> delivered_events;
     std::optional<cluster::Coordinate> coordinate;
+    election::LastTerm last_term = {};
     cluster::Tags live_tags;
     Bytes seeds = {};  // see JoinGuard::save(); empty if an older version wrote the snapshot
     // Opaque records of the node's owner. In a delta, nullopt keeps the stored ones.

@@ -8,6 +8,7 @@
 #include <functional>
 #include <set>
 
+#include "agent/core/election/ids.h"
 #include "agent/core/node/snapshot.h"
 
 namespace muster {
@@ -21,6 +22,7 @@ public:
         std::uint64_t events_revision = 0;
         std::uint64_t missed_events = 0;
         cluster::LamportTime min_event_time = 0;
+        election::LastTerm last_term = {};
         bool operator==(const Counters&) const = default;
     };
 

@@ -22,16 +22,20 @@ constexpr Duration relay_pause = std::chrono::seconds(30);
 
 }  // namespace
 
-void Fetcher::set_peer(TimePoint now, const Bytes& name, Presence presence) {
+void Fetcher::set_peer(TimePoint now, const Bytes& name, Presence presence, bool publishes) {
     if (presence == Presence::Absent) {
         peers_.erase(name);
         return;
     }
+    if (peers_.empty())
+        for (auto& [id, wanted] : wanted_)
+            expedite(now, wanted);  // their backoff grew while no member could be asked
     Peer& peer = peers_[name];
-    if (std::exchange(peer.presence, presence) >= presence)
+    const bool began_publishing = !std::exchange(peer.publishes, publishes) && publishes;
+    if (std::exchange(peer.presence, presence) >= presence && !began_publishing)
         return;
     // The member has joined or refuted a suspicion, so earlier failures no longer count.
-    peer = Peer{.presence = presence};
+    peer = Peer{.presence = presence, .publishes = publishes};
     for (const Part part : all_parts) {
         if (const auto found = wanted_.find({part, name}); found != wanted_.end()) {
             found->second = Wanted{.since = now};
@@ -62,7 +66,10 @@ std::optional<Fetch> Fetcher::next(TimePoint now) {
     if (now < next_deadline())
         return std::nullopt;
     const std::vector<const SectionId*> due = collect_due(now);
-    const Bytes* relay = due.empty() ? nullptr : choose_relay(now);
+    const bool for_absent_owner = std::any_of(due.begin(), due.end(), [this](const SectionId* id) {
+        return !peers_.contains(id->second);
+    });
+    const Bytes* relay = due.empty() ? nullptr : choose_relay(now, for_absent_owner);
     std::vector<SectionId> batch;
     for (const SectionId* id : due) {
         const auto owner = peers_.find(id->second);
@@ -103,12 +110,12 @@ std::vector<const SectionId*> Fetcher::collect_due(TimePoint now) {
 
 // Returns a random member to ask for the documents of others, or null. Half of the choices are
 // among the members that have answered, because few have after a start.
-const Bytes* Fetcher::choose_relay(TimePoint now) {
+const Bytes* Fetcher::choose_relay(TimePoint now, bool for_absent_owner) {
     std::vector<const Bytes*> usable;
     std::vector<const Bytes*> proven;
     for (const auto& [name, peer] : peers_) {
         if (peer.presence != Presence::Alive || now < peer.avoid_until ||
-            (peer.is_slow() && is_asking_slow_peer_)) {
+            (!peer.publishes && !for_absent_owner) || (peer.is_slow() && is_asking_slow_peer_)) {
             continue;
         }
         usable.push_back(&name);
@@ -124,6 +131,8 @@ bool Fetcher::is_relay_turn(const SectionId& id, const Peer& relay, std::size_t 
     const Wanted& wanted = wanted_.at(id);
     if (owner == peers_.end())
         return true;
+    if (!relay.publishes)
+        return false;
     if (relay.is_slow() && !owner->second.is_slow() && wanted.misses < misses_before_slow_relay)
         return false;
     if (!owner->second.error.empty())

@@ -34,9 +34,10 @@ public:
     explicit Fetcher(Random random) : random_(random) {}
 
     void set_member_count(std::size_t count) { member_count_ = count; }
-    // Records whether another member can be asked. It is Absent unless it is live and announces a
-    // document, because only that shows that it understands the request.
-    void set_peer(TimePoint now, const Bytes& name, Presence presence);
+    // Records whether another member can be asked. It is Absent unless it is a live musterd. Only a
+    // member that `publishes` a document is known to understand the request, so the others are
+    // asked only for the sections of absent owners.
+    void set_peer(TimePoint now, const Bytes& name, Presence presence, bool publishes = true);
     // Schedules a request for a section, or ends its backoff.
     void want(TimePoint now, const SectionId& id);
     void cancel(const SectionId& id) { wanted_.erase(id); }
@@ -57,6 +58,7 @@ public:
 private:
     struct Peer {
         Presence presence = Presence::Absent;
+        bool publishes = true;
         Duration timeout = min_fetch_timeout;
         bool has_answered = false;
         std::string error = {};
@@ -74,7 +76,7 @@ private:
 
     void expedite(TimePoint now, Wanted& wanted);
     std::vector<const SectionId*> collect_due(TimePoint now);
-    const Bytes* choose_relay(TimePoint now);
+    const Bytes* choose_relay(TimePoint now, bool for_absent_owner);
     bool is_relay_turn(const SectionId& id, const Peer& relay, std::size_t due) const;
     Fetch start(TimePoint now, const Bytes& peer, std::vector<SectionId> sections);
     void finish(TimePoint now, const Fetch& fetch, const std::string& error);

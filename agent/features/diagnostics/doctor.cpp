@@ -439,9 +439,12 @@ void check_disk(const Facts& facts, Report& out) {
                  check + "; until a write succeeds, a restart loses the unsaved state"});
     }
     if (!facts.vote_error.empty()) {
-        out.warn(Rank::Disk, facts.vote_error + ": this agent does not vote until it is restarted");
-        out.add({"this agent does not vote", facts.vote_error,
-                 check + ", then restart musterd; until then it does not count toward the quorum"});
+        out.warn(Rank::Disk,
+                 facts.vote_error + ": this agent does not vote until a write succeeds");
+        out.add(
+            {"this agent does not vote", facts.vote_error,
+             check +
+                 "; it retries a failed write, but needs a restart if it could not open the file"});
     }
     if (facts.vote_write_age >= stalled_vote_write) {
         out.add({"this agent cannot store its votes",

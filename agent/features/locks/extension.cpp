@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "agent/core/election/bootstrap.h"
+#include "agent/features/locks/jobs.h"
 #include "agent/features/locks/tuple_codec.h"
 #include "swim/base/hash.h"
 
@@ -57,6 +58,80 @@ enum class RowKind : std::uint8_t { Job = 1, KeptHold = 2 };
 constexpr std::size_t longest_row = 40 + max_name_size + election::max_name;
 static_assert(longest_row <= election::max_row_size &&
               (max_jobs + max_kept) * (longest_row + 1) < election::max_annex_size);
+
+// The value of "J" is a list of [name] or [name, member, claimant]. Older leaders pass it on but do
+// not update it, so a member counts only for its own claim.
+struct JobLabel {
+    Bytes name;
+    Bytes member = {};
+    std::uint32_t claimant = 0;
+};
+
+Bytes encode_labels(const std::vector<JobLabel>& labels) {
+    Bytes out;
+    swim::write_string("J", out);
+    swim::write_array(labels.size(), out);
+    for (const JobLabel& label : labels)
+        if (label.member.empty())
+            encode_tuple(out, label.name);
+        else
+            encode_tuple(out, label.name, label.member, label.claimant);
+    return out;
+}
+
+// Adds as many names as fit, the latest claims first, and then as many members. The room of all
+// --once keys stays free, so that no version refuses one because of the names.
+void add_labels(const std::vector<Job>& jobs, election::Record& record) {
+    election::Record filled = record;
+    filled.once.resize(election::max_once, {UINT64_MAX, UINT32_MAX});
+    const std::size_t used = election::greatest_size(filled);
+    std::vector<JobLabel> labels;
+    const auto fits = [&] { return used + encode_labels(labels).size() <= max_record_bytes; };
+    std::vector<const Job*> named;
+    for (auto job = jobs.rbegin(); job != jobs.rend(); ++job) {
+        labels.push_back({job->name});
+        if (!job->name.empty() && fits())
+            named.push_back(&*job);
+        else
+            labels.pop_back();
+    }
+    for (std::size_t i = 0; i < named.size(); ++i) {
+        labels[i] = {named[i]->name, named[i]->member, named[i]->claimant};
+        if (!fits())
+            labels[i].member.clear();
+    }
+    if (!labels.empty()) {
+        record.extension += encode_labels(labels);
+        ++record.extension_entries;
+    }
+}
+
+void read_labels(BytesView encoded, std::vector<Job>& jobs) {
+    using election::decode_value;
+    swim::Scratch scratch;
+    swim::MsgpackReader reader(encoded, scratch);
+    std::size_t count = 0;
+    if (!reader.read_array(count))
+        return;
+    for (; count > 0; --count) {
+        JobLabel label;
+        std::size_t fields = 0;
+        const bool is_valid = reader.read_array(fields) && decode_value(reader, label.name) &&
+                              (fields == 1 || (fields == 3 && decode_value(reader, label.member) &&
+                                               decode_value(reader, label.claimant)));
+        if (!is_valid || label.name.size() > max_name_size ||
+            label.member.size() > election::max_name) {
+            return;
+        }
+        const std::uint64_t hash = make_job({label.name}).hash;
+        for (Job& job : jobs) {
+            if (job.hash == hash) {
+                job.name = label.name;
+                job.member = job.claimant == label.claimant ? label.member : Bytes();
+            }
+        }
+    }
+}
 
 election::AnnexPtr make_annex(const Extension& extension) {
     std::vector<Bytes> rows;
@@ -176,6 +251,7 @@ StoredExtension read_extension(const election::Record& record) {
     field("p", kept);
     field("j", packed);
     field("N", no_annex);
+    const BytesView labels = field.take("J");
 
     StoredExtension stored;
     Extension& extension = stored.extension;
@@ -201,6 +277,7 @@ StoredExtension read_extension(const election::Record& record) {
         extension.kept = std::move(*kept);
     if (packed)
         extension.jobs = std::move(packed->jobs);
+    read_labels(labels, extension.jobs);
     if (no_annex.value_or(false))
         extension.annex = AnnexMode::Disabled;
     return stored;
@@ -238,6 +315,8 @@ election::Record with_extension(election::Record record, const Extension& extens
     if (record.annex) {
         record.annex->content = make_annex(extension);
         record.annex->hash = record.annex->content->hash();
+    } else if (extension.annex == AnnexMode::WhenNeeded) {
+        add_labels(extension.jobs, record);
     }
     return record;
 }

@@ -38,7 +38,7 @@ struct Job {
     std::uint32_t start = 0;  // Unix seconds
     std::uint32_t end = 0;
     std::uint32_t claimant = 0;  // 32 bits derived from the claim's ID
-    // These are stored only in the annex, so they may be empty.
+    // Without the annex these are stored only while the record has room, so they may be empty.
     Bytes name = {};
     Bytes member = {};  // the short name of the claimant's member
     bool operator==(const Job&) const = default;
@@ -80,7 +80,8 @@ struct StoredExtension {
 StoredExtension read_extension(const election::Record& record);
 // Returns `record` with its extension and its annex replaced.
 election::Record with_extension(election::Record record, const Extension& extension);
-// Returns the greatest_size() of that record, without building the annex.
+// Returns the greatest_size() of that record, without building the annex. The names of jobs do not
+// count, because they use only spare room.
 std::size_t size_with_extension(const election::Record& record, const Extension& extension);
 
 }  // namespace muster::locks

@@ -212,6 +212,7 @@ void describe_response(Fields& field, M& body) {
         field("more", body.more);
         describe_optional(field, "jobs", body.jobs);
         describe_optional(field, "manages", body.manages);
+        describe_optional(field, "advice", body.advice);
     }
     if constexpr (is<M, Turn>) {
         field("id", body.id);

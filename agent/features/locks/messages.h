@@ -61,6 +61,7 @@ struct Response {
     std::vector<JobEntry> jobs = {};
     // In a listing of locks: the leader knows Revoke, JobsPage and RemoveJob.
     bool manages = false;
+    Bytes advice = {};  // with Reason::RecordFull: why the annex cannot be used, and what to do
 };
 
 // The response of any other member.

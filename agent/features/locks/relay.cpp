@@ -17,6 +17,9 @@ constexpr Duration lookup_interval_per_member = std::chrono::milliseconds(1);
 constexpr std::size_t max_waiters_at_once = 4;
 // Bounds a listing even if its pages are forged.
 constexpr std::size_t max_listed = 8 * max_entries;
+constexpr std::size_t max_recent_releases = 64;
+// No entry outlasts this without a request, unless leaders keep failing.
+constexpr Duration release_lifetime = std::chrono::milliseconds(max_ttl_ms);
 
 // Returns the token of a request that ends something, which the relay looks up first, or null.
 Token* looked_up_token(Body& body) {
@@ -69,9 +72,10 @@ std::string error_text(const Body& request, const Response& response) {
             return "the cluster has reached its limit of 1000 jobs: remove one that is no longer "
                    "needed (see `muster jobs`)";
         case Reason::RecordFull:
-            return "the voters' record is full (at most 32 jobs and 8 kept holds): upgrade all "
-                   "voters and run `muster voters enable-annex`, or use fewer kept holds, jobs or "
-                   "--once keys";
+            return "the voters' record is full (at most 32 jobs and 8 kept holds): " +
+                   (response.advice.empty() ? "run `muster voters enable-annex` on the leader"
+                                            : response.advice) +
+                   ", or use fewer kept holds, jobs or --once keys";
         case Reason::Clock: {
             const auto* claim = std::get_if<ClaimJob>(&request);
             return claim != nullptr ? clock_error(*claim, response.wall) : "";
@@ -94,7 +98,7 @@ void Relay::submit(TimePoint now, RequestId id, const Request& request) {
     std::visit(
         [&]<class T>(const T& each) {
             if constexpr (std::is_same_v<T, Cancel>)
-                cancel(each.request);
+                cancel(now, each.request);
             else if constexpr (std::is_same_v<T, List>)
                 pending.body = ListPage{each.name, {}};
             else if constexpr (std::is_same_v<T, ListJobs>)
@@ -105,6 +109,8 @@ void Relay::submit(TimePoint now, RequestId id, const Request& request) {
                 pending.body = each;
         },
         request);
+    if (const auto* release = std::get_if<Release>(&request))
+        remember(now, *release);
     // An older leader would ignore these requests. Any listing shows whether this one knows them.
     if (pending.next)
         pending.body = ListPage{"-", {}};
@@ -117,13 +123,14 @@ void Relay::submit(TimePoint now, RequestId id, const Request& request) {
 }
 
 // The sequence number is random, so that an answer to an earlier run of the agent matches nothing.
-void Relay::start(TimePoint now, Pending pending) {
+std::uint64_t Relay::start(TimePoint now, Pending pending) {
     std::uint64_t seq = 0;
     while (seq == 0 || pending_.count(seq) != 0)
         seq = random_.next();
     if (pending_.empty())
         next_due_ = never;
     send(now, seq, pending_.emplace(seq, std::move(pending)).first->second);
+    return seq;
 }
 
 void Relay::send(TimePoint now, std::uint64_t seq, Pending& pending) {
@@ -136,14 +143,51 @@ void Relay::send(TimePoint now, std::uint64_t seq, Pending& pending) {
         out_.push_back({{leader_}, seq, pending.body});
 }
 
-void Relay::cancel(RequestId id) {
-    const auto found = std::find_if(pending_.begin(), pending_.end(),
-                                    [id](const auto& each) { return each.second.id == id; });
+void Relay::cancel(TimePoint now, RequestId id) {
+    const auto found = std::find_if(pending_.begin(), pending_.end(), [id](const auto& each) {
+        return each.second.id == id && !each.second.is_repeat;
+    });
     if (found != pending_.end()) {
         finish(found->second, {State::Unavailable});
         replies_.back().error = "the request was cancelled";
-        pending_.erase(found);
+        repeat_if_release(now, pending_.extract(found).mapped().body);
     }
+}
+
+// ---- Recent releases ----
+
+void Relay::remember(TimePoint now, const Release& release) {
+    std::erase_if(releases_, [&](const RecentRelease& each) {
+        const bool is_dropped = each.release.id == release.id || now >= each.until;
+        if (is_dropped)
+            pending_.erase(each.seq);
+        return is_dropped;
+    });
+    if (releases_.size() == max_recent_releases) {
+        pending_.erase(releases_.front().seq);
+        releases_.pop_front();
+    }
+    releases_.push_back({release, now + release_lifetime});
+}
+
+void Relay::repeat(TimePoint now, RecentRelease& recent) {
+    if (now < recent.until && !pending_.contains(recent.seq)) {
+        recent.seq =
+            start(now, {.body = recent.release, .deadline = recent.until, .is_repeat = true});
+    }
+}
+
+void Relay::repeat_if_release(TimePoint now, const Body& unanswered) {
+    const auto* release = std::get_if<Release>(&unanswered);
+    for (RecentRelease& recent : releases_)
+        if (release != nullptr && recent.release.id == release->id)
+            repeat(now, recent);
+}
+
+// A new leader may have adopted a table from before a release that its predecessor answered.
+void Relay::repeat_releases(TimePoint now) {
+    for (RecentRelease& recent : releases_)
+        repeat(now, recent);
 }
 
 // ---- Responses ----
@@ -219,6 +263,8 @@ bool Relay::advance(TimePoint now, Pending& pending, const Response& response) {
 }
 
 void Relay::finish(Pending& pending, const Response& response) {
+    if (pending.is_repeat)
+        return;
     const bool failed = response.state == State::Unavailable || response.state == State::Refused;
     // The last answer to an Unkeep no longer knows the hold that was ended.
     const Response& about =
@@ -266,6 +312,7 @@ void Relay::on_turn(TimePoint now, std::uint64_t seq, const Turn& turn) {
 void Relay::set_leader(TimePoint now, const Bytes& name, election::Term term) {
     if (name == leader_ && term == term_)
         return;
+    const bool had_leader = !leader_.empty();
     leader_ = name;
     term_ = newest_term_ = term;
     searching_since_ = lookup_at_ = never;
@@ -282,12 +329,16 @@ void Relay::set_leader(TimePoint now, const Bytes& name, election::Term term) {
             send(now, seq, pending);
         }
     }
+    if (had_leader)
+        repeat_releases(now);
 }
 
 void Relay::on_term(TimePoint now, election::Term term) {
     if (term > newest_term_) {
         newest_term_ = term;
         searching_since_ = lookup_at_ = now;  // the election is ending, so the back-off starts over
+        if (!leader_.empty())
+            repeat_releases(now);
     }
 }
 
@@ -299,14 +350,18 @@ void Relay::search(TimePoint now) {
 }
 
 bool Relay::tick(TimePoint now) {
+    while (!releases_.empty() && now >= releases_.front().until)
+        releases_.pop_front();
     if (pending_.empty())
         return false;
     if (now >= next_due_) {
         next_due_ = never;
+        std::vector<Body> unanswered;
         for (auto each = pending_.begin(); each != pending_.end();) {
             Pending& pending = each->second;
             if (now >= pending.deadline) {
                 time_out(pending);
+                unanswered.push_back(std::move(pending.body));
                 each = pending_.erase(each);
                 continue;
             }
@@ -318,6 +373,8 @@ bool Relay::tick(TimePoint now) {
             next_due_ = std::min({next_due_, pending.resend_at, pending.deadline});
             ++each;
         }
+        for (const Body& body : unanswered)
+            repeat_if_release(now, body);
     }
     if (now < lookup_at_)
         return false;

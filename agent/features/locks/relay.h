@@ -1,11 +1,15 @@
 // Relay passes the requests of this agent's clients to the leader, and repeats them until they are
-// answered or time out. It keeps nothing between requests, so a restart of the agent costs its
-// clients no lease.
+// answered or time out. A restart of the agent costs its clients no lease.
+//
+// A lost release leaves a lock unused for a TTL, and its client may have exited. The relay
+// therefore repeats its recent releases until they are answered, and again for each new leader
+// (rule 23).
 //
 // INVARIANT: every request gets exactly one reply. Pure.
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <vector>
@@ -42,7 +46,7 @@ public:
     // Repeats and times out requests. Returns true if the owner should ask the voters who leads.
     bool tick(TimePoint now);
     TimePoint next_deadline() const;
-    bool idle() const { return pending_.empty(); }
+    bool idle() const { return pending_.empty() && releases_.empty(); }
 
 private:
     struct Pending {
@@ -55,14 +59,24 @@ private:
         std::vector<Entry> entries = {};    // the pages of a listing so far
         std::vector<JobEntry> jobs = {};
         std::optional<Body> next =
-            {};                 // the request, while `body` asks whether the leader knows it
-        bool prompted = false;  // by a Turn
+            {};                  // the request, while `body` asks whether the leader knows it
+        bool prompted = false;   // by a Turn
+        bool is_repeat = false;  // of a release; no client waits for it
+    };
+    struct RecentRelease {
+        Release release;
+        TimePoint until;
+        std::uint64_t seq = 0;  // of its last repeat, which may be pending
     };
     using Requests = std::map<std::uint64_t, Pending>;  // by sequence number
 
-    void start(TimePoint now, Pending pending);
+    std::uint64_t start(TimePoint now, Pending pending);
     void send(TimePoint now, std::uint64_t seq, Pending& pending);
-    void cancel(RequestId id);
+    void cancel(TimePoint now, RequestId id);
+    void remember(TimePoint now, const Release& release);
+    void repeat(TimePoint now, RecentRelease& recent);
+    void repeat_if_release(TimePoint now, const Body& unanswered);
+    void repeat_releases(TimePoint now);
     static bool advance(TimePoint now, Pending& pending, const Response& response);
     bool withhold(TimePoint now, Pending& pending, const Response& response);
     void finish(Pending& pending, const Response& response);
@@ -74,7 +88,8 @@ private:
     std::vector<Outgoing>& out_;
     std::vector<Reply>& replies_;
     Requests pending_;
-    TimePoint next_due_ = never;  // no request is due before this time
+    std::deque<RecentRelease> releases_;  // oldest first
+    TimePoint next_due_ = never;          // no request is due before this time
     std::size_t members_ = 0;
     Bytes leader_;
     election::Term term_ = 0;

@@ -114,7 +114,8 @@ struct Cancel {
 
 // Ends the lease with this token: its next renewal is answered with Lost. The slot stays taken
 // until the holder releases it or the lease runs out, which takes at most Reply::grace_ms. The
-// reply is Released, or Lost if there is no such holder, or Kept if it is a kept hold.
+// reply is Released, or Lost if there is no such holder, or Kept if it is a kept hold. A change of
+// leader can cancel a revocation, so repeat the request until Reply::grace_ms is 0.
 struct Revoke {
     Bytes name;
     Token token = 0;

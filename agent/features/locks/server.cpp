@@ -333,8 +333,11 @@ Response Server::respond(const Context& context, const Revoke& request) {
             return kept_response(hold);
     Client* holder = table_.with_token(request.name, request.token);
     if (holder == nullptr) {
+        // The holder of an earlier term may still reclaim its lease during the grace period.
+        const bool may_return = term_of(request.token) < term_;
         return {.state = revoked_.contains(request.token) ? State::Released : State::Lost,
-                .token = request.token};
+                .token = request.token,
+                .grace_ms = may_return ? grace_.left_ms(context.now, bucket_of(request.name)) : 0};
     }
     if (!std::exchange(holder->revoked, true)) {
         table_.touch(request.name, *holder);
@@ -427,19 +430,33 @@ Response Server::respond(const Context& context, const Keep& request) {
 // Gives the member's kept hold a new token, so that a delayed Unkeep of the old one cannot end it.
 Response Server::refresh_kept(const Context& context, const Hold& request) {
     const Bytes member = election::short_name(context.from.member);
-    std::optional<KeptHold> kept = newest_kept(
-        replicated_.wanted().kept,
-        [&](const KeptHold& hold) { return hold.name == request.name && hold.member == member; });
+    const auto is_ours = [&](const KeptHold& hold) {
+        return hold.name == request.name && hold.member == member;
+    };
+    std::optional<KeptHold> kept = newest_kept(replicated_.wanted().kept, is_ours);
     if (!kept)
         return {State::Lost};
+    // A request keeps its own token, even if a concurrent one has replaced that since.
+    const auto given = refreshed_.find(request.id);
+    if (given != refreshed_.end() && given->second <= kept->token) {
+        const auto committed = newest_kept(replicated_.committed().kept, is_ours);
+        if (!committed || committed->token < given->second)
+            return {State::Waiting, Reason::Commit};
+        return {.state = State::Kept, .token = given->second, .slot = committed->slot};
+    }
     // The token of a hold that is not settled yet still belongs to the client that is keeping it.
-    if (!refreshed_.contains(request.id) && replicated_.is_settled(*kept)) {
+    if (replicated_.is_settled(*kept)) {
         Extension next = replicated_.wanted();
         KeptHold& stored = *std::find(next.kept.begin(), next.kept.end(), *kept);
         stored.token = kept->token = next_number();
         if (!replicated_.want(std::move(next), context.record, election::max_record_size))
             return {State::Refused, Reason::RecordFull};
-        refreshed_.add(request.id);
+        refreshed_[request.id] = kept->token;
+        if (refreshed_.size() > max_entries) {
+            refreshed_.erase(
+                std::min_element(refreshed_.begin(), refreshed_.end(),
+                                 [](const auto& a, const auto& b) { return a.second < b.second; }));
+        }
     }
     return kept_response(*kept);
 }

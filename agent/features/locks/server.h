@@ -88,6 +88,7 @@ public:
                             const VoterClocks& clocks) {
         return replicated_.want_annex(enabled, record, clocks);
     }
+    AnnexMode annex_mode() const { return replicated_.wanted().annex; }
     bool has_changes() const { return replicated_.has_changes(); }
     // See Replicated::propose().
     std::optional<election::Record> propose(const election::Record& record);
@@ -170,7 +171,7 @@ private:
     bool in_use_;
     std::uint32_t issued_ = 0;  // the number of places and tokens in this term
     RecentIds released_;
-    RecentIds refreshed_;                            // the IDs that have given a kept hold a token
+    std::map<Id, Token> refreshed_;  // the tokens that recent requests have given to kept holds
     std::map<std::uint64_t, Peer> awaiting_commit_;  // by the request's sequence number
     Covers longest_ttls_{};                          // since the covers were last lowered
     TimePoint lower_at_;

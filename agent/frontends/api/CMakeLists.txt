@@ -38,6 +38,7 @@ target_link_libraries(muster_api_client PUBLIC muster_api_protocol)
 # The server, and the handlers that connect it to the interfaces in backend/.
 add_library(muster_api STATIC
     handlers/all.cpp
+    handlers/backup.cpp
     handlers/broadcast_query.cpp
     handlers/catalog_cache.cpp
     handlers/data.cpp

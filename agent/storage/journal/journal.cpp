@@ -5,6 +5,7 @@
 
 #include "agent/features/history/service_changes.h"
 #include "agent/storage/journal/journal_db.h"
+#include "agent/storage/store/stored_files.h"
 #include "swim/base/lookup.h"
 
 namespace muster::journal {
@@ -48,7 +49,7 @@ Result<void> Journal::open(const std::string& directory, const history::Retentio
         constexpr std::uint64_t in_memory = 1ULL << 20U;
         retention.max_size = std::min(retention.max_size, in_memory);
     } else {
-        path_ = directory + "/journal.db";
+        path_ = directory + "/" + store::files::journal;
     }
     Result<JournalDb::Opened> opened = JournalDb::open(path_, retention);
     if (!opened)
@@ -523,6 +524,16 @@ void Journal::changes(std::vector<std::uint64_t> seqs,
     submit_read<std::vector<history::Change>>(
         Reader::Hooks, std::move(done),
         [seqs = std::move(seqs)](JournalDb& db) { return db.changes(seqs); });
+}
+
+void Journal::copy(Callback<std::shared_ptr<Bytes>> done) {
+    using Image = std::shared_ptr<Bytes>;
+    submit_read<Image>(Reader::General, std::move(done), [](JournalDb& db) -> Result<Image> {
+        Result<Bytes> image = db.copy();
+        if (!image)
+            return image.error();
+        return std::make_shared<Bytes>(*std::move(image));
+    });
 }
 
 void Journal::dead(const std::string& hook, Callback<std::vector<history::DeadLetter>> done) {

@@ -112,6 +112,8 @@ public:
     // are pending, a write has stalled or the journal is closed.
     void read(const history::Query& query, Callback<history::Page> done);
     void read(const history::PointInTime& when, Callback<history::PastSnapshot> done);
+    // Like read(), for the content of journal.db. REQUIRES: the journal is not in memory.
+    void copy(Callback<std::shared_ptr<Bytes>> done);
 
     // ---- the outbox ----
 

@@ -375,6 +375,16 @@ std::string JournalDb::id() const {
     return connection_ ? connection_->counters.id : std::string();
 }
 
+Result<Bytes> JournalDb::copy() {
+    if (connection_)
+        return connection_->db.copy(path_);
+    // Writes are failing, but the file has the last one that succeeded.
+    Database db;
+    if (const auto fault = db.open(path_, Database::Mode::Read))
+        return io_error("read", path_, *fault);
+    return db.copy(path_);
+}
+
 Result<void> JournalDb::assign_new_id() {
     if (!connection_)
         return not_open();

@@ -78,6 +78,8 @@ public:
     // Gives the journal a new id that covers only later changes (see Page::oldest_under_id). On
     // error, nothing changes.
     Result<void> assign_new_id();
+    // See store::Database::copy().
+    Result<Bytes> copy();
     // Returns the file's size without the write-ahead log, or 0 if it is not open.
     std::uint64_t bytes() const;
     // Returns a description of each loss of stored changes that append() found since the last call.

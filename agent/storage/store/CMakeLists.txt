@@ -8,6 +8,7 @@ add_library(muster_store STATIC
     event_rows.cpp
     host_list_file.cpp
     keyring_file.cpp
+    last_term_row.cpp
     loss_log.cpp
     majority_rows.cpp
     marker.cpp
@@ -18,5 +19,6 @@ add_library(muster_store STATIC
     state_db.cpp
     state_rows.cpp
     store.cpp
+    stored_files.cpp
     write_throttle.cpp)
 target_link_libraries(muster_store PUBLIC muster_election muster_node muster_os PRIVATE muster_sqlite)

@@ -8,6 +8,7 @@
 #include "agent/platform/os/replace_file.h"
 #include "agent/storage/store/marker.h"
 #include "agent/storage/store/sqlite.h"
+#include "agent/storage/store/stored_files.h"
 #include "swim/base/assert.h"
 #include "swim/base/hash.h"
 
@@ -27,7 +28,7 @@ Bytes data_file_content(const Bytes& section) {
 Bytes DataFile::open(const std::string& directory) {
     if (directory.empty())
         return {};
-    path_ = directory + "/member-data";
+    path_ = directory + "/" + files::member_data;
     marker_ = directory + data_marker;
     const Result<Bytes> section = load();
     if (!section) {

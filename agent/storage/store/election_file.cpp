@@ -9,6 +9,7 @@
 #include <system_error>
 #include <utility>
 
+#include "agent/storage/store/stored_files.h"
 #include "swim/base/assert.h"
 
 namespace muster::store {
@@ -79,8 +80,12 @@ int reserve(int fd, const std::string& path) {
     return sync_directory_of(path);
 }
 
+Error election_file_error(const std::string& what, int error) {
+    return Error{what + ": " + std::generic_category().message(error)};
+}
+
 std::string annex_path(const std::string& state_path) {
-    return state_path.substr(0, state_path.rfind('/') + 1) + "election.annex";
+    return state_path.substr(0, state_path.rfind('/') + 1) + files::annex;
 }
 
 void load_annex(const std::string& state_path, election::LoadedState& loaded) {
@@ -133,7 +138,7 @@ ElectionFile::Opened ElectionFile::open(const std::string& path, BytesView node_
     if (error == 0)
         error = reserve(fd, path);
     if (error != 0)
-        out.failure = out.file->fail("cannot open " + path, error).error();
+        out.failure = out.file->error_ = election_file_error("cannot open " + path, error);
     out.found.annex_reserved = error == 0 && !out.found.newer_version &&
                                out.file->open_annex() == 0 && reserve_annex(out.file->annex_fd_);
     return out;
@@ -146,18 +151,34 @@ ElectionFile::~ElectionFile() {
         close(annex_fd_);
 }
 
-Result<void> ElectionFile::fail(const std::string& what, int error) {
-    error_ = Error{what + ": " + std::generic_category().message(error)};
-    return *error_;
+Result<void> ElectionFile::perform(const election::Write& job) {
+    if (std::exchange(ticket_, job.ticket) != job.ticket)
+        steps_done_ = 0;
+    for (; steps_done_ < 4; ++steps_done_) {
+        Result<void> result;
+        if (steps_done_ == 1 || steps_done_ == 2) {
+            result = write_slot(steps_done_ == 1 ? job.first : 1 - job.first, job.slot);
+        } else if (job.annex) {
+            result =
+                write_annex(steps_done_ == 0 ? job.annex_slot : 1 - job.annex_slot, *job.annex);
+        }
+        if (!result)
+            return result;
+    }
+    return {};
 }
 
 Result<void> ElectionFile::write(std::size_t first, BytesView slot) {
-    MUSTER_ASSERT(first < slots && slot.size() == election::slot_size);
+    const Result<void> result = write_slot(first, slot);
+    return result ? write_slot(1 - first, slot) : result;
+}
+
+Result<void> ElectionFile::write_slot(std::size_t position, BytesView slot) {
+    MUSTER_ASSERT(position < slots && slot.size() == election::slot_size);
     if (error_)
         return *error_;
-    for (const std::size_t at : {first, 1 - first})
-        if (const int error = write_at(fd_, at * election::slot_size, slot); error != 0)
-            return fail("cannot write " + path_, error);
+    if (const int error = write_at(fd_, position * election::slot_size, slot); error != 0)
+        return election_file_error("cannot write " + path_, error);
     return {};
 }
 
@@ -189,7 +210,7 @@ Result<void> ElectionFile::write_annex(std::size_t slot, const election::Annex& 
     if (error == 0)
         error = write_at(annex_fd_, slot * election::max_annex_size, annex.bytes());
     if (error != 0)
-        return fail("cannot write " + annex_path(path_), error);
+        return election_file_error("cannot write " + annex_path(path_), error);
     return {};
 }
 

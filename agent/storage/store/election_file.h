@@ -7,17 +7,19 @@
 // The record's annex is in election.annex beside it, which has two slots of 256 KiB. Their space is
 // reserved at startup too, so that a job cannot stop a voter whose disk has filled up.
 //
-//
-// After one write fails, all later writes fail. The kernel may have dropped the dirty page and
-// would report success the next time.
+// A failed write may have torn one slot. Its retry resumes at that slot, so the intact copies are
+// not at risk.
 //
 // Thread safety: calls block. Use from one thread at a time.
 #pragma once
 
+#include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
 
+#include "agent/core/election/event.h"
 #include "agent/core/election/hard_state.h"
 #include "swim/base/bytes.h"
 #include "swim/base/result.h"
@@ -38,6 +40,8 @@ public:
     ElectionFile(const ElectionFile&) = delete;
     ElectionFile& operator=(const ElectionFile&) = delete;
 
+    // Performs all steps of `job`, or the remaining ones if it has just failed.
+    Result<void> perform(const election::Write& job);
     // Writes `slot` to position `first` (0 or 1) and then to the other. Returns once both
     // copies are on disk.
     // REQUIRES: slot.size() == election::slot_size
@@ -47,13 +51,15 @@ public:
 
 private:
     ElectionFile(std::string path, int fd) : path_(std::move(path)), fd_(fd) {}
-    Result<void> fail(const std::string& what, int error);
+    Result<void> write_slot(std::size_t position, BytesView slot);
     int open_annex();
 
     const std::string path_;
     int fd_;
-    int annex_fd_ = -1;  // stays open, so that a lack of descriptors cannot fail a write
-    std::optional<Error> error_;
+    int annex_fd_ = -1;           // stays open, so that a lack of descriptors cannot fail a write
+    std::optional<Error> error_;  // why the file could not be opened for writing
+    std::uint64_t ticket_ = 0;    // of the last job
+    unsigned steps_done_ = 0;     // of that job
 };
 
 struct ElectionFile::Opened {

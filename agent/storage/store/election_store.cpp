@@ -3,13 +3,13 @@
 #include <utility>
 
 #include "agent/storage/store/marker.h"
+#include "agent/storage/store/stored_files.h"
 #include "swim/base/assert.h"
 
 namespace muster::store {
 
 namespace {
 
-constexpr char file_name[] = "/election.state";
 // The node has only one write in progress at a time.
 constexpr std::size_t max_election_writes = 2;
 constexpr Duration election_flush_timeout = std::chrono::seconds(1);
@@ -27,7 +27,7 @@ Result<std::optional<election::LoadedState>> ElectionStore::open(const std::stri
     using MaybeFound = std::optional<election::LoadedState>;
     if (directory.empty())
         return MaybeFound();
-    const std::string path = directory + file_name;
+    const std::string path = directory + "/" + files::election;
     marker_ = directory + voter_marker;
     const bool exists = ElectionFile::exists(path);
     const auto check_for_loss = [&](bool has_state, bool is_damaged) {
@@ -59,8 +59,7 @@ Result<std::optional<election::LoadedState>> ElectionStore::open(const std::stri
     worker_ = std::make_unique<os::WorkerThread>(
         max_election_writes, [this](std::uint64_t ticket, const Result<void>& result) {
             post_([this, ticket, result] {
-                if (!result)
-                    last_error_ = result.error().text;
+                last_error_ = result ? "" : result.error().text;
                 on_done_(ticket, result);
             });
         });
@@ -71,11 +70,7 @@ void ElectionStore::write(election::Write&& write) {
     const std::uint64_t ticket = write.ticket;
     const bool submitted =
         worker_->submit(ticket, [file = file_, marker = marker_, job = std::move(write)] {
-            Result<void> result;
-            if (job.annex)
-                result = file->write_annex(job.annex_slot, *job.annex);
-            if (result)
-                result = file->write(job.first, job.slot);
+            Result<void> result = file->perform(job);
             if (result)
                 (void)set_marker(marker, true);
             return result;

@@ -99,15 +99,6 @@ Result<swim::Keyring> load_keyring_file(const std::string& path, mode_t forbidde
     return ring;
 }
 
-// Returns true for the names that the agent chooses: `keyring` and `keyring-FINGERPRINT`.
-bool is_keyring_name(std::string_view name) {
-    constexpr std::string_view prefix = "keyring-";
-    constexpr std::size_t digits = 8;
-    return name == "keyring" ||
-           (name.starts_with(prefix) && name.size() == prefix.size() + digits &&
-            name.find_first_not_of("0123456789abcdef", prefix.size()) == std::string_view::npos);
-}
-
 Result<void> purge_from_file(const std::filesystem::path& path, const swim::Key& key,
                              const swim::Keyring& current) {
     // A crash during a save leaves the temporary file behind.
@@ -127,6 +118,14 @@ Result<void> purge_from_file(const std::filesystem::path& path, const swim::Key&
 }
 
 }  // namespace
+
+bool is_keyring_name(std::string_view name) {
+    constexpr std::string_view prefix = "keyring-";
+    constexpr std::size_t digits = 8;
+    return name == "keyring" ||
+           (name.starts_with(prefix) && name.size() == prefix.size() + digits &&
+            name.find_first_not_of("0123456789abcdef", prefix.size()) == std::string_view::npos);
+}
 
 Result<swim::Keyring> load_keyring(const std::string& path) {
     return load_keyring_file(path, group_and_other_bits);

@@ -7,11 +7,15 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "swim/base/result.h"
 #include "swim/wire/keyring.h"
 
 namespace muster::store {
+
+// Returns true for the names that the agent chooses: `keyring` and `keyring-FINGERPRINT`.
+bool is_keyring_name(std::string_view name);
 
 // Loads the keyring. The error describes the problem and how to fix it.
 Result<swim::Keyring> load_keyring(const std::string& path);

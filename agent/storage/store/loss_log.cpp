@@ -9,6 +9,7 @@
 
 #include "agent/platform/os/descriptor.h"
 #include "agent/storage/store/marker.h"
+#include "agent/storage/store/stored_files.h"
 
 namespace muster::store {
 
@@ -38,7 +39,7 @@ LossLog::~LossLog() {
 }
 
 void LossLog::open(const std::string& directory) {
-    path_ = directory + "/data-loss";
+    path_ = directory + "/" + files::losses;
     if (!may_exist(path_))
         return;
     // The last line may extend beyond max_file_size.

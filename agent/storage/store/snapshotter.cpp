@@ -10,6 +10,8 @@ namespace muster::store {
 
 namespace {
 
+constexpr std::uint64_t copy_ticket = 0;  // the tickets of writes start at 1
+
 // Keeps a stalled disk from blocking shutdown.
 constexpr Duration snapshot_flush_timeout = std::chrono::seconds(1);
 constexpr std::int64_t max_clock_drift_ns = 1'000'000'000;
@@ -38,6 +40,10 @@ Result<Snapshot> Snapshotter::open(const std::string& directory) {
     Result<Store::Opened> opened =
         Store::open(directory, written_offset_,
                     [this](std::uint64_t ticket, const Result<void>& result, bool is_loss) {
+                        if (ticket == copy_ticket) {
+                            post_([this, result] { std::exchange(on_copied_, nullptr)(result); });
+                            return;
+                        }
                         worker_result_ = result;
                         post_([this, ticket, result, is_loss] {
                             if (!result && is_loss)
@@ -93,6 +99,17 @@ void Snapshotter::when_stored(TimePoint now, std::function<void(const Result<voi
     if (is_stalled())
         return callback(Error{last_error_});
     next_callbacks_.push_back(std::move(callback));
+}
+
+void Snapshotter::copy(std::function<void(Result<Bytes>)> callback) {
+    if (is_stalled())
+        return callback(Error{last_error_});
+    const auto image = std::make_shared<Bytes>();
+    on_copied_ = [image, done = std::move(callback)](const Result<void>& result) {
+        done(result ? Result<Bytes>(std::move(*image)) : result.error());
+    };
+    if (!store_->copy(copy_ticket, image))
+        std::exchange(on_copied_, nullptr)(Error{"too many writes are waiting for the disk"});
 }
 
 void Snapshotter::tick(TimePoint now, Node& node) {

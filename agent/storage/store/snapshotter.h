@@ -70,6 +70,9 @@ public:
     // fails. That write is not throttled. Calls it at once if nothing is persisted or a write has
     // stalled.
     void when_stored(TimePoint now, std::function<void(const Result<void>&)> callback);
+    // Passes the content of state.db to `callback`, with all writes that have started.
+    // REQUIRES: the state is persisted, and no copy is in progress.
+    void copy(std::function<void(Result<Bytes>)> callback);
     // Writes the final state at shutdown, and waits for it with a timeout.
     void finish(Node& node);
 
@@ -109,6 +112,7 @@ private:
     using Callbacks = std::vector<std::function<void(const Result<void>&)>>;
     Callbacks next_callbacks_;     // wait for the next write
     Callbacks current_callbacks_;  // wait for the write in progress
+    std::function<void(const Result<void>&)> on_copied_;
     // The result of the last completed write. The store's thread sets it, so read it only after a
     // successful flush.
     Result<void> worker_result_;

@@ -184,6 +184,21 @@ bool Database::run(const char* sql) {
     return sqlite3_exec(db_.get(), sql, nullptr, nullptr, nullptr) == SQLITE_OK;
 }
 
+Result<Bytes> Database::copy(const std::string& path) const {
+    sqlite3_int64 size = 0;
+    sqlite3_serialize(get(), "main", &size, SQLITE_SERIALIZE_NOCOPY);  // only sets the size
+    if (size > max_copy_size)
+        return Error{path + " exceeds the 512 MiB that a backup can hold (see journal.max_size)"};
+    // sqlite3_serialize() fills a page that it cannot read with zeros.
+    if (const std::optional<DbFault> damage = check_pages(*this))
+        return Error{"cannot read " + path + ": " + damage->text};
+    const std::unique_ptr<void, void (*)(void*)> image(sqlite3_serialize(get(), "main", &size, 0),
+                                                       &sqlite3_free);
+    if (!image)
+        return Error{"cannot copy " + path + ": out of memory"};
+    return Bytes(static_cast<const char*>(image.get()), static_cast<std::size_t>(size));
+}
+
 DbFault Database::fault() const {
     if (db_ == nullptr)
         return {DbFault::Kind::Disk, "out of memory"};

@@ -85,6 +85,11 @@ public:
     // Returns the last error. If SQLite reported none, the caller must have found invalid contents,
     // and the result is Kind::Damaged.
     DbFault fault() const;
+    // Returns the content of a file that has all commits and needs no log. Errors name `path`.
+    // Fails if the database exceeds max_copy_size.
+    Result<Bytes> copy(const std::string& path) const;
+
+    static constexpr std::int64_t max_copy_size = std::int64_t{512} << 20U;
 
 private:
     struct Close {

@@ -123,6 +123,16 @@ Result<void> StateDb::save(const SnapshotDelta& delta) {
     return cannot_write(path_, *fault);
 }
 
+Result<Bytes> StateDb::copy() {
+    if (connection_)
+        return connection_->db.copy(path_);
+    // Writes are failing, but the file has the last one that succeeded.
+    Database db;
+    if (const auto fault = open_database(db, path_, Database::Mode::Read))
+        return Error{"cannot read " + path_ + ": " + fault->text};
+    return db.copy(path_);
+}
+
 // synchronous=FULL would not do: a commit that changes no page does not sync the earlier ones.
 Result<void> StateDb::sync() {
     sqlite3_file* wal = nullptr;

@@ -42,6 +42,8 @@ public:
     Result<void> save(const SnapshotDelta& delta);
     // Makes all commits survive a power failure. REQUIRES: the last save() succeeded.
     Result<void> sync();
+    // See Database::copy().
+    Result<Bytes> copy();
     // Returns true if save() has set the file aside since the last call.
     bool take_loss() { return std::exchange(was_set_aside_, false); }
 

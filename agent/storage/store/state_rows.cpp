@@ -7,6 +7,7 @@
 #include "agent/core/cluster/membership/status.h"
 #include "agent/storage/store/blob_rows.h"
 #include "agent/storage/store/event_rows.h"
+#include "agent/storage/store/last_term_row.h"
 #include "agent/storage/store/majority_rows.h"
 #include "agent/storage/store/registration_rows.h"
 #include "agent/storage/store/service_rows.h"
@@ -214,7 +215,8 @@ std::optional<DbFault> migrate(Database& db, int version) {
 std::optional<DbFault> read_snapshot(Database& db, std::int64_t wall_offset, Snapshot& snapshot) {
     if (read_self(db, wall_offset, snapshot) && read_live_tags(db, snapshot) &&
         read_registrations(db, snapshot) && read_members(db, wall_offset, snapshot) &&
-        read_seen_events(db, snapshot) && read_services(db, snapshot) && read_blobs(db, snapshot) &&
+        read_last_term(db, snapshot) && read_seen_events(db, snapshot) &&
+        read_services(db, snapshot) && read_blobs(db, snapshot) &&
         read_majority(db, wall_offset, snapshot)) {
         return std::nullopt;
     }
@@ -225,8 +227,9 @@ std::optional<DbFault> write_delta(Database& db, const SnapshotDelta& delta) {
     Transaction transaction(db);
     if (transaction && write_self(db, delta) && write_live_tags(db, delta.state.live_tags) &&
         write_registrations(db, delta.state) && write_members(db, delta) &&
-        write_seen_events(db, delta.state) && write_services(db, delta.state) &&
-        write_blobs(db, delta.state) && write_majority(db, delta) && transaction.commit()) {
+        write_last_term(db, delta.state) && write_seen_events(db, delta.state) &&
+        write_services(db, delta.state) && write_blobs(db, delta.state) &&
+        write_majority(db, delta) && transaction.commit()) {
         return std::nullopt;
     }
     return db.fault();

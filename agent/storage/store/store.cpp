@@ -4,6 +4,7 @@
 
 #include "agent/storage/store/marker.h"
 #include "agent/storage/store/state_db.h"
+#include "agent/storage/store/stored_files.h"
 
 namespace muster::store {
 
@@ -30,8 +31,8 @@ Result<Store::Opened> Store::open(const std::string& directory, std::int64_t wal
     if (!locked)
         return locked.error();
     // Every start creates both databases, so this is not a first start.
-    const std::string path = locked->file("state.db");
-    const bool is_missing = !may_exist(path) && may_exist(locked->file("journal.db"));
+    const std::string path = locked->file(files::state);
+    const bool is_missing = !may_exist(path) && may_exist(locked->file(files::journal));
     Result<StateDb::Opened> state = StateDb::open(path, wall_offset);
     if (!state)
         return state.error();
@@ -43,6 +44,16 @@ Result<Store::Opened> Store::open(const std::string& directory, std::int64_t wal
         out.warnings.push_back(path + " is missing; starting without the saved state");
     out.failure = std::move(state->failure);
     return out;
+}
+
+bool Store::copy(std::uint64_t ticket, std::shared_ptr<Bytes> image) {
+    return worker_.submit(ticket, [state = state_, out = std::move(image)]() -> Result<void> {
+        Result<Bytes> copied = state->copy();
+        if (!copied)
+            return copied.error();
+        *out = *std::move(copied);
+        return {};
+    });
 }
 
 bool Store::save(std::uint64_t ticket, SnapshotDelta delta, bool sync) {

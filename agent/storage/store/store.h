@@ -42,6 +42,8 @@ public:
     // Queues a write. Returns false if the queue is full, in which case `done` is not called for
     // it. With `sync`, the write also survives a power failure.
     [[nodiscard]] bool save(std::uint64_t ticket, SnapshotDelta delta, bool sync = false);
+    // Like save(), but stores the content of state.db in `image`.
+    [[nodiscard]] bool copy(std::uint64_t ticket, std::shared_ptr<Bytes> image);
     // Waits up to `timeout` for all writes to finish. Returns true if they did.
     bool flush(Duration timeout) { return worker_.flush(timeout); }
 

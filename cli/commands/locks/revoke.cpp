@@ -9,15 +9,20 @@ namespace muster::cli {
 
 namespace {
 
+// Long enough for the longest lease, and then for the grace period of a new leader.
+constexpr Duration max_revocation_time = std::chrono::minutes(3);
+
 struct RevokeCommand final : Command {
     std::string name;
     std::string member;
     std::optional<std::uint64_t> token;
+    bool no_wait = false;
 
     void declare(FlagSet& flags) override {
         flags.argument("NAME", name, "the lock").not_empty().required();
         flags.option("--member", "MEMBER", member, "only a holder on this member").not_empty();
         flags.option("--token", "TOKEN", token, "only the holder with this token").not_empty();
+        flags.toggle("--no-wait", no_wait, "do not wait until the holder has lost the lock");
     }
 
     ExitStatus run(const Context& context) override {
@@ -25,8 +30,7 @@ struct RevokeCommand final : Command {
         const Result<api::LockHolder> holder = listing ? only_holder(*listing) : listing.error();
         if (!holder)
             return context.fail(lock_error_text(holder.error()));
-        const Result<api::LockReply> reply = request_until_handled(
-            context, commands::lock_revoke, {name, holder->token}, default_retry_time);
+        const Result<api::LockReply> reply = revoke_until_gone(context, holder->token);
         if (!reply)
             return context.fail(reply.error());
         if (reply->state == locks::State::Kept) {
@@ -34,6 +38,34 @@ struct RevokeCommand final : Command {
                                 ", so it has no lease to revoke (see `muster unlock --help`)");
         }
         return report(context, *holder, *reply);
+    }
+
+    // A new leader may not know of the revocation, so it is repeated until the token is gone. The
+    // result is Released if any leader has revoked it.
+    Result<api::LockReply> revoke_until_gone(const Context& context, std::uint64_t held) const {
+        const Clock::time_point deadline = Clock::now() + max_revocation_time;
+        bool was_revoked = false;
+        for (bool is_first = true;; is_first = false) {
+            Result<api::LockReply> reply = request_until_handled(context, commands::lock_revoke,
+                                                                 {name, held}, default_retry_time);
+            if (!reply || reply->state == locks::State::Kept)
+                return reply;
+            was_revoked = was_revoked || reply->state == locks::State::Released;
+            if (no_wait || reply->grace == Duration::zero()) {
+                reply->state = was_revoked ? locks::State::Released : reply->state;
+                return reply;
+            }
+            if (Clock::now() >= deadline) {
+                return Error{"the holder may still have " + label() +
+                             ", because the leader keeps changing (see `muster doctor`)"};
+            }
+            if (is_first && context.terminal().is_interactive()) {
+                const Duration left = std::chrono::ceil<std::chrono::seconds>(reply->grace);
+                context.warn("waiting up to " + format::duration_to_string(left) +
+                             " for the holder to stop");
+            }
+            wait_for_input(-1, Clock::now() + locks::retry_interval);
+        }
     }
 
     std::string label() const { return "lock \"" + name + "\""; }
@@ -68,8 +100,9 @@ struct RevokeCommand final : Command {
         const std::string hold =
             label() + " on " + holder.member + " (token " + std::to_string(holder.token) + ")";
         const Duration left = std::chrono::ceil<std::chrono::seconds>(reply.grace);
-        const std::string text = revoked ? "revoked " + hold + "; its slot is free within " +
-                                               format::duration_to_string(left)
+        const std::string within =
+            left == Duration::zero() ? "" : " within " + format::duration_to_string(left);
+        const std::string text = revoked ? "revoked " + hold + "; its slot is free" + within
                                          : hold + " has already ended";
         return context.print(format::printable(text) + "\n");
     }
@@ -83,10 +116,11 @@ void add_revoke_command(CommandTable& table) {
          "revoke db-migrate\nrevoke backup --member web-3",
          "The holder loses the lock at its next renewal, and `muster lock` then terminates its "
          "command. The slot is granted again only after the holder has released it or its lease "
-         "has ended.\n\n"
+         "has ended. This command waits for that, for at most 3 minutes. With --no-wait, a "
+         "crash of the leader can cancel the revocation unnoticed.\n\n"
          "Exits with code 1 unless exactly one holder matches. Use --token to spare a holder that "
          "took the lock after you listed it. For a kept hold, use `muster unlock`.\n\n"
-         R"(JSON: {"revoked":true, "member":"n1", "token":"4294967298", "free_in_ms":9500}. )"
+         R"(JSON: {"revoked":true, "member":"n1", "token":"4294967298", "free_in_ms":0}. )"
          "`revoked` is false if the hold has just ended."});
 }
 

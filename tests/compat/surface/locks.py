@@ -72,7 +72,7 @@ def collect_administration(voter: SingleVoter) -> None:
             call_until(api, "released", "job-remove", Name=api.encoding)
             for action in ("enable", "disable"):
                 api.call("voters-annex", {"Action": action})
-        client.acquire("revoked", 40)
+        client.acquire("revoked", 40, ttl=10)  # `muster revoke` waits for the end of this lease
         for line, code in (("revoke revoked --member=a", 0), ("revoke unknown", None), ("jobs list", 0),
                            ("jobs remove job", 0), ("jobs remove unknown", None), ("voters enable-annex", 0),
                            ("voters disable-annex", 0)):

@@ -181,15 +181,14 @@ void Storm::stop_faults() {
         const auto rho = static_cast<std::int64_t>(options_.world.timing.drift_ppm);
         world_.set_drift(id, random_.chance(0.5) ? rho : -rho);
         world_.resume(id);
-        if (world_.up(id) && world_[id].election->write_failed())
-            world_.crash(id);
         if (!world_.up(id))
             world_.boot(id);
     }
-    // The faults end when the last slow write completes.
+    // The faults end when the last slow or failed write completes.
     const auto writes = [this] {
-        return std::any_of(world_.hosts().begin(), world_.hosts().end(),
-                           [](const Host& host) { return host.disk.running.has_value(); });
+        return std::any_of(world_.hosts().begin(), world_.hosts().end(), [](const Host& host) {
+            return host.disk.running || (host.election && host.election->write_failed());
+        });
     };
     const Moment end = world_.now() + 7s;
     while (writes() && world_.step(end)) {

@@ -43,15 +43,16 @@ TEST_CASE("Annex: rows move there when they outgrow the record, and survive any 
 TEST_CASE("Annex: a new leader lists the names and hosts of jobs and the ages of kept holds") {
     LockCluster c(GENERATE(from_range(seeds(1))));
     const bool enabled = GENERATE(false, true);
-    REQUIRE(set_annex(c, enabled).error.empty());
+    if (enabled)
+        REQUIRE(set_annex(c, true).error.empty());
     c.hold(3, {.name = "reboot", .keep = true});
     const TimePoint kept_at = c.sim.now();
     REQUIRE(claim_jobs(c, 1, locks::State::Claimed) == 1);
     c.fail_over();
     c.sim.run_for(5s);
     const locks::JobEntry job = c.ask(5, locks::ListJobs{}).jobs.at(0);
-    CHECK(job.name == (enabled ? "job0" : ""));
-    CHECK(job.member == (enabled ? c.sim.name(4) : ""));
+    CHECK(job.name == "job0");
+    CHECK(job.member == c.sim.name(4));
     const auto age_ms = c.ask(5, locks::List{}).entries.at(0).age_ms;
     REQUIRE(age_ms.has_value() == enabled);
     if (enabled)
@@ -75,6 +76,39 @@ TEST_CASE("Annex: disabling waits for every voter and lasts until it is enabled"
     CHECK(claim_jobs(c, 33, locks::State::Refused) == 1);
     REQUIRE(set_annex(c, true).error.empty());
     CHECK(claim_jobs(c, 33, locks::State::Claimed) == 1);
+}
+
+TEST_CASE("Annex: without it, the names of jobs use only the record's spare room") {
+    LockCluster c(GENERATE(from_range(seeds(1))));
+    const auto named = [&c] {
+        const std::vector<locks::Job> jobs = c.extension(c.leader()).jobs;
+        return std::count_if(jobs.begin(), jobs.end(),
+                             [](const locks::Job& job) { return !job.name.empty(); });
+    };
+    REQUIRE(claim_jobs(c, 16, locks::State::Claimed) == 16);
+    CHECK(named() == 16);
+    election::Record record = *c.agents.record(c.leader());
+    CHECK_FALSE(record.annex);
+    record.once.assign(election::max_once, {UINT64_MAX, UINT32_MAX});
+    CHECK(election::greatest_size(record) <= election::max_extended_size);
+    REQUIRE(set_annex(c, false).error.empty());
+    CHECK(named() == 0);
+}
+
+TEST_CASE("Annex: a refused job names what keeps the annex from being used") {
+    LockCluster c(GENERATE(from_range(seeds(1))));
+    REQUIRE(claim_jobs(c, 32, locks::State::Claimed) == 32);
+    const auto refusal = [&c] {
+        const JobClient& job = c.clients.claim(4, "one-more");
+        c.await([&] { return job.ended_as(locks::State::Refused); }, 10s);
+        return job.outcome->error;
+    };
+    const HostId old = c.leader();
+    c.sim.kill(old);
+    CHECK_THAT(refusal(), Catch::Contains(c.sim.name(old) + " is down"));
+    c.sim.boot(old);
+    REQUIRE(set_annex(c, false).error.empty());
+    CHECK_THAT(refusal(), Catch::Contains("the annex is disabled"));
 }
 
 }  // namespace

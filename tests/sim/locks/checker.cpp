@@ -87,6 +87,11 @@ void LockChecker::on_majority_lost() {
     claims_.clear();
 }
 
+void LockChecker::on_voters_wiped() {
+    on_majority_lost();
+    may_report_ = was_wiped_ = true;
+}
+
 // The set of valid holders grows only when a client handles a reply, so it is checked then.
 void LockChecker::check_exclusion(const Bytes& name) {
     std::vector<const Grant*> valid;
@@ -114,8 +119,8 @@ void LockChecker::check_exclusion(const Bytes& name) {
 void LockChecker::check_token(const Grant& grant, TimePoint began) {
     std::vector<TokenUse>& uses = tokens_[grant.name];
     const auto greater = std::find_if(uses.begin(), uses.end(), [&](const TokenUse& use) {
-        return use.grant.cluster == grant.cluster && use.grant.token >= grant.token &&
-               (use.grant.slot == grant.slot || use.at < began);
+        return (use.grant.cluster == grant.cluster || was_wiped_) &&
+               use.grant.token >= grant.token && (use.grant.slot == grant.slot || use.at < began);
     });
     if (greater != uses.end())
         complain("a token went back: " + describe(grant) + " after " + describe(greater->grant));
@@ -125,6 +130,9 @@ void LockChecker::check_token(const Grant& grant, TimePoint began) {
 // ---- Covers ----
 
 void LockChecker::observe(HostId host, const Effects& effects) {
+    reported_losses_ += effects.losses.size();
+    if (!effects.losses.empty() && !may_report_)
+        complain(world_.name(host) + " reported a loss without one: " + effects.losses.front());
     if (host >= agents_.voters())
         return;
     if (const auto& lease = world_.node(host).election()->lease())

@@ -45,6 +45,12 @@ public:
     void on_claimed(const locks::ClaimJob& claim, TimePoint began);
     // Reports that a majority of the voters is lost. A recovery may lose kept holds and claims.
     void on_majority_lost();
+    // Reports that all voters have lost their disks. Kept holds and claims are then lost, but
+    // leases must still exclude each other, and tokens must grow across the two clusters.
+    void on_voters_wiped();
+    // Reports that one voter's disk was reverted or wiped, so that a report of a loss is no error.
+    void on_disk_lost() { may_report_ = true; }
+    std::uint64_t reported_losses() const { return reported_losses_; }
 
 private:
     struct Grant {
@@ -85,6 +91,9 @@ private:
     std::map<std::pair<Bytes, std::uint64_t>, locks::Id> claims_;  // by job and start
     election::Key committed_;                                      // the newest so far
     TimePoint majority_lost_at_ = TimePoint::min();
+    bool may_report_ = false;
+    bool was_wiped_ = false;
+    std::uint64_t reported_losses_ = 0;
     std::vector<std::string> broken_;
 };
 

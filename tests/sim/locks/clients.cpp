@@ -35,6 +35,7 @@ void LockClient::resume() {
 
 void LockClient::crash() {
     world_.note(host_, "loses the client with token " + std::to_string(holder_.token()));
+    has_crashed_ = true;
     ++step_;
     deferred_ = nullptr;
 }

@@ -25,6 +25,7 @@ public:
     const locks::Holder& holder() const { return holder_; }
     Phase phase() const { return holder_.phase(world_.local_time(host_)); }
     bool holds() const { return phase() == Phase::Held; }
+    bool has_crashed() const { return has_crashed_; }
     // Returns how often a later leader than the granting one has renewed the lease.
     unsigned survived() const { return survived_; }
 
@@ -49,6 +50,7 @@ private:
     locks::Holder holder_;
     std::uint64_t step_ = 0;  // increasing it cancels the timer and the outstanding call
     bool paused_ = false;
+    bool has_crashed_ = false;
     std::function<void()> deferred_;  // what happened during the pause
     election::Term last_term_ = 0;
     unsigned survived_ = 0;

@@ -23,7 +23,8 @@ LockFaults::LockFaults(Agents& agents, LockChecker& checker, Random random, Drif
         agents_.set_older(voter, random_.chance(older_chance_));
     for (HostId host = 0; host < world_.size(); ++host)
         change_clock(host);
-    if (agents_.voters() >= 3 && random_.chance(0.06))
+    loses_majority_ = agents_.voters() >= 3 && random_.chance(0.06);
+    if (loses_majority_)
         later(3s, [this] { lose_majority(); });
     else
         changes_voters_ = agents_.voters() >= 3 && random_.chance(0.3);

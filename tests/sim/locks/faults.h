@@ -27,6 +27,8 @@ public:
     void stop();
     bool is_lost(HostId host) const { return lost_.count(host) != 0; }
     bool recovers() const { return !lost_.empty(); }
+    // Returns true if these faults change the set of voters.
+    bool changes_voters() const { return changes_voters_ || loses_majority_; }
 
     bool mixes_versions() const { return older_chance_ > 0; }
 
@@ -63,6 +65,7 @@ private:
     double planned_share_;  // of the faults that are planned changes of leader
     double older_chance_;   // that a voter starts as a version without mirrors
     bool changes_voters_ = false;
+    bool loses_majority_ = false;
     double late_chance_ = 0;       // that a copy of a lock message arrives seconds later
     std::optional<HostId> muted_;  // sends and receives no lock messages
     bool muted_sends_ = false;     // it only receives none

@@ -76,5 +76,25 @@ TEST_CASE("Kept holds: a keep succeeds whenever the leader dies during it") {
     CHECK(c.extension(c.leader()).kept.size() == 1);
 }
 
+TEST_CASE("Kept holds: concurrent takeovers each get their own token") {
+    LockCluster c(GENERATE(from_range(seeds(2))));
+    std::set<locks::Token> tokens{c.hold(3, {.name = "x", .keep = true}).holder().token()};
+    std::vector<locks::Keep> requests;
+    for (int i = 0; i < 5; ++i)
+        requests.push_back({{.name = "x", .id = c.clients.next_id()}});
+    std::map<locks::Id, locks::Token> granted;
+    for (const locks::Keep& request : requests) {
+        c.agents.call(3, request, {}, [&granted, id = request.hold.id](const auto& reply) {
+            granted[id] = reply.value().state == State::Kept ? reply->token : 0;
+        });
+    }
+    c.await([&] { return granted.size() == requests.size(); }, 2s);
+    for (const locks::Keep& request : requests) {
+        CHECK(granted[request.hold.id] > *tokens.begin());
+        CHECK(tokens.insert(granted[request.hold.id]).second);
+        CHECK(c.ask(3, request).token == granted[request.hold.id]);  // as if the reply was lost
+    }
+}
+
 }  // namespace
 }  // namespace muster::sim

@@ -103,5 +103,23 @@ TEST_CASE("Job listing: all pages arrive, and a late removal spares a later clai
     CHECK(c.ask(4, locks::ListJobs{}).jobs.size() == 20);
 }
 
+TEST_CASE("Revocation: a new leader does not report a token as gone while it may be reclaimed") {
+    LockCluster c(GENERATE(from_range(seeds(1))));
+    c.set_mirrors(false);
+    LockClient& a = c.hold(3, {.name = "x"});
+    a.pause();
+    REQUIRE(revoke_lease(c, a).state == State::Released);
+    c.fail_over();
+    c.sim.run_for(1s);
+    CHECK(revoke_lease(c, a).grace_ms > 0);
+    a.resume();
+    c.sim.run_for(1s);
+    REQUIRE(a.holds());  // the crash has cancelled the revocation
+    CHECK(revoke_lease(c, a).state == State::Released);
+    c.await([&] { return a.phase() == LockPhase::Lost; }, 1s);
+    c.sim.run_for(11s);
+    CHECK(revoke_lease(c, a).grace_ms == 0);
+}
+
 }  // namespace
 }  // namespace muster::sim

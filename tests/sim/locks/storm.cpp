@@ -1,8 +1,11 @@
 #include "tests/sim/locks/storm.h"
 
 #include <algorithm>
+#include <map>
+#include <utility>
 
 #include "agent/features/locks/driver/lock_driver.h"
+#include "tests/sim/locks/disk_losses.h"
 #include "tests/sim/locks/faults.h"
 #include "tests/sim/locks/workload.h"
 
@@ -61,6 +64,48 @@ private:
     std::map<std::pair<HostId, RunId>, locks::Stats> latest_;
 };
 
+// Measures how long locks have a live client that holds or awaits them, and how long they have a
+// holder. A lock that is ever kept does not count, because its holder may be any earlier client.
+class LockUsage {
+public:
+    LockUsage(World& world, const LockClients& clients) : world_(world), clients_(clients) {
+        sample();
+    }
+
+    // Returns the two totals in milliseconds.
+    std::pair<std::uint64_t, std::uint64_t> totals(const LockWorkload& workload) const {
+        auto times = times_;
+        for (const auto& [name, member] : workload.keepers())
+            times.erase(name);
+        std::pair<std::uint64_t, std::uint64_t> sum;
+        for (const auto& [name, time] : times)
+            sum = {sum.first + time.first, sum.second + time.second};
+        return sum;
+    }
+
+private:
+    static constexpr std::uint64_t interval_ms = 50;
+
+    void sample() {
+        std::map<Bytes, bool> in_use;
+        for (const LockClient& client : clients_.holders()) {
+            if (!client.has_crashed() &&
+                (client.holds() || client.phase() == LockClient::Phase::Acquiring)) {
+                in_use[client.holder().options().name] |= client.holds();
+            }
+        }
+        for (const auto& [name, is_used] : in_use) {
+            times_[name].first += interval_ms;
+            times_[name].second += is_used ? interval_ms : 0;
+        }
+        world_.after(std::chrono::milliseconds(interval_ms), [this] { sample(); });
+    }
+
+    World& world_;
+    const LockClients& clients_;
+    std::map<Bytes, std::pair<std::uint64_t, std::uint64_t>> times_;
+};
+
 // Acquires every lock with a limit of 1 and claims a job, from `host`. Kept holds are ended first,
 // and again in each round, because a Keep may still be on its way. Returns whether all succeed.
 bool makes_progress(World& world, LockClients& clients, const LockWorkload& workload, HostId host,
@@ -89,6 +134,22 @@ bool makes_progress(World& world, LockClients& clients, const LockWorkload& work
             return true;
     }
     return false;
+}
+
+// Wipes all voters while clients hold locks, once the members can tell the new voters of the old.
+void wipe_all_voters(Agents& agents, LockChecker& checker, DiskLosses& disks) {
+    World& world = agents.world();
+    const auto is_known = [&] {
+        const election::Election* last =
+            world.node(static_cast<HostId>(world.size() - 1)).election();
+        return world.converged() && last != nullptr && last->last_term().term != 0;
+    };
+    if (!world.run_until(is_known, 2min))
+        return checker.complain("the members did not find each other and a leader");
+    const std::uint64_t reported = checker.reported_losses();
+    disks.wipe_all();
+    if (!world.run_until([&] { return checker.reported_losses() > reported; }, 2min))
+        checker.complain("the loss of all voters was not reported");
 }
 
 LockCounts count_outcomes(const LockClients& clients, const LeaderCounters& leaders,
@@ -139,22 +200,36 @@ StormReport run_lock_storm(std::uint64_t seed, std::string* text) {
 
     LockFaults faults(agents, checker, random.split(), drift);
     LockWorkload workload(world, clients, random.split());
+    const LockUsage usage(world, clients);
+    Random disk_random(seed ^ 0xD15C1055U);
+    DiskLosses disks(agents, checker, disk_random.split());
+    if (!faults.changes_voters() && disk_random.chance(0.4))
+        disks.start();
     // Most storms are short, so that many seeds can run. Covers are lowered only in the long ones.
     world.run_for(random.chance(0.1) ? 25s : 5s + random.below(5s));
     StormReport report;
     report.seed = seed;
     report.lock_counts = count_outcomes(clients, leaders, faults);
 
+    const auto [wanted_ms, used_ms] = usage.totals(workload);
+
     faults.stop();
+    disks.stop();
+    const bool wipes_all = !faults.changes_voters() && disk_random.chance(0.05);
+    if (wipes_all)
+        wipe_all_voters(agents, checker, disks);
     workload.stop();
     const TimePoint calm_since = world.now();
     auto host = static_cast<HostId>(random.below(world.size()));
     while (faults.is_lost(host))
         ++host;  // the last host is not a voter, so it is never lost
     if (!makes_progress(world, clients, workload, host,
-                        faults.recovers() ? recovery_bound : progress_bound)) {
+                        faults.recovers() || wipes_all ? recovery_bound : progress_bound)) {
         checker.complain(world.name(host) + " did not get every lock and a job after the faults");
     }
+    const std::uint64_t more_counts[] = {disks.single_losses(), wipes_all ? 1U : 0U,
+                                         checker.reported_losses(), wanted_ms, used_ms};
+    std::copy_backward(std::begin(more_counts), std::end(more_counts), report.lock_counts.end());
     report.agreement = world.now() - calm_since;
     report.broken = checker.broken();
     report.steps = world.steps();

@@ -13,6 +13,7 @@
 #include "agent/core/ring/ring.h"
 #include "agent/core/ring/rings.h"
 #include "agent/frontends/api/backend/backend.h"
+#include "tests/unit/api/fake_backup.h"
 #include "tests/unit/api/fake_data.h"
 #include "tests/unit/api/fake_hooks.h"
 #include "tests/unit/api/fake_locks.h"
@@ -120,12 +121,25 @@ public:
     FakeData fake_data;
     FakeHosts fake_hosts;
     FakeRemote fake_remote;
+    FakeBackup fake_backup;
 
     // The interfaces passed to the server.
-    Backend interfaces{
-        *this,      *this, *this,         *this,      *this,     fake_hooks,         fake_hooks,
-        *this,      *this, fake_services, fake_locks, fake_data, fake_registrations, fake_hosts,
-        fake_remote};
+    Backend interfaces{*this,
+                       *this,
+                       *this,
+                       *this,
+                       *this,
+                       fake_hooks,
+                       fake_hooks,
+                       *this,
+                       *this,
+                       fake_services,
+                       fake_locks,
+                       fake_data,
+                       fake_registrations,
+                       fake_hosts,
+                       fake_remote,
+                       fake_backup};
 
     // ---- inspected by the test ----
 

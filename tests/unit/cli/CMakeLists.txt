@@ -5,6 +5,7 @@ target_link_libraries(muster_cli_test_agent
     PRIVATE muster_test_options)
 
 muster_test(cli_tests
+    backup_test.cpp
     command_line_test.cpp
     context_test.cpp
     cursor_test.cpp

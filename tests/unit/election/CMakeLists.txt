@@ -2,6 +2,7 @@ muster_test(election_tests
     annex_test.cpp
     codec_test.cpp
     long_leadership_test.cpp
+    lost_state_test.cpp
     missing_voters_test.cpp
     record_limits_test.cpp
     rules_test.cpp

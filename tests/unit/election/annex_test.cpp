@@ -117,6 +117,22 @@ TEST_CASE("Annex: a crash during a write leaves the stored record its annex") {
     CHECK(fixture.stores("B", progress == FirstSlot ? 2 : 1));
 }
 
+TEST_CASE("Annex: one damaged copy loses nothing, and is written first at the next start") {
+    AnnexCluster fixture;
+    fixture.propose(2);
+    fixture.isolate("B");
+    const std::size_t damaged = GENERATE(0U, 1U);
+    fixture.host("B").file.damage_annex(damaged);
+    CHECK(fixture.stores("B", 2));
+    fixture.host("B").slow_disk = true;
+    fixture.start("B");
+    REQUIRE(fixture.host("B").write);
+    CHECK(fixture.host("B").write->annex_slot == damaged);
+    fixture.end_write("B");
+    fixture.host("B").file.damage_annex(1 - damaged);
+    CHECK(fixture.stores("B", 2));
+}
+
 TEST_CASE("Annex: a voter with a damaged copy votes but neither leads nor acknowledges") {
     AnnexCluster fixture;
     fixture.withhold("AnnexPage");

@@ -1,4 +1,5 @@
 muster_test(store_tests
+    backup_test.cpp
     data_dir_test.cpp
     data_file_test.cpp
     data_loss_test.cpp
@@ -7,5 +8,5 @@ muster_test(store_tests
     snapshotter_test.cpp
     state_db_test.cpp
     write_throttle_test.cpp
-    LIBS muster_store muster_sqlite
+    LIBS muster_backup muster_journal muster_store muster_sqlite
     THREADED)

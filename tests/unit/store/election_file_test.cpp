@@ -247,7 +247,7 @@ TEST_CASE("ElectionFile: writing the annex needs no free descriptor") {
     CHECK(written);
 }
 
-TEST_CASE("ElectionFile: rejects all writes after one has failed") {
+TEST_CASE("ElectionFile: a failed write leaves an intact slot") {
     const TempDir directory;
     const auto opened = open_election_file(directory);
     REQUIRE(opened.file->write(0, election::encode_slot(state(4), 9)));
@@ -258,12 +258,28 @@ TEST_CASE("ElectionFile: rejects all writes after one has failed") {
         CHECK(result.error().text.starts_with("cannot write " + directory.file("election.state") +
                                               ": "));
     }
-    CHECK_FALSE(opened.file->write(0, election::encode_slot(state(6), 11)));
     const auto again = open_election_file(directory);
     REQUIRE(again.found.slot);
     CHECK(again.found.slot->state == state(5));  // unacknowledged, but kept in one slot
     CHECK_FALSE(again.found.in_both_slots);
     CHECK(again.found.stale_slot == 1);
+}
+
+TEST_CASE("ElectionFile: a retry resumes at the slot that failed") {
+    const TempDir directory;
+    const auto opened = open_election_file(directory);
+    const election::Write job{1, 0, election::encode_slot(state(5), 1)};
+    {
+        const FullDisk full(slot_size);  // the second slot is past the limit
+        REQUIRE_FALSE(opened.file->perform(job));
+    }
+    // A retry that wrote the first slot again would remove this.
+    std::fstream(directory.file("election.state"), std::ios::in | std::ios::out) << "marked";
+    REQUIRE(opened.file->perform(job));
+    const auto again = open_election_file(directory);
+    CHECK(again.found.slot.value().state == state(5));
+    CHECK(again.found.stale_slot == 0);
+    CHECK_FALSE(again.found.in_both_slots);
 }
 
 TEST_CASE("ElectionFile: writes fail if the file cannot be created") {

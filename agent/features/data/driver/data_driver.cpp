@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "agent/core/cluster/tags/muster_tag.h"
 #include "agent/features/data/messages.h"
 #include "swim/base/assert.h"
 
@@ -29,13 +30,18 @@ void DataDriver::update_member(TimePoint now, const Bytes& name) {
     Presence presence = Presence::Absent;
     if (member != nullptr) {
         tag = data::find_tag_in_meta(name, member->meta);
-        if (tag && is_present(member->status))
+        if (tag && !std::exchange(has_seen_document_, true))
+            for (const auto& each : cluster_.members().table())
+                update_member(now, each.first);
+        if (has_seen_document_ && is_present(member->status) &&
+            (tag || cluster::has_muster_tag(cluster::decode_tags(member->meta)))) {
             presence = member->suspect || member->held ? Presence::Suspect : Presence::Alive;
+        }
     }
     replicas_.observe(name, tag);
     fetcher_.set_member_count(swim_.table().live());
     if (name != self_)
-        return fetcher_.set_peer(now, name, presence);
+        return fetcher_.set_peer(now, name, presence, /*publishes=*/tag.has_value());
     for (const data::Part part : data::all_parts)
         if (const data::SectionId id{part, name}; replicas_.is_awaited(id))
             replicas_.receive(id, publisher_.find(replicas_.request(id)));

@@ -48,6 +48,7 @@ private:
     std::map<swim::StreamId, data::Fetch> streams_;
     data::Status counters_;
     TimePoint last_poll_;
+    bool has_seen_document_ = false;  // until then, the fetcher needs no members
 };
 
 }  // namespace muster

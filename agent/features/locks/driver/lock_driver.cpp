@@ -1,6 +1,7 @@
 #include "agent/features/locks/driver/lock_driver.h"
 
 #include <algorithm>
+#include <string>
 #include <utility>
 
 #include "agent/core/election/election.h"
@@ -32,6 +33,24 @@ election::Term serving_term(const election::Election& state) {
 // REQUIRES: this node has been elected.
 bool voters_support_annex(const election::Election& state) {
     return state.voter_without_annex_support() == nullptr;
+}
+
+// Returns what keeps the jobs and kept holds from moving to the annex, and what to do about it.
+// REQUIRES: this node has been elected.
+std::string annex_advice(TimePoint now, const election::Election& state, locks::AnnexMode mode) {
+    const election::Voter* voter = state.voter_without_annex_support();
+    if (mode == locks::AnnexMode::Disabled)
+        return "the annex is disabled, so run `muster voters enable-annex` on the leader";
+    if (mode == locks::AnnexMode::Enabled || voter == nullptr)
+        return "give the voters shorter names";
+    const std::chrono::milliseconds lease(state.state().record->lease_ms);
+    if (voter->id != state.state().id && !state.lease()->responded_within(voter->id, now, lease)) {
+        return "more fit once every voter responds, but " + voter->name +
+               " is down, so start or replace it";
+    }
+    return "voter " + voter->name +
+           " cannot store the annex, so upgrade its musterd or restart it with 2 MiB of free disk "
+           "space";
 }
 
 // Versions without the annex have no mirrors either, and the oldest counts each probe as malformed.
@@ -262,6 +281,11 @@ void LockDriver::deliver(TimePoint now, Effects& effects) {
         for (locks::Outgoing& message : std::exchange(outgoing_, {})) {
             if (server_ && is_probe_of_older_voter(message, *election_.election()))
                 continue;
+            if (auto* response = std::get_if<locks::Response>(&message.body);
+                server_ && election_.election()->lease() && response != nullptr &&
+                response->reason == locks::Reason::RecordFull) {
+                response->advice = annex_advice(now, *election_.election(), server_->annex_mode());
+            }
             const locks::Peer& to = message.to;
             if (!to.address && to.member == name_) {
                 dispatch(now, to, message.seq, std::move(message.body));

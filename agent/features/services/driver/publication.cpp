@@ -140,6 +140,8 @@ bool Publication::update_tags(TimePoint now) {
 }
 
 TimePoint Publication::values_deadline() const {
+    if (is_leaving_ && publisher_.next_deadline() != never)
+        return TimePoint::min();
     return std::max(publisher_.next_deadline(), metadata_.quiet_period().end());
 }
 

@@ -44,6 +44,7 @@ public:
     }
     void on_tags_changed(TimePoint now) override;
     bool update_tags(TimePoint now) override;
+    void on_leaving() override { is_leaving_ = true; }
     void add_tags(cluster::Tags& all, const Fits& fits) const override;
     TimePoint next_deadline() const override;
     void start(const Snapshot& snapshot, Effects& effects) const override;
@@ -68,6 +69,7 @@ private:
     const bool extra_instances_;
     services::Announcer announcer_;
     data::Publisher publisher_;
+    bool is_leaving_ = false;
 };
 
 // Returns the state of this node's document and of its copies. Iterates over all documents.

@@ -8,6 +8,7 @@
 #pragma once
 
 #include "agent/features/events/subscriber.h"
+#include "agent/frontends/api/backend/backup.h"
 #include "agent/frontends/api/backend/config.h"
 #include "agent/frontends/api/backend/data.h"
 #include "agent/frontends/api/backend/history.h"
@@ -41,6 +42,7 @@ struct Backend {
     RegistrationBackend& registrations;
     HostBackend& hosts;
     RemoteBackend& remote;
+    BackupBackend& backups;
 };
 
 }  // namespace muster::api

@@ -1,0 +1,34 @@
+// The list of the files in a data directory (docs/state.md). A backup and a restore are derived
+// from it. Add each new file here: `muster backup` warns about a file that is not listed.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+namespace muster::store {
+
+namespace files {
+inline constexpr char state[] = "state.db";
+inline constexpr char journal[] = "journal.db";
+inline constexpr char election[] = "election.state";
+inline constexpr char annex[] = "election.annex";
+inline constexpr char member_data[] = "member-data";
+inline constexpr char losses[] = "data-loss";
+inline constexpr char lock[] = "lock";
+// The start of the names of the directories that `musterd restore` creates.
+inline constexpr char restore_prefix[] = "restore-";
+}  // namespace files
+
+// How a backup treats a file.
+enum class FileRole : std::uint8_t {
+    Plain,      // it is replaced atomically or only appended to, so it can be read at any time
+    Live,       // it is changed in place, so its writer must provide the copy
+    Companion,  // it belongs to one state of a Live file, and must not stay when that is replaced
+    Ignored,    // it has nothing that a later run needs
+};
+
+// Returns nullopt if no version of the agent creates a file with this name.
+std::optional<FileRole> role_of(std::string_view name);
+
+}  // namespace muster::store
