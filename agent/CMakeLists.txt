@@ -58,6 +58,7 @@ add_library(muster_agent STATIC
     runtime/hook_context.cpp
     runtime/host_list_writer.cpp
     runtime/join_command.cpp
+    runtime/host_names.cpp
     runtime/keyring_updater.cpp
     runtime/listeners/command_socket.cpp
     runtime/listeners/http_frontend.cpp

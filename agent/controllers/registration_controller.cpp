@@ -1,8 +1,10 @@
 #include "agent/controllers/registration_controller.h"
 
+#include <functional>
 #include <memory>
 #include <utility>
 
+#include "agent/features/services/host_address.h"
 #include "agent/frontends/registry/mapping.h"
 #include "agent/frontends/registry/object_reader.h"
 #include "agent/platform/net/interfaces.h"
@@ -12,7 +14,6 @@ namespace muster {
 namespace {
 
 constexpr Duration registration_review_interval = std::chrono::seconds(5);
-constexpr Duration host_lookup_interval = std::chrono::seconds(30);
 // After this time a registration proceeds without the address of its host name.
 constexpr Duration host_lookup_wait = std::chrono::seconds(1);
 
@@ -22,8 +23,9 @@ RegistrationController::RegistrationController(Dependencies dependencies,
                                                const registry::Config& config)
     : agent_(std::move(dependencies)),
       is_enabled_(config.enabled()),
-      registry_(services::TargetLimit{config.check_networks}),
-      resolver_(agent_.loop.io(), {.prefer_ipv4 = true}, /*default_port=*/1) {}
+      registry_(services::TargetLimit{config.check_networks}) {
+    agent_.monitor.on_host_answer(std::bind_front(&RegistrationController::readdress, this));
+}
 
 std::vector<services::Spec> RegistrationController::restore(Snapshot& snapshot,
                                                             std::vector<services::Spec> declared) {
@@ -59,8 +61,9 @@ Result<services::Spec> RegistrationController::admit(const api::Registration& re
     if (!spec)
         return spec;
     for (const auto& [name, entry] : agent_.monitor.instances().all()) {
+        const Bytes& id = registration.effective_id();
         if (!entry.spec.registered &&
-            (name == spec->name || name.to_string() == registration.effective_id())) {
+            (name == spec->name || name.to_string() == id || entry.spec.description.id == id)) {
             return Error{"the service " + name.to_string() +
                          " is declared or attached on this agent: use another ID"};
         }
@@ -76,7 +79,7 @@ Result<services::Spec> RegistrationController::admit(const api::Registration& re
 void RegistrationController::add(const api::Registration& registration, Done done) {
     forget_displaced();
     if (const registry::Entry* const old = registry_.find(registration.effective_id());
-        old != nullptr && old->registration == registration) {
+        old != nullptr && old->registration == registry_.with_kept_checks(registration)) {
         return done(api::RegistrationReply{.found = true});
     }
     const Result<services::Spec> spec = admit(registration);
@@ -85,21 +88,27 @@ void RegistrationController::add(const api::Registration& registration, Done don
     const Bytes& host = spec->description.host;
     if (host.empty())
         return done(put(registration, {}));
-    if (const registry::Entry* const other = registry_.find_by_host(host))
+    if (const registry::Entry* const other = registry_.find_by_host(host);
+        other != nullptr && !other->is_address_guessed) {
         return done(put(registration, other->spec.address));
+    }
     const auto proceed = [this, registration, pending = std::make_shared<Done>(std::move(done))](
                              const Endpoint& address) {
         if (const Done reply = std::exchange(*pending, nullptr))
             reply(put(registration, address));
     };
-    look_up(host, proceed);
-    agent_.barrier.at(agent_.loop.now() + host_lookup_wait, [proceed] { proceed({}); });
+    agent_.monitor.host_names().look_up(host, [this, proceed](const net::Resolved& answer) {
+        proceed(services::choose_address(answer.endpoints, services::unresolved_address(),
+                                         agent_.driver.node().advertise()));
+    });
+    agent_.barrier.at(agent_.loop.now() + host_lookup_wait,
+                      [proceed] { proceed(services::unresolved_address()); });
 }
 
 Result<api::RegistrationReply> RegistrationController::put(const api::Registration& registration,
                                                            const Endpoint& resolved) {
     registry::Registry next = registry_;
-    if (const auto result = next.put(registration, resolved); !result)
+    if (const auto result = next.put(registry_.with_kept_checks(registration), resolved); !result)
         return result.error();
     return commit(std::move(next));
 }
@@ -180,6 +189,35 @@ Result<api::RegistrationReply> RegistrationController::apply(
     return api::RegistrationReply{.found = true, .changed = was_passing != request.up};
 }
 
+Result<api::RegistrationReply> RegistrationController::apply(
+    const api::CheckRegisterRequest& request) {
+    if (request.check.id.empty())
+        return Error{"the check needs an ID"};
+    forget_displaced();
+    const registry::Entry* const entry = registry_.find(request.id);
+    if (entry == nullptr)
+        return api::RegistrationReply();
+    api::Registration edited = entry->registration;
+    edited.checks = {request.check};
+    edited.keep_checks = true;
+    if (registry_.with_kept_checks(edited) == entry->registration)
+        return api::RegistrationReply{.found = true};
+    const Result<services::Spec> spec = admit(edited);
+    return spec ? put(edited, entry->spec.address) : spec.error();
+}
+
+Result<api::RegistrationReply> RegistrationController::apply(
+    const api::CheckDeregisterRequest& request) {
+    forget_displaced();
+    const registry::Entry* const entry = registry_.find_by_check(request.id);
+    if (entry == nullptr)
+        return api::RegistrationReply();
+    api::Registration edited = entry->registration;
+    edited.checks = registry::identified_checks(edited);
+    std::erase_if(edited.checks, [&request](const auto& check) { return check.id == request.id; });
+    return put(edited, entry->spec.address);
+}
+
 void RegistrationController::sync(std::function<void()> done) {
     agent_.barrier.after_snapshot(
         [this, synced = std::move(done)] { agent_.instances.when_announced(synced); });
@@ -200,47 +238,22 @@ void RegistrationController::tick(TimePoint now) {
     }
     if (next.all() != registry_.all())
         (void)commit(std::move(next));  // a removal always fits
-    if (now < look_up_at_)
-        return;
-    look_up_at_ = now + host_lookup_interval;
-    for (const auto& [id, entry] : registry_.all()) {
-        if (const Bytes& host = entry->spec.description.host;
-            !host.empty() && !looking_up_.contains(host)) {
-            look_up(host, nullptr);
-        }
-    }
 }
 
-void RegistrationController::look_up(const Bytes& host, std::function<void(const Endpoint&)> done) {
-    looking_up_.insert(host);
-    resolver_.resolve(
-        {host}, [this, host, proceed = std::move(done)](const std::vector<net::Resolved>& results) {
-            looking_up_.erase(host);
-            forget_displaced();
-            const registry::Entry* const known = registry_.find_by_host(host);
-            const Endpoint address = registry::choose_address(
-                results.front().endpoints, known != nullptr ? known->spec.address : Endpoint(),
-                agent_.driver.node().advertise());
-            readdress(host, address);
-            if (!proceed)
-                return;
-            if (results.front().endpoints.empty()) {
-                agent_.log(Notice::Level::Warning,
-                           "cannot resolve the registered address " + host + ": " +
-                               results.front().error +
-                               "; DNS and `muster pick` return this agent's address for it",
-                           host);
-            }
-            proceed(address);
-        });
-}
-
-void RegistrationController::readdress(const Bytes& host, const Endpoint& address) {
+void RegistrationController::readdress(const Bytes& host, const net::Resolved& answer) {
+    forget_displaced();
     registry::Registry next = registry_;
     Result<void> result;
-    for (const auto& [id, entry] : registry_.all())
-        if (result && entry->spec.description.host == host && entry->spec.address != address)
+    for (const auto& [id, entry] : registry_.all()) {
+        if (!result || entry->spec.description.host != host)
+            continue;
+        const Endpoint address = services::choose_address(
+            answer.endpoints,
+            entry->is_address_guessed ? services::unresolved_address() : entry->spec.address,
+            agent_.driver.node().advertise());
+        if (entry->is_address_guessed || address != entry->spec.address)
             result = next.put(entry->registration, address);
+    }
     if (result && next.all() != registry_.all()) {
         if (const auto outcome = commit(std::move(next)); !outcome)
             result = outcome.error();

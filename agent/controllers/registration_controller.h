@@ -5,8 +5,6 @@
 // Thread safety: call all methods on the event loop's thread.
 #pragma once
 
-#include <set>
-
 #include "agent/frontends/api/backend/registrations.h"
 #include "agent/frontends/api/backend/services.h"
 #include "agent/frontends/registry/config.h"
@@ -39,9 +37,11 @@ public:
     Result<api::RegistrationReply> apply(const api::DeregisterRequest& request) override;
     Result<api::RegistrationReply> apply(const api::MaintenanceRequest& request) override;
     Result<api::RegistrationReply> apply(const api::CheckUpdateRequest& request) override;
+    Result<api::RegistrationReply> apply(const api::CheckRegisterRequest& request) override;
+    Result<api::RegistrationReply> apply(const api::CheckDeregisterRequest& request) override;
     void sync(std::function<void()> done) override;
 
-    // Removes expired instances, and looks up host names again.
+    // Removes expired instances.
     void tick(TimePoint now);
     TimePoint next_deadline() const { return registry_.all().empty() ? never : review_at_; }
 
@@ -51,16 +51,12 @@ private:
                                        const Endpoint& resolved);
     Result<api::RegistrationReply> commit(registry::Registry next);
     void forget_displaced();
-    void look_up(const Bytes& host, std::function<void(const Endpoint&)> done);
-    void readdress(const Bytes& host, const Endpoint& address);
+    void readdress(const Bytes& host, const net::Resolved& answer);
 
     const Dependencies agent_;
     const bool is_enabled_;
     registry::Registry registry_;
-    net::Resolver resolver_;
-    std::set<Bytes> looking_up_;
     TimePoint review_at_ = {};
-    TimePoint look_up_at_ = {};
 };
 
 }  // namespace muster

@@ -1,6 +1,7 @@
 #include "agent/runtime/service_monitor.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "agent/core/ring/rings.h"
@@ -8,6 +9,7 @@
 #include "agent/features/services/driver/publication.h"
 #include "agent/features/services/driver/service_directory.h"
 #include "agent/features/services/driver/start_roster.h"
+#include "agent/features/services/host_address.h"
 #include "swim/base/assert.h"
 
 namespace muster {
@@ -20,7 +22,8 @@ ServiceMonitor::ServiceMonitor(EventLoop& loop, NodeDriver& driver, store::Snaps
       driver_(driver),
       snapshotter_(snapshotter),
       log_(std::move(log)),
-      instances_(seed) {}
+      instances_(seed),
+      host_names_(loop.io(), std::bind_front(&ServiceMonitor::readdress, this)) {}
 
 void ServiceMonitor::add_declared(TimePoint now, const std::vector<services::Spec>& specs) {
     std::vector<services::Spec> configured;
@@ -53,14 +56,20 @@ std::vector<services::Offer> ServiceMonitor::start(const std::vector<services::S
     // A new configuration may have taken their room or their names.
     while (!check_offers_at_start(node, instances_.offers())) {
         const std::optional<services::InstanceName> name = instances_.evict();
-        if (!name)
+        if (!name) {
+            // The configuration was checked without the saved addresses of its host names.
+            for (const services::Spec& spec : specs)
+                if (!spec.description.host.empty())
+                    instances_.readdress(spec.description.host, spec.address);
             break;
+        }
         log_(Notice::Level::Warning,
              "service " + name->to_string() +
                  " is not restored: the configuration leaves no room for it",
              name->to_string());
     }
     publish_at_ = now;
+    watch_host_names();
     snapshotter_.on_write([this, boot_id = saved.boot_id](Snapshot& snapshot) {
         snapshot.checks =
             services::SavedState{boot_id, stopped_at_, instances_.save(), instances_.drained()};
@@ -82,6 +91,7 @@ Result<std::vector<std::string>> ServiceMonitor::configure(const std::vector<ser
     }
     // Commit first. The node's effects can resume a client, whose next request may come here.
     instances_ = std::move(next);
+    watch_host_names();
     std::erase_if(on_revoked_, [this](const auto& each) {
         const bool is_revoked = !instances_.is_attached(each.first);
         if (is_revoked)
@@ -100,8 +110,46 @@ Result<void> ServiceMonitor::set_registered(const std::vector<services::Spec>& s
     if (auto result = driver_.node().feature<Publication>().check_services(next.offers()); !result)
         return result;
     instances_ = std::move(next);
+    watch_host_names();
     publish();
     return {};
+}
+
+void ServiceMonitor::watch_host_names() {
+    std::set<Bytes> hosts;
+    for (const auto& [name, entry] : instances_.all())
+        if (!entry.spec.description.host.empty())
+            hosts.insert(entry.spec.description.host);
+    std::erase_if(unresolved_, [&hosts](const Bytes& host) { return !hosts.contains(host); });
+    host_names_.set(loop_.now(), hosts);
+}
+
+void ServiceMonitor::readdress(const Bytes& host, const net::Resolved& answer) {
+    if (on_host_answer_)
+        on_host_answer_(host, answer);
+    const Endpoint address = services::choose_address(answer.endpoints, instances_.address_of(host),
+                                                      driver_.node().advertise());
+    if (services::is_unresolved(address) && unresolved_.insert(host).second) {
+        log_(Notice::Level::Warning,
+             "cannot resolve the address " + host + ": " + answer.error +
+                 "; until it resolves, only Consul's clients use its instances",
+             host);
+    }
+    const auto is_outdated = [&](const auto& each) {
+        const services::Spec& spec = each.second.spec;
+        return !spec.registered && spec.description.host == host && spec.address != address;
+    };
+    if (std::none_of(instances_.all().begin(), instances_.all().end(), is_outdated))
+        return;
+    LocalInstances next = instances_;
+    next.readdress(host, address);
+    if (auto result = driver_.node().feature<Publication>().check_services(next.offers());
+        !result) {
+        return log_(Notice::Level::Warning,
+                    "cannot apply the new address of " + host + ": " + result.error().text, host);
+    }
+    instances_ = std::move(next);
+    publish();
 }
 
 Result<std::function<void(bool)>> ServiceMonitor::attach(const services::InstanceName& name,
@@ -185,6 +233,7 @@ TimePoint ServiceMonitor::processes_from() const {
 void ServiceMonitor::tick(TimePoint now) {
     if (now < next_deadline())
         return;
+    host_names_.tick(now);
     if (runner_)
         runner_->poll(now);  // a result that is waiting takes precedence over its timeout
     instances_.expire(now);
@@ -204,7 +253,7 @@ TimePoint ServiceMonitor::next_deadline() const {
     for (const auto& [name, end] : drain_ends_)
         next = std::min(next, end);
     return std::min({next, needs_review ? reviewed_at_ + services::announcement_gap : never,
-                     instances_.next_deadline(processes_from()),
+                     instances_.next_deadline(processes_from()), host_names_.next_deadline(),
                      runner_ ? runner_->next_deadline() : never});
 }
 

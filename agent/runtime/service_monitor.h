@@ -9,12 +9,15 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "agent/features/services/local_instances.h"
 #include "agent/features/services/runner/check_runner.h"
 #include "agent/runtime/event_loop.h"
+#include "agent/runtime/host_names.h"
 #include "agent/runtime/node_driver.h"
 #include "agent/storage/store/snapshotter.h"
 
@@ -43,6 +46,10 @@ public:
                                                const cluster::Tags& tags);
     // Replaces all registered instances, or changes nothing.
     Result<void> set_registered(const std::vector<services::Spec>& specs);
+    // The monitor resolves the host names of all instances, but readdresses only the configured
+    // ones. It passes each answer to `on_answer`, for the registered ones.
+    void on_host_answer(HostNames::OnAnswer on_answer) { on_host_answer_ = std::move(on_answer); }
+    HostNames& host_names() { return host_names_; }
 
     // See LocalInstances::attach(). Returns the function that detaches. That function gives the
     // node no input, so it may be called at any time, even after this object is destroyed.
@@ -79,12 +86,17 @@ private:
     void end_due_drains(TimePoint now);
     void review_damping();
     void log_changes();
+    void watch_host_names();
+    void readdress(const Bytes& host, const net::Resolved& answer);
 
     EventLoop& loop_;
     NodeDriver& driver_;
     store::Snapshotter& snapshotter_;
     const LogFn log_;
     services::LocalInstances instances_;
+    HostNames host_names_;
+    HostNames::OnAnswer on_host_answer_;
+    std::set<Bytes> unresolved_;                     // the host names that have been logged as such
     std::unique_ptr<services::CheckRunner> runner_;  // null until a check has to run
     TimePoint publish_at_ = never;                   // set after a detach
     std::map<services::InstanceName, TimePoint> drain_ends_;

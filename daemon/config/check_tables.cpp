@@ -89,7 +89,8 @@ private:
                 if (!is_used && find(key) != nullptr)
                     fail(key, "applies only to check = " + (kinds + actual));
         };
-        allow({"path", "method", "headers"}, kind == CheckKind::Http, R"("http" or "https")");
+        allow({"path", "method", "headers", "follow_redirects"}, kind == CheckKind::Http,
+              R"("http" or "https")");
         allow({"ca_file", "tls_verify", "tls_server_name"}, spec_.tls, R"("https")");
         allow({"run", "environment"}, kind == CheckKind::Command, R"("command")");
         allow({"ttl"}, kind == CheckKind::Ttl, R"("ttl")");
@@ -122,6 +123,8 @@ private:
             fail("method", "must be a method such as GET, HEAD or POST, got '" +
                                format::printable(spec_.method) + "'");
         }
+        read_choice("follow_redirects", spec_.follows_redirects,
+                    {{"true", true}, {"false", false}});
         const auto headers = pairs("headers", R"({ Host = "example.com" })");
         spec_.headers.assign(headers.begin(), headers.end());
         if (auto result = services::validate_headers(spec_.headers); !result)
@@ -207,6 +210,11 @@ std::vector<Option> with_check_options(const char* section, std::vector<Option> 
          "headers",
          {.kind = Pairs, .keeps_commas = true},
          "A table of request headers, such as `Host`, of at most 8 KiB. Their values are hidden."},
+        {section,
+         "follow_redirects",
+         {Switch},
+         "Whether to follow up to 5 redirects to the same scheme, host and port. Default: "
+         "`false`."},
         {section,
          "ca_file",
          {Text},

@@ -4,7 +4,10 @@
 #include <optional>
 
 #include "agent/core/election/gossip_hints.h"
+#include "agent/features/services/foreign_name.h"
+#include "agent/features/services/host_address.h"
 #include "agent/features/services/roster.h"
+#include "agent/frontends/registry/check_target.h"
 #include "daemon/config/check_tables.h"
 #include "daemon/config/table_reader.h"
 
@@ -22,7 +25,10 @@ public:
     std::optional<services::Spec> read(std::optional<std::vector<services::CheckSpec>> checks) {
         read_instance();
         read_description();
+        read_consul_names();
         read_user();
+        if (checks && spec_.port == 0 && !has_errors())
+            check_without_port(*checks);
         if (has_errors() || !checks)
             return std::nullopt;
         spec_.checks = *std::move(checks);
@@ -44,17 +50,55 @@ private:
         }
         if (find("port") == nullptr)
             fail("port", "is required");
-        read_number("port", spec_.port, 1, 65535);
+        read_number("port", spec_.port, 0, 65535);
         read_number("weight", spec_.weight, 0, cluster::max_service_weight);
-        if (const Values* const address = find("address")) {
-            const std::optional<Endpoint> parsed = cluster::parse_service_address(address->front());
-            if (!parsed) {
-                fail("address",
-                     "must be an IP address that clients can connect to, without a "
-                     "port, got '" +
-                         address->front() + "'");
+        if (const Values* const address = find("address"))
+            read_address(address->front());
+    }
+
+    void read_address(const std::string& text) {
+        if (const std::optional<Endpoint> ip = cluster::parse_service_address(text)) {
+            spec_.address = *ip;
+        } else if (registry::is_dns_name(text)) {
+            spec_.description.host = text;
+            spec_.address = services::unresolved_address();
+        } else {
+            fail("address",
+                 "must be an IP address that clients can connect to, or a host name, without a "
+                 "port, got '" +
+                     text + "'");
+        }
+    }
+
+    void check_without_port(const std::vector<services::CheckSpec>& checks) {
+        using enum services::CheckKind;
+        for (const services::CheckSpec& check : checks) {
+            if (check.kind == Attached ||
+                ((check.kind == Tcp || check.kind == Http) && check.port == 0)) {
+                return fail("port",
+                            std::string("must be from 1 to 65535 for check = \"") +
+                                check.kind_name() + "\"" +
+                                (check.kind == Attached ? "" : ", unless it has a check_port"));
             }
-            spec_.address = parsed.value_or(Endpoint());
+        }
+    }
+
+    void read_consul_names() {
+        services::Description& description = spec_.description;
+        if (const Values* const name = find("consul_name"); name != nullptr && !has_errors()) {
+            description.name = name->front();
+            // Consul's API and DNS find the service by this conversion.
+            if (const Bytes converted = services::service_name_for(description.name);
+                converted != spec_.name.service) {
+                fail("consul_name", "belongs to another service: set name = \"" + converted + "\"");
+            } else if (auto result = services::validate(description); !result) {
+                fail("consul_name", result.error().text);
+            }
+        }
+        if (const Values* const id = find("consul_id"); id != nullptr && !has_errors()) {
+            description.id = id->front();
+            if (auto result = services::validate(description); !result)
+                fail("consul_id", result.error().text);
         }
     }
 
@@ -90,12 +134,20 @@ Result<void> check_specs_fit(const std::vector<services::Spec>& specs, const ser
                              const services::Spec* added = nullptr) {
     std::vector<services::Offer> offers;
     offers.reserve(specs.size() + 1);
-    for (const services::Spec& spec : specs)
+    const auto add = [&offers](services::Spec spec) {
+        if (!spec.description.host.empty())  // leave room for the longest IPv4 address
+            spec.address = *Endpoint::parse("255.255.255.254", 0);
         offers.push_back(spec.offer(/*up=*/false));
+    };
+    std::for_each(specs.begin(), specs.end(), add);
     if (added != nullptr)
-        offers.push_back(added->offer(/*up=*/false));
+        add(*added);
     const services::Roster roster = services::Roster().with(std::move(offers), room);
     return roster.check_all(room);
+}
+
+Bytes consul_id_of(const services::Spec& spec) {
+    return spec.description.id.empty() ? spec.name.to_string() : spec.description.id;
 }
 
 // With `room`, it also reports each table that does not fit, which takes quadratic time.
@@ -109,7 +161,7 @@ std::vector<services::Spec> read_provide_tables(const std::vector<ConfigTable>& 
         ProvideTableReader reader(table, environment);
         if (const std::optional<services::Spec> spec = reader.read(parse_checks(table, errors))) {
             const auto other = std::find_if(specs.begin(), specs.end(), [&](const auto& each) {
-                return each.name == spec->name;
+                return each.name == spec->name || consul_id_of(each) == consul_id_of(*spec);
             });
             const Result<void> result = room && other == specs.end()
                                             ? check_specs_fit(specs, *room, &*spec)
@@ -119,7 +171,8 @@ std::vector<services::Spec> read_provide_tables(const std::vector<ConfigTable>& 
                     *accepted[static_cast<std::size_t>(other - specs.begin())];
                 reader.fail("name", "duplicate instance (first declared at " +
                                         first.origin.relative_to(table.origin) +
-                                        "; give each a different id)");
+                                        "; give each a different " +
+                                        (other->name == spec->name ? "id)" : "consul_id)"));
             } else if (result) {
                 specs.push_back(*spec);
                 accepted.push_back(&table);
@@ -150,11 +203,16 @@ const std::vector<Option>& provide_options() {
              "Distinguishes several instances of one service on this host. It has the same form as "
              "a "
              "name."},
-            {"provide", "port", {Number}, "Required. From 1 to 65535."},
+            {"provide",
+             "port",
+             {Number},
+             "Required. From 1 to 65535, or 0 for an instance without a port, which is never "
+             "picked."},
             {"provide",
              "address",
              {Text},
-             "The instance's IP address. Defaults to the advertised address."},
+             "The instance's IP address, or a host name, which the agent looks up every 30 s. "
+             "Defaults to the advertised address."},
             {"provide",
              "weight",
              {Number},
@@ -164,6 +222,16 @@ const std::vector<Option>& provide_options() {
              {.kind = List, .keeps_commas = true},
              "The instance's own tags, as a list of strings."},
             {"provide", "meta", {Pairs}, "A table of strings that describes the instance."},
+            {"provide",
+             "consul_name",
+             {Text},
+             "The service's name in Consul's API, such as `node_exporter` for `node-exporter`. "
+             "Defaults to `name`."},
+            {"provide",
+             "consul_id",
+             {Text},
+             "The instance's ID in Consul's API, of at most 255 bytes. Defaults to NAME or "
+             "NAME.ID."},
             {"provide",
              "user",
              {Text},

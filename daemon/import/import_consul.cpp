@@ -4,26 +4,30 @@
 #include <utility>
 
 #include "agent/features/services/foreign_name.h"
+#include "agent/frontends/registry/check_target.h"
 #include "agent/frontends/registry/mapping.h"
+#include "agent/platform/format/input.h"
 #include "daemon/import/consul_files.h"
 
 namespace muster {
 
 namespace {
 
+std::string address_text(const services::Spec& spec) {
+    return spec.description.host.empty() ? spec.address.ip_text() : spec.description.host;
+}
+
 // Writes one [[provide]] table.
 class ProvideWriter {
 public:
-    // With `is_disabled`, the table is written as comments.
-    explicit ProvideWriter(bool is_disabled) : prefix_(is_disabled ? "#" : "") {}
-
     std::string write(const services::Spec& spec) {
-        text_ = "\n" + prefix_ + "[[provide]]\n";
+        text_ = "\n[[provide]]\n";
         put("name", spec.name.service);
         put("id", spec.name.id);
-        put("address",
-            spec.description.host.empty() ? spec.address.ip_text() : spec.description.host);
-        put<std::int64_t>("port", spec.port);
+        put("consul_name", spec.description.name);
+        put("consul_id", spec.description.id);
+        put("address", address_text(spec));
+        put<std::int64_t>("port", spec.port, -1);
         put<std::int64_t>("weight", spec.weight, 1);
         put("tags", spec.description.tags);
         put("meta", spec.description.meta);
@@ -31,7 +35,7 @@ public:
             put<std::string>("check", "none");
         for (const services::CheckSpec& check : spec.checks) {
             if (spec.checks.size() > 1) {
-                text_ += prefix_ + "[[provide.checks]]\n";
+                text_ += "[[provide.checks]]\n";
                 put("id", check.id);
             }
             write_check(check, spec);
@@ -43,19 +47,20 @@ private:
     template <class T>
     void put(const char* key, const T& value, const T& omitted = {}) {
         if (value != omitted)
-            text_ += prefix_ + key + " = " + to_toml(value) + "\n";
+            text_ += std::string(key) + " = " + to_toml(value) + "\n";
     }
 
     void write_check(const services::CheckSpec& check, const services::Spec& spec) {
         const services::CheckSpec defaults;
         put<std::string>("check", check.kind_name());
         if (check.port != 0) {
-            put("check_address", check.host, spec.address.ip_text());
+            put("check_address", check.host, address_text(spec));
             put<std::int64_t>("check_port", check.port, spec.port);
         }
         put("path", check.path, defaults.path);
         put("method", check.method, defaults.method);
         put("headers", cluster::Tags(check.headers.begin(), check.headers.end()));
+        put("follow_redirects", check.follows_redirects);
         put("tls_verify", check.tls_verify, defaults.tls_verify);
         put("tls_server_name", check.server_name);
         put("run", check.arguments);
@@ -66,7 +71,6 @@ private:
         put<std::int64_t>("fall", check.fall, defaults.fall);
     }
 
-    const std::string prefix_;
     std::string text_;
 };
 
@@ -79,17 +83,16 @@ public:
         label_ = service.label;
         if (service.definition.is_proxy)
             return note("not imported");
-        if (service.definition.service.port == 0)
-            return note("not imported: an instance needs a port");
         const Result<services::Spec> spec = convert(service.definition);
         if (!spec)
             return out_.errors.push_back(label_ + spec.error().text);
-        const bool has_host_name = !spec->description.host.empty();
-        if (has_host_name) {
-            note("its table is commented out: replace the address " + spec->description.host +
-                 " with an IP address, or remove it if it is this host");
+        if (spec->port == 0)
+            note("it has no port, so it is left out of picks, proxies and SRV records");
+        if (!spec->description.host.empty()) {
+            note("DNS, picks and proxies give the address that this agent finds for " +
+                 spec->description.host);
         }
-        out_.toml += ProvideWriter(has_host_name).write(*spec);
+        out_.toml += ProvideWriter().write(*spec);
     }
 
 private:
@@ -106,8 +109,13 @@ private:
         Result<services::Spec> spec = registry::to_spec(service);
         if (!spec)
             return spec;
-        choose_name(service, spec->name);
+        choose_name(service, *spec);
         for (const registry::CheckDefinition& each : definition.checks) {
+            if (each.has_other_kind && each.check.http.empty() && each.check.tcp.empty() &&
+                spec->port == 0) {
+                note("the unsupported check is left out, so it no longer takes the instance down");
+                continue;
+            }
             Result<services::CheckSpec> check = convert_check(each);
             if (!check) {
                 return Error{"check " + std::to_string(spec->checks.size() + 1) + ": " +
@@ -121,26 +129,33 @@ private:
     }
 
     // People will type this ID, so it has a hash only where it must.
-    void choose_name(const api::Registration& service, services::InstanceName& name) {
+    void choose_name(const api::Registration& service, services::Spec& spec) {
+        services::InstanceName& name = spec.name;
         if (!name.id.empty())
             name.id = services::service_name_for(service.id);
         if (names_.contains(name))
             name.id = services::hashed_name(service.effective_id());
         names_.insert(name);
+        spec.description.id =
+            service.effective_id() == name.to_string() ? "" : service.effective_id();
         if (name.service != service.name) {
-            note("renamed to " + name.service +
-                 ": names have up to 32 characters of a-z, 0-9 and '-'");
+            note("Consul's API and DNS keep its name, but muster's commands call it " +
+                 name.service);
         }
     }
 
     Result<services::CheckSpec> convert_check(const registry::CheckDefinition& definition) {
-        if (definition.has_other_kind) {
+        const api::RegisteredCheck& given = definition.check;
+        if (definition.has_other_kind && given.http.empty()) {
             note("a TCP check replaces the unsupported check");
-            if (definition.check.tcp.empty())
+            if (given.tcp.empty())
                 return services::CheckSpec();
         }
-        if (definition.command.empty())
-            return registry::to_check_spec(definition.check);
+        const bool has_target = !given.http.empty() || !given.tcp.empty();
+        if (has_target && !definition.command.empty())
+            note("as in Consul, a check that has HTTP or TCP does not run its command");
+        if (has_target || definition.command.empty())
+            return registry::to_check_spec(given);
         services::CheckSpec check{.kind = services::CheckKind::Command,
                                   .arguments = definition.command};
         if (const auto result = registry::set_schedule(definition.check, check); !result)
@@ -159,6 +174,23 @@ private:
             note("renew its TTL with `muster service pass " + name.to_string() +
                  "`, not through the Consul API");
         }
+        if (check.kind == services::CheckKind::Http && !std::exchange(has_noted_http_, true)) {
+            out_.notes.emplace_back(
+                "HTTP checks follow at most 5 redirects, and only to the same scheme, host and "
+                "port; status 429 is a failure, not a warning");
+        }
+        if (check.kind == services::CheckKind::Http &&
+            !registry::has_scheme(format::trim(given.http))) {
+            note("its URL has no scheme, which always fails in Consul: the check uses http://");
+        }
+        const auto is_adjusted = [](Duration wanted, Duration used) {
+            return wanted > Duration::zero() && used > Duration::zero() && wanted != used;
+        };
+        if (is_adjusted(given.ttl, check.ttl) ||
+            (services::is_polled(check.kind) && (is_adjusted(given.interval, check.interval) ||
+                                                 is_adjusted(given.timeout, check.timeout)))) {
+            note("the interval, timeout or TTL of its check is changed");
+        }
         if (!check.headers.empty())
             note("if its headers hold secrets, make the file readable only by musterd");
         if (given.starts_passing)
@@ -170,6 +202,7 @@ private:
     ImportResult& out_;
     std::string label_;
     std::set<services::InstanceName> names_;
+    bool has_noted_http_ = false;
 };
 
 }  // namespace

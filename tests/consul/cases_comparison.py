@@ -22,6 +22,23 @@ WRITES = (
     ("check/update/service:Web:2", {"Status": "critical"}),
     ("check/pass/service%3AWeb%3A1?note=fine", None),
 )
+# These follow the reads of the catalog, in which muster combines the checks of an instance.
+CHECK = {"Name": "Pulse", "ServiceID": "worker", "TTL": "1h"}
+CHECK_WRITES = (
+    ("service/register", {"Name": "worker", "Address": "127.0.0.3", "Tags": ["a"], "Meta": {"v": "3"}}),
+    ("check/register", CHECK | {"Notes": "a note"}),
+    ("check/register", CHECK | {"ID": "a/b", "Status": "passing"}),
+    ("check/register", {"ServiceID": "worker", "TTL": "1h"}),
+    ("check/register", CHECK | {"ID": "bad", "TTL": None}),
+    ("service/register", {"Name": "worker", "Address": "127.0.0.3", "Tags": ["a"], "Meta": {"v": "4"}}),
+    ("check/deregister/Pulse", None),
+    ("service/maintenance/worker?enable=true", None),
+    ("service/maintenance/worker?enable=false", None),
+    ("service/register?replace-existing-checks", {"Name": "worker", "Address": "127.0.0.3", "Tags": ["a"],
+                                                  "Meta": {"v": "5"}, "Check": {"TTL": "1h"}}),
+)
+LOCAL_READS = ("agent/checks", "agent/services", *(f"agent/health/service/{each}" for each in (
+    "id/worker", "id/worker?format=text", "id/unknown", "name/Web_App", "name/Web_App?format=text", "name/unknown")))
 FILTERS = ("", "tag=a", "tag=a&tag=b", "tag=c", "node-meta=zone:east", "node-meta=zone:west", "node-meta=rack:",
            "passing", "passing=1", "passing=false", "near=_agent", "dc=dc1&stale", "consistent", "filter=&unknown=1",
            "index=x", "wait=x", "index=0&wait=10ms")
@@ -30,15 +47,15 @@ READS = (*(f"{kind}/service/web_app?{each}" for kind in ("health", "catalog") fo
          *(f"health/state/{state}" for state in ("any", "passing", "warning", "critical", "")),
          "health/node/n1", "catalog/services", "catalog/services?node-meta=zone:west", "catalog/nodes",
          "catalog/node/n1", "catalog/node/unknown", "catalog/datacenters", "status/leader", "status/peers",
-         "agent/self", "agent/services", "kv/a", "kv/?recurse", "kv/a/?keys")
+         "catalog/node/N1", "health/node/N1", "agent/self", "agent/members", "kv/a", "kv/?recurse", "kv/a/?keys")
 
 # The fields that only Consul has. "consul" is the service of its servers.
 OMITTED = set("""Proxy Connect ServiceKind ServiceProxy ServiceConnect Type Definition lan_ipv4 wan_ipv4 consul
     consul-network-segment ServiceTaggedAddresses Service.TaggedAddresses Web:2.TaggedAddresses
-    DebugConfig Coord Stats Revision Version Member.Tags Member.Status
+    worker.TaggedAddresses DebugConfig Coord Stats
     ProtocolMin ProtocolMax ProtocolCur DelegateMin DelegateMax DelegateCur""".split())
 # Of these, only the type must be equal.
-VARYING = {"CreateIndex", "ModifyIndex", "Output", "NodeID", "Server", "Member.Port"}
+VARYING = {"CreateIndex", "ModifyIndex", "Output", "NodeID", "Server", "Revision", "Version"}
 
 
 def comparable(value, ip, parent=""):
@@ -50,7 +67,8 @@ def comparable(value, ip, parent=""):
     result = {}
     for key, each in value.items():
         names = {key, f"{parent}.{key}"}
-        if names & VARYING or key == "ID" and "Datacenter" in value:
+        if (names & VARYING or key == "ID" and "Datacenter" in value or key in ("Port", "Tags") and "Addr" in value
+                or key == "Notes" and value["CheckID"].startswith("_service_maintenance")):
             result[key] = type(each).__name__
         elif not names & OMITTED:
             result[key] = comparable(each, ip, key)
@@ -59,11 +77,12 @@ def comparable(value, ip, parent=""):
 
 def summary(ip, path):
     answer = read(ip, path)
-    result = {"status": answer.status, "type": answer.text and answer.headers["Content-Type"]}
-    if answer.status != 400:
-        result |= {"index": "X-Consul-Index" in answer.headers and answer.index > 0,
-                   **{name: answer.headers[name] for name in ("X-Consul-KnownLeader", "X-Consul-LastContact")},
-                   "body": answer.text and comparable(answer.json, ip)}
+    if answer.status == 400 or answer.status == 404 and path.startswith("agent/"):
+        return answer.status
+    result = {"status": answer.status, "type": answer.text and answer.headers["Content-Type"].partition(";")[0],
+              "index": "X-Consul-Index" in answer.headers and answer.index > 0,
+              **{name: answer.headers[name] for name in ("X-Consul-KnownLeader", "X-Consul-LastContact")}}
+    result["body"] = comparable(json.loads(answer.text), ip) if result["type"] == "application/json" else answer.text
     return result
 
 
@@ -78,11 +97,20 @@ def muster_answers_like_a_real_consul(run):
     agent = add_agent(cluster, name="n1", tags={"zone": "east"}).start()
     wait_until(lambda: "Synced node info" in consul.output(), 90, consul.output)
 
-    for path, body in WRITES:
+    def compare_write(path, body):
         ours, theirs = (write(ip, f"agent/{path}", body) for ip in (agent.ip, reference))
         check_equal(ours.status, theirs.status, f"the status of {path} with {body}: {ours.text}")
+
+    def compare_reads(paths, when=""):
+        for path in paths:
+            check_equal(summary(agent.ip, path), summary(reference, path), f"the answer to {path} {when}")
+
+    for path, body in WRITES:
+        compare_write(path, body)
     for ip in (agent.ip, reference):
         wait_for_passing(ip, "Web_App", [agent])
         wait_until(lambda: len(read(ip, "health/state/any").json) == 3, 30, f"all writes at {ip}")
-    for path in READS:
-        check_equal(summary(agent.ip, path), summary(reference, path), f"the answer to {path}")
+    compare_reads(READS)
+    for path, body in CHECK_WRITES:
+        compare_write(path, body)
+        compare_reads(LOCAL_READS, f"after {path} with {body}")

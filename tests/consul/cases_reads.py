@@ -34,6 +34,20 @@ def a_blocking_query_outlasts_the_idle_limit_and_changes_of_other_services(run):
 
 
 @case(needs="muster")
+def many_blocked_queries_with_near_all_get_a_large_answer(run):
+    agent, = form(run, "")
+    register(agent.ip, Name="web", Port=1)
+    wait_for_passing(agent.ip, "web", [agent])
+    path = "health/service/web?near=_agent&index="
+    index = read(agent.ip, path).index
+    queries = [run.closing(Pending(agent.ip, f"{path}{index}")) for _ in range(400)]
+    check_blocked(queries, 0.5)
+    # JSON needs six bytes for each of these, so that separate answers would exceed the limit on unsent bytes.
+    register(agent.ip, Name="web", Port=1, Tags=["\x01" * 2000] * 10)
+    check_equal({query.answer().status for query in queries}, {200}, "the statuses")
+
+
+@case(needs="muster")
 def indexes_rise_across_a_restart_and_a_foreign_index_does_not_block(run):
     reader, host = form(run, "", WEB)
     wait_for_passing(reader.ip, "web", [host])
@@ -69,7 +83,8 @@ def errors_name_the_unsupported_feature(run):
                              "PUT txn": "transactions", "GET acl/tokens": "ACLs", "POST query": "prepared queries",
                              "GET agent/connect/ca/roots": "Connect", "PUT catalog/register": "catalog registration",
                              "GET catalog/nodes?dc=west": "other datacenters", "GET catalog/nodes?ns=a": "namespaces",
-                             "GET agent/services?filter=Port==1": "filter"}.items():
+                             "GET agent/services?filter=Port==1": "filter",
+                             "GET agent/service/web": "the path"}.items():
         method, path = request.split()
         answer = read(agent.ip, path, method=method)
         check_equal((answer.status, feature in answer.text), (400, True), f"{request}: {answer.text}")

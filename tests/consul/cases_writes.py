@@ -138,6 +138,52 @@ def checks_reach_only_this_host_and_the_configured_networks(run):
         check_equal(agent.cli("pick", "web").stdout.strip(), f"{other}:80", "the resolved address")
 
 
+@case(needs="muster")
+def an_added_check_survives_a_restart_and_a_service_needs_no_port(run):
+    observer, owner = form(run, "", "")
+    register(owner.ip, Name="worker")
+    wait_for_passing(observer.ip, "worker", [owner])
+    check_equal(read(observer.ip, "catalog/service/worker").json[0]["ServicePort"], 0, "the port")
+    check(observer.cli("pick", "worker").returncode != 0, "an instance without a port is picked")
+    check_equal(observer.cli("services").stdout.split()[-3:], [owner.ip, "0", "no-port"], "muster's own list")
+
+    added = {"Name": "beat", "ServiceID": "worker", "TTL": "1h"}
+    refused(write(owner.ip, "agent/check/register", added | {"ServiceID": "other"}), 404, "Unknown service ID")
+    refused(write(owner.ip, "agent/check/register", added | {"ServiceID": ""}), 400, "whole node")
+    refused(write(owner.ip, "agent/check/deregister/beat"), 404, "Unknown check ID")
+    check_equal(write(owner.ip, "agent/check/register", added).status, 200, "the new check")
+    wait_for_passing(observer.ip, "worker", [])
+    restart(owner, observer, stop=signal.SIGKILL)
+    check_equal(read(owner.ip, "agent/checks").json["beat"]["Status"], "critical", "the check after a crash")
+    check_equal(write(owner.ip, "agent/check/deregister/beat").status, 200, "the removal")
+    wait_for_passing(observer.ip, "worker", [owner])
+
+
+@case(needs=("muster", "root"))
+def a_host_name_gets_no_traffic_until_it_resolves_and_then_outlasts_dns(run):
+    host, = run.closing(World(1)).hosts
+    host.run("ip", "route", "del", "default")  # so that lookups fail at once
+    host.resolve({})
+    config = provide("declared", 80, address="db.test", check="none")
+    agent = add_agent(run.cluster(), config, ip=host.ip, namespace=host.namespace).start()
+
+    def picks():
+        return [agent.cli("pick", name).stdout.strip() for name in ("declared", "registered")]
+
+    with inside(host.namespace):
+        register(agent.ip, Name="registered", Address="db.test", Port=80)
+        agent.wait_for_log("cannot resolve the address db.test")
+        for name in ("declared", "registered"):
+            wait_for_passing(agent.ip, name, [agent])
+    check_equal(picks(), ["", ""], "the picks")
+    check_equal(agent.cli("services").stdout.count("unresolved"), 2, "the reasons")
+    host.resolve({"db.test": "10.78.0.2"})
+    wait_until(lambda: picks() == ["10.78.0.2:80"] * 2, 45, lambda: f"the address, but {picks()}")
+    host.resolve({})
+    restart(agent)
+    check_equal(picks(), ["10.78.0.2:80"] * 2, "the picks after a restart without DNS")
+
+
 @case(budget=150, needs="muster")
 def a_critical_registration_is_removed(run):
     agent, = form(run, "")

@@ -2,8 +2,8 @@
 # install.sh programs|npm: installs Consul's clients into build/consul, unless they are already
 # there, and prints their folder.
 #
-#   programs   Traefik, Prometheus and Consul from conda-forge. Debian has neither Traefik nor
-#              Consul, and builds Prometheus without Consul discovery.
+#   programs   Traefik, Prometheus, Consul, Vault and Nomad from conda-forge. Debian has only
+#              Prometheus, and builds it without Consul discovery.
 #   npm        npm's package `consul`
 #
 # Without micromamba or npm it prints no folder, and the cases that need those clients are skipped.
@@ -12,7 +12,7 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 folder=${here%/tests/consul}/build/consul/$1
 case $1 in
     programs)
-        wanted=(traefik=3.7.1 prometheus=2.34.0 consul=1.7.3) result=bin
+        wanted=(traefik=3.7.1 prometheus=2.34.0 consul=1.7.3 vault=1.21.4 nomad=1.11.3) result=bin
         installer=(micromamba create --yes --quiet --override-channels --channel conda-forge)
         ;;
     npm)

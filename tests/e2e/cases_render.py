@@ -37,11 +37,11 @@ def render_examples_stay_well_formed_whatever_the_tags_contain(run):
     key = base64.b64encode(bytes(range(224, 256))).decode()
     agent.cli("tags", "set", f"wg_key={key}", "wg_ip=10.9.0.1")
     peer.cli("tags", "set", f"wg_key={key}", "wg_ip=10.9.0.2")
-    odd.cli("tags", "set", f"wg_ip={ODD_TEXT}")
+    odd.cli("tags", "set", f"wg_key={key}", f"wg_ip={ODD_TEXT}")
     wait_until(lambda: agent.cli("members").stdout.count("wg_ip") == 3, 40, "the tags")
 
-    def example(name):
-        done = agent.cli("render", f"{ROOT}/docs/examples/templates/{name}.mustache")
+    def example(name, *flags):
+        done = agent.cli("render", f"{ROOT}/docs/examples/templates/{name}.mustache", *flags)
         check_equal((done.returncode, done.stderr), (0, ""), name)
         return done.stdout
 
@@ -51,14 +51,28 @@ def render_examples_stay_well_formed_whatever_the_tags_contain(run):
     peers.read_string(example("wireguard"))
     check_equal(dict(peers["Peer"]),
                 {"publickey": key, "allowedips": "10.9.0.2/32", "endpoint": f"{peer.ip}:51820"}, "the peer")
-    hosts = yaml.safe_load(example("ansible"))["muster"]["hosts"]
+    hosts = yaml.safe_load(example("ansible", "--escape=line"))["muster"]["hosts"]
     check_equal(hosts[peer.name],
                 {"ansible_host": peer.ip, "muster_tags": {"wg_key": key, "wg_ip": "10.9.0.2"}}, "the host")
-    check_equal(urllib.parse.unquote(hosts[odd.name]["muster_tags"]["wg_ip"]), ODD_TEXT, "the tag")
+    tag = hosts[odd.name]["muster_tags"]["wg_ip"]
+    check(tag.startswith("a b") and "{" not in tag, f"a tag with its spaces and without Jinja: {tag}")
+    check_equal(urllib.parse.unquote(tag), ODD_TEXT, "the tag")
 
     template = write_template(run, '[{{#members}}"{{tags.wg_ip}}"{{^last}},{{/last}}{{/members}}]')
     text = agent.cli("render", template, "--escape=json").stdout
     check(ODD_TEXT in json.loads(text) and json.loads(text) == yaml.safe_load(text), text)
+
+
+@case(needs="muster")
+def render_follows_each_of_the_services_that_it_names(run):
+    agent, = run.cluster().form("muster")
+    file = pathlib.Path(run.directory, "output")
+    agent.cli("tags", "set", "svc.a=1/up", "svc.b=2/up", "svc.c=3/up")
+    template = write_template(run, "".join("{{#services.X}}{{port}} {{/services.X}}".replace("X", x) for x in "ca"))
+    Background.muster(run, agent, "render", template, f"--write={file}", "--watch")
+    wait_for_words(file, ["1", "3"])
+    agent.cli("tags", "set", "svc.c=4/up")
+    wait_for_words(file, ["1", "4"])
 
 
 @case(needs="muster")

@@ -39,8 +39,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
 class Server(http.server.ThreadingHTTPServer):
     request_queue_size = 512
 
-    def __init__(self, ip, port, certificate=None):
-        super().__init__((ip, port), Handler)
+    def __init__(self, ip, port, certificate=None, handler=Handler):
+        super().__init__((ip, port), handler)
         self.status, self.requests = 200, []
         if certificate:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -54,6 +54,14 @@ class Server(http.server.ThreadingHTTPServer):
     def close(self):
         self.shutdown()
         self.server_close()
+
+
+def make_certificate(run) -> str:
+    certificate = f"{run.directory}/web.pem"
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=web.test", "-addext",
+                    "subjectAltName=DNS:web.test", "-out", certificate, "-keyout", certificate + ".key"],
+                   check=True, capture_output=True, timeout=60)
+    return certificate
 
 
 def wait_for_results(agent):
@@ -110,10 +118,7 @@ def all_checks_of_an_instance_must_pass_and_their_secrets_stay_hidden(run):
 @case(needs="muster")
 def https_checks_verify_the_certificate_unless_told_otherwise(run):
     cluster = run.cluster()
-    ip, certificate = cluster.address(), f"{run.directory}/web.pem"
-    subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=web.test", "-addext",
-                    "subjectAltName=DNS:web.test", "-out", certificate, "-keyout", certificate + ".key"],
-                   check=True, capture_output=True, timeout=60)
+    ip, certificate = cluster.address(), make_certificate(run)
     server = run.closing(Server(ip, 8443, certificate))
 
     def https(name, **keys):
@@ -127,7 +132,7 @@ def https_checks_verify_the_certificate_unless_told_otherwise(run):
     results = wait_for_results(agent)
     check_equal([name for name, each in results.items() if each["Passing"]], ["by-host", "by-name", "unverified"],
                 f"the passing checks in {results}")
-    check_equal(results["moved"]["Output"], "HTTP status 302", "the result of a redirect")
+    check_equal(results["moved"]["Output"], "HTTP/1.1 302 Found", "the result of a redirect")
     check("certificate" in results["untrusted"]["Output"], f"the reason in {results['untrusted']}")
     check(("GET /a[1] HTTP/1.1", "web.test", SECRET) in server.requests, f"the request in {server.requests}")
     check_secret_is_hidden(agent)

@@ -1,5 +1,5 @@
-// Parses the input as a Consul registration, a check update, a stored registration and a file to
-// import.
+// Parses the input as a Consul registration, a check, a check update, a stored registration and a
+// file to import.
 #include <cstddef>
 #include <cstdint>
 
@@ -26,6 +26,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t siz
         MUSTER_ASSERT(restored.has_value() && second.specs() == first.specs());
     }
     (void)registry::parse_check_update(text);
+    if (const Result<api::CheckRegisterRequest> added = registry::parse_check_registration(text))
+        (void)first.put({.name = added->id, .checks = {added->check}});
 
     const ImportResult imported =
         import_consul({"a.json"}, {[text](const std::string&) { return std::string(text); },

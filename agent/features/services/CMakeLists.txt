@@ -7,7 +7,9 @@ add_library(muster_services STATIC
     damper.cpp
     description.cpp
     foreign_name.cpp
+    host_address.cpp
     http_check.cpp
+    http_redirect.cpp
     instance.cpp
     local_instance.cpp
     local_instances.cpp

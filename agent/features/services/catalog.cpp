@@ -286,6 +286,14 @@ BytesView Catalog::id(Ref ref) const {
     return entry(ref).id;
 }
 
+bool Catalog::is_drained(Ref ref) const {
+    if (ref.tier != Tier::Unusable)
+        return false;
+    const SectionEntry own = entry(ref);
+    return has_mark(members_[ref.member].parsed->counter, Mark::Drained,
+                    {Bytes(own.service), Bytes(own.id)});
+}
+
 Endpoint Catalog::endpoint(Ref ref) const {
     return endpoint(ref, entry(ref));
 }
@@ -307,6 +315,7 @@ std::uint64_t Catalog::fingerprint(Ref ref) const {
              static_cast<char>(ref.health),
              static_cast<char>(ref.tier),
              static_cast<char>(ref.backup),
+             static_cast<char>(is_drained(ref)),
              static_cast<char>(members_[ref.member].host.status),
              static_cast<char>(encoded.has_value())};
     return xxh3_64(text.append(where.ip()).append(encoded.value_or(BytesView())));

@@ -85,6 +85,8 @@ public:
         return members_[ref.member].host.status == cluster::Status::Left;
     }
     BytesView id(Ref ref) const;
+    // Returns true if the instance itself is drained, and its member has room to say so (marks.h).
+    bool is_drained(Ref ref) const;
     Endpoint endpoint(Ref ref) const;
     // Returns the encoded description, or nullopt if it has not arrived.
     std::optional<BytesView> description(Ref ref) const;

@@ -26,6 +26,9 @@ inline constexpr Duration reattach_grace = std::chrono::seconds(3);
 struct CheckResult {
     bool passed = false;
     Bytes output = {};
+    // Set only for the runner, if the check follows redirects and the response is one.
+    Bytes location = {};
+    bool keeps_method = false;  // the redirect's status is 307 or 308
 };
 
 // Receives the result of a run, or nullopt if it was stopped at its timeout.

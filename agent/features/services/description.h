@@ -1,6 +1,7 @@
 // What a member publishes about an instance beyond its `svc.*` tag (docs/instances.md). Pure.
 #pragma once
 
+#include <cstdint>
 #include <span>
 #include <vector>
 
@@ -23,6 +24,10 @@ struct Description {
     Bytes name = {};
     Bytes id = {};
     Bytes host = {};  // a host name that replaces the address
+    // An instance that lacks a port or an address has the weight 0 in its tag, so that no agent of
+    // any version routes to it. This is then its own weight, which Consul's clients see.
+    std::uint32_t listed_weight = 0;
+    bool has_port = true;  // if false, the tag has placeholder_port
 
     bool empty() const { return *this == Description(); }
     bool operator==(const Description&) const = default;

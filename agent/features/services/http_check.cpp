@@ -8,8 +8,6 @@
 namespace muster::services {
 namespace {
 
-constexpr std::string_view curl_status_mark = "HTTP status ";
-
 bool is_header_name(std::string_view text) {
     return !text.empty() && text.find_first_of("\"(),/:;<=>?@[\\]{}") == std::string_view::npos &&
            std::all_of(text.begin(), text.end(), [](char c) { return c > ' ' && c <= '~'; });
@@ -37,19 +35,17 @@ bool has_host_name(const CheckSpec& spec) {
     return !spec.host.empty() && !Endpoint::parse(spec.host, 0);
 }
 
-std::string authority_of(const CheckSpec& spec, const Endpoint& target) {
-    return has_host_name(spec) ? spec.host + ":" + std::to_string(target.port())
-                               : target.to_string();
-}
-
+// The headers are curl's, and Content-Length, without which some servers refuse a POST.
 HttpHeaders headers_with_defaults(const CheckSpec& spec, const Endpoint& target) {
-    HttpHeaders all{
-        {"Host", authority_of(spec, target)}, {"User-Agent", "musterd"}, {"Connection", "close"}};
+    HttpHeaders all{{"User-Agent", "musterd"}, {"Accept", "*/*"}};
     if (spec.method != "GET" && spec.method != "HEAD")
         all.emplace_back("Content-Length", "0");
     std::erase_if(
         all, [&](const auto& each) { return find_header(spec.headers, each.first) != nullptr; });
-    all.insert(all.end(), spec.headers.begin(), spec.headers.end());
+    all.emplace(all.begin(), "Host", host_header(spec, target));
+    for (const auto& [name, value] : spec.headers)
+        if (format::keyword(name) != "host")
+            all.emplace_back(name, format::trim(value));
     return all;
 }
 
@@ -115,10 +111,38 @@ Result<void> validate_headers(const HttpHeaders& headers) {
     return {};
 }
 
+std::string request_target(std::string_view path) {
+    path = path.substr(0, path.find('#'));
+    const std::string_view query = path.substr(std::min(path.find('?'), path.size()));
+    path.remove_suffix(query.size());
+    std::string target;
+    while (!path.empty()) {
+        const std::string_view segment = path.substr(0, path.find('/', 1));
+        path.remove_prefix(segment.size());
+        if (segment == "/.." && !target.empty())
+            target.erase(target.rfind('/'));
+        if (segment != "/." && segment != "/..")
+            target += segment;
+        else if (path.empty())
+            target += '/';
+    }
+    return target.append(query);
+}
+
+std::string host_header(const CheckSpec& spec, const Endpoint& target) {
+    if (const std::string* const given = find_header(spec.headers, "Host"))
+        return std::string(format::trim(*given));
+    std::string host = target.is_ipv4() ? target.ip_text() : "[" + target.ip_text() + "]";
+    if (has_host_name(spec))
+        host = spec.host;
+    return target.port() == (spec.tls ? 443 : 80) ? host
+                                                  : host + ":" + std::to_string(target.port());
+}
+
 std::string http_request(const CheckSpec& spec, const Endpoint& target) {
-    std::string request = spec.method + " " + spec.path + " HTTP/1.1\r\n";
+    std::string request = spec.method + " " + request_target(spec.path) + " HTTP/1.1\r\n";
     for (const auto& [name, value] : headers_with_defaults(spec, target))
-        request.append(name).append(": ").append(value).append("\r\n");
+        request.append(name).append(value.empty() ? ":" : ": ").append(value).append("\r\n");
     return request + "\r\n";
 }
 
@@ -131,7 +155,7 @@ std::string curl_configuration(const CheckSpec& spec, const std::vector<Endpoint
     const std::string_view name =
         format::trim(spec.server_name.empty() ? *find_header(headers, "Host") : spec.server_name);
     std::string text = "silent\nshow-error\ngloboff\npath-as-is\nhttp1.1\n";
-    text += curl_option("url", "https://" + std::string(name) + spec.path);
+    text += curl_option("url", "https://" + std::string(name) + request_target(spec.path));
     text += curl_targets(targets);
     text += curl_option("noproxy", "*");
     text += curl_option("output", "/dev/null");
@@ -139,10 +163,10 @@ std::string curl_configuration(const CheckSpec& spec, const std::vector<Endpoint
     const auto seconds = std::chrono::ceil<std::chrono::seconds>(spec.timeout).count();
     text += curl_option("max-time", std::to_string(seconds + 2));
     text += curl_option("max-filesize", std::to_string(max_response_size));
-    text += curl_option("write-out", std::string(curl_status_mark) + "%{http_code}");
+    text += curl_option("dump-header", "-");
     text += spec.method == "HEAD" ? "head\n" : curl_option("request", spec.method);
     for (const auto& [key, value] : headers) {
-        const std::string rest = format::trim(value).empty() ? ";" : ": " + value;
+        const std::string rest = value.empty() ? ";" : ": " + value;
         text += curl_option("header", key + rest);
     }
     if (!spec.tls_verify)
@@ -153,15 +177,9 @@ std::string curl_configuration(const CheckSpec& spec, const std::vector<Endpoint
     return text;
 }
 
-CheckResult curl_result(int exit_code, BytesView output) {
+CheckResult curl_failure(int exit_code, BytesView output) {
     if (exit_code == 126 || exit_code == 127)
         return {false, "an HTTPS check needs curl: " + Bytes(format::trim(output))};
-    // As with HTTP, the status decides even if the body is cut off or too long.
-    if (const std::size_t mark = output.rfind(curl_status_mark); mark != BytesView::npos) {
-        const BytesView code = output.substr(mark + curl_status_mark.size(), 3);
-        if (code != "000")
-            return {code.starts_with('2'), Bytes(curl_status_mark) + Bytes(code)};
-    }
     if (const std::size_t error = output.find("curl: "); error != BytesView::npos)
         return {false, Bytes(output.substr(error, output.find('\n', error) - error))};
     return {false, "curl ended with exit code " + std::to_string(exit_code)};

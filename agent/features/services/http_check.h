@@ -19,15 +19,21 @@ bool is_http_method(std::string_view method);
 // An error never quotes a value.
 Result<void> validate_headers(const HttpHeaders& headers);
 
+// Returns `path` as curl sends it: without a fragment, and without the segments "." and "..".
+// REQUIRES: `path` starts with '/'.
+std::string request_target(std::string_view path);
+// Returns the value of the request's header Host.
+std::string host_header(const CheckSpec& spec, const Endpoint& target);
 // REQUIRES: the path, the method and the headers are valid.
 std::string http_request(const CheckSpec& spec, const Endpoint& target);
 
 // An HTTPS check runs curl, so that the agent needs no TLS library. The arguments are constant,
 // because every user can read them. The request is in the configuration, which goes to standard
-// input.
+// input. curl prints the heads of the responses as they arrive, and then any error.
 std::vector<std::string> curl_arguments();
 // curl connects only to `targets`. REQUIRES: `spec` is valid, and `targets` is not empty.
 std::string curl_configuration(const CheckSpec& spec, const std::vector<Endpoint>& targets);
-CheckResult curl_result(int exit_code, BytesView output);
+// Returns the result if curl has exited without printing a final status.
+CheckResult curl_failure(int exit_code, BytesView output);
 
 }  // namespace muster::services

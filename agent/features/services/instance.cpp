@@ -50,8 +50,8 @@ SplitTags split_tags(const Host& host) {
 }
 
 const char* to_string(Health health) {
-    return enum_name(health,
-                     {"", "held-out", "failed", "leaving", "drained", "down", "zero-weight"});
+    return enum_name(health, {"", "held-out", "failed", "leaving", "drained", "down", "zero-weight",
+                              "unresolved", "no-port"});
 }
 
 Instance instance_of(const Host& host, bool drained, const ServiceTag& tag) {

@@ -18,9 +18,20 @@ using cluster::InstanceName;
 using cluster::ServiceTag;
 
 // Healthy, or else the first reason in this order that applies.
-enum class Health : std::uint8_t { Healthy, HeldOut, Failed, Leaving, Drained, Down, ZeroWeight };
+// The last two replace ZeroWeight in the API's records, once the description is known.
+enum class Health : std::uint8_t {
+    Healthy,
+    HeldOut,
+    Failed,
+    Leaving,
+    Drained,
+    Down,
+    ZeroWeight,
+    Unresolved,
+    NoPort,
+};
 
-// Returns "", "held-out", "failed", "leaving", "drained", "down" or "zero-weight".
+// Returns "" for Healthy, or else a name such as "held-out".
 const char* to_string(Health health);
 
 struct Published;

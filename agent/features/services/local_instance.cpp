@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "agent/features/services/host_address.h"
+
 namespace muster::services {
 namespace {
 
@@ -11,8 +13,12 @@ namespace {
 bool keeps_state(const SavedInstance& before, const Spec& spec, CheckKind kind) {
     if (kind == CheckKind::Attached && before.uid && before.uid != spec.uid)
         return false;
-    return before.check.value_or(kind) == kind && before.tag.port == spec.port &&
-           before.tag.address == spec.address;
+    // A host name stands for the same endpoint, whatever it resolves to.
+    const Bytes& host = spec.description.host;
+    const bool is_same_host =
+        before.tag.address == spec.address || (!host.empty() && host == before.description.host);
+    return before.check.value_or(kind) == kind && before.tag.port == spec.tag(/*up=*/true).port &&
+           is_same_host;
 }
 
 // Calls `resume` for each check that continues a record in `before`, with the record's index.
@@ -27,8 +33,13 @@ bool match_checks(LocalInstance& instance, const std::vector<SavedInstance>& bef
     for (const bool needs_id : {true, false}) {
         for (std::size_t i = 0; i < before.size(); ++i) {
             const auto found = std::find_if(added.begin(), added.end(), [&](const Check* each) {
-                return (!needs_id || each->spec().id == before[i].check_id) &&
-                       keeps_state(before[i], instance.spec, each->spec().kind);
+                const CheckSpec& check = each->spec();
+                // A client reports by ID, so a TTL check with another ID has had no report.
+                const bool is_reported_by_id = instance.spec.registered &&
+                                               check.kind == CheckKind::Ttl &&
+                                               !before[i].check_id.empty();
+                return (check.id == before[i].check_id || (!needs_id && !is_reported_by_id)) &&
+                       keeps_state(before[i], instance.spec, check.kind);
             });
             if (is_taken[i] || found == added.end())
                 continue;
@@ -82,12 +93,7 @@ Check* LocalInstance::attachment() {
 
 bool LocalInstance::inherit(TimePoint now, const LocalInstance& before) {
     pid = before.pid;
-    std::vector<SavedInstance> records = before.save({});
-    // A host name stands for the same endpoint, whatever it resolves to.
-    if (!spec.description.host.empty() && spec.description.host == before.spec.description.host)
-        for (SavedInstance& record : records)
-            record.tag.address = spec.address;
-    return match_checks(*this, records, [&](Check& check, std::size_t index) {
+    return match_checks(*this, before.save({}), [&](Check& check, std::size_t index) {
         Check kept = before.checks[index];
         kept.reconfigure(check.spec(), now);
         check = std::move(kept);
@@ -96,6 +102,10 @@ bool LocalInstance::inherit(TimePoint now, const LocalInstance& before) {
 
 bool LocalInstance::restore(TimePoint now, const std::vector<SavedInstance>& saved,
                             bool is_restart) {
+    const Bytes& host = spec.description.host;
+    for (const SavedInstance& record : saved)
+        if (!host.empty() && is_unresolved(spec.address) && record.description.host == host)
+            spec.address = record.tag.address;
     return match_checks(*this, saved, [&](Check& check, std::size_t index) {
         check.restore(now, saved[index], is_restart);
         pid = saved[index].pid;
@@ -103,13 +113,14 @@ bool LocalInstance::restore(TimePoint now, const std::vector<SavedInstance>& sav
 }
 
 std::vector<SavedInstance> LocalInstance::save(const Damper::Series& series) const {
-    const SavedInstance common{.tag = spec.tag(/*up=*/true),
-                               .check = CheckKind::None,
-                               .uid = spec.uid,
-                               .declared = declared,
-                               .series = series,
-                               .pid = pid,
-                               .description = declared ? Description() : spec.description};
+    const SavedInstance common{
+        .tag = spec.tag(/*up=*/true),
+        .check = CheckKind::None,
+        .uid = spec.uid,
+        .declared = declared,
+        .series = series,
+        .pid = pid,
+        .description = declared ? Description{.host = spec.description.host} : spec.description};
     std::vector<SavedInstance> saved(std::max<std::size_t>(checks.size(), 1), common);
     for (std::size_t i = 0; i < checks.size(); ++i) {
         saved[i].tag.up = checks[i].passing();

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "agent/features/services/host_address.h"
+
 namespace muster::services {
 namespace {
 
@@ -45,6 +47,15 @@ Result<Check*> find_ttl_check(LocalInstance& instance, std::string_view id) {
     return Error{"name one of the TTL checks of " + label_of(spec.name) + " with --check: " + ids};
 }
 
+// Returns true if a client has given its instance a TTL check that starts as failing. That is a
+// report, as from a sealed Vault, so the old announcement must not outlast it.
+bool is_reported_down(const LocalInstance& before, const LocalInstance& after) {
+    return after.spec.registered && before.spec.tag(true) == after.spec.tag(true) &&
+           std::any_of(after.checks.begin(), after.checks.end(), [](const Check& each) {
+               return each.spec().kind == CheckKind::Ttl && !each.passing();
+           });
+}
+
 }  // namespace
 
 Result<void> check_attachment(const InstanceName& name, const std::optional<Declaration>& declared,
@@ -75,7 +86,11 @@ Result<void> check_attachment(const InstanceName& name, const std::optional<Decl
 }
 
 std::vector<std::string> LocalInstances::configure(TimePoint now, const std::vector<Spec>& specs) {
-    return replace(now, specs, /*registered=*/false);
+    std::vector<Spec> resolved = specs;
+    for (Spec& spec : resolved)
+        if (!spec.description.host.empty())
+            spec.address = address_of(spec.description.host);
+    return replace(now, resolved, /*registered=*/false);
 }
 
 Result<void> LocalInstances::set_registered(TimePoint now, const std::vector<Spec>& specs) {
@@ -89,6 +104,23 @@ Result<void> LocalInstances::set_registered(TimePoint now, const std::vector<Spe
     }
     replace(now, specs, /*registered=*/true);
     return {};
+}
+
+void LocalInstances::readdress(BytesView host, const Endpoint& address) {
+    for (auto& [name, entry] : entries_) {
+        Spec& spec = entry.spec;
+        if (!spec.registered && spec.description.host == host && spec.address != address) {
+            spec.address = address;
+            ++revision_;
+        }
+    }
+}
+
+Endpoint LocalInstances::address_of(BytesView host) const {
+    for (const auto& [name, entry] : entries_)
+        if (entry.spec.description.host == host && !is_unresolved(entry.spec.address))
+            return entry.spec.address;
+    return unresolved_address();
 }
 
 std::vector<std::string> LocalInstances::replace(TimePoint now, const std::vector<Spec>& specs,
@@ -107,7 +139,7 @@ std::vector<std::string> LocalInstances::replace(TimePoint now, const std::vecto
         const bool was_up = old && is_up(old.mapped());
         if (!old || !entry.inherit(now, old.mapped()))
             damper_.forget(spec.name);
-        if (old && entry.awaits_result()) {
+        if (old && entry.awaits_result() && !is_reported_down(old.mapped(), entry)) {
             const Duration limit = entry.attachment() != nullptr && !entry.attachment()->passing()
                                        ? reattach_grace
                                        : max_change_time;
@@ -323,7 +355,7 @@ Result<void> LocalInstances::edit_tags(const InstanceName& name, std::span<const
 
 // A new declaration may have so many tags that the added ones no longer fit.
 Description LocalInstances::description_of(const Entry& entry) const {
-    Description description = entry.spec.description;
+    Description description = entry.spec.offer(is_up(entry)).description;
     if (const auto edits = tag_edits_.find(entry.spec.name); edits != tag_edits_.end()) {
         description.tags = edits->second.applied_to(std::move(description.tags));
         description.tags.resize(std::min(description.tags.size(), max_instance_tags));
@@ -351,7 +383,10 @@ std::optional<LocalInstances::Run> LocalInstances::start_next(TimePoint now,
     if (!has_started)
         return std::nullopt;
     oldest->set_ticket(++last_ticket_);
-    return Run{last_ticket_, owner->spec.tag(/*up=*/false), oldest->spec()};
+    Run run{last_ticket_, owner->spec.tag(/*up=*/false), oldest->spec()};
+    if (run.spec.host.empty())
+        run.spec.host = owner->spec.description.host;
+    return run;
 }
 
 void LocalInstances::finish(TimePoint now, Ticket ticket, std::optional<CheckResult> result) {

@@ -51,6 +51,10 @@ public:
     std::vector<std::string> configure(TimePoint now, const std::vector<Spec>& specs);
     // Replaces the registered instances in the same way. Fails if a name is otherwise in use.
     Result<void> set_registered(TimePoint now, const std::vector<Spec>& specs);
+    // Gives the configured instances with the host name `host` a new address.
+    void readdress(BytesView host, const Endpoint& address);
+    // Returns the address of an instance with that host name, or else unresolved_address().
+    Endpoint address_of(BytesView host) const;
 
     // Continues from the previous run of the agent, under the same rules as configure(). Call it
     // after the first configure(). `has_left` is true if that run left the cluster.

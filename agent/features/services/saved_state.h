@@ -24,7 +24,7 @@ struct SavedInstance {
     Damper::Series series = {};
     std::string check_id = {};
     std::int32_t pid = 0;          // of the attached process; 0 if unknown
-    Description description = {};  // only if the instance is not declared
+    Description description = {};  // of a declared instance, only the host name
 
     bool operator==(const SavedInstance&) const = default;
 };

@@ -16,11 +16,14 @@ constexpr std::size_t layout_digits = 5;
 constexpr std::size_t tagged_fields = 3;
 constexpr std::size_t extra_fields = 7;
 constexpr std::size_t description_fields = 5;
+constexpr std::size_t placeholder_fields = 7;
 
 struct ForeignNames {
     BytesView name;
     BytesView id;
     BytesView host;
+    std::uint64_t listed_weight = 0;
+    bool has_port = true;
 };
 
 // Calls `on_tag(tag)` and `on_meta(key, value)` for each of them. Returns nullopt if malformed.
@@ -31,8 +34,9 @@ std::optional<ForeignNames> scan_description(BytesView encoded, OnTag on_tag, On
         return names;
     swim::Scratch scratch;
     MsgpackReader reader(encoded, scratch);
+    std::size_t fields = 0;
     std::size_t count = 0;
-    if (!reader.read_array(count) || count < description_fields || !reader.read_array(count) ||
+    if (!reader.read_array(fields) || fields < description_fields || !reader.read_array(count) ||
         count > max_instance_tags) {
         return std::nullopt;
     }
@@ -45,7 +49,16 @@ std::optional<ForeignNames> scan_description(BytesView encoded, OnTag on_tag, On
         on_meta(key, text);
     const bool is_whole = reader.read_string(names.name) && reader.read_string(names.id) &&
                           reader.read_string(names.host);
-    return is_whole ? std::optional(names) : std::nullopt;
+    if (!is_whole)
+        return std::nullopt;
+    // Older versions accept any further elements, so malformed ones are ignored here too.
+    if (ForeignNames all = names;
+        fields >= placeholder_fields &&
+        reader.read_uint(all.listed_weight, cluster::max_service_weight) &&
+        reader.read_bool(all.has_port)) {
+        return all;
+    }
+    return names;
 }
 
 constexpr auto ignore_texts = [](auto... /*texts*/) {};
@@ -117,7 +130,8 @@ Bytes encode_description(const Description& description) {
     Bytes out;
     if (description.empty())
         return out;
-    swim::write_array(description_fields, out);
+    const bool has_placeholder = description.listed_weight != 0 || !description.has_port;
+    swim::write_array(has_placeholder ? placeholder_fields : description_fields, out);
     swim::write_array(description.tags.size(), out);
     for (const Bytes& tag : description.tags)
         swim::write_string(tag, out);
@@ -128,6 +142,10 @@ Bytes encode_description(const Description& description) {
     }
     for (const Bytes* text : {&description.name, &description.id, &description.host})
         swim::write_string(*text, out);
+    if (has_placeholder) {
+        swim::write_uint(description.listed_weight, out);
+        swim::write_bool(description.has_port, out);
+    }
     return out;
 }
 
@@ -141,6 +159,8 @@ std::optional<Description> decode_description(BytesView encoded) {
     description.name = names->name;
     description.id = names->id;
     description.host = names->host;
+    description.listed_weight = static_cast<std::uint32_t>(names->listed_weight);
+    description.has_port = names->has_port;
     return description;
 }
 

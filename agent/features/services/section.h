@@ -3,7 +3,8 @@
 // clang-format off
 //     section      [layout, [entry...]] in msgpack; the entries are sorted by service and ID
 //     entry        [service, ID, description], and for an extra one also slot, port, weight, IP
-//     description  a string that is empty or holds [[tag...], {meta}, name, ID, host]
+//     description  a string that is empty or holds [[tag...], {meta}, name, ID, host], and without
+//                  a port or an address also the listed weight and whether there is a port
 //     health text  base64url digits: five for the layout, then one for every six slots
 // clang-format on
 //

@@ -45,6 +45,7 @@ struct CheckSpec {
     std::string path = "/";
     std::string method = "GET";
     HttpHeaders headers = {};
+    bool follows_redirects = false;  // only those to the same server
     bool tls = false;
     bool tls_verify = true;
     std::string ca_file = {};      // empty selects the system's certificates
@@ -66,22 +67,25 @@ struct CheckSpec {
     bool operator==(const CheckSpec&) const = default;
 };
 
-// Replaces the values of the check's environment and headers in `text`, except that of Host and
-// those below 4 bytes.
+// Replaces the values of the check's environment and headers in `text`, and each word of a header's
+// value. It leaves the value of Host, and anything below 4 bytes.
 Bytes hide_secrets(const CheckSpec& spec, BytesView text);
 
 struct Spec {
     InstanceName name = {};
-    std::uint16_t port = 0;
-    Endpoint address = {};  // its port is 0; unspecified selects the advertised address
+    std::uint16_t port = 0;  // 0 if the instance has none
+    // Its port is 0. Unspecified selects the advertised address. For a host name in the
+    // description, it starts as unresolved_address().
+    Endpoint address = {};
     std::uint32_t weight = 1;
     Description description = {};
     std::vector<CheckSpec> checks = {};     // all must pass; at most one is Attached
     std::optional<std::uint32_t> uid = {};  // a user who may also report, attach or drain
     bool registered = false;                // by a client, so a reload does not affect it
 
-    ServiceTag tag(bool up) const { return {name, port, up, weight, address}; }
-    Offer offer(bool up) const { return {tag(up), description, registered}; }
+    // These have placeholders for a missing port or address (host_address.h).
+    ServiceTag tag(bool up) const;
+    Offer offer(bool up) const;
     bool operator==(const Spec&) const = default;
 };
 

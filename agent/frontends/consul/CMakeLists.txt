@@ -1,6 +1,8 @@
 # Consul's discovery API (docs/consul.md). The first library is pure, and the second serves it.
 add_library(muster_consul STATIC
+    agent_routes.cpp
     catalog.cpp
+    json_fields.cpp
     query.cpp
     render.cpp
     request.cpp

@@ -37,16 +37,22 @@ Node Node::of(const services::RoutingTable::Member& member) {
 
 Instance Instance::of(const api::InstanceInfo& info) {
     const cluster::InstanceName name{info.service, info.id};
+    // Consul's clients need no port, and resolve a host name themselves.
+    const bool lacks_only_endpoint =
+        info.reason == services::Health::NoPort || info.reason == services::Health::Unresolved;
     return {.node = info.member,
             .id = info.registered_id.empty() ? name.to_string() : info.registered_id,
             .service = info.registered_name.empty() ? info.service : info.registered_name,
             .tags = info.instance_tags,
             .meta = info.meta,
             .address = info.host.empty() ? info.addr : info.host,
-            .port = info.port,
-            .weight = info.weight,
-            .failure = info.backup ? "backup" : info.reason.text,
-            .tier = info.tier()};
+            .port = info.no_port ? 0 : info.port,
+            .weight = info.weight != 0 ? info.weight : info.listed_weight,
+            .failure = info.backup           ? "backup"
+                       : lacks_only_endpoint ? ""
+                                             : info.reason.text,
+            .tier = info.tier(),
+            .in_maintenance = info.check && info.check->drained};
 }
 
 // Consul has no backups, so they count as critical while they are not needed.
@@ -181,6 +187,7 @@ std::vector<Indexed<Instance>> Catalog::instances(BytesView service,
         if (entry != nullptr && node != nodes_.end() && filter(node->second.value)) {
             all.push_back(
                 {Instance::of(api::InstanceInfo::of(catalog.instance(ref))), entry->indexes});
+            all.back().value.in_maintenance = catalog.is_drained(ref);
         }
     }
     return all;

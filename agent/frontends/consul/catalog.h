@@ -42,6 +42,7 @@ struct Instance {
     std::uint64_t weight = 0;
     Bytes failure = {};  // why its check is critical; empty if it passes
     services::Tier tier = services::Tier::Preferred;
+    bool in_maintenance = false;
 
     static Instance of(const api::InstanceInfo& info);
     // Updates `failure`, given the best tier among the instances that match a query.

@@ -23,6 +23,10 @@ constexpr std::pair<std::string_view, Route> read_routes[] = {
     {"/v1/kv/", Route::KeyValue},
     {"/v1/agent/self", Route::AgentSelf},
     {"/v1/agent/services", Route::AgentServices},
+    {"/v1/agent/checks", Route::AgentChecks},
+    {"/v1/agent/members", Route::AgentMembers},
+    {"/v1/agent/health/service/name/", Route::AgentHealthByName},
+    {"/v1/agent/health/service/id/", Route::AgentHealthById},
     {"/v1/status/leader", Route::Leader},
     {"/v1/status/peers", Route::Peers},
 };
@@ -61,6 +65,8 @@ std::string unsupported_parameter(std::string_view name, std::string_view value,
         return "filter expressions (use tag, node-meta or passing)";
     if (name == "dc" && format::keyword(value) != datacenter)
         return "other datacenters (its option `datacenter` is \"" + std::string(datacenter) + "\")";
+    if (name == "wan" && format::parse_bool(value).value_or(true))
+        return "other datacenters";
     if (name == "ns" && value != "default")
         return "namespaces";
     if (name == "partition" && value != "default")
@@ -135,11 +141,8 @@ std::optional<http::Response> refuse_unsupported(const Request& request,
 
 std::variant<Query, http::Response> parse_query(const Request& request) {
     std::optional<Selection> selection = find_read_route(request.path);
-    if (!selection) {
-        http::Response response = unsupported("the path " + request.path);
-        response.status = http::not_found;
-        return response;
-    }
+    if (!selection)
+        return unsupported("the path " + request.path);
     if (!is_read_method(request.method)) {
         http::Response response =
             error_response(http::method_not_allowed, "use GET for " + request.path);
@@ -151,7 +154,9 @@ std::variant<Query, http::Response> parse_query(const Request& request) {
         return error_response(http::bad_request, "add a name after " + request.path);
     }
     Query query{.selection = *std::move(selection),
-                .near = std::string(request.parameter("near").value_or(""))};
+                .near = std::string(request.parameter("near").value_or("")),
+                .as_text = request.parameter("format") == "text" ||
+                           request.accept.starts_with("text/plain")};
     Result<void> result = read_blocking_parameters(request, query);
     if (result)
         result = read_filters(request, query.selection);

@@ -25,11 +25,20 @@ enum class Route : std::uint8_t {
     KeyValue,
     // The remaining routes are about this agent.
     AgentSelf,
-    AgentServices,
+    AgentMembers,
     Datacenters,
     Leader,
     Peers,
+    // These are about its own instances.
+    AgentServices,
+    AgentChecks,
+    AgentHealthByName,
+    AgentHealthById,
 };
+
+constexpr bool is_local(Route route) {
+    return route >= Route::AgentServices;
+}
 
 // Returns true if a route has an index, and so supports blocking queries.
 constexpr bool has_index(Route route) {
@@ -59,6 +68,7 @@ struct Query {
     std::string near = {};    // a node's name, "_agent", or empty
     std::uint64_t index = 0;  // the query blocks while this is the current index
     Duration wait = default_wait;
+    bool as_text = false;  // agent/health/service returns only the status
 };
 
 // Returns the error for a read or write that needs a feature that muster lacks, or else nullopt.

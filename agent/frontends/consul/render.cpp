@@ -7,59 +7,22 @@
 #include <utility>
 
 #include "agent/features/services/foreign_name.h"
-#include "agent/platform/format/encoder.h"
+#include "agent/frontends/consul/json_fields.h"
 #include "agent/platform/format/input.h"
-#include "swim/base/hash.h"
 
 namespace muster::consul {
 
 namespace {
 
-using format::JsonEncoder;
-
-// Returns a UUID that all agents derive alike. Traefik tells equal service IDs apart by it.
-std::string node_uuid(const Bytes& name) {
-    std::string id;
-    for (const char* const half : {"0", "1"}) {
-        const std::uint64_t hash = xxh3_64(half + name);
-        for (unsigned shift = 0; shift < 64; shift += 4)
-            id += "0123456789abcdef"[(hash >> shift) & 15U];
+// Returns the name of the node that `name` stands for. It ignores letter case, unless some node has
+// exactly that name.
+Bytes find_node_name(const Catalog& catalog, const Bytes& name) {
+    if (!catalog.nodes().contains(name)) {
+        for (const auto& [each, node] : catalog.nodes())
+            if (format::keyword(each) == format::keyword(name))
+                return each;
     }
-    for (const std::size_t position : {8U, 13U, 18U, 23U})
-        id.insert(position, 1, '-');
-    return id;
-}
-
-void write_text_map(JsonEncoder& json, std::string_view key, const format::TextMap& map) {
-    json.key(key);
-    json.text_map(std::vector<format::TextPair>(map.begin(), map.end()));
-}
-
-template <class Write>
-void write_object(JsonEncoder& json, Write write) {
-    json.begin_map(0);
-    write();
-    json.end_map();
-}
-
-template <class Write>
-void write_object(JsonEncoder& json, std::string_view key, Write write) {
-    json.key(key);
-    write_object(json, write);
-}
-
-// Writes all fields but the service's name. Each key begins with `prefix`.
-void write_instance_fields(JsonEncoder& json, const Instance& instance, const std::string& prefix) {
-    json.text_field(prefix + "ID", instance.id);
-    json.text_list_field(prefix + "Tags", instance.tags);
-    write_text_map(json, prefix + "Meta", instance.meta);
-    json.text_field(prefix + "Address", instance.address);
-    json.uint_field(prefix + "Port", instance.port);
-    write_object(json, prefix + "Weights", [&] {
-        json.uint_field("Passing", instance.weight);
-        json.uint_field("Warning", instance.weight);
-    });
-    json.boolean_field(prefix + "EnableTagOverride", false);
+    return name;
 }
 
 struct CatalogRow {
@@ -72,7 +35,10 @@ class RowFinder {
 public:
     RowFinder(const Catalog& catalog, const Selection& selection,
               std::function<void(CatalogRow)> on_row)
-        : catalog_(catalog), selection_(selection), on_row_(std::move(on_row)) {}
+        : catalog_(catalog), selection_(selection), on_row_(std::move(on_row)) {
+        if (selection.route == Route::CatalogNode || selection.route == Route::HealthNode)
+            node_ = find_node_name(catalog, selection.name);
+    }
 
     void find() const {
         switch (selection_.route) {
@@ -95,8 +61,8 @@ public:
 
 private:
     bool matches(const Node& node) const {
-        if (selection_.route == Route::CatalogNode || selection_.route == Route::HealthNode)
-            return node.name == selection_.name;
+        if (node_)
+            return node.name == *node_;
         const auto& wanted = selection_.node_meta;
         return std::all_of(wanted.begin(), wanted.end(), [&node](const auto& pair) {
             const auto found = node.meta.find(pair.first);
@@ -153,6 +119,7 @@ private:
     const Catalog& catalog_;
     const Selection& selection_;
     std::function<void(CatalogRow)> on_row_;
+    std::optional<Bytes> node_;  // the only one that the route selects
 };
 
 class RowWriter {
@@ -193,7 +160,7 @@ private:
             case Route::HealthService:
                 return write_health(row);
             default:
-                return row.instance ? write_instance_check(row) : write_node_checks(*row.node);
+                return row.instance ? write_instance_checks(row) : write_node_checks(*row.node);
         }
     }
 
@@ -236,7 +203,7 @@ private:
             json_.begin_list(0);
             // A filter can make a reserve pass, and clients combine its checks with its node's.
             write_node_checks(*row.node, row.instance->value.failure.empty());
-            write_instance_check(row);
+            write_instance_checks(row);
             json_.end_list();
         });
     }
@@ -271,43 +238,28 @@ private:
     }
 
     void write_node_checks(const Indexed<Node>& node, bool is_serving = false) {
-        const Bytes& name = node.value.name;
-        write_check("serfHealth", "Serf Health Status",
-                    {.node = name, .failure = is_serving ? "" : node.value.failure}, node.indexes);
-        if (node.value.drained) {
-            write_check("_node_maintenance", "Node Maintenance Mode",
-                        {.node = name, .failure = "drained"}, node.indexes);
-        }
+        const Instance subject{.node = node.value.name};
+        const Bytes failure = is_serving ? "" : node.value.failure;
+        write_check({"serfHealth", "Serf Health Status", failure.empty(), failure}, subject,
+                    node.indexes);
+        if (node.value.drained)
+            write_check(node_maintenance_check(), subject, node.indexes);
     }
 
     // The check has its instance's indexes. Traefik watches only the checks and the names, and
     // would otherwise miss a new port.
-    void write_instance_check(const CatalogRow& row) {
+    void write_instance_checks(const CatalogRow& row) {
         const Instance& instance = row.instance->value;
-        write_check("service:" + instance.id, "Service '" + instance.service + "' check", instance,
-                    row.instance->indexes);
+        write_check(combined_check(instance), instance, row.instance->indexes);
+        if (instance.in_maintenance)
+            write_check(maintenance_check(instance), instance, row.instance->indexes);
     }
 
-    // For a node's check, `subject` has only `node` and `failure`.
-    void write_check(BytesView id, BytesView name, const Instance& subject,
-                     const Indexes& indexes) {
-        const std::string_view status = subject.failure.empty() ? "passing" : "critical";
-        if (selection_.route == Route::HealthState && selection_.name != "any" &&
-            selection_.name != status) {
-            return;
+    void write_check(const HealthCheck& check, const Instance& subject, const Indexes& indexes) {
+        if (selection_.route != Route::HealthState || selection_.name == "any" ||
+            selection_.name == check.status()) {
+            write_object(json_, [&] { write_check_fields(json_, check, subject, indexes); });
         }
-        write_object(json_, [&] {
-            json_.text_field("Node", subject.node);
-            json_.text_field("CheckID", id);
-            json_.text_field("Name", name);
-            json_.text_field("Status", status);
-            json_.text_field("Notes", "");
-            json_.text_field("Output", subject.failure);
-            json_.text_field("ServiceID", subject.id);
-            json_.text_field("ServiceName", subject.service);
-            json_.text_list_field("ServiceTags", subject.tags);
-            write_indexes(indexes);
-        });
     }
 
     JsonEncoder json_;
@@ -317,31 +269,19 @@ private:
     std::vector<CatalogRow> node_rows_;
 };
 
-void write_agent_self(JsonEncoder& json, const services::RoutingTable::Member& self,
-                      std::string_view datacenter) {
-    const Node node = Node::of(self);
-    write_object(json, "Config", [&] {
-        json.text_field("Datacenter", datacenter);
-        json.text_field("NodeName", node.name);
-        json.text_field("NodeID", node_uuid(node.name));
-        json.boolean_field("Server", false);
-    });
-    write_object(json, "Member", [&] {
-        json.text_field("Name", node.name);
-        json.text_field("Addr", node.address);
-        json.uint_field("Port", self.endpoint.port());
-    });
-    write_text_map(json, "Meta", node.meta);
-}
-
 }  // namespace
 
 Distances distances_from(BytesView near, const api::CoordinatesReply& coordinates) {
     const BytesView name = near == "_agent" ? BytesView(coordinates.self) : near;
     const auto& all = coordinates.all;
-    const auto origin = std::find_if(all.begin(), all.end(),
-                                     [name](const auto& each) { return each.name == name; });
-    Distances distances{{Bytes(name), Duration::min()}};
+    auto origin = std::find_if(all.begin(), all.end(),
+                               [name](const auto& each) { return each.name == name; });
+    if (origin == all.end()) {
+        origin = std::find_if(all.begin(), all.end(), [name](const auto& each) {
+            return format::keyword(each.name) == format::keyword(name);
+        });
+    }
+    Distances distances{{origin != all.end() ? origin->name : Bytes(name), Duration::min()}};
     if (origin != all.end())
         for (const cluster::NamedCoordinate& each : all)
             distances.emplace(each.name, cluster::distance(origin->coordinate, each.coordinate));
@@ -367,38 +307,6 @@ std::string render_catalog(const Catalog& catalog, const Selection& selection,
     for (CatalogRow& row : rows)
         writer.add(std::move(row));
     writer.finish();
-    return body;
-}
-
-std::string render_agent(Route route, const services::RoutingTable::Member& self,
-                         std::string_view datacenter) {
-    std::string body;
-    JsonEncoder json(body);
-    if (route == Route::AgentSelf) {
-        write_object(json, [&] { write_agent_self(json, self, datacenter); });
-    } else if (route == Route::Leader) {
-        // Clients ask for the leader to learn whether reads work, and every agent serves its own.
-        json.text(self.endpoint.to_string());
-    } else {
-        json.begin_list(1);
-        json.text(route == Route::Peers ? self.endpoint.to_string() : std::string(datacenter));
-        json.end_list();
-    }
-    return body;
-}
-
-std::string render_agent_services(const std::vector<api::InstanceInfo>& local) {
-    std::string body;
-    JsonEncoder json(body);
-    write_object(json, [&] {
-        for (const api::InstanceInfo& info : local) {
-            const Instance instance = Instance::of(info);
-            write_object(json, instance.id, [&] {
-                json.text_field("Service", instance.service);
-                write_instance_fields(json, instance, "");
-            });
-        }
-    });
     return body;
 }
 

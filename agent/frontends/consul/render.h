@@ -1,4 +1,4 @@
-// Writes the JSON bodies of the Consul API's reads. Pure.
+// Writes the JSON bodies of the Consul API's catalog and health routes. Pure.
 #pragma once
 
 #include <map>
@@ -18,9 +18,5 @@ Distances distances_from(BytesView near, const api::CoordinatesReply& coordinate
 // REQUIRES: has_index(selection.route)
 std::string render_catalog(const Catalog& catalog, const Selection& selection,
                            std::string_view datacenter, const Distances& distances = {});
-// REQUIRES: `route` is AgentSelf, Datacenters, Leader or Peers.
-std::string render_agent(Route route, const services::RoutingTable::Member& self,
-                         std::string_view datacenter);
-std::string render_agent_services(const std::vector<api::InstanceInfo>& local);
 
 }  // namespace muster::consul

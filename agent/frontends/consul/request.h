@@ -20,6 +20,7 @@ struct Request {
     std::string consul_token = {};
     std::string authorization = {};
     std::string origin = {};
+    std::string accept = {};
     std::string body = {};
 
     // Returns the first value of a parameter, or nullopt if it is absent.

@@ -53,8 +53,16 @@ Write parse_check_write(const Request& request) {
         return api::CheckUpdateRequest{id, action != "fail",
                                        Bytes(request.parameter("note").value_or(""))};
     }
+    if (action == "deregister")
+        return api::CheckDeregisterRequest{id};
+    if (rest == "register") {
+        Result<api::CheckRegisterRequest> check = registry::parse_check_registration(request.body);
+        if (!check)
+            return error_response(http::bad_request, "invalid check: " + check.error().text);
+        return *std::move(check);
+    }
     if (action != "update")
-        return unsupported("checks that are registered apart from their service");
+        return unsupported("the path " + request.path);
     Result<api::CheckUpdateRequest> update = registry::parse_check_update(request.body);
     if (!update)
         return error_response(http::bad_request, "invalid check update: " + update.error().text);
@@ -89,6 +97,12 @@ Write parse_write(const Request& request, const registry::Config& config) {
         return error_response(http::bad_request,
                               "invalid service definition: " + registration.error().text);
     }
+    // As in Consul, the parameter needs no value.
+    const std::string_view replace = request.parameter("replace-existing-checks").value_or("false");
+    const std::optional<bool> replaces = replace.empty() ? true : format::parse_bool(replace);
+    if (!replaces)
+        return error_response(http::bad_request, "replace-existing-checks must be true or false");
+    registration->keep_checks = !*replaces;
     return *std::move(registration);
 }
 

@@ -11,8 +11,9 @@
 namespace muster::consul {
 
 // A response means that the write is refused.
-using Write = std::variant<http::Response, api::Registration, api::DeregisterRequest,
-                           api::MaintenanceRequest, api::CheckUpdateRequest>;
+using Write =
+    std::variant<http::Response, api::Registration, api::DeregisterRequest, api::MaintenanceRequest,
+                 api::CheckUpdateRequest, api::CheckRegisterRequest, api::CheckDeregisterRequest>;
 
 bool is_write_path(std::string_view path);
 // REQUIRES: is_write_path(request.path)

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "agent/features/services/host_address.h"
 #include "agent/features/services/section.h"
 #include "agent/frontends/dns/message.h"
 
@@ -40,7 +41,21 @@ std::set<Bytes> nameable_tags(std::optional<BytesView> encoded) {
     return tags;
 }
 
+// Returns true if the instance is up and lacks only a port. It has address records, but no SRV.
+bool lacks_only_port(const Catalog& catalog, Catalog::Ref ref) {
+    if (ref.health != services::Health::ZeroWeight ||
+        services::is_unresolved(catalog.endpoint(ref))) {
+        return false;
+    }
+    const auto description = services::decode_description(catalog.description(ref).value_or(""));
+    return description && !description->has_port && description->listed_weight != 0;
+}
+
 Zone::Records make_records(const Catalog& catalog, std::vector<Catalog::Ref> refs) {
+    std::set<Endpoint> endpoints;
+    for (const Catalog::Ref ref : refs)
+        if (lacks_only_port(catalog, ref))
+            endpoints.insert(catalog.endpoint(ref));
     services::keep_targets(
         refs, [](Catalog::Ref ref) { return ref.tier; },
         [&](Catalog::Ref ref) { return catalog.is_suspect(ref); });
@@ -53,8 +68,10 @@ Zone::Records make_records(const Catalog& catalog, std::vector<Catalog::Ref> ref
     Zone::Records records;
     for (const auto& [endpoint, weight] : weights) {
         records.targets.push_back({endpoint, weight});
-        append_address(endpoint, records);
+        endpoints.insert(endpoint);
     }
+    for (const Endpoint& endpoint : endpoints)
+        append_address(endpoint, records);
     return records;
 }
 

@@ -51,7 +51,6 @@ void CommandHandler::serve(const SharedExchange& exchange) {
     }
     if (path == commands_path)
         return exchange->respond(make_response(commands_openapi(specs_)));
-    exchange->watch_client();  // abandoned long polls must not use up the connections
     reads_.serve(exchange);
 }
 
@@ -110,7 +109,7 @@ Result<void> CommandHandler::start(const SharedExchange& exchange, const api::Co
         std::max<ssize_t>(0, ::send(descriptor, request.data(), request.size(), MSG_NOSIGNAL)));
     if (sent < request.size())
         bufferevent_write(connection, request.data() + sent, request.size() - sent);
-    exchange->watch_client([this, position = call.position] { calls_.erase(position); });
+    exchange->on_client_gone([this, position = call.position] { calls_.erase(position); });
     return {};
 }
 

@@ -15,12 +15,11 @@ namespace muster::http {
 namespace {
 
 // Only a Unix socket can distinguish a client that has gone from one that has finished sending.
-bool has_client_gone(int socket) {
+bool is_unix_socket(int socket) {
     int family = AF_UNSPEC;
     socklen_t size = sizeof family;
     ::getsockopt(socket, SOL_SOCKET, SO_DOMAIN, &family, &size);
-    pollfd state{socket, static_cast<std::int16_t>(family == AF_UNIX ? 0 : POLLRDHUP), 0};
-    return ::poll(&state, 1, 0) == 1;
+    return family == AF_UNIX;
 }
 
 }  // namespace
@@ -53,10 +52,9 @@ evhttp_request* Exchange::release(std::function<void()> closed) {
 }
 
 // evhttp does not read from a connection whose request is unanswered.
-void Exchange::watch_client(std::function<void()> gone) {
+void Exchange::watch_client() {
     if (!is_open())
         return;
-    on_gone_ = std::move(gone);
     watcher_.reset(event_new(
         evhttp_connection_get_base(evhttp_request_get_connection(request_)), socket(), EV_READ,
         [](evutil_socket_t, std::int16_t, void* self) {
@@ -68,8 +66,13 @@ void Exchange::watch_client(std::function<void()> gone) {
 }
 
 void Exchange::check_client() {
-    if (has_client_gone(socket()))
+    pollfd state{socket(), POLLRDHUP, 0};
+    ::poll(&state, 1, 0);
+    if ((state.revents & (POLLHUP | POLLERR)) != 0)
         return evhttp_connection_free(evhttp_request_get_connection(request_));
+    is_half_closed_ = state.revents != 0 && !is_unix_socket(socket());
+    if (is_half_closed_)
+        return;
     // The socket stays readable, as with a pipelined request, so the watcher becomes a timer.
     event* const timer = watcher_.get();
     event_assign(timer, event_get_base(timer), -1, 0, event_get_callback(timer), this);

@@ -10,6 +10,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "agent/frontends/http/libevent.h"
 #include "agent/frontends/http/request.h"
@@ -34,15 +35,20 @@ public:
     // Returns true until the request is answered or its client is known to have gone.
     bool is_open() const { return request_ != nullptr; }
     void respond(const Response& response);
-    // Watches the client during a long wait. If it leaves before the response, its connection is
-    // freed and `gone` is called from the event loop. A TCP client that closes only its sending
-    // side counts as gone. `gone` may be empty, and is not called when the server stops.
-    void watch_client(std::function<void()> gone = {});
+    // Calls `gone` from the event loop if the client leaves before the response, but not when the
+    // server stops.
+    void on_client_gone(std::function<void()> gone) { on_gone_ = std::move(gone); }
     // Hands the request to a caller that responds through evhttp itself. `closed` is called if the
     // connection closes before its next request. REQUIRES: is_open()
     evhttp_request* release(std::function<void()> closed = {});
 
-    // For Listener: the connection is being freed.
+    // The remaining methods are for Listener. This one frees the connection if the client leaves
+    // before the response.
+    void watch_client();
+    // Returns true if a TCP client that awaits its response has closed its sending side. It has
+    // probably left, but only a write could show that.
+    bool may_be_abandoned() const { return is_open() && is_half_closed_; }
+    // The connection is being freed.
     void on_close(bool notify);
 
 private:
@@ -54,6 +60,7 @@ private:
     std::string body_;
     std::function<void()> on_gone_;
     Owned<event> watcher_;
+    bool is_half_closed_ = false;
 };
 
 using SharedExchange = std::shared_ptr<Exchange>;

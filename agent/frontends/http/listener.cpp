@@ -24,12 +24,12 @@ namespace {
 // A client that neither reads nor writes for this long is dropped. Event streams send keep-alives
 // more often.
 constexpr int idle_seconds = 60;
-constexpr ev_ssize_t max_header_bytes = 8192;
+constexpr ev_ssize_t max_header_bytes = 65536;  // single-sign-on proxies pass on large cookies
 // A body that exceeds the limit by at most this is read, so that the error can state the limit.
 // evhttp rejects a larger one with its own text.
 constexpr std::size_t body_slack = std::size_t{16} * 1024;
-// A client's buffered input may hold this besides a body: a few pipelined requests.
-constexpr std::size_t input_slack = std::size_t{64} * 1024;
+// A client's buffered input may hold this besides a body: the headers and a few pipelined requests.
+constexpr std::size_t input_slack = std::size_t{80} * 1024;
 constexpr std::size_t max_write_bytes = std::size_t{256} * 1024;  // libevent's default is 16 KiB
 constexpr suseconds_t tick_microseconds = 250'000;
 
@@ -201,10 +201,20 @@ void Listener::start_ticking() {
 
 // Runs only while there are clients or accepting is paused, so that an idle agent does not wake up.
 void Listener::tick() {
+    if (!accepting_)
+        close_abandoned();
     set_accepting(clients() < options_.max_connections);
     if (clients() == 0)
         event_del(tick_timer_.get());
     handler_.tick();
+}
+
+void Listener::close_abandoned() {
+    for (auto next = connections_.begin(); next != connections_.end();) {
+        // Freeing a connection erases its entry.
+        if (const auto each = next++; each->second && each->second->may_be_abandoned())
+            evhttp_connection_free(each->first);
+    }
 }
 
 // Returns the rejection of a request, or nullopt if it is acceptable.
@@ -246,6 +256,7 @@ void Listener::serve(evhttp_request* request) {
     const auto exchange = std::make_shared<Exchange>(request, *std::move(target));
     found->second = exchange;
     handler_.serve(exchange);
+    exchange->watch_client();
 }
 
 }  // namespace muster::http

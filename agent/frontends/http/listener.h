@@ -1,8 +1,9 @@
 // Listener serves HTTP on one listening socket. It enforces that socket's limits and passes each
 // acceptable request to a Handler.
 //
-// Clients beyond the connection limit wait to be accepted. Each listener counts its own clients, so
-// a flood on one address does not lock out the clients of another.
+// Clients beyond the connection limit wait to be accepted, and take the place of those that seem to
+// have left. Each listener counts its own clients, so a flood on one address does not lock out the
+// clients of another.
 //
 // Thread safety: call all methods on the HTTP thread, or before it starts.
 #pragma once
@@ -68,6 +69,7 @@ private:
     void set_accepting(bool accepting);
     void start_ticking();
     void tick();
+    void close_abandoned();
     std::optional<Response> check(evhttp_request* request) const;
     void serve(evhttp_request* request);
     std::size_t clients() const { return connections_.size() + accepted_.size(); }

@@ -1,6 +1,8 @@
 #include "agent/frontends/http/request.h"
 
 #include <event2/buffer.h>
+#include <event2/bufferevent.h>
+#include <event2/event.h>
 #include <event2/http.h>
 
 #include <algorithm>
@@ -176,7 +178,12 @@ void send(evhttp_request* request, int status, evbuffer* body) {
         evhttp_add_header(evhttp_request_get_output_headers(request), "Content-Length",
                           std::to_string(evbuffer_get_length(body)).c_str());
     }
+    evhttp_connection* const connection = evhttp_request_get_connection(request);
     evhttp_send_reply(request, status, reason_phrase(status), is_head ? nullptr : body);
+    // evhttp would drop a client that has finished sending, with the rest of its response. It reads
+    // again for the next request, and a client that has left makes a write fail.
+    if (connection != nullptr)
+        bufferevent_disable(evhttp_connection_get_bufferevent(connection), EV_READ);
 }
 
 }  // namespace muster::http

@@ -38,6 +38,14 @@ bool Routes::handle(const std::string& path, const QueryParams& parameters, cons
 void Routes::add_long_poll(std::uint64_t index, Duration wait, std::function<void()> respond) {
     seen_index_ = std::max(seen_index_, index);
     long_polls_.push_back({index, clock_.now() + wait, std::move(respond)});
+    // A poll outlasts its connection. This is more than all listeners have, so the oldest has
+    // probably lost its client. Otherwise that client gets the current state early.
+    constexpr std::size_t max_long_polls = 4096;
+    if (long_polls_.size() > max_long_polls) {
+        const LongPoll oldest = std::move(long_polls_.front());
+        long_polls_.pop_front();
+        oldest.respond();
+    }
     poll_view();
 }
 

@@ -8,7 +8,9 @@ ServiceCounts ServiceCounter::count(TimePoint now, const api::ServicesReply& rep
     ServiceCounts counts;
     for (const api::InstanceInfo& instance : reply.instances) {
         InstanceCount& of_service = counts[instance.service];
-        ++(instance.healthy ? of_service.healthy : of_service.unhealthy);
+        // A worker that needs no port must not raise the alert for a service that is down.
+        const bool is_working = instance.healthy || instance.reason == services::Health::NoPort;
+        ++(is_working ? of_service.healthy : of_service.unhealthy);
     }
     std::multimap<TimePoint, Bytes> vanished;
     for (const auto& [service, seen] : std::exchange(last_seen_, {}))

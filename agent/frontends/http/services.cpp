@@ -75,8 +75,10 @@ Result<api::ServicesReply> filter_services(const api::ServicesReply& all,
 std::string target_groups(const api::ServicesReply& reply) {
     std::string text;
     format::JsonEncoder json(text);
-    json.begin_list(reply.instances.size());
+    json.begin_list(0);
     for (const api::InstanceInfo& instance : reply.instances) {
+        if (!instance.has_endpoint())
+            continue;
         const std::string target = instance.endpoint().to_string();
         const format::TextMap labels = target_labels(instance);
         json.begin_map(2);

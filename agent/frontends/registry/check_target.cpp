@@ -58,7 +58,7 @@ Result<void> set_host_and_port(BytesView text, std::uint16_t default_port,
                                services::CheckSpec& check) {
     const std::size_t colon = text.ends_with(']') ? BytesView::npos : text.rfind(':');
     const BytesView host = text.substr(0, colon);
-    const std::uint64_t port = colon == BytesView::npos
+    const std::uint64_t port = colon == BytesView::npos || text.ends_with(':')
                                    ? default_port
                                    : format::parse_uint(text.substr(colon + 1)).value_or(0);
     if (port == 0 || port > 65535)
@@ -76,13 +76,21 @@ Result<void> set_host_and_port(BytesView text, std::uint16_t default_port,
     return {};
 }
 
+bool has_scheme(BytesView url) {
+    return url.substr(std::min(url.find_first_of(":/?#"), url.size())).starts_with("://");
+}
+
 Result<void> set_url(BytesView url, services::CheckSpec& check) {
-    const std::size_t scheme_size = url.find("://");
-    const std::string scheme = format::keyword(url.substr(0, scheme_size));
-    if (scheme_size == BytesView::npos || (scheme != "http" && scheme != "https"))
+    std::string scheme = "http";
+    if (has_scheme(url)) {
+        scheme = format::keyword(url.substr(0, url.find(':')));
+        url.remove_prefix(url.find(':') + 3);
+    } else if (url.starts_with('/')) {
+        scheme.clear();
+    }
+    if (scheme != "http" && scheme != "https")
         return Error{"HTTP must be a URL that starts with http:// or https://"};
     check.tls = scheme == "https";
-    url.remove_prefix(scheme_size + 3);
     BytesView authority = url.substr(0, url.find_first_of("/?#"));
     check.path = request_path(url.substr(authority.size()));
     if (check.path.size() > services::max_path_size || !services::is_http_path(check.path)) {

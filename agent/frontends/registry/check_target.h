@@ -12,8 +12,10 @@ bool is_dns_name(BytesView text);
 // `default_port` is 0 if the port is required.
 Result<void> set_host_and_port(BytesView text, std::uint16_t default_port,
                                services::CheckSpec& check);
+// Returns true if `url` begins with SCHEME://.
+bool has_scheme(BytesView url);
 // Sets the host, port, path and `tls`. USER:PASSWORD@ adds an Authorization header if there is
-// none.
+// none. As in curl, a URL without a scheme means http.
 Result<void> set_url(BytesView url, services::CheckSpec& check);
 
 }  // namespace muster::registry

@@ -68,7 +68,8 @@ void read_other_kinds(ObjectReader& reader, CheckDefinition& out, Remarks& remar
     Bytes target;
     reader.read("GRPC", target);
     reader.read("H2PING", target);
-    out.check.tcp = target.substr(0, target.find('/'));
+    if (out.check.tcp.empty())
+        out.check.tcp = target.substr(0, target.find('/'));
 }
 
 void read_weights(ObjectReader& reader, Definition& out) {
@@ -109,6 +110,12 @@ Result<api::Value> parse_body(BytesView body) {
     return api::parse_json(body, {.values = 4096});
 }
 
+Error script_check_error() {
+    return {
+        "script checks are not supported, because no request may run a command: "
+        "declare the service in a [[provide]] table"};
+}
+
 }  // namespace
 
 Result<CheckDefinition> read_check_definition(const api::Value& object, Remarks& remarks) {
@@ -129,17 +136,21 @@ Result<CheckDefinition> read_check_definition(const api::Value& object, Remarks&
     reader.read("Header", check.headers);
     reader.read("TLSSkipVerify", check.skip_verify);
     reader.read("TLSServerName", check.server_name);
+    reader.read("DisableRedirects", check.disable_redirects);
     reader.read("SuccessBeforePassing", check.rise);
     reader.read("FailuresBeforeCritical", check.fall);
     reader.read("DeregisterCriticalServiceAfter", check.deregister_after);
     check.starts_passing = read_status(reader, "critical");
     read_other_kinds(reader, out, remarks);
+    if (!check.http.empty() && !std::exchange(check.tcp, {}).empty())
+        remarks.ignored.emplace_back("as in Consul, a check that has HTTP ignores TCP");
+    note_unless(reader, {"Namespace", "namespaces"}, "default", remarks);
+    note_unless(reader, {"Partition", "admin partitions"}, "default", remarks);
     note_unsupported(reader,
                      {{"Body", "checks with a request body"}, {"TCPUseTLS", "TCP checks with TLS"}},
                      remarks);
     note_rest(reader,
-              {"FailuresBeforeWarning", "OutputMaxSize", "DisableRedirects", "GRPCUseTLS",
-               "H2PingUseTLS", "Token"},
+              {"FailuresBeforeWarning", "OutputMaxSize", "GRPCUseTLS", "H2PingUseTLS", "Token"},
               remarks);
     if (!reader.result())
         return reader.result().error();
@@ -188,14 +199,32 @@ Result<api::Registration> parse_registration(BytesView body) {
     if (!definition->remarks.unsupported.empty())
         return Error{definition->remarks.unsupported.front()};
     for (CheckDefinition& each : definition->checks) {
-        if (!each.command.empty()) {
-            return Error{
-                "script checks are not supported, because no request may run a command: "
-                "declare the service in a [[provide]] table"};
-        }
+        if (!each.command.empty())
+            return script_check_error();
         definition->service.checks.push_back(std::move(each.check));
     }
     return std::move(definition->service);
+}
+
+Result<api::CheckRegisterRequest> parse_check_registration(BytesView body) {
+    const Result<api::Value> object = parse_body(body);
+    Remarks remarks;
+    Result<CheckDefinition> definition =
+        object ? read_check_definition(*object, remarks) : object.error();
+    if (!definition)
+        return definition.error();
+    if (!remarks.unsupported.empty())
+        return Error{remarks.unsupported.front()};
+    if (!definition->command.empty())
+        return script_check_error();
+    api::RegisteredCheck& check = definition->check;
+    if (check.name.empty())
+        return Error{"the check needs a Name"};
+    if (definition->service_id.empty())
+        return Error{"it needs a ServiceID, because muster has no checks of a whole node"};
+    if (check.id.empty())
+        check.id = check.name;
+    return api::CheckRegisterRequest{std::move(definition->service_id), std::move(check)};
 }
 
 Result<api::CheckUpdateRequest> parse_check_update(BytesView body) {

@@ -36,6 +36,8 @@ Result<CheckDefinition> read_check_definition(const api::Value& object, Remarks&
 
 // Parses the body of a registration. Fails if it has a script check or anything unsupported.
 Result<api::Registration> parse_registration(BytesView body);
+// Parses the body of agent/check/register, under the same rules. The check must name a service.
+Result<api::CheckRegisterRequest> parse_check_registration(BytesView body);
 // Parses the body of agent/check/update. The result has no ID.
 Result<api::CheckUpdateRequest> parse_check_update(BytesView body);
 

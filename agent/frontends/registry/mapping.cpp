@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "agent/features/services/foreign_name.h"
+#include "agent/features/services/host_address.h"
 #include "agent/features/services/http_check.h"
 #include "agent/frontends/registry/check_target.h"
 #include "agent/frontends/registry/object_reader.h"
@@ -38,6 +39,7 @@ Result<void> set_instance_address(BytesView text, Spec& spec) {
         spec.address = *ip;
     } else if (is_dns_name(text)) {
         spec.description.host = text;
+        spec.address = services::unresolved_address();
     } else if (!text.empty()) {
         return Error{"Address must be one host's IP address or name, without a port, got " +
                      excerpt(text) + " (omit it to use this agent's address)"};
@@ -47,6 +49,7 @@ Result<void> set_instance_address(BytesView text, Spec& spec) {
 
 Result<void> set_http_request(const api::RegisteredCheck& check, CheckSpec& out) {
     out.kind = CheckKind::Http;
+    out.follows_redirects = !check.disable_redirects;
     out.headers.assign(check.headers.begin(), check.headers.end());
     if (auto result = set_url(format::trim(check.http), out); !result)
         return result;
@@ -67,15 +70,12 @@ Result<void> set_http_request(const api::RegisteredCheck& check, CheckSpec& out)
 
 Result<void> add_checks(const api::Registration& registration, Spec& spec) {
     if (registration.checks.size() > services::max_checks) {
-        return Error{fmt::format("a service can have at most {} checks, got {}",
-                                 services::max_checks, registration.checks.size())};
+        return Error{
+            fmt::format("a service can have at most {} checks, got {} (registering it again keeps "
+                        "its earlier checks, unless you add ?replace-existing-checks)",
+                        services::max_checks, registration.checks.size())};
     }
-    for (api::RegisteredCheck check : registration.checks) {
-        if (check.id.empty()) {
-            check.id = "service:" + registration.effective_id();
-            if (registration.checks.size() > 1)
-                check.id += ":" + std::to_string(spec.checks.size() + 1);
-        }
+    for (api::RegisteredCheck& check : identified_checks(registration)) {
         if (check.name.empty())
             check.name = "Service '" + registration.name + "' check";
         if (std::any_of(spec.checks.begin(), spec.checks.end(),
@@ -91,6 +91,30 @@ Result<void> add_checks(const api::Registration& registration, Spec& spec) {
 }
 
 }  // namespace
+
+std::vector<api::RegisteredCheck> identified_checks(const api::Registration& registration) {
+    std::vector<api::RegisteredCheck> checks = registration.checks;
+    for (std::size_t i = 0; i < checks.size(); ++i) {
+        if (checks[i].id.empty()) {
+            checks[i].id = "service:" + registration.effective_id() +
+                           (checks.size() > 1 ? ":" + std::to_string(i + 1) : "");
+        }
+    }
+    return checks;
+}
+
+std::vector<api::RegisteredCheck> merge_checks(std::vector<api::RegisteredCheck> before,
+                                               const std::vector<api::RegisteredCheck>& added) {
+    for (const api::RegisteredCheck& check : added) {
+        const auto same = std::find_if(before.begin(), before.end(),
+                                       [&check](const auto& each) { return each.id == check.id; });
+        if (same != before.end())
+            *same = check;
+        else
+            before.push_back(check);
+    }
+    return before;
+}
 
 Result<void> set_schedule(const api::RegisteredCheck& check, CheckSpec& out) {
     if (check.interval <= Duration::zero())
@@ -140,10 +164,8 @@ Result<CheckSpec> to_check_spec(const api::RegisteredCheck& check) {
 Result<Spec> to_spec(const api::Registration& registration) {
     if (format::trim(registration.name).empty())
         return Error{"the service needs a Name"};
-    if (registration.port == 0 || registration.port > 65535) {
-        return Error{
-            fmt::format("the service needs a Port from 1 to 65535, got {}", registration.port)};
-    }
+    if (registration.port > 65535)
+        return Error{fmt::format("Port must be at most 65535, got {}", registration.port)};
     if (registration.weight > cluster::max_service_weight) {
         return Error{fmt::format(
             "Weights.Passing must be at most {}, got {}: scale all of the service's weights",

@@ -12,7 +12,9 @@ namespace {
 // Later versions must read this JSON, so keys may only be added.
 struct StoredEntry {
     api::Registration registration = {};
-    Bytes resolved = {};  // so that a restart does not depend on DNS
+    // The address of its host name, so that a restart does not depend on DNS. It is an IP address,
+    // "member" or "unresolved". Older versions wrote an empty text for the last two.
+    Bytes resolved = {};
 
     api::Fields fields() { return {{"Registration", registration}, {"Resolved", resolved}}; }
 };
@@ -34,14 +36,21 @@ bool has_expired(TimePoint now, const api::RegisteredCheck& definition,
 }  // namespace
 
 Result<void> Registry::put(const api::Registration& registration, const Endpoint& resolved) {
+    if (services::is_unresolved(resolved))
+        return put_stored(registration, "unresolved");
+    return put_stored(registration, resolved.is_unspecified() ? "member" : resolved.ip_text());
+}
+
+Result<void> Registry::put_stored(const api::Registration& registration, BytesView resolved) {
     Result<services::Spec> spec = to_spec(registration);
     if (!spec)
         return spec.error();
-    if (!spec->description.host.empty())
-        spec->address = resolved;
+    if (!spec->description.host.empty() && resolved != "unresolved")
+        spec->address = cluster::parse_service_address(resolved).value_or(Endpoint());
     for (services::CheckSpec& check : spec->checks)
         check.limit = limit_;
-    Entry entry{registration, *std::move(spec), stored_json({registration, resolved.ip_text()})};
+    Entry entry{registration, *std::move(spec), stored_json({registration, Bytes(resolved)}),
+                resolved.empty()};
     if (auto result = check_fits(entry); !result)
         return result;
     entries_[registration.effective_id()] = std::make_shared<const Entry>(std::move(entry));
@@ -81,8 +90,17 @@ Result<void> Registry::restore(BytesView stored) {
     const Result<StoredEntry> entry = api::decode<StoredEntry>(*value, "registration");
     if (!entry)
         return entry.error();
-    return put(entry->registration,
-               cluster::parse_service_address(entry->resolved).value_or(Endpoint()));
+    return put_stored(entry->registration, entry->resolved);
+}
+
+api::Registration Registry::with_kept_checks(api::Registration registration) const {
+    const Entry* const old = find(registration.effective_id());
+    registration.checks = identified_checks(registration);
+    if (std::exchange(registration.keep_checks, false) && old != nullptr) {
+        registration.checks =
+            merge_checks(identified_checks(old->registration), registration.checks);
+    }
+    return registration;
 }
 
 Result<void> Registry::check_targets(const services::Spec& spec,
@@ -150,19 +168,6 @@ std::vector<Bytes> Registry::save() const {
     for (const auto& [id, entry] : entries_)
         out.push_back(entry->stored);
     return out;
-}
-
-Endpoint choose_address(const std::vector<Endpoint>& found, const Endpoint& current,
-                        const Endpoint& member) {
-    const auto is_current = [&current](const Endpoint& each) { return each.same_host(current); };
-    if (found.empty() || std::any_of(found.begin(), found.end(), is_current))
-        return current;
-    // Debian gives the host's own name the address 127.0.1.1.
-    const auto is_member = [&member](const Endpoint& each) {
-        return each.is_loopback() || each.is_wildcard() || each.same_host(member);
-    };
-    return std::any_of(found.begin(), found.end(), is_member) ? Endpoint()
-                                                              : found.front().plain().with_port(0);
 }
 
 }  // namespace muster::registry

@@ -7,6 +7,7 @@
 #include <memory>
 #include <vector>
 
+#include "agent/features/services/host_address.h"
 #include "agent/features/services/local_instances.h"
 #include "agent/frontends/api/protocol/registrations.h"
 
@@ -20,6 +21,8 @@ struct Entry {
     api::Registration registration;
     services::Spec spec;
     Bytes stored;  // for Registry::restore()
+    // An older version stored the member's address, as it also did for a name that did not resolve.
+    bool is_address_guessed = false;
 };
 
 class Registry {
@@ -28,7 +31,8 @@ public:
 
     // Adds or replaces a registration. `resolved` is the address of its host name, if it has one.
     // An error changes nothing.
-    Result<void> put(const api::Registration& registration, const Endpoint& resolved = {});
+    Result<void> put(const api::Registration& registration,
+                     const Endpoint& resolved = services::unresolved_address());
     Result<void> restore(BytesView stored);
     void erase(const Bytes& id) { entries_.erase(id); }
 
@@ -42,20 +46,19 @@ public:
     const Entry* find_by_check(BytesView check_id) const;
     const Entry* find_by_host(BytesView host) const;
 
+    // Returns `registration` as it is to be stored, after applying its `keep_checks`.
+    api::Registration with_kept_checks(api::Registration registration) const;
+
     const std::map<Bytes, std::shared_ptr<const Entry>>& all() const { return entries_; }
     std::vector<services::Spec> specs() const;
     std::vector<Bytes> save() const;
 
 private:
+    Result<void> put_stored(const api::Registration& registration, BytesView resolved);
     Result<void> check_fits(const Entry& entry) const;
 
     services::TargetLimit limit_;
     std::map<Bytes, std::shared_ptr<const Entry>> entries_;
 };
-
-// Returns the address for an instance whose host name has the addresses `found`. It keeps `current`
-// if it can. It is unspecified if the name refers to this member, whose address is `member`.
-Endpoint choose_address(const std::vector<Endpoint>& found, const Endpoint& current,
-                        const Endpoint& member);
 
 }  // namespace muster::registry

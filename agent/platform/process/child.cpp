@@ -163,7 +163,7 @@ struct Child::Impl {
     Impl& operator=(const Impl&) = delete;
 
     std::optional<int> status();
-    void read_output(std::size_t max_bytes);
+    void read_output(std::size_t max_bytes, Bytes* copy);
 
     pid_t pid = -1;
     os::Descriptor exit_watch;  // readable once the child has exited
@@ -206,7 +206,7 @@ std::optional<int> Child::Impl::status() {
     return info.si_code == CLD_EXITED ? info.si_status : signalled_status + info.si_status;
 }
 
-void Child::Impl::read_output(std::size_t max_bytes) {
+void Child::Impl::read_output(std::size_t max_bytes, Bytes* copy) {
     char buffer[16 * 1024];
     while (output && max_bytes > 0) {
         const ssize_t size = read(output.get(), buffer, std::min(sizeof buffer, max_bytes));
@@ -220,6 +220,8 @@ void Child::Impl::read_output(std::size_t max_bytes) {
         }
         const auto count = static_cast<std::size_t>(size);
         tail.add({buffer, count});
+        if (copy != nullptr)
+            copy->append(buffer, count);
         max_bytes -= count;
     }
 }
@@ -281,19 +283,19 @@ std::vector<int> Child::descriptors() const {
     return fds;
 }
 
-std::optional<ExitResult> Child::process_events() {
+std::optional<ExitResult> Child::process_events(Bytes* output) {
     if (impl_->exited)
         return std::nullopt;
     // Check for exit before reading, so that all output written before the exit is in the pipe.
     const std::optional<int> status = impl_->status();
     if (!status) {
-        impl_->read_output(max_read_bytes);
+        impl_->read_output(max_read_bytes, output);
         return std::nullopt;
     }
     // Read only what is buffered now, because other processes may keep writing forever.
     int left = 0;
     if (impl_->output && ioctl(impl_->output.get(), FIONREAD, &left) == 0)
-        impl_->read_output(static_cast<std::size_t>(left) + 1);  // + 1 to detect EOF
+        impl_->read_output(static_cast<std::size_t>(left) + 1, output);  // + 1 to detect EOF
     impl_->exited = true;
     const std::uint64_t written = impl_->tail.written();
     return ExitResult{*status, impl_->tail.take(), written};

@@ -69,8 +69,8 @@ public:
     std::vector<int> descriptors() const;
     // Reads the available output. Returns the result exactly once, when the child itself has
     // exited, even if other processes still hold its output open. descriptors() is empty after
-    // that.
-    std::optional<ExitResult> process_events();
+    // that. If `output` is set, the bytes that this call reads are also appended to it.
+    std::optional<ExitResult> process_events(Bytes* output = nullptr);
     // Signals the whole process group. Also reaches processes that remain after the child exits.
     void signal(int number) const;
     // Returns true if other processes remain in the child's group. Scans every process in /proc.

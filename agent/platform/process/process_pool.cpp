@@ -57,16 +57,17 @@ void ProcessPool::unwatch(const Run& run) const {
         (void)epoll_ctl(epoll_, EPOLL_CTL_DEL, fd, nullptr);
 }
 
-Result<void> ProcessPool::start(const Command& command, TimePoint now, Duration timeout,
-                                Done done) {
+Result<void> ProcessPool::start(const Command& command, TimePoint now, Duration timeout, Done done,
+                                Reader reader) {
     Result<Child> child = Child::start(command);
     if (!child)
         return child.error();
     const std::uint64_t id = ++last_id_;
-    const Run& run = running_
-                         .emplace(id, Run{*std::move(child), std::move(done), now + timeout,
-                                          /*timed_out=*/false})
-                         .first->second;
+    const Run& run =
+        running_
+            .emplace(id, Run{*std::move(child), std::move(done), std::move(reader), now + timeout,
+                             /*timed_out=*/false})
+            .first->second;
     watch(id, run);
     return {};
 }
@@ -87,7 +88,13 @@ void ProcessPool::on_readable(TimePoint now) {
             continue;
         Run& run = found->second;
         unwatch(run);
-        run.end = run.child.process_events();
+        Bytes output;
+        run.end = run.child.process_events(run.reader ? &output : nullptr);
+        if (!output.empty() && !run.timed_out && run.reader(output)) {
+            run.reader = nullptr;
+            run.timed_out = run.killed = true;  // so tick() sends SIGKILL, with no grace period
+            run.deadline = std::min(run.deadline, now + linger_time);
+        }
         if (!run.end)
             watch(id, run);
         else if (!run.timed_out || run.killed || !run.child.has_orphans())

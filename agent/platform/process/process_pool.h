@@ -24,6 +24,9 @@ public:
         bool timed_out = false;
     };
     using Done = std::function<void(const Completion&)>;
+    // Receives output as it arrives, and may call start(). Once it returns true it gets no more,
+    // and the process has `linger_time` to exit. The process then counts as timed out.
+    using Reader = std::function<bool(BytesView)>;
 
     ProcessPool() = default;
     // Kills the running processes without calling their `done` callbacks.
@@ -37,7 +40,8 @@ public:
 
     // Starts a process. Unless this returns an error, `done` is called once, from on_readable() or
     // tick().
-    Result<void> start(const Command& command, TimePoint now, Duration timeout, Done done);
+    Result<void> start(const Command& command, TimePoint now, Duration timeout, Done done,
+                       Reader reader = {});
     void on_readable(TimePoint now);
     // Sends SIGTERM to each process group that has timed out, and SIGKILL after the grace period.
     // The whole group gets the grace period, even if its leader exits at once.
@@ -46,11 +50,13 @@ public:
     std::size_t count() const { return running_.size(); }
 
     static constexpr Duration grace_period = std::chrono::seconds(2);
+    static constexpr Duration linger_time = std::chrono::milliseconds(200);
 
 private:
     struct Run {
         Child child;
         Done done;
+        Reader reader;
         TimePoint deadline;
         bool timed_out = false;
         bool killed = false;

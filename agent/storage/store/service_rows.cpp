@@ -83,6 +83,8 @@ void apply_detail(SavedInstance& record, BytesView field, BytesView key, BytesVi
         record.check_id = value;
     else if (field == "pid")
         std::from_chars(value.data(), value.data() + value.size(), record.pid);
+    else if (field == "host")
+        record.description.host = value;
     else if (field == "tag")
         record.description.tags.emplace_back(value);
     else if (field == "meta")
@@ -147,6 +149,8 @@ bool write_details(Database& db, const Snapshot& snapshot) {
         add("check", "", each.check_id);
         if (each.pid != 0)
             add("pid", "", std::to_string(each.pid));
+        if (!each.description.host.empty())
+            add("host", "", each.description.host);
         for (const Bytes& tag : each.description.tags)
             add("tag", "", tag);
         for (const auto& [key, value] : each.description.meta)

@@ -4,6 +4,8 @@
 #include <cerrno>
 #include <filesystem>
 #include <fstream>
+#include <iterator>
+#include <optional>
 #include <utility>
 
 #include "agent/frontends/api/protocol/leader.h"
@@ -11,6 +13,7 @@
 #include "cli/commands/members.h"
 #include "cli/commands/render/published.h"
 #include "cli/commands/render/render_guard.h"
+#include "cli/commands/render/template_data.h"
 #include "cli/commands/services/errors.h"
 #include "cli/commands/services/output_watch.h"
 #include "cli/member_patterns.h"
@@ -45,8 +48,35 @@ RenderGuard::Change change_to_file(const std::string& path, const std::string& c
 api::ServicesRequest services_request_for(const TemplateUses& uses) {
     if (uses.services.empty())
         return {.tags = {{"muster-render", "none"}}};
-    return {.name = uses.services.size() == 1 ? *uses.services.begin() : "",
-            .described = uses.descriptions};
+    return {.name = *uses.services.begin(), .described = uses.descriptions};
+}
+
+// The feed reads the first service, or all of them. This adds the others that the template names.
+Result<api::ServicesReply> read_used_services(InstanceFeed& feed, const TemplateUses& uses,
+                                              Clock::duration max_wait) {
+    Result<api::ServicesReply> all = feed.next(max_wait);
+    if (!all || uses.services.empty() || uses.services.contains(""))
+        return all;
+    for (auto name = std::next(uses.services.begin()); name != uses.services.end(); ++name) {
+        Result<api::ServicesReply> one =
+            feed.call(commands::services, {.name = *name, .described = uses.descriptions});
+        if (!one)
+            return one;
+        std::move(one->instances.begin(), one->instances.end(), std::back_inserter(all->instances));
+        all->incomplete.insert(all->incomplete.end(), one->incomplete.begin(),
+                               one->incomplete.end());
+    }
+    return all;
+}
+
+Escaping escaping_named(std::string_view name) {
+    using enum Escaping;
+    constexpr std::pair<std::string_view, Escaping> modes[] = {
+        {"item", Item}, {"line", OneLine}, {"json", Json}, {"none", None}};
+    for (const auto& [each, escaping] : modes)
+        if (name == each)
+            return escaping;
+    return Percent;
 }
 
 Result<api::DataReply> read_used_data(InstanceFeed& feed, const TemplateUses& uses, bool wait) {
@@ -72,7 +102,8 @@ struct AgentState {
 Result<AgentState> read_state(InstanceFeed& feed, const TemplateUses& uses, bool waits_for_data,
                               Clock::duration max_wait) {
     for (int retries = 3;; --retries) {
-        Result<api::ServicesReply> services = feed.next(std::exchange(max_wait, {}));
+        Result<api::ServicesReply> services =
+            read_used_services(feed, uses, std::exchange(max_wait, {}));
         Result<api::DataReply> keys =
             services ? read_used_data(feed, uses, waits_for_data) : services.error();
         if (!keys)
@@ -95,11 +126,12 @@ public:
     void declare(FlagSet& flags) override {
         flags.argument("PATH", path_, "the Mustache template, or - for standard input").required();
         declare_member_filter(flags, filter_.members, filter_.exclude_drained);
+        flags.toggle("--exclude-self", filter_.exclude_self, "omit this member and its instances");
         flags.toggle("--healthy", filter_.healthy, "only healthy instances");
         flags
-            .option("--escape", "percent|json", escape_,
+            .option("--escape", "percent|item|line|json|none", escape_,
                     "how names and tags are escaped (default: percent)")
-            .one_of({"percent", "json"});
+            .one_of({"percent", "item", "line", "json", "none"});
         output_.declare(flags);
     }
 
@@ -154,17 +186,28 @@ private:
         guard_.note_members(now, members);
         published_.update(state->keys);
         const Result<ClusterView> view = view_of(members, *state);
-        const Escaping escaping = escape_ == "json" ? Escaping::Json : Escaping::Percent;
-        const Result<std::string> text = view ? template_.render(*view, escaping) : view.error();
-        if (!text)
-            return text.error();
+        if (const Result<void> result = view ? update_text(*view) : view.error(); !result)
+            return result.error();
         if (!std::exchange(has_rendered_, true)) {
             warn_of_likely_mistakes(context, members, *view);
             warn_of_stale_data(context, state->keys);
         }
         return WatchedOutput{
-            *text, guard_.wait_reason(now, *view, uses, change_to_file(output_.file, *text)),
+            text_, guard_.wait_reason(now, *view, uses, change_to_file(output_.file, text_)),
             !state->services.doubted.empty()};
+    }
+
+    // Most changes of the cluster affect nothing that the template uses.
+    Result<void> update_text(const ClusterView& view) {
+        const std::uint64_t fingerprint = template_fingerprint(view, template_.uses());
+        if (fingerprint == fingerprint_)
+            return {};
+        Result<std::string> text = template_.render(view, escaping_named(escape_));
+        if (!text)
+            return text.error();
+        text_ = *std::move(text);
+        fingerprint_ = fingerprint;
+        return {};
     }
 
     Result<ClusterView> view_of(const std::vector<api::MemberInfo>& members,
@@ -222,6 +265,8 @@ private:
     Template template_;
     RenderGuard guard_;
     Published published_;
+    std::string text_;
+    std::optional<std::uint64_t> fingerprint_;  // of the view that text_ shows
     bool has_rendered_ = false;
 };
 
@@ -240,7 +285,8 @@ void add_render_command(CommandTable& table) {
          "port, "
          "is_self, "
          "is_leader, tags.KEY and the list tags, with key and value. A member's data, and an "
-         "instance's meta and instance_tags, work like tags. Every entry of a list has "
+         "instance's meta and instance_tags, work like tags. So do ipv4_tags and ipv6_tags, which "
+         "have only the tags whose value is one IP address. Every entry of a list has "
          "first and last. Any other field is an error.\n\n"
          "Without --status, members includes those that have failed, but not those that have left. "
          "--name, --tag and --exclude-drained also select the instances.\n\n"

@@ -12,17 +12,17 @@ namespace muster::cli {
 namespace {
 
 namespace mustache = kainjow::mustache;
+using TemplateNode = mustache::component<std::string>;
 
 // Resolves names in the open sections. In the library's own context, a member that lacks a tag
 // would show that of an enclosing section, and a tag's key could not contain a dot.
-class TemplateScopes : public mustache::basic_context<std::string> {
+class TemplateScopes {
 public:
     explicit TemplateScopes(const TemplateData& root) : scopes_{&root} {}
 
-    void push(const TemplateData* data) override { scopes_.push_back(data); }
-    void pop() override { scopes_.pop_back(); }
-    const TemplateData* get_partial(const std::string& /*name*/) const override { return nullptr; }
-    const TemplateData* get(const std::string& name) const override {
+    void push(const TemplateData* data) { scopes_.push_back(data); }
+    void pop() { scopes_.pop_back(); }
+    const TemplateData* get(const std::string& name) const {
         if (name == ".")
             return scopes_.back();
         const std::string head = name.substr(0, name.find('.'));
@@ -49,26 +49,17 @@ private:
     std::vector<const TemplateData*> scopes_;
 };
 
-// The context and the output stream of one rendering. Past a limit it finds no more fields, which
-// ends the loops.
-class BoundedRendering final : public TemplateScopes {
+// Renders a parsed template. The library's own renderer collects each line in a buffer that has no
+// limit.
+class BoundedRendering {
 public:
-    using TemplateScopes::TemplateScopes;
+    explicit BoundedRendering(const TemplateData& root) : scopes_(root) {}
 
-    void push(const TemplateData* data) override {
-        ++sections_;
-        TemplateScopes::push(data);
-    }
-    const TemplateData* get(const std::string& name) const override {
-        return is_too_large() ? nullptr : TemplateScopes::get(name);
-    }
-    void operator<<(const std::string& text) {
-        if (!is_too_large())
-            output_ += text;
-    }
-    Result<std::string> finish() {
+    Result<std::string> run(const TemplateNode& root) {
+        render_children(root);
         if (is_too_large())
             return Error{"the output exceeds 64 MiB or a million sections: nest fewer lists"};
+        end_line("");
         return std::move(output_);
     }
 
@@ -78,9 +69,75 @@ private:
                output_.size() > Template::max_output_size;
     }
 
+    void render_children(const TemplateNode& parent) {
+        for (const TemplateNode& node : parent.children) {
+            if (is_too_large())
+                return;
+            if (node.is_newline())
+                end_line(node.text);
+            else if (node.is_text())
+                output_ += node.text;
+            else
+                render_tag(node);
+        }
+    }
+
+    void render_tag(const TemplateNode& node) {
+        using Type = mustache::tag_type;
+        const Type type = node.tag.type;
+        const TemplateData* const value = scopes_.get(node.tag.name);
+        if (type == Type::variable || type == Type::unescaped_variable) {
+            if (value != nullptr && value->is_string())
+                output_ += value->string_value();
+            return;
+        }
+        has_silent_tag_ = true;
+        const bool is_absent = value == nullptr || value->is_false() || value->is_empty_list();
+        if (type != (is_absent ? Type::section_begin_inverted : Type::section_begin))
+            return;
+        if (is_absent)
+            return render_section(node, absent_);
+        if (!value->is_list())
+            return render_section(node, *value);
+        for (const TemplateData& item : value->list_value())
+            render_section(node, item);
+    }
+
+    void render_section(const TemplateNode& node, const TemplateData& scope) {
+        ++sections_;
+        scopes_.push(&scope);
+        render_children(node);
+        scopes_.pop();
+        has_silent_tag_ = true;  // the closing tag
+    }
+
+    // Mustache removes a line that holds only section tags, comments and white space.
+    void end_line(const std::string& ending) {
+        if (std::exchange(has_silent_tag_, false) &&
+            output_.find_first_not_of(" \t", line_start_) == std::string::npos) {
+            output_.resize(line_start_);
+        } else {
+            output_ += ending;
+        }
+        line_start_ = output_.size();
+    }
+
+    TemplateScopes scopes_;
+    const TemplateData absent_{false};
     std::size_t sections_ = 0;
     std::string output_;
+    std::size_t line_start_ = 0;
+    bool has_silent_tag_ = false;  // in the current line
 };
+
+// Returns the library's error message, or an empty string.
+std::string parse_template(const std::string& source, TemplateNode& root) {
+    mustache::context<std::string> unused;
+    mustache::context_internal<std::string> context(unused);
+    std::string error;
+    const mustache::parser<std::string> parser(source, context, root, error);
+    return error;
+}
 
 // Visits every tag of a template once, with the schema as its data.
 class TemplateChecker {
@@ -88,24 +145,19 @@ public:
     // REQUIRES: both arguments outlive the checker.
     TemplateChecker(const std::string& source, TemplateUses& uses) : source_(source), uses_(uses) {}
 
-    // Returns the source to render.
-    Result<std::string> run() {
-        mustache::context_internal<std::string> context(scopes_);
+    Result<void> run() {
         Node root;
-        std::string error;
-        const mustache::parser<std::string> parser(source_, context, root, error);
+        const std::string error = parse_template(source_, root);
         // The library's messages end with the offset.
         if (const std::size_t at = error.rfind(" at "); at != std::string::npos)
             return error_at(std::strtoul(error.c_str() + at + 4, nullptr, 10), error.substr(0, at));
         if (!error.empty())
             return Error{error};
-        if (const Result<void> result = check_children(root); !result)
-            return result.error();
-        return marked_ + source_.substr(copied_);
+        return check_children(root);
     }
 
 private:
-    using Node = mustache::component<std::string>;
+    using Node = TemplateNode;
     using Type = mustache::tag_type;
 
     Error error_at(std::size_t offset, const std::string& text) const {
@@ -119,9 +171,7 @@ private:
             const Type type = node.tag.type;
             if (type == Type::partial)
                 return error_at(node.position, "partials are not supported");
-            if (type == Type::comment || type == Type::set_delimiter) {
-                mark_line(node);
-            } else if (type != Type::text) {
+            if (type != Type::text && type != Type::comment && type != Type::set_delimiter) {
                 if (Result<void> result = check_field(node); !result)
                     return result;
             }
@@ -149,7 +199,6 @@ private:
         }
         if (scopes_.depth() == Template::max_depth)
             return error_at(node.position, "sections can be nested at most 32 deep");
-        mark_line(node);
         if (node.tag.type == Type::section_begin_inverted)
             value = &absent_;
         scopes_.push(value->is_list() ? &value->list_value().front() : value);
@@ -162,6 +211,7 @@ private:
     bool record_use(const std::string& name) {
         constexpr std::string_view service_prefix = "services.";
         uses_.leader = uses_.leader || name.starts_with("leader") || name.ends_with("is_leader");
+        uses_.members = uses_.members || name == "members";
         if (name == "services")
             uses_.services.emplace();
         if (name.starts_with(service_prefix)) {
@@ -173,7 +223,9 @@ private:
         const std::string key = dot == std::string::npos ? "" : name.substr(dot + 1);
         if (head == "self" || head == "leader")
             return record_use(key);
-        if (head == "tags" && !key.empty())
+        const bool is_ip_tag = head == "ipv4_tags" || head == "ipv6_tags";
+        uses_.ip_tags = uses_.ip_tags || is_ip_tag;
+        if ((head == "tags" || is_ip_tag) && !key.empty())
             uses_.tags.insert(key);
         if (head == "data")
             uses_.data.insert(key);
@@ -181,25 +233,11 @@ private:
         return head.empty() || dot == std::string::npos || !key.empty();
     }
 
-    // Mustache removes a line that holds only a section tag or a comment. The library does so only
-    // for a section that it enters, so this inserts an empty one that it always enters.
-    void mark_line(const Node& node) {
-        marked_.append(source_, copied_, node.position - copied_);
-        copied_ = node.position;
-        for (const char* tag : {"^ none ", "/ none "})
-            marked_.append(delimiters_.begin).append(tag).append(delimiters_.end);
-        if (node.tag.delim_set)
-            delimiters_ = *node.tag.delim_set;
-    }
-
     const std::string& source_;
     TemplateUses& uses_;
     const TemplateData schema_ = template_schema();
     const TemplateData absent_{false};
     TemplateScopes scopes_{schema_};
-    mustache::delimiter_set<std::string> delimiters_;
-    std::string marked_;
-    std::size_t copied_ = 0;  // how much of the source `marked_` contains
 };
 
 }  // namespace
@@ -215,21 +253,17 @@ Result<Template> Template::compile(std::string source) {
     if (source.empty())
         return Error{"the template is empty"};
     Template compiled;
-    Result<std::string> marked = TemplateChecker(source, compiled.uses_).run();
-    if (!marked)
-        return marked.error();
-    compiled.source_ = *std::move(marked);
+    if (const Result<void> result = TemplateChecker(source, compiled.uses_).run(); !result)
+        return result.error();
+    compiled.source_ = std::move(source);
     return compiled;
 }
 
 Result<std::string> Template::render(const ClusterView& view, Escaping escaping) const {
-    mustache::mustache parsed(source_);
-    if (!parsed.is_valid())
-        return Error{"the template's delimiters are ambiguous: choose others"};
-    parsed.set_custom_escape([](const std::string& escaped) { return escaped; });
-    const TemplateData data = template_data(view, escaping);
-    BoundedRendering rendering(data);
-    return parsed.render(rendering, rendering).finish();
+    TemplateNode root;
+    parse_template(source_, root);  // compile() has checked it
+    const TemplateData data = template_data(view, uses_, escaping);
+    return BoundedRendering(data).run(root);
 }
 
 }  // namespace muster::cli

@@ -11,7 +11,10 @@ namespace muster::cli {
 
 enum class Escaping : std::uint8_t {
     Percent,  // a value stays one word, inside or outside any quotes
+    Item,     // likewise, and one item of a list with commas
+    OneLine,  // a value stays on its line and inside any quotes, and keeps its spaces
     Json,     // a value stays inside the double quotes of JSON, YAML or TOML
+    None,
 };
 
 // What a template refers to.
@@ -21,6 +24,8 @@ struct TemplateUses {
     bool leader = false;
     std::set<std::string> data = {};  // an empty key stands for the list of all keys
     bool descriptions = false;
+    bool members = false;
+    bool ip_tags = false;  // ipv4_tags or ipv6_tags
 };
 
 class Template {

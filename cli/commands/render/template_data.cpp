@@ -1,18 +1,20 @@
 #include "cli/commands/render/template_data.h"
 
 #include <map>
+#include <optional>
 #include <utility>
 
 #include "agent/core/cluster/tags/muster_tag.h"
 #include "agent/features/data/tag.h"
 #include "agent/platform/format/escape.h"
+#include "swim/base/hash.h"
 
 namespace muster::cli {
 
 namespace {
 
-// Returns true if this UTF-8 character cannot end a word, a quoted value or a line.
-bool is_inert_character(BytesView character) {
+// Returns true if this UTF-8 character cannot end what `escaping` keeps a value in.
+bool is_inert_character(BytesView character, Escaping escaping) {
     if (character.size() > 1) {
         // All of Unicode's spaces, line breaks and typographic quotes begin with one of these, as
         // do U+FFFE and U+FFFF, which YAML rejects.
@@ -24,8 +26,13 @@ bool is_inert_character(BytesView character) {
         return format::printable(character) == character;
     }
     const char c = character.front();
+    // Braces and '$' would start an expression in Jinja or a shell, even inside quotes.
+    if (escaping == Escaping::OneLine)
+        return c >= ' ' && c <= '~' && BytesView("\"'`\\{}$%").find(c) == BytesView::npos;
+    if (c == ',')
+        return escaping != Escaping::Item;
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-           BytesView("._-:/+=@,").find(c) != BytesView::npos;
+           BytesView("._-:/+=@").find(c) != BytesView::npos;
 }
 
 std::string json_escaped(BytesView text) {
@@ -40,12 +47,15 @@ std::string json_escaped(BytesView text) {
     return out.substr(1, out.size() - 2);
 }
 
-std::string percent_escaped(BytesView text) {
+std::string percent_escaped(BytesView text, Escaping escaping) {
+    // A value that was read from a file usually ends with a line break.
+    if (escaping == Escaping::OneLine)
+        text = text.substr(0, text.find_last_not_of("\r\n") + 1);
     std::string out;
     constexpr std::string_view digits = "0123456789ABCDEF";
     for (std::size_t at = 0; at < text.size();) {
         const BytesView character = text.substr(at, format::utf8_length(text, at));
-        if (!character.empty() && is_inert_character(character)) {
+        if (!character.empty() && is_inert_character(character, escaping)) {
             out += character;
             at += character.size();
         } else {
@@ -56,11 +66,24 @@ std::string percent_escaped(BytesView text) {
     return out;
 }
 
+// Returns a member's tags without those that muster sets.
+cluster::Tags visible_tags(BytesView member, cluster::Tags tags) {
+    if (data::find_tag(member, tags))
+        tags.erase(Bytes(data::tag_name));
+    std::erase_if(tags, [](const auto& tag) {
+        return tag.first == cluster::muster_tag_name ||
+               tag.first == cluster::service_counter_tag_name ||
+               cluster::parse_service_tag(tag.first, tag.second);
+    });
+    return tags;
+}
+
 class TemplateDataBuilder {
 public:
-    // REQUIRES: `view` outlives the builder.
-    TemplateDataBuilder(const ClusterView& view, Escaping escaping, bool is_schema)
-        : view_(view), escaping_(escaping), is_schema_(is_schema) {}
+    // REQUIRES: `view` and `uses` outlive the builder.
+    TemplateDataBuilder(const ClusterView& view, const TemplateUses& uses, Escaping escaping,
+                        bool is_schema)
+        : view_(view), uses_(uses), escaping_(escaping), is_schema_(is_schema) {}
 
     TemplateData build() const {
         TemplateData root;
@@ -68,13 +91,16 @@ public:
         root["leader"] = view_.leader ? of_member(*view_.leader) : TemplateData(false);
         Items members;
         for (const api::MemberInfo& member : view_.members)
-            members.push_back(of_member(member));
+            if (uses_.members)
+                members.push_back(of_member(member));
         root["members"] = list_of(std::move(members));
 
         std::map<std::string, Items> lists{{"services", {}}};
         for (const api::InstanceInfo& instance : view_.instances) {
-            lists["services"].push_back(of_instance(instance));
-            lists["services." + instance.service].push_back(of_instance(instance));
+            if (uses_.services.contains(""))
+                lists["services"].push_back(of_instance(instance));
+            if (uses_.services.contains(instance.service))
+                lists["services." + instance.service].push_back(of_instance(instance));
         }
         for (auto& [name, items] : lists)
             root[name] = list_of(std::move(items));
@@ -96,7 +122,9 @@ private:
     TemplateData of_text(BytesView text) const {
         if (text.empty() && !is_schema_)
             return false;
-        return escaping_ == Escaping::Json ? json_escaped(text) : percent_escaped(text);
+        if (escaping_ == Escaping::None)
+            return std::string(text);
+        return escaping_ == Escaping::Json ? json_escaped(text) : percent_escaped(text, escaping_);
     }
 
     // Adds the list `name`, and the fields that select its entries by key.
@@ -112,6 +140,17 @@ private:
         object[prefix] = of_text("");
     }
 
+    // Adds the tags whose value is exactly one IP address.
+    void add_ip_tags(TemplateData& host, const cluster::Tags& tags) const {
+        cluster::Tags ipv4 = is_schema_ ? tags : cluster::Tags();
+        cluster::Tags ipv6 = ipv4;
+        for (const auto& [key, value] : tags)
+            if (const std::optional<Endpoint> ip = cluster::parse_service_address(value))
+                (ip->is_ipv4() ? ipv4 : ipv6).emplace(key, ip->ip_text());
+        add_pairs(host, "ipv4_tags", ipv4);
+        add_pairs(host, "ipv6_tags", ipv6);
+    }
+
     // Returns the fields that members and instances have in common.
     TemplateData of_host(BytesView name, const Endpoint& endpoint, cluster::Tags tags) const {
         TemplateData host;
@@ -120,14 +159,10 @@ private:
         host["port"] = std::to_string(endpoint.port());
         host["is_self"] = name == view_.self.name;
         host["is_leader"] = view_.leader && name == view_.leader->name;
-        if (data::find_tag(name, tags))
-            tags.erase(Bytes(data::tag_name));
-        std::erase_if(tags, [](const auto& tag) {
-            return tag.first == cluster::muster_tag_name ||
-                   tag.first == cluster::service_counter_tag_name ||
-                   cluster::parse_service_tag(tag.first, tag.second);
-        });
+        tags = visible_tags(name, std::move(tags));
         add_pairs(host, "tags", tags);
+        if (uses_.ip_tags)
+            add_ip_tags(host, tags);
         return host;
     }
 
@@ -151,6 +186,8 @@ private:
         data["weight"] = std::to_string(instance.weight);
         data["healthy"] = instance.healthy;
         data["backup"] = instance.backup;
+        if (!uses_.descriptions)
+            return data;
         std::vector<std::pair<Bytes, Bytes>> tags;
         tags.reserve(instance.instance_tags.size());
         for (const Bytes& tag : instance.instance_tags)
@@ -161,14 +198,46 @@ private:
     }
 
     const ClusterView& view_;
+    const TemplateUses& uses_;
     const Escaping escaping_;
     const bool is_schema_;
 };
 
 }  // namespace
 
-TemplateData template_data(const ClusterView& view, Escaping escaping) {
-    return TemplateDataBuilder(view, escaping, /*is_schema=*/false).build();
+TemplateData template_data(const ClusterView& view, const TemplateUses& uses, Escaping escaping) {
+    return TemplateDataBuilder(view, uses, escaping, /*is_schema=*/false).build();
+}
+
+std::uint64_t template_fingerprint(const ClusterView& view, const TemplateUses& uses) {
+    Bytes hashes;
+    const auto add = [&hashes](BytesView text) { hashes += std::to_string(xxh3_64(text)) + ' '; };
+    const auto add_map = [&add](const format::TextMap& map) {
+        add(std::to_string(map.size()));
+        for (const auto& [key, value] : map) {
+            add(key);
+            add(value);
+        }
+    };
+    const auto add_member = [&](const api::MemberInfo& member) {
+        add(member.name);
+        add(member.endpoint.to_string() + (cluster::is_drained(member.tags) ? " drained" : ""));
+        add(member.status.text);
+        add_map(visible_tags(member.name, member.tags));
+        const auto values = view.data.find(member.name);
+        add_map(values != view.data.end() ? values->second : format::TextMap());
+    };
+    add_member(view.self);
+    add(view.leader ? "leader" : "no leader");
+    if (view.leader)
+        add_member(*view.leader);
+    for (const api::MemberInfo& member : view.members)
+        if (uses.members)
+            add_member(member);
+    for (const api::InstanceInfo& instance : view.instances)
+        if (uses.services.contains("") || uses.services.contains(instance.service))
+            add(api::encode(instance));
+    return xxh3_64(hashes);
 }
 
 TemplateData template_schema() {
@@ -182,7 +251,9 @@ TemplateData template_schema() {
                                      .meta = member.tags};
     ClusterView view{member, member, {member}, {instance}};
     view.data[member.name] = member.tags;
-    return TemplateDataBuilder(view, Escaping::Percent, /*is_schema=*/true).build();
+    const TemplateUses all{
+        .tags = {}, .services = {""}, .descriptions = true, .members = true, .ip_tags = true};
+    return TemplateDataBuilder(view, all, Escaping::Percent, /*is_schema=*/true).build();
 }
 
 }  // namespace muster::cli

@@ -5,6 +5,7 @@
 // "tags.KEY" for each key, and "tags." for any other key.
 #pragma once
 
+#include <cstdint>
 #include <kainjow/mustache.hpp>
 
 #include "cli/commands/render/template.h"
@@ -13,7 +14,10 @@ namespace muster::cli {
 
 using TemplateData = kainjow::mustache::data;
 
-TemplateData template_data(const ClusterView& view, Escaping escaping);
+// The lists that `uses` does not name are empty.
+TemplateData template_data(const ClusterView& view, const TemplateUses& uses, Escaping escaping);
+// Returns a hash of the parts of `view` that template_data() reads. It is much cheaper than that.
+std::uint64_t template_fingerprint(const ClusterView& view, const TemplateUses& uses);
 
 // Returns data in which every field is present and no list is empty.
 TemplateData template_schema();

@@ -40,6 +40,7 @@ Result<ClusterView> make_cluster_view(const std::vector<api::MemberInfo>& member
         if (member->name == leader)
             view.leader = *member;
         if (!by_host->matches(member->name, {}, member->tags) ||
+            (filter.exclude_self && member->self.value_or(false)) ||
             (filter.exclude_drained && cluster::is_drained(member->tags))) {
             continue;
         }

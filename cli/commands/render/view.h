@@ -31,6 +31,7 @@ struct ViewFilter {
     api::FilterRequest members = {};
     bool exclude_drained = false;
     bool healthy = false;  // only healthy instances
+    bool exclude_self = false;
 };
 
 // Shows the members in `services.doubted` as alive, so that a fault of this agent removes none.

@@ -46,7 +46,7 @@ Result<void> declaration_conflict(const api::ServiceAttachRequest& request,
     if (declared) {
         terms = {declared->check->kind,
                  declared->port,
-                 declared->weight,
+                 std::max(declared->weight, declared->listed_weight),
                  {declared->instance_tags, declared->meta}};
         for (const api::CheckState& check : declared->check->all)
             if (check.kind == to_string(services::CheckKind::Attached))
@@ -62,6 +62,8 @@ Result<Endpoint> announced_endpoint(Client& client, const api::ServiceAttachRequ
         return declared.error();
     if (auto result = declaration_conflict(request, *declared); !result)
         return result.error();
+    if (*declared && !(*declared)->has_endpoint())
+        return Error{"the agent has not resolved the address " + (*declared)->host + " yet"};
     if (*declared)
         return (*declared)->endpoint();
     const Result<api::MemberInfo> self = fetch_own_member(client);

@@ -27,6 +27,8 @@ using Servers = std::map<Endpoint, Server, NumericOrder>;
 Servers servers_of(std::span<const api::InstanceInfo> instances) {
     Servers servers;
     for (const api::InstanceInfo& instance : instances) {
+        if (!instance.has_endpoint())
+            continue;
         Server& server = servers[instance.endpoint().plain()];
         if (instance.healthy) {
             server.weight = std::max(server.weight, instance.weight);

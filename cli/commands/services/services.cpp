@@ -103,6 +103,14 @@ Row description_cells(const api::InstanceInfo& instance) {
     return {short_list_cell(tags), short_list_cell(meta)};
 }
 
+std::string address_cell(const api::InstanceInfo& instance) {
+    if (instance.has_endpoint())
+        return instance.endpoint().to_string();
+    const std::string host =
+        instance.host.empty() ? instance.addr : format::printable(instance.host);
+    return instance.no_port ? host : host + ":" + std::to_string(instance.port);
+}
+
 std::string instance_status(const api::InstanceInfo& instance, const api::ServicesReply& reply) {
     std::string text = instance.healthy ? "healthy" : format::printable(instance.reason.text);
     if (instance.healthy && instance.reserve) {
@@ -136,7 +144,7 @@ std::string instances_text(const api::ServicesReply& reply, bool local) {
         rows.front().insert(rows.front().end(), {"CHECK", "OUTPUT"});
     for (const api::InstanceInfo& instance : reply.instances) {
         rows.push_back({cluster::InstanceName{instance.service, instance.id}.to_string(),
-                        format::printable(instance.member), instance.endpoint().to_string(),
+                        format::printable(instance.member), address_cell(instance),
                         std::to_string(instance.weight), instance_status(instance, reply)});
         const Row cells = has_descriptions ? description_cells(instance) : Row();
         rows.back().insert(rows.back().end(), cells.begin(), cells.end());

@@ -17,6 +17,12 @@ public:
     Result<RegistrationReply> apply(const CheckUpdateRequest&) override {
         return RegistrationReply();
     }
+    Result<RegistrationReply> apply(const CheckRegisterRequest&) override {
+        return RegistrationReply();
+    }
+    Result<RegistrationReply> apply(const CheckDeregisterRequest&) override {
+        return RegistrationReply();
+    }
     void sync(std::function<void()> done) override { done(); }
 };
 

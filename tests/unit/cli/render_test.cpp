@@ -3,6 +3,7 @@
 
 #include "cli/commands/render/published.h"
 #include "cli/commands/render/render_guard.h"
+#include "cli/commands/render/template_data.h"
 
 namespace muster::cli::render_test {
 
@@ -100,6 +101,7 @@ TEST_CASE("Template: size, depth and output are limited") {
     CHECK_THAT(nested(0, std::string(Template::max_size + 1, 'x')), Catch::Contains("64 KiB"));
     CHECK_THAT(nested(33, ""), Catch::Contains("32 deep"));
     CHECK_THAT(nested(32, std::string(60000, 'x') + "\n"), Catch::Contains("64 MiB"));
+    CHECK_THAT(nested(32, std::string(60000, 'x')), Catch::Contains("64 MiB"));
 }
 
 TEST_CASE("Template: no form of tag prints a name or a tag unescaped") {
@@ -114,6 +116,57 @@ TEST_CASE("Template: no form of tag prints a name or a tag unescaped") {
     }
     members[0].name = "ü a\n\"'\xEF\xBF\xBF";
     CHECK(rendered("{{self.name}}", members, {}, Escaping::Json) == "ü a\\n\\\"\\u0027\\uffff");
+}
+
+TEST_CASE("Template: each mode keeps a value within its bounds") {
+    Members members = three_members();
+    members[0].tags = {{"a", "k (1),\"{{x}}\n\u2028b\r\n"}};
+    const auto escaped = [&](Escaping mode) {
+        return rendered("{{self.tags.a}}", members, {}, mode);
+    };
+    CHECK_THAT(escaped(Escaping::Percent), Catch::StartsWith("k%20%281%29,%22"));
+    CHECK_THAT(escaped(Escaping::Item), Catch::StartsWith("k%20%281%29%2C%22"));
+    CHECK(escaped(Escaping::OneLine) == "k (1),%22%7B%7Bx%7D%7D%0A%E2%80%A8b");
+    CHECK(escaped(Escaping::None) == members[0].tags["a"]);
+}
+
+TEST_CASE("Template: ipv4_tags and ipv6_tags have only single addresses") {
+    Members members = three_members();
+    members[0].tags = {
+        {"a", "10.9.0.1"}, {"b", "fd00::1"}, {"c", "0.0.0.0/0,10.9.0.1"}, {"d", "10.0.0.0/8"}};
+    CHECK(rendered("{{#self.ipv4_tags}}{{key}}{{/self.ipv4_tags}} "
+                   "{{self.ipv6_tags.b}}{{self.ipv4_tags.c}}",
+                   members) == "a fd00::1");
+}
+
+TEST_CASE("ClusterView: without this member, `last` marks the last of the others") {
+    Members members = three_members();
+    std::swap(members[0].self, members[2].self);
+    CHECK(rendered("{{#members}}{{name}}{{^last}},{{/last}}{{/members}} "
+                   "{{#services}}{{member}}{{/services}}",
+                   members, {.exclude_self = true}) == "a,b b");
+}
+
+TEST_CASE("template_fingerprint: changes only with what the template uses") {
+    const TemplateUses uses =
+        Template::compile("{{#members}}{{/members}}{{#services.web}}{{/services.web}}")->uses();
+    Members members = three_members();
+    const auto view = [&] { return *make_cluster_view(members, services_of(members), {}, {}); };
+    const std::uint64_t before = template_fingerprint(view(), uses);
+    members[1].tags["svc.db"] = "5432/up";
+    CHECK(template_fingerprint(view(), uses) == before);
+    CHECK(template_data(view(), uses, Escaping::Percent).get("services.db") == nullptr);
+
+    SECTION("an instance") {
+        members[1].tags["svc.web"] = "80/down";
+    }
+    SECTION("a tag") {
+        members[0].tags["role"] = "db";
+    }
+    SECTION("a status") {
+        members[1].status.text = "failed";
+    }
+    CHECK(template_fingerprint(view(), uses) != before);
 }
 
 TEST_CASE("Template: a byte order mark is skipped, and UTF-16 is rejected") {

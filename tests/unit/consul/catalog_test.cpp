@@ -3,6 +3,9 @@
 #include <array>
 #include <catch2/catch.hpp>
 
+#include "agent/features/services/host_address.h"
+#include "agent/features/services/spec.h"
+#include "agent/frontends/consul/agent_routes.h"
 #include "agent/frontends/consul/render.h"
 #include "tests/support/sample_cluster.h"
 
@@ -193,6 +196,60 @@ TEST_CASE_METHOD(SampleCatalog, "Consul catalog: shows registered names, drains 
                    Contains(R"("ServiceAddress":"db.example")"));
     CHECK_THAT(body({Route::HealthNode, "c"}), Contains("_node_maintenance"));
     CHECK(body({Route::CatalogNode, "a"}) == "null");
+}
+
+TEST_CASE_METHOD(SampleCatalog, "Consul catalog: an instance passes without a port or an address") {
+    const services::Spec worker{.name = {"worker"}, .weight = 3};
+    const services::Spec named{.name = {"named"},
+                               .port = 80,
+                               .address = services::unresolved_address(),
+                               .description = {.host = "db.test"}};
+    members[2].offers = {named.offer(/*up=*/true), worker.offer(/*up=*/true)};
+    update();
+    CHECK_THAT(body({.route = Route::HealthService, .name = "worker", .passing = true}),
+               Contains(R"("Port":0,"Weights":{"Passing":3)"));
+    CHECK_THAT(body({.route = Route::HealthService, .name = "named", .passing = true}),
+               Contains(R"("Address":"db.test","Port":80,"Weights":{"Passing":1)"));
+    members[2].offers = {worker.offer(/*up=*/false)};
+    update();
+    CHECK(body({.route = Route::HealthService, .name = "worker", .passing = true}) == "[]");
+}
+
+TEST_CASE_METHOD(SampleCatalog,
+                 "Consul catalog: maintenance of an instance that is down is a change") {
+    members[1].offers[0].tag.up = false;
+    update();
+    const std::uint64_t before = index("db");
+    CHECK_THAT(body({Route::HealthChecks, "db"}), !Contains("_service_maintenance"));
+    members[1].offers[0].drained = true;
+    update();
+    CHECK(index("db") > before);
+    CHECK_THAT(body({Route::HealthChecks, "db"}), Contains("_service_maintenance:db"));
+}
+
+TEST_CASE_METHOD(SampleCatalog,
+                 "Consul catalog: a node's name matches in any case, but exactly first") {
+    CHECK(body({Route::CatalogNode, "B"}) == body({Route::CatalogNode, "b"}));
+    members.push_back({"B", members[0].endpoint});
+    update();
+    CHECK_THAT(body({Route::HealthNode, "B"}),
+               Contains(R"("Node":"B")") && !Contains(R"("Node":"b")"));
+    CHECK_THAT(body({Route::HealthNode, "b"}),
+               Contains(R"("Node":"b")") && !Contains(R"("Node":"B")"));
+}
+
+TEST_CASE("Consul agent routes: declared checks get distinct IDs and show no output") {
+    const api::CheckInfo checks{
+        .all = {{.id = "tcp", .passing = true}, {.id = "command", .output = "private"}}};
+    const std::vector<api::InstanceInfo> local{{.service = "web", .check = checks}};
+    const auto respond = [&](const Selection& selection) {
+        return local_response({selection}, {}, local);
+    };
+    CHECK_THAT(*respond({Route::AgentChecks}).body, Contains("service:web:tcp") &&
+                                                        Contains("service:web:command") &&
+                                                        !Contains("private"));
+    CHECK(respond({Route::AgentHealthById, "web"}).status == 503);
+    CHECK(respond({Route::AgentHealthByName, "db"}).status == 404);
 }
 
 TEST_CASE_METHOD(SampleCatalog, "Consul catalog: near sorts by round trip, unmeasured nodes last") {

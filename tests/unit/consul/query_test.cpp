@@ -32,7 +32,7 @@ TEST_CASE("Consul query: a malformed request gets a 4xx") {
         CHECK(status(health_request({{name, "-1"}})) == 400);
     CHECK(status(health_request({max_filters + 1, {"tag", "a"}})) == 400);
     CHECK(status({.path = "/v1/health/service/"}) == 400);
-    CHECK(status({.path = "/v1/catalog/servicesx"}) == 404);
+    CHECK(status({.path = "/v1/catalog/servicesx"}) == 400);
     CHECK(status({.method = "PUT", .path = "/v1/catalog/nodes"}) == 405);
 }
 

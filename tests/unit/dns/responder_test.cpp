@@ -3,6 +3,8 @@
 #include <catch2/catch.hpp>
 #include <set>
 
+#include "agent/features/services/host_address.h"
+#include "agent/features/services/spec.h"
 #include "tests/unit/dns/messages.h"
 #include "tests/unit/dns/sample_zone.h"
 
@@ -385,4 +387,17 @@ TEST_CASE_METHOD(ResponderFixture,
     CHECK(resolve("web.service") == "10.1.0.0");
     CHECK(resolve("web.service", Type::Aaaa).empty());
     CHECK(resolve("n1.node") == "NXDOMAIN");
+}
+
+TEST_CASE_METHOD(ResponderFixture,
+                 "Responder: never gives out the placeholder for a port or an address") {
+    const services::Spec worker{.name = {"worker"}};
+    const services::Spec named{
+        .name = {"named"}, .port = 80, .address = services::unresolved_address()};
+    members = {{"a", at("10.0.0.1"), {named.offer(/*up=*/true), worker.offer(/*up=*/true)}},
+               {"b", at("10.0.0.2"), {worker.offer(/*up=*/false)}}};
+    CHECK(resolve("worker.service") == "10.0.0.1");
+    CHECK(resolve("worker.service", Type::Srv).empty());
+    CHECK(resolve("named.service").empty());
+    CHECK(resolve("named.service", Type::Srv).empty());
 }

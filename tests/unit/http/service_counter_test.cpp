@@ -36,3 +36,12 @@ TEST_CASE("ServiceCounter: beyond the limit, the service that vanished first is 
     CHECK(counts.size() == ServiceCounter::max_vanished);
     CHECK_FALSE(counts.contains("web"));
 }
+
+TEST_CASE("ServiceCounter: an instance that lacks only a port counts as healthy") {
+    const muster::api::ServicesReply reply{
+        .instances = {{.service = "worker", .reason = muster::services::Health::NoPort},
+                      {.service = "worker", .reason = muster::services::Health::Unresolved}}};
+    const auto counts = muster::http::ServiceCounter().count({}, reply);
+    CHECK(counts.at("worker").healthy == 1);
+    CHECK(counts.at("worker").unhealthy == 1);
+}

@@ -71,11 +71,11 @@ TEST_CASE("import_consul: the output loads with the same tags and checks") {
     REQUIRE(result.errors.empty());
     const services::Spec spec = load_toml(result.toml).settings.agent.services.at(0);
     CHECK(spec.name.to_string() == "web.web-1");
-    CHECK(spec.description == services::Description{{"\"\n[x]"}, {{"a.b", "c=d"}}});
+    CHECK(spec.description == services::Description{{"\"\n[x]"}, {{"a.b", "c=d"}}, "", "Web_1"});
     REQUIRE(spec.checks.size() == 4);
     CHECK(spec.checks[0].host == "localhost");
     CHECK(spec.checks[0].port == 81);
-    CHECK((spec.checks[0].tls && !spec.checks[0].tls_verify));
+    CHECK((spec.checks[0].tls && !spec.checks[0].tls_verify && spec.checks[0].follows_redirects));
     CHECK(spec.checks[1].arguments == std::vector<std::string>{"a", "b c"});
     CHECK(spec.checks[2].kind == services::CheckKind::Tcp);
     CHECK(spec.checks[3].kind == services::CheckKind::Ttl);
@@ -85,11 +85,26 @@ TEST_CASE("import_consul: notes whatever it changes or leaves out") {
     const ImportResult result =
         import_json(R"({"check":{"ttl":"1s"},"services":[{"name":"a"},{"name":"b_c","port":1},
         {"name":"b_c","port":2,"weights":{"passing":500}},{"name":"d","port":1,"address":"d.test"}]})");
-    for (const char* const phrase : {"b.hcl: not read", "whole node", "needs a port", "same ID",
-                                     "renamed to b-c", "lowered to 100", "commented out"}) {
+    for (const char* const phrase : {"b.hcl: not read", "whole node", "has no port", "same ID",
+                                     "call it b-c", "lowered to 100", "finds for d.test"}) {
         CHECK(mentions(result.notes, phrase));
     }
-    CHECK(load_toml(result.toml).settings.agent.services.size() == 1);
+    const std::vector<services::Spec> specs = load_toml(result.toml).settings.agent.services;
+    REQUIRE(specs.size() == 3);
+    CHECK(specs[0].port == 0);
+    CHECK(specs[1].description == services::Description{.name = "b_c", .id = "b_c"});
+    CHECK(specs[2].description.host == "d.test");
+}
+
+TEST_CASE("import_consul: HTTP takes precedence over a command, as in Consul") {
+    const ImportResult result = import_json(
+        R"({"name":"a","port":1,"check":{"args":["b"],"http":"localhost:1","interval":"1ms"}})");
+    for (const char* const phrase :
+         {"does not run its command", "no scheme", "redirects", "interval"}) {
+        CHECK(mentions(result.notes, phrase));
+    }
+    CHECK(load_toml(result.toml).settings.agent.services.at(0).checks.at(0).kind ==
+          services::CheckKind::Http);
 }
 
 TEST_CASE("import_consul: allows extra instances if the tags are too small") {

@@ -60,7 +60,7 @@ TEST_CASE("Definition: an error names the key or the feature") {
         {R"("Check":{"TCP":":1"})", "Interval"},
         {R"("Check":{"TCP":":1","TTL":"1s"})", "exactly one"},
         {R"("Check":{"TCP":"localhost","Interval":"1s"})", "port"},
-        {R"("Check":{"HTTP":"localhost:80","Interval":"1s"})", "http://"},
+        {R"("Check":{"HTTP":"ftp://localhost:80","Interval":"1s"})", "http://"},
         {R"("Check":{"HTTP":"http://a/\r\nb","Interval":"1s"})", "control"},
         {R"("Check":{"HTTP":"http://a","Interval":"1s","Header":{"A":["b\nc"]}})", "header"},
         {R"("Checks":[{"ID":"a","TTL":"1s"},{"ID":"a","TTL":"1s"}])", "two checks"},
@@ -88,6 +88,58 @@ TEST_CASE("Definition: a URL gives the check's target, path and credentials") {
     CHECK(check.method == "HEAD");
     CHECK((check.tls && check.tls_verify));
     CHECK(check.headers == services::HttpHeaders{{"Authorization", "Basic dTpwQA=="}});
+}
+
+TEST_CASE("Definition: a URL may lack its scheme or its port, and HTTP takes precedence over TCP") {
+    const auto check_of = [](const std::string& keys) {
+        return web_with(R"("Check":{"Interval":"1s",)" + keys + "}")->checks.at(0);
+    };
+    const services::CheckSpec usual = check_of(R"("HTTP":"http://a.test/b?c=http://d")");
+    CHECK(usual.follows_redirects);
+    CHECK(check_of(R"("HTTP":"a.test/b?c=http://d")") == usual);
+    CHECK(check_of(R"("HTTP":"http://a.test:/b?c=http://d","TCP":":1")") == usual);
+    CHECK_FALSE(check_of(R"("HTTP":"a.test","DisableRedirects":true)").follows_redirects);
+}
+
+TEST_CASE("Definition: a check of its own needs a name and a service, and runs no command") {
+    const auto parsed = registry::parse_check_registration(
+        R"({"Name":"a","ServiceID":"web","TTL":"1s","Namespace":"default"})");
+    REQUIRE(parsed);
+    CHECK(parsed->id == "web");
+    CHECK(parsed->check.id == "a");
+    for (const char* const body :
+         {R"({"Name":"a","TTL":"1s"})", R"({"ServiceID":"web","TTL":"1s"})",
+          R"({"Name":"a","ServiceID":"web","Args":["true"]})", "[]", ""}) {
+        CHECK_FALSE(registry::parse_check_registration(body));
+    }
+}
+
+TEST_CASE_METHOD(RegistryFixture, "Registry: kept checks retain their IDs, and equal IDs replace") {
+    REQUIRE(all.put({.name = "a", .checks = {{.ttl = 1s}}}));
+    const auto checks_after = [&](std::vector<api::RegisteredCheck> checks, bool keep) {
+        return all.with_kept_checks({.name = "a", .checks = std::move(checks), .keep_checks = keep})
+            .checks;
+    };
+    using Checks = std::vector<api::RegisteredCheck>;
+    const api::RegisteredCheck added{.id = "b", .ttl = 2s};
+    CHECK(checks_after({added}, true) == Checks{{.id = "service:a", .ttl = 1s}, added});
+    CHECK(checks_after({{.ttl = 3s}}, true) == Checks{{.id = "service:a", .ttl = 3s}});
+    CHECK(checks_after({added}, false) == Checks{added});
+}
+
+TEST_CASE_METHOD(RegistryFixture,
+                 "Registry: stores whether a host name is the member's or unresolved") {
+    registry::Registry restored = all;
+    for (const Endpoint& address : {Endpoint(), services::unresolved_address()}) {
+        REQUIRE(all.put({.name = "a", .address = "a.test", .port = 1}, address));
+        REQUIRE(restored.restore(all.save().at(0)));
+        CHECK(restored.find("a")->spec.address == address);
+        CHECK_FALSE(restored.find("a")->is_address_guessed);
+    }
+    REQUIRE(restored.restore(
+        R"({"Registration":{"Name":"a","Address":"a.test","Port":1},"Resolved":""})"));
+    CHECK(restored.find("a")->spec.address.is_unspecified());
+    CHECK(restored.find("a")->is_address_guessed);
 }
 
 TEST_CASE("Definition: the description keeps what a tag cannot express") {
@@ -160,9 +212,9 @@ TEST_CASE("Registry: a host name keeps its address until DNS gives only others")
     const Endpoint self = ip_of("10.0.0.1");
     const Endpoint a = ip_of("10.0.0.2");
     const Endpoint b = ip_of("10.0.0.3");
-    CHECK(registry::choose_address({}, a, self) == a);
-    CHECK(registry::choose_address({b, a}, a, self) == a);
-    CHECK(registry::choose_address({b.with_port(1)}, a, self) == b);
-    CHECK(registry::choose_address({b, self}, a, self).is_unspecified());
-    CHECK(registry::choose_address({ip_of("127.0.1.1")}, {}, self).is_unspecified());
+    CHECK(services::choose_address({}, a, self) == a);
+    CHECK(services::choose_address({b, a}, a, self) == a);
+    CHECK(services::choose_address({b.with_port(1)}, a, self) == b);
+    CHECK(services::choose_address({b, self}, a, self).is_unspecified());
+    CHECK(services::choose_address({ip_of("127.0.1.1")}, {}, self).is_unspecified());
 }

@@ -5,12 +5,15 @@
 using namespace muster;
 
 TEST_CASE("Consul writes: every route needs PUT, the token and no Origin") {
-    const std::string route = GENERATE("service/register", "service/deregister/a",
-                                       "service/maintenance/a", "check/pass/a", "check/update/a");
+    const std::string route =
+        GENERATE("service/register", "service/deregister/a", "service/maintenance/a",
+                 "check/pass/a", "check/update/a", "check/register", "check/deregister/a");
     const auto status = [&route](consul::Request request, const registry::Config& config) {
         request.path = "/v1/agent/" + route;
         request.parameters.emplace_back("enable", "true");
         request.body = route == "check/update/a" ? R"({"Status":"passing"})" : "{}";
+        if (route == "check/register")
+            request.body = R"({"Name":"a","ServiceID":"a","TTL":"1s"})";
         const consul::Write write = consul::parse_write(request, config);
         const auto* const refusal = std::get_if<http::Response>(&write);
         return refusal != nullptr ? refusal->status : 200;

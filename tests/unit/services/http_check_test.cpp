@@ -2,6 +2,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "agent/features/services/http_redirect.h"
 #include "agent/features/services/runner/http_response.h"
 
 using namespace muster;
@@ -70,11 +71,49 @@ TEST_CASE("HttpResponse: a limited check does not quote another protocol") {
 TEST_CASE("http_request: the check's headers replace the defaults") {
     const Endpoint target = *Endpoint::parse("::1", 80);
     CHECK(http_request({}, target) ==
-          "GET / HTTP/1.1\r\nHost: [::1]:80\r\nUser-Agent: musterd\r\nConnection: close\r\n\r\n");
+          "GET / HTTP/1.1\r\nHost: [::1]\r\nUser-Agent: musterd\r\nAccept: */*\r\n\r\n");
     CHECK(
         http_request({.method = "POST", .headers = {{"host", "a"}, {"USER-AGENT", "b"}}}, target) ==
-        "POST / HTTP/1.1\r\nConnection: close\r\nContent-Length: 0\r\nhost: a\r\nUSER-AGENT: "
-        "b\r\n\r\n");
+        "POST / HTTP/1.1\r\nHost: a\r\nAccept: */*\r\nContent-Length: 0\r\nUSER-AGENT: b\r\n\r\n");
+    CHECK(host_header({.host = "a.test", .tls = true}, target) == "a.test:80");
+    CHECK(host_header({.host = "a.test", .tls = true}, target.with_port(443)) == "a.test");
+}
+
+TEST_CASE("HttpResponse: a redirect that the check follows waits for its Location") {
+    const std::string head =
+        GENERATE("HTTP/1.1 307 X\r\nA: b\r\nlocation:  /ui/ \r", "HTTP/1.0 307\nLocation:/ui/");
+    HttpResponse response({.follows_redirects = true});
+    for (const char& byte : head)
+        response.feed({&byte, 1});
+    CHECK_FALSE(response.result());
+    response.feed("\n");
+    CHECK(response.result().value().location == "/ui/");
+    CHECK(response.result().value().keeps_method);
+    CHECK(verdict_on("HTTP/1.1 302 X\r\n\r\n", 1, {.follows_redirects = true}) == "fail");
+}
+
+TEST_CASE("follow_redirect: stays on the same scheme, host and port") {
+    const CheckSpec spec{.kind = CheckKind::Http,
+                         .host = "a.test",
+                         .path = "/x/y?q=/",
+                         .method = "POST",
+                         .headers = {{"Host", "www.test"}}};
+    const Endpoint target = *Endpoint::parse("10.0.0.1", 8080);
+    const std::pair<const char*, const char*> cases[] = {
+        {"/ui/#top", "/ui/"},         {"z", "/x/z"},
+        {"../../z/..", "/"},          {"?r=http://b", "/x/y?r=http://b"},
+        {"/a b", "/a%20b"},           {"HTTP://A.test:8080", "/"},
+        {"//10.0.0.1:8080?a", "/?a"}, {"http://www.test:80/z", "/z"},
+        {"https://a.test:8080/", ""}, {"http://a.test/", ""},
+        {"//b.test:8080/", ""},       {"http://a.test:8080@b.test/", ""},
+        {"file:///etc/passwd", ""},   {"/a\rb", ""}};
+    for (const auto& [location, path] : cases) {
+        CAPTURE(location);
+        const Result<CheckSpec> next = follow_redirect(spec, target, {.location = location});
+        CHECK((next ? request_target(next->path) : "") == path);
+    }
+    CHECK(follow_redirect(spec, target, {.location = "/"})->method == "GET");
+    CHECK(follow_redirect(spec, target, {.location = "/", .keeps_method = true})->method == "POST");
 }
 
 TEST_CASE("validate_headers: rejects what would change the request, without quoting it") {
@@ -93,4 +132,10 @@ TEST_CASE("hide_secrets: hides overlapping values, but not short ones or Host") 
     const CheckSpec spec{.headers = {{"Host", "example"}, {"X", "cdefg"}},
                          .environment = {{"A", "abcd"}, {"B", "1"}}};
     CHECK(hide_secrets(spec, "1 abcdefg example abcd") == "1 *** example ***");
+}
+
+TEST_CASE("hide_secrets: hides each word of a header") {
+    const CheckSpec spec{
+        .headers = {{"Authorization", "Bearer t0ken"}, {"Cookie", "a=first; b=second"}}};
+    CHECK(hide_secrets(spec, "401 t0ken, second") == "401 ***, ***");
 }

@@ -2,6 +2,8 @@
 
 #include <catch2/catch.hpp>
 
+#include "agent/features/services/host_address.h"
+
 using namespace muster;
 using namespace muster::services;
 using namespace std::chrono_literals;
@@ -258,4 +260,45 @@ TEST_CASE("LocalInstances: a drain or a time limit ends the wait for a first res
         instances.expire(now + limit);
     CHECK_FALSE(instances.offers().front().is_changing);
     CHECK(instances.revision() != revision);
+}
+
+TEST_CASE(
+    "LocalInstances: a host name keeps its address and its checks through a reload and a restart") {
+    const TimePoint now{1s};
+    Spec spec{.name = {"db"},
+              .port = 1,
+              .address = unresolved_address(),
+              .description = {.host = "db.test"},
+              .checks = {{.kind = CheckKind::Ttl, .ttl = 1h}}};
+    LocalInstances instances(1);
+    instances.configure(now, {spec});
+    REQUIRE(instances.report(now, {"db"}, {true}));
+    CHECK(summary_of(instances) == "db=1/up/0/192.0.0.8");
+    instances.readdress("db.test", *Endpoint::parse("10.0.0.7", 0));
+    CHECK(instances.configure(now, {spec}).empty());
+    CHECK(summary_of(instances) == "db=1/up/1/10.0.0.7");
+
+    const auto restarted = [&] {
+        LocalInstances next(2);
+        next.configure(now, {spec});
+        next.restore(now, {.instances = instances.save()}, /*has_left=*/false);
+        return summary_of(next);
+    };
+    CHECK(restarted() == "db=1/up/1/10.0.0.7");
+    spec.description.host = "other.test";
+    CHECK(restarted() == "db=1/down/0/192.0.0.8");
+}
+
+TEST_CASE("LocalInstances: a failing TTL check that a client adds counts at once") {
+    const TimePoint now{1s};
+    Spec spec{.name = {"vault"}, .port = 1, .registered = true};
+    LocalInstances instances(1);
+    REQUIRE(instances.set_registered(now, {spec}));
+    for (const char* const id : {"first", "replacement"}) {
+        spec.checks = {{.id = id, .kind = CheckKind::Ttl, .ttl = 1h}};
+        REQUIRE(instances.set_registered(now, {spec}));
+        CHECK_FALSE(instances.offers().at(0).tag.up);
+        CHECK_FALSE(instances.offers().at(0).is_changing);
+        REQUIRE(instances.report(now, {"vault"}, {true}));
+    }
 }

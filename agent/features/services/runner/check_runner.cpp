@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "agent/features/services/http_redirect.h"
 #include "agent/platform/net/host_port.h"
 #include "agent/platform/net/interfaces.h"
 #include "agent/platform/os/descriptor_limit.h"
@@ -47,10 +48,31 @@ void CheckRunner::start_at(TimePoint began, const InstanceName& name, std::vecto
                                            " is neither on this host nor in a network that "
                                            "registered checks may connect to"});
     }
+    request(began, name, targets, spec, /*redirects=*/0, done);
+}
+
+// All requests of a run go to the same targets, and share its timeout.
+void CheckRunner::request(TimePoint began, const InstanceName& name,
+                          const std::vector<Endpoint>& targets, const CheckSpec& spec,
+                          unsigned redirects, const CheckDone& done) {
+    CheckDone on_result = done;
+    if (spec.follows_redirects) {
+        on_result = [=, this](std::optional<CheckResult> result) {
+            if (!result || result->location.empty())
+                return done(std::move(result));
+            const Result<CheckSpec> next =
+                redirects < max_redirects
+                    ? follow_redirect(spec, targets.front(), *result)
+                    : Error{"more than " + std::to_string(max_redirects) + " redirects"};
+            if (!next)
+                return done(CheckResult{false, result->output + " (" + next.error().text + ")"});
+            request(began, name, targets, *next, redirects + 1, done);
+        };
+    }
     if (spec.needs_process())
-        processes_.start(began, name, spec, targets, done);
+        processes_.start(began, name, spec, targets, on_result);
     else
-        sockets_.start(spec, std::move(targets), began + spec.timeout, done);
+        sockets_.start(spec, targets, began + spec.timeout, std::move(on_result));
 }
 
 bool CheckRunner::permits(TimePoint now, const TargetLimit& limit, const Endpoint& target) {

@@ -36,6 +36,8 @@ public:
 private:
     void start_at(TimePoint began, const InstanceName& name, std::vector<Endpoint> targets,
                   const CheckSpec& spec, const CheckDone& done);
+    void request(TimePoint began, const InstanceName& name, const std::vector<Endpoint>& targets,
+                 const CheckSpec& spec, unsigned redirects, const CheckDone& done);
     bool permits(TimePoint now, const TargetLimit& limit, const Endpoint& target);
 
     SocketChecks sockets_;

@@ -6,6 +6,7 @@
 #include <boost/beast/http/basic_parser.hpp>
 
 #include "agent/features/services/http_check.h"
+#include "agent/features/services/http_redirect.h"
 
 namespace muster::services {
 namespace {
@@ -43,7 +44,9 @@ class HttpResponse::Parser final : public beast::http::basic_parser</*isRequest=
 
 // A client that defines a check must not be able to read other servers' greetings with it.
 HttpResponse::HttpResponse(const CheckSpec& spec)
-    : is_head_(spec.method == "HEAD"), quotes_other_protocols_(!spec.limit) {}
+    : is_head_(spec.method == "HEAD"),
+      quotes_other_protocols_(!spec.limit),
+      follows_redirects_(spec.follows_redirects) {}
 
 HttpResponse::~HttpResponse() = default;
 
@@ -74,7 +77,10 @@ bool HttpResponse::begin_message() {
         end("the response is not HTTP" + (quotes_other_protocols_ ? ": " + Bytes(line) : ""));
         return false;
     }
-    if (code.front() != '1' || code == "101")
+    const bool keeps_method = code == "307" || code == "308";
+    if (follows_redirects_ && (keeps_method || code == "301" || code == "302" || code == "303"))
+        redirect_ = CheckResult{.output = Bytes(line), .keeps_method = keeps_method};
+    else if (code.front() != '1' || code == "101")
         result_ = CheckResult{code.front() == '2', Bytes(line)};
     parser_ = std::make_unique<Parser>();
     parser_->header_limit(max_response_size);
@@ -83,6 +89,13 @@ bool HttpResponse::begin_message() {
 }
 
 bool HttpResponse::continue_message() {
+    if (redirect_ && !result_) {
+        std::optional<Bytes> location = find_location(unparsed_);
+        if (!location)
+            return false;
+        redirect_->location = *std::move(location);
+        result_ = redirect_;
+    }
     beast::error_code error;
     const std::size_t used =
         parser_->put(boost::asio::const_buffer(unparsed_.data(), unparsed_.size()), error);
@@ -100,10 +113,10 @@ bool HttpResponse::continue_message() {
     return !is_complete_;
 }
 
-// `failure` becomes the result unless there is one.
+// `failure` becomes the result unless there is a final status.
 void HttpResponse::end(Bytes failure) {
     if (!result_)
-        result_ = CheckResult{false, std::move(failure)};
+        result_ = redirect_.value_or(CheckResult{false, std::move(failure)});
     is_complete_ = true;
 }
 

@@ -2,7 +2,8 @@
 //
 // Boost.Beast finds the ends of the interim responses and of the final one. The final status line
 // alone decides the result, because health endpoints that are shell scripts often send a
-// malformed response, or nothing after that line.
+// malformed response, or nothing after that line. Only a redirect that the check follows also needs
+// its header Location.
 #pragma once
 
 #include <memory>
@@ -34,10 +35,12 @@ private:
 
     const bool is_head_;
     const bool quotes_other_protocols_;
+    const bool follows_redirects_;
     std::unique_ptr<Parser> parser_;  // null between messages
     Bytes unparsed_;
     std::size_t received_ = 0;
     std::optional<CheckResult> result_;
+    std::optional<CheckResult> redirect_;  // becomes the result once its Location is known
     bool is_malformed_ = false;
     bool is_complete_ = false;
 };

@@ -27,7 +27,8 @@ public:
 
     // Returns the time from which another check should be started.
     TimePoint free_at() const;
-    // `done` is called once, possibly during this call. REQUIRES: `targets` is not empty.
+    // `done` is called once, possibly during this call, and may call start(). An HTTPS check has
+    // its result before curl exits. REQUIRES: `targets` is not empty.
     void start(TimePoint now, const InstanceName& name, const CheckSpec& spec,
                const std::vector<Endpoint>& targets, const CheckDone& done);
     void poll(TimePoint now) { pool_.on_readable(now); }

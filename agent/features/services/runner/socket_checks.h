@@ -21,7 +21,8 @@ public:
     SocketChecks& operator=(const SocketChecks&) = delete;
 
     // Checks the first of `targets` that accepts a connection. `done` is called once, possibly
-    // during this call, and may call only next_deadline(). REQUIRES: `targets` is not empty.
+    // during this call, and may call only start() and next_deadline(). REQUIRES: `targets` is not
+    // empty.
     void start(const CheckSpec& spec, std::vector<Endpoint> targets, TimePoint deadline,
                CheckDone done);
     // Delivers the results that the loop has not handled yet, for the checks that tick() would

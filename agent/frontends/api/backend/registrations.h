@@ -18,6 +18,8 @@ public:
     virtual Result<RegistrationReply> apply(const DeregisterRequest& request) = 0;
     virtual Result<RegistrationReply> apply(const MaintenanceRequest& request) = 0;
     virtual Result<RegistrationReply> apply(const CheckUpdateRequest& request) = 0;
+    virtual Result<RegistrationReply> apply(const CheckRegisterRequest& request) = 0;
+    virtual Result<RegistrationReply> apply(const CheckDeregisterRequest& request) = 0;
     // Calls `done` once the earlier changes are stored and announced.
     virtual void sync(std::function<void()> done) = 0;
 };

@@ -38,6 +38,8 @@ void add_registration_handlers(Router& router, Backend& backend) {
     router.add(commands::service_deregister, change_registration<DeregisterRequest>, target);
     router.add(commands::service_maintenance, change_registration<MaintenanceRequest>, target);
     router.add(commands::check_update, change_registration<CheckUpdateRequest>, target);
+    router.add(commands::check_register, change_registration<CheckRegisterRequest>, target);
+    router.add(commands::check_deregister, change_registration<CheckDeregisterRequest>, target);
     router.add(commands::service_sync, sync_registrations, target);
 }
 

@@ -27,6 +27,7 @@ struct RegisteredCheck {
     std::uint64_t rise = 0;  // 0 selects 1, as for `fall`
     std::uint64_t fall = 0;
     Duration deregister_after = {};  // zero means never
+    bool disable_redirects = false;
 
     Fields fields() {
         return {{"ID", id},
@@ -44,7 +45,8 @@ struct RegisteredCheck {
                 {"TLSServerName", server_name},
                 {"Rise", rise},
                 {"Fall", fall},
-                {"DeregisterAfter", deregister_after}};
+                {"DeregisterAfter", deregister_after},
+                {"DisableRedirects", disable_redirects, Field::OmitIfEmpty}};
     }
     bool operator==(const RegisteredCheck&) const = default;
 };
@@ -52,18 +54,20 @@ struct RegisteredCheck {
 // Replaces the registration with the same ID. The data directory holds it in the same form.
 struct Registration {
     Bytes name = {};
-    Bytes id = {};       // empty selects `name`
-    Bytes address = {};  // an IP address or a host name; empty selects the member's address
-    std::uint64_t port = 0;
+    Bytes id = {};             // empty selects `name`
+    Bytes address = {};        // an IP address or a host name; empty selects the member's address
+    std::uint64_t port = 0;    // 0 means none
     std::uint64_t weight = 0;  // 0 selects 1
     std::vector<Bytes> tags = {};
     format::TextMap meta = {};
     std::vector<RegisteredCheck> checks = {};
+    bool keep_checks = false;  // keeps the earlier checks whose IDs are not in `checks`
 
     Fields fields() {
-        return {{"Name", name}, {"ID", id},         {"Address", address},
-                {"Port", port}, {"Weight", weight}, {"InstanceTags", tags},
-                {"Meta", meta}, {"Checks", checks}};
+        return {
+            {"Name", name}, {"ID", id},         {"Address", address},
+            {"Port", port}, {"Weight", weight}, {"InstanceTags", tags},
+            {"Meta", meta}, {"Checks", checks}, {"KeepChecks", keep_checks, Field::OmitIfEmpty}};
     }
     const Bytes& effective_id() const { return id.empty() ? name : id; }
     bool operator==(const Registration&) const = default;
@@ -80,6 +84,20 @@ struct MaintenanceRequest {
     bool enable = false;
 
     Fields fields() { return {{"ID", id}, {"Enable", enable}}; }
+};
+
+// Adds a check to a registered instance, or replaces the one with the same ID.
+struct CheckRegisterRequest {
+    Bytes id = {};               // of the instance
+    RegisteredCheck check = {};  // it needs an ID
+
+    Fields fields() { return {{"ID", id}, {"Check", check}}; }
+};
+
+struct CheckDeregisterRequest {
+    Bytes id = {};  // of the check
+
+    Fields fields() { return {{"ID", id}}; }
 };
 
 // Reports a result for a registered TTL check.
@@ -107,6 +125,10 @@ inline constexpr Command<MaintenanceRequest, RegistrationReply> service_maintena
     "service-maintenance", Register};
 inline constexpr Command<CheckUpdateRequest, RegistrationReply> check_update{"check-update",
                                                                              Register};
+inline constexpr Command<CheckRegisterRequest, RegistrationReply> check_register{"check-register",
+                                                                                 Register};
+inline constexpr Command<CheckDeregisterRequest, RegistrationReply> check_deregister{
+    "check-deregister", Register};
 inline constexpr Command<NoBody, NoBody> service_sync{"service-sync", Register};
 }  // namespace commands
 

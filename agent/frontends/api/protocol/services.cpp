@@ -1,5 +1,6 @@
 #include "agent/frontends/api/protocol/services.h"
 
+#include "agent/features/services/host_address.h"
 #include "agent/frontends/api/protocol/local_services.h"
 
 #include <algorithm>
@@ -74,6 +75,14 @@ void InstanceInfo::set_description(services::Description description) {
     registered_name = std::move(description.name);
     registered_id = std::move(description.id);
     host = std::move(description.host);
+    listed_weight = description.listed_weight;
+    no_port = !description.has_port;
+    if (reason == services::Health::ZeroWeight && listed_weight != 0)
+        reason = no_port ? services::Health::NoPort : services::Health::Unresolved;
+}
+
+bool InstanceInfo::has_endpoint() const {
+    return !no_port && !services::is_unresolved(endpoint());
 }
 
 services::Tier InstanceInfo::tier() const {

@@ -32,6 +32,8 @@ struct InstanceInfo {
     Bytes registered_name = {};
     Bytes registered_id = {};
     Bytes host = {};
+    std::uint64_t listed_weight = 0;
+    bool no_port = false;      // `port` is a placeholder, because older clients reject 0
     bool extra = false;        // it has no `svc.*` tag, so rings and picks by key ignore it
     bool undescribed = false;  // its description has not arrived, so those fields are empty
     bool backup = false;       // it is healthy, but `prefer_tag` selects other instances
@@ -54,6 +56,8 @@ struct InstanceInfo {
                 {"RegisteredName", registered_name, Field::OmitIfEmpty},
                 {"RegisteredID", registered_id, Field::OmitIfEmpty},
                 {"Host", host, Field::OmitIfEmpty},
+                {"ListedWeight", listed_weight, Field::OmitIfEmpty},
+                {"NoPort", no_port, Field::OmitIfEmpty},
                 {"Extra", "extra", extra, Field::OmitIfEmpty},
                 {"Undescribed", "undescribed", undescribed, Field::OmitIfEmpty},
                 {"Backup", "backup", backup, Field::OmitIfEmpty},
@@ -66,6 +70,8 @@ struct InstanceInfo {
     static InstanceInfo of(const services::Instance& instance);
     void set_description(services::Description description);
     services::Tier tier() const;
+    // Returns false if the address or the port is a placeholder.
+    bool has_endpoint() const;
     // REQUIRES: validate() returns no error.
     Endpoint endpoint() const {
         const Endpoint address = cluster::parse_service_address(addr).value_or(Endpoint());

@@ -22,6 +22,7 @@ Request request_of(const http::Exchange& exchange) {
                     .consul_token = std::string(exchange.header("X-Consul-Token")),
                     .authorization = std::string(exchange.header("Authorization")),
                     .origin = std::string(exchange.header("Origin")),
+                    .accept = std::string(exchange.header("Accept")),
                     .body = exchange.body()};
     for (const auto& [name, value] : exchange.target().parameters)
         request.parameters.emplace_back(name, value.value_or(""));

@@ -57,6 +57,7 @@ void CatalogFeed::update(const http::SharedTable& table) {
     last_error_ = table ? table->wait_reason : "the agent does not respond";
     if (table) {
         view_index_ = table->index;
+        table_ = table;
         for (const services::RoutingTable::Member& member : table->members)
             if (member.self)
                 self_ = member;

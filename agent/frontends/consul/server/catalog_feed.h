@@ -7,6 +7,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "agent/frontends/consul/catalog.h"
 #include "agent/frontends/http/api_client.h"
@@ -28,6 +29,8 @@ public:
     const Catalog& catalog() const { return catalog_; }
     // Returns this agent's member, which is known before the catalog is.
     const std::optional<services::RoutingTable::Member>& self() const { return self_; }
+    // REQUIRES: self() has a value.
+    const std::vector<services::RoutingTable::Member>& members() const { return table_->members; }
 
 private:
     // A wait can end without a change of the member list.
@@ -44,6 +47,7 @@ private:
     http::Owned<event> pause_timer_;
     http::RoutingClient tables_;
     Catalog catalog_;
+    http::SharedTable table_;  // the latest, even if it is incomplete
     std::optional<services::RoutingTable::Member> self_;
     std::string last_error_ = "the agent has just started";
     std::uint64_t view_index_ = 0;

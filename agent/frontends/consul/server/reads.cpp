@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "agent/frontends/consul/agent_routes.h"
 #include "agent/frontends/consul/render.h"
 
 namespace muster::consul {
@@ -28,14 +29,9 @@ Reads::Reads(const http::SiteContext& context, std::string datacenter)
                    coordinates_ttl) {}
 
 void Reads::serve(Query query, const http::SharedExchange& exchange) {
-    if (query.selection.route == Route::AgentServices) {
-        local_queue_.push_back(exchange);
-        return fetch_local_services();
-    }
     Waiting waiting{std::move(query), exchange, clock_.now()};
     if (is_due(waiting, waiting.since))
         return answer(waiting.query, exchange);
-    exchange->watch_client();
     waiting_.push_back(std::move(waiting));
 }
 
@@ -79,18 +75,35 @@ void Reads::answer(const Query& query, const http::SharedExchange& exchange) {
     const Route route = query.selection.route;
     if (const std::string reason = wait_reason(query.selection); !reason.empty())
         return exchange->respond(error_response(http::unavailable, reason));
+    if (is_local(route)) {
+        local_queue_.push_back({query, exchange, clock_.now()});
+        return fetch_local_services();
+    }
     if (!has_index(route)) {
         return exchange->respond(
-            http::make_response(render_agent(route, *feed_.self(), datacenter_)));
+            http::make_response(render_agent(route, *feed_.self(), feed_.members(), datacenter_)));
     }
-    if (query.near.empty())
-        return exchange->respond(indexed_response(query.selection, cached_body(query.selection)));
+    if (query.near.empty()) {
+        return exchange->respond(
+            indexed_response(query.selection, cached_body(query.selection, "")));
+    }
     coordinates_.get(clock_.now(), [this, query, exchange](const auto& all) {
+        if (all)
+            use_coordinates(*all);
         // As in Consul, the list stays unsorted if coordinates are off.
-        const Distances distances = all ? distances_from(query.near, **all) : Distances();
-        Body body = std::make_shared<const std::string>(
-            render_catalog(feed_.catalog(), query.selection, datacenter_, distances));
+        Body body = cached_body(query.selection, all ? query.near : "");
         exchange->respond(indexed_response(query.selection, std::move(body)));
+    });
+}
+
+void Reads::use_coordinates(std::shared_ptr<const api::CoordinatesReply> coordinates) {
+    if (coordinates == bodies_coordinates_)
+        return;
+    bodies_coordinates_ = std::move(coordinates);
+    std::erase_if(bodies_, [this](const auto& each) {
+        const bool is_sorted = !each.first.second.empty();
+        bodies_size_ -= is_sorted ? each.second->size() : 0;
+        return is_sorted;
     });
 }
 
@@ -107,35 +120,42 @@ http::Response Reads::indexed_response(const Selection& selection, Body body) co
     return response;
 }
 
-Reads::Body Reads::cached_body(const Selection& selection) {
+Reads::Body Reads::cached_body(const Selection& selection, const std::string& near) {
     const std::uint64_t index = feed_.catalog().index();
     const bool is_current = std::exchange(bodies_index_, index) == index;
-    if (const auto found = bodies_.find(selection); is_current && found != bodies_.end())
+    if (const auto found = bodies_.find({selection, near}); is_current && found != bodies_.end())
         return found->second;
     if (!is_current || bodies_.size() >= max_cached_bodies || bodies_size_ >= max_cached_bytes) {
         bodies_.clear();
         bodies_size_ = 0;
     }
+    const Distances distances =
+        near.empty() ? Distances() : distances_from(near, *bodies_coordinates_);
     Body body = std::make_shared<const std::string>(
-        render_catalog(feed_.catalog(), selection, datacenter_));
+        render_catalog(feed_.catalog(), selection, datacenter_, distances));
     bodies_size_ += body->size();
-    return bodies_[selection] = std::move(body);
+    return bodies_[{selection, near}] = std::move(body);
 }
 
 // Each client gets a list that was requested after its own request arrived, and so sees its writes.
 void Reads::fetch_local_services() {
     if (local_queue_.empty() || std::exchange(fetching_local_, true))
         return;
-    const auto respond =
-        [this, batch = std::exchange(local_queue_, {})](const Result<api::ServicesReply>& reply) {
-            const http::Response response =
-                reply ? http::make_response(render_agent_services(reply->instances))
-                      : error_response(http::unavailable, reply.error().text);
-            for (const http::SharedExchange& exchange : batch)
-                exchange->respond(response);
-            fetching_local_ = false;
-            fetch_local_services();
-        };
+    const auto respond = [this, batch = std::exchange(local_queue_, {})](
+                             const Result<api::ServicesReply>& reply) {
+        std::map<std::pair<Selection, bool>, http::Response> responses;
+        for (const Waiting& each : batch) {
+            const Query& query = each.query;
+            const auto [response, is_new] = responses.try_emplace({query.selection, query.as_text});
+            if (is_new) {
+                response->second = reply ? local_response(query, *feed_.self(), reply->instances)
+                                         : error_response(http::unavailable, reply.error().text);
+            }
+            each.exchange->respond(response->second);
+        }
+        fetching_local_ = false;
+        fetch_local_services();
+    };
     client_.call(api::commands::services, {.local = true}, respond);
 }
 

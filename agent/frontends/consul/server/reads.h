@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "agent/frontends/consul/server/catalog_feed.h"
@@ -38,7 +39,9 @@ private:
     bool is_due(const Waiting& waiting, TimePoint now) const;
     void answer(const Query& query, const http::SharedExchange& exchange);
     http::Response indexed_response(const Selection& selection, Body body) const;
-    Body cached_body(const Selection& selection);
+    // The list is sorted by the distance from `near`, unless that is empty.
+    Body cached_body(const Selection& selection, const std::string& near);
+    void use_coordinates(std::shared_ptr<const api::CoordinatesReply> coordinates);
     void fetch_local_services();
 
     os::Clock& clock_;
@@ -48,11 +51,12 @@ private:
     http::ReplyCache<api::CoordinatesReply> coordinates_;
     std::list<Waiting> waiting_;
 
-    std::map<Selection, Body> bodies_;
+    std::map<std::pair<Selection, std::string>, Body> bodies_;         // by selection and `near`
+    std::shared_ptr<const api::CoordinatesReply> bodies_coordinates_;  // that sorted them
     std::uint64_t bodies_index_ = 0;  // the catalog's index for which they are valid
     std::size_t bodies_size_ = 0;
 
-    std::vector<http::SharedExchange> local_queue_;  // for the next fetch of the local services
+    std::vector<Waiting> local_queue_;  // for the next fetch of the local services
     bool fetching_local_ = false;
 };
 

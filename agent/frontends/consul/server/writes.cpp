@@ -29,6 +29,7 @@ template <class Body>
 void Writes::send(const api::Command<Body, api::RegistrationReply>& command, const Body& body,
                   const Respond& respond) {
     constexpr bool is_report = std::is_same_v<Body, api::CheckUpdateRequest>;
+    constexpr bool names_check = is_report || std::is_same_v<Body, api::CheckDeregisterRequest>;
     std::size_t& pending = is_report ? pending_reports_ : pending_changes_;
     if (pending >= max_pending)
         return respond(error_response(http::unavailable, "too many writes are waiting: try again"));
@@ -41,7 +42,7 @@ void Writes::send(const api::Command<Body, api::RegistrationReply>& command, con
             if (!reply)
                 return respond(write_failed(reply.error()));
             if (!reply->found)
-                return respond(unknown_id(is_report ? "check" : "service", id));
+                return respond(unknown_id(names_check ? "check" : "service", id));
             if (!reply->changed)
                 return respond(write_succeeded());
             unsynced_.push_back(respond);
@@ -59,6 +60,10 @@ void Writes::serve(const Request& request, const Respond& respond) {
         send(api::commands::service_maintenance, *maintenance, respond);
     else if (const auto* const report = std::get_if<api::CheckUpdateRequest>(&write))
         send(api::commands::check_update, *report, respond);
+    else if (const auto* const check = std::get_if<api::CheckRegisterRequest>(&write))
+        send(api::commands::check_register, *check, respond);
+    else if (const auto* const unwanted = std::get_if<api::CheckDeregisterRequest>(&write))
+        send(api::commands::check_deregister, *unwanted, respond);
     else
         respond(std::get<http::Response>(write));
 }

@@ -255,7 +255,7 @@ components:
         port: {type: integer}
         weight: {type: integer, minimum: 0, maximum: 100}
         healthy: {type: boolean}
-        reason: {type: string, nullable: true, enum: [held-out, failed, leaving, drained, down, zero-weight, null], description: "Why the instance is unhealthy"}
+        reason: {type: string, nullable: true, enum: [held-out, failed, leaving, drained, down, zero-weight, unresolved, no-port, null], description: "Why the instance is unhealthy"}
         suspect: {type: boolean}
         tags: {type: object, nullable: true, additionalProperties: {type: string}, description: "Null only in `/v1/pick`"}
         tags_base64: {type: object}

@@ -86,7 +86,7 @@ function mood_of({healthy, suspect, reason}) {
     if (healthy)
         return suspect ? "doubt" : "good";
     // An operator causes these three on purpose.
-    return ["drained", "leaving", "zero-weight"].includes(reason ?? "") ? "doubt" : "bad";
+    return ["drained", "leaving", "zero-weight", "no-port"].includes(reason ?? "") ? "doubt" : "bad";
 }
 
 const moods = {bad: {rank: 0, sign: "✕"}, doubt: {rank: 1, sign: "!"}, good: {rank: 2, sign: "●"}};
