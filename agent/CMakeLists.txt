@@ -13,6 +13,7 @@ add_subdirectory(features/events)
 add_subdirectory(features/history)
 add_subdirectory(features/hooks)
 add_subdirectory(features/hosts)
+add_subdirectory(features/kv)
 add_subdirectory(features/locks)
 add_subdirectory(features/remote)
 add_subdirectory(features/services)
@@ -35,6 +36,7 @@ add_library(muster_agent STATIC
     controllers/data_controller.cpp
     controllers/history_controller.cpp
     controllers/host_controller.cpp
+    controllers/kv_controller.cpp
     controllers/leader_controller.cpp
     controllers/lock_controller.cpp
     controllers/member_controller.cpp
@@ -62,6 +64,7 @@ add_library(muster_agent STATIC
     runtime/keyring_updater.cpp
     runtime/listeners/command_socket.cpp
     runtime/listeners/http_frontend.cpp
+    runtime/kv_writer.cpp
     runtime/loss_reporter.cpp
     runtime/mdns_discovery.cpp
     runtime/node_driver.cpp

@@ -9,6 +9,7 @@
 #include "agent/controllers/history_controller.h"
 #include "agent/controllers/hook_controller.h"
 #include "agent/controllers/host_controller.h"
+#include "agent/controllers/kv_controller.h"
 #include "agent/controllers/leader_controller.h"
 #include "agent/controllers/lock_controller.h"
 #include "agent/controllers/member_controller.h"
@@ -127,6 +128,7 @@ struct Agent::Impl {
     LossReporter losses{loop.clock(), log, journal, dispatcher};
     EventRecorder recorder{driver, log, notices, journal, bus};
     DataWriter data_writer{loop, driver};
+    KvWriter kv_writer{loop, driver, config.label};
     HostListWriter host_list{loop, driver};
     HealthMonitor health{loop, driver, recorder, log, journal, transport};
     ServiceMonitor checks{loop, driver, snapshotter, notices.writer(), os::random_number()};
@@ -135,6 +137,7 @@ struct Agent::Impl {
 
     MemberController members{loop, driver, discovery, shutdown, snapshotter, barrier};
     DataController member_data{loop, driver, data_writer, snapshotter};
+    KvController settings{loop, driver, kv_writer, journal};
     HostController hosts{loop, driver, host_list};
     MessagingController messaging{loop, driver, keyring, barrier, config.event_limits};
     RingController rings{loop, driver, snapshotter, bus, log};
@@ -151,30 +154,31 @@ struct Agent::Impl {
     ConfigReloader reloader{
         checks,          dispatcher, log, std::move(config.reload), std::move(config.entries),
         config.node.tags};
-    StatusController status{{loop,
-                             driver,
-                             seal,
-                             transport,
-                             discovery,
-                             snapshotter,
-                             journal,
-                             dispatcher,
-                             health,
-                             shutdown,
-                             leader,
-                             server,
-                             log,
-                             config.version,
-                             config.api.path,
-                             config.keyring_file,
-                             losses.log(),
-                             config.api,
-                             reloader,
-                             {&hosts, &leader, &lock_relay, &member_data, &instances, &hooks}}};
+    StatusController status{
+        {loop,
+         driver,
+         seal,
+         transport,
+         discovery,
+         snapshotter,
+         journal,
+         dispatcher,
+         health,
+         shutdown,
+         leader,
+         server,
+         log,
+         config.version,
+         config.api.path,
+         config.keyring_file,
+         losses.log(),
+         config.api,
+         reloader,
+         {&hosts, &leader, &lock_relay, &member_data, &settings, &instances, &hooks}}};
     RemoteController forwarder{loop, driver, notices, server, config.remote_access};
     api::Backend backend{members,       messaging, rings,     leader,    history,    hooks,
                          reloader,      status,    bus,       instances, lock_relay, member_data,
-                         registrations, hosts,     forwarder, backups};
+                         registrations, hosts,     forwarder, backups,   settings};
 
     std::optional<api::Server> server;
     HttpFrontend http{config, loop, log, notices, routes};
@@ -234,6 +238,7 @@ Result<void> Agent::Impl::start() {
     losses.start();
     heap.start(now);
     health.start(now, now + settling_time);
+    settings.start();
     driver.input(now, &Node::start);
     transport.start();
     return {};
@@ -279,6 +284,9 @@ Result<void> Agent::Impl::create_node() {
     node.data.saved = data_writer.open(snapshotter.directory());
     losses.report(data_writer.loss());
     member_data.restore(node);
+    node.kv = kv_writer.open(snapshotter.directory());
+    if (!kv_writer.loss().empty())
+        log.warn(kv_writer.loss());
     if (auto result = leader.open(snapshotter.directory(), node); !result)
         return result;
     losses.report(leader.lost_state());
@@ -365,6 +373,8 @@ void Agent::Impl::tick() {
     heap.tick(now);
     data_writer.tick(now);
     member_data.tick(now);
+    kv_writer.tick(now);
+    settings.tick(now);
     host_list.tick(now);
     hosts.tick(now);
     backups.tick(now);
@@ -381,12 +391,13 @@ void Agent::Impl::tick() {
 
 TimePoint Agent::Impl::next_deadline() const {
     return std::min(
-        {driver.node().next_deadline(), transport.next_deadline(), discovery.next_deadline(),
-         shutdown.next_deadline(), heap.next_deadline(), snapshotter.next_deadline(),
-         journal.next_deadline(), dispatcher.next_deadline(), checks.next_deadline(),
-         registrations.next_deadline(), lock_relay.next_deadline(), barrier.next_deadline(),
-         data_writer.next_deadline(), member_data.next_deadline(), routes.next_deadline(),
-         host_list.next_deadline(), hosts.next_deadline(), backups.next_deadline()});
+        {driver.node().next_deadline(), transport.next_deadline(),   discovery.next_deadline(),
+         shutdown.next_deadline(),      heap.next_deadline(),        snapshotter.next_deadline(),
+         journal.next_deadline(),       dispatcher.next_deadline(),  checks.next_deadline(),
+         registrations.next_deadline(), lock_relay.next_deadline(),  barrier.next_deadline(),
+         data_writer.next_deadline(),   member_data.next_deadline(), routes.next_deadline(),
+         host_list.next_deadline(),     hosts.next_deadline(),       backups.next_deadline(),
+         kv_writer.next_deadline(),     settings.next_deadline()});
 }
 
 // ---- Effects ----
@@ -397,6 +408,9 @@ void Agent::Impl::perform(Effects effects) {
     transport.send(effects.wire);
     if (effects.has_new_host_list)
         host_list.mark_dirty(loop.now());
+    if (effects.has_new_kv_records)
+        kv_writer.mark_dirty();
+    settings.on_changed(effects.kv_changes);
     if (effects.election_write)
         leader.store(*std::exchange(effects.election_write, std::nullopt));
 

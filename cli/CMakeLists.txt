@@ -18,6 +18,7 @@ add_library(muster_cli STATIC
     commands/keys/keys.cpp
     commands/keys/rotate.cpp
     commands/keys/rotation_plan.cpp
+    commands/kv.cpp
     commands/leader.cpp
     commands/leased_command.cpp
     commands/locks/jobs.cpp

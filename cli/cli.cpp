@@ -12,6 +12,7 @@
 #include "cli/commands/hooks.h"
 #include "cli/commands/hosts/hosts.h"
 #include "cli/commands/keys/keys.h"
+#include "cli/commands/kv.h"
 #include "cli/commands/leader.h"
 #include "cli/commands/locks/locks.h"
 #include "cli/commands/members.h"
@@ -31,14 +32,31 @@ namespace muster::cli {
 
 CommandTable all_commands() {
     CommandTable table;
-    for (const auto add : {add_member_commands,    add_data_commands,    add_wait_command,
-                           add_messaging_commands, add_watch_command,    add_ring_commands,
-                           add_drain_commands,     add_leader_commands,  add_run_command,
-                           add_hook_commands,      add_status_commands,  add_doctor_command,
-                           add_history_commands,   add_top_command,      add_trace_commands,
-                           add_key_commands,       add_service_commands, add_local_service_commands,
-                           add_render_command,     add_lock_commands,    add_revoke_command,
-                           add_job_commands,       add_host_commands,    add_backup_command}) {
+    for (const auto add : {add_member_commands,
+                           add_data_commands,
+                           add_kv_commands,
+                           add_wait_command,
+                           add_messaging_commands,
+                           add_watch_command,
+                           add_ring_commands,
+                           add_drain_commands,
+                           add_leader_commands,
+                           add_run_command,
+                           add_hook_commands,
+                           add_status_commands,
+                           add_doctor_command,
+                           add_history_commands,
+                           add_top_command,
+                           add_trace_commands,
+                           add_key_commands,
+                           add_service_commands,
+                           add_local_service_commands,
+                           add_render_command,
+                           add_lock_commands,
+                           add_revoke_command,
+                           add_job_commands,
+                           add_host_commands,
+                           add_backup_command}) {
         add(table);
     }
     return table;

@@ -14,8 +14,7 @@ namespace muster::cli {
 
 // Returns KEY=VALUE for each tag, except for those whose values only agents can interpret.
 inline std::vector<std::string> user_tag_texts(BytesView member, cluster::Tags tags) {
-    if (data::find_tag(member, tags))
-        tags.erase(Bytes(data::tag_name));
+    data::erase_announcements(member, tags);
     std::vector<std::string> texts;
     for (const auto& [key, value] : tags)
         if (key != cluster::muster_tag_name && key != cluster::service_counter_tag_name)

@@ -2,31 +2,10 @@
 
 #include <utility>
 
+#include "agent/features/data/key.h"
 #include "agent/features/services/driver/publication.h"
-#include "agent/platform/format/escape.h"
 
 namespace muster {
-
-namespace {
-
-constexpr char data_write_stalled[] = "a write to the data directory has stalled";
-
-Error data_unchanged_error(const std::string& cause) {
-    return {cause + "; nothing was changed"};
-}
-
-Result<void> validate_data_key(const Bytes& key) {
-    constexpr std::size_t limit = DataWriter::max_key_size;
-    if (key.size() > limit) {
-        return Error{"the key is " + format::pluralize(key.size() - limit, "byte", "bytes") +
-                     " over the limit of " + std::to_string(limit)};
-    }
-    if (key.empty() || format::printable(key) != key)
-        return Error{"a key must be printable UTF-8 text, got '" + format::printable(key) + "'"};
-    return {};
-}
-
-}  // namespace
 
 DataWriter::DataWriter(EventLoop& loop, NodeDriver& driver)
     : loop_(loop),
@@ -34,16 +13,16 @@ DataWriter::DataWriter(EventLoop& loop, NodeDriver& driver)
       file_(loop.poster(), [this](const Result<void>& result) { on_written(result); }) {}
 
 std::string DataWriter::last_error() const {
-    return is_stalled() ? data_write_stalled : file_.last_error();
+    return is_stalled() ? stalled_text : file_.last_error();
 }
 
 void DataWriter::write(Bytes key, std::optional<Bytes> value, Done done) {
-    if (const Result<void> valid = validate_data_key(key); !valid)
+    if (const Result<void> valid = data::check_key(key); !valid)
         return done(valid.error());
     if (is_stalled())
-        return done(data_unchanged_error(data_write_stalled));
+        return done(unchanged_error(stalled_text));
     if (queue_.size() >= max_pending)
-        return done(data_unchanged_error("too many writes are waiting for the disk"));
+        return done(unchanged_error("too many writes are waiting for the disk"));
     queue_.push_back({std::move(key), std::move(value), std::move(done)});
     start_next();
 }
@@ -95,9 +74,9 @@ void DataWriter::tick(TimePoint now) {
     if (now < next_deadline())
         return;
     const Done done = std::exchange(active_->done, nullptr);
-    done(Error{std::string(data_write_stalled) + "; the change may still take effect"});
+    done(Error{std::string(stalled_text) + "; the change may still take effect"});
     for (const Edit& edit : std::exchange(queue_, {}))
-        edit.done(data_unchanged_error(data_write_stalled));
+        edit.done(unchanged_error(stalled_text));
 }
 
 TimePoint DataWriter::next_deadline() const {

@@ -19,11 +19,15 @@ public:
     // Receives true if the data has changed.
     using Done = std::function<void(const Result<bool>&)>;
 
-    static constexpr std::size_t max_key_size = 255;
     static constexpr std::size_t max_keys = 1024;
     static constexpr std::size_t max_pending = 256;
     // Shorter than the clients' default timeout, so that they receive the reason.
     static constexpr Duration timeout = std::chrono::seconds(8);
+
+    static constexpr char stalled_text[] = "a write to the data directory has stalled";
+    static Error unchanged_error(const std::string& cause) {
+        return {cause + "; nothing was changed"};
+    }
 
     DataWriter(EventLoop& loop, NodeDriver& driver);
 

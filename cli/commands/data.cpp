@@ -23,30 +23,6 @@ ExitStatus show_data_write(const Context& context, const Result<api::DataWriteRe
     return context.print(context.json() ? to_json(*reply) : "");
 }
 
-// Returns the start of a value's first line.
-std::string data_preview(BytesView value) {
-    constexpr std::size_t max_bytes = 60;
-    if (!format::is_utf8(value) || value.find('\0') != BytesView::npos)
-        return "(binary)";
-    if (value.ends_with('\n'))
-        value.remove_suffix(1);
-    std::size_t end = 0;
-    while (end < std::min(value.size(), max_bytes) && value[end] != '\n')
-        end += format::utf8_length(value, end);
-    return format::printable(value.substr(0, end)) + (end < value.size() ? "..." : "");
-}
-
-// Keeps a value's lines and tabs, but escapes what could control a terminal.
-std::string data_for_terminal(BytesView value) {
-    std::string text;
-    for (std::size_t at = 0; at < value.size();) {
-        const std::size_t end = std::min(value.find_first_of("\n\t", at), value.size());
-        text.append(format::printable(value.substr(at, end - at))).append(value.substr(end, 1));
-        at = end + 1;
-    }
-    return text.ends_with('\n') ? text : text + "\n";
-}
-
 std::string data_table(const api::DataReply& reply) {
     std::vector<Row> rows{{"MEMBER", "STATUS", "KEY", "BYTES", "VALUE"}};
     for (const api::MemberData& each : reply.members) {
@@ -68,15 +44,8 @@ struct DataSet final : Command {
     }
 
     ExitStatus run(const Context& context) override {
-        if (request.value == "-") {
-            const Result<std::string> input = context.terminal().in(max_data_input);
-            if (!input)
-                return context.fail(input.error().text + " (a member can publish 64 KiB)");
-            // The command before the pipe has probably failed, and the old value would be lost.
-            if (input->empty())
-                return context.fail("standard input is empty (for an empty value, pass '')");
-            request.value = *input;
-        }
+        if (auto result = read_value_argument(context, request.value); !result)
+            return context.fail(result.error());
         return show_data_write(context, context.request(commands::data_set, request));
     }
 };
@@ -167,6 +136,41 @@ struct DataList final : MusterdCommand {
 };
 
 }  // namespace
+
+std::string data_preview(BytesView value) {
+    constexpr std::size_t max_bytes = 60;
+    if (!format::is_utf8(value) || value.find('\0') != BytesView::npos)
+        return "(binary)";
+    if (value.ends_with('\n'))
+        value.remove_suffix(1);
+    std::size_t end = 0;
+    while (end < std::min(value.size(), max_bytes) && value[end] != '\n')
+        end += format::utf8_length(value, end);
+    return format::printable(value.substr(0, end)) + (end < value.size() ? "..." : "");
+}
+
+std::string data_for_terminal(BytesView value) {
+    std::string text;
+    for (std::size_t at = 0; at < value.size();) {
+        const std::size_t end = std::min(value.find_first_of("\n\t", at), value.size());
+        text.append(format::printable(value.substr(at, end - at))).append(value.substr(end, 1));
+        at = end + 1;
+    }
+    return text.ends_with('\n') ? text : text + "\n";
+}
+
+Result<void> read_value_argument(const Context& context, Bytes& value) {
+    if (value != "-")
+        return {};
+    const Result<std::string> input = context.terminal().in(max_data_input);
+    if (!input)
+        return Error{input.error().text + " (a value can have at most 64 KiB)"};
+    // The command before the pipe has probably failed, and the old value would be lost.
+    if (input->empty())
+        return Error{"standard input is empty (for an empty value, pass '')"};
+    value = *input;
+    return {};
+}
 
 bool warn_of_stale_data(const Context& context, const api::DataReply& reply) {
     std::string names;

@@ -11,4 +11,11 @@ void add_data_commands(CommandTable& table);
 // Names the members whose copies are stale. Returns true if there are any.
 bool warn_of_stale_data(const Context& context, const api::DataReply& reply);
 
+// Replaces a value of "-" with standard input.
+Result<void> read_value_argument(const Context& context, Bytes& value);
+// Returns the start of a value's first line.
+std::string data_preview(BytesView value);
+// Keeps a value's lines and tabs, but escapes what could control a terminal.
+std::string data_for_terminal(BytesView value);
+
 }  // namespace muster::cli

@@ -143,6 +143,11 @@ std::string raw_description(const ChangeRecord& change) {
                     ? " was drained"
                     : " is unhealthy (" + change.cause + ")");
     }
+    if (event == "kv-changed") {
+        return "shared settings changed" + std::string(change.others.empty() ? "" : ": ") +
+               format::join(change.others) +
+               (change.number > 0 ? " and " + std::to_string(change.number) + " more" : "");
+    }
     if (event == "service-tags") {
         return "service " + change.payload + " on " + subject +
                " changed its tags: " + change.cause;

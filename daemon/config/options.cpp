@@ -216,6 +216,16 @@ Result<void> parse_remote_access(const std::string& text, api::RemoteAccess& out
     return Error{"must be change, read or none, got '" + text + "'"};
 }
 
+Result<void> parse_kv_mode(const std::string& text, consul::KvMode& out) {
+    const std::string word = format::keyword(text);
+    if (word != "off" && word != "read" && word != "write")
+        return Error{"must be off, read or write, got '" + text + "'"};
+    out = word == "off"    ? consul::KvMode::Off
+          : word == "read" ? consul::KvMode::Read
+                           : consul::KvMode::Write;
+    return {};
+}
+
 Result<void> parse_election_mode(const std::string& text, election::Mode& out) {
     const std::string word = format::keyword(text);
     if (word == "quorum")
@@ -312,6 +322,10 @@ std::string show_value(api::RemoteAccess value) {
     return to_string(value);
 }
 
+std::string show_value(consul::KvMode value) {
+    return enum_name(value, {"off", "read", "write"});
+}
+
 std::string show_value(LogFormat value) {
     return value == LogFormat::Json ? "json" : "text";
 }
@@ -353,7 +367,7 @@ auto& field_in(S& s, T Owner::* member) {
         const auto owners = std::tie(
             s, s.agent, s.agent.node.swim, s.agent.node.cluster, s.agent.node.data, s.agent.verify,
             s.agent.api, s.agent.retention, s.agent.event_limits, s.agent.dns, s.agent.registration,
-            s.agent.routing, s.http, s.log, s.service, s.names);
+            s.agent.routing, s.agent.consul, s.http, s.log, s.service, s.names);
         return std::get<std::conditional_t<std::is_const_v<S>, const Owner&, Owner&>>(owners).*
                member;
     }
@@ -853,6 +867,10 @@ std::vector<Option> all_options() {
         {"", "consul_writes_without_token", bool_field<&registry::Config::without_token>(),
          "Let any client register instances. `consul_addr` must be a loopback address. Every local "
          "user can then attract any service's traffic."},
+        {"", "consul_kv", text_field<&consul::Config::kv, parse_kv_mode>(),
+         "Serve the shared settings under Consul's `/v1/kv/`. With `read`, anyone who can reach "
+         "`consul_addr` can read them. With `write`, clients that may register instances can also "
+         "change them for the whole cluster."},
         {"", "consul_check_networks",
          list_field<&registry::Config::check_networks, parse_networks>(),
          "A list of networks, such as `172.17.0.0/16`, that registered checks may connect to, in "

@@ -97,6 +97,10 @@ private:
         const char* const token_key =
             writes.token_file.empty() ? "consul_token" : "consul_token_file";
         const char* const key = writes.without_token ? "consul_writes_without_token" : token_key;
+        if (s.agent.consul.kv != consul::KvMode::Off && !s.serves_consul)
+            fail("consul_kv", "has no effect without consul_addr");
+        else if (s.agent.consul.kv == consul::KvMode::Write && !writes.enabled())
+            fail("consul_kv", "needs consul_token for writes (or set it to read)");
         if (writes.enabled() && !s.serves_consul) {
             fail(key, "has no effect without consul_addr");
         } else if (writes.without_token && !writes.token.empty()) {

@@ -208,6 +208,8 @@ void Cluster::merge_user_state(TimePoint now, BytesView bytes, bool fresh_join, 
     const Result<PushPull> state = decode_push_pull(bytes, scratch);
     if (!state)
         return reject(swim::RejectReason::Body, state.error().text, out);
+    if (!state->sync_state.empty())
+        out.sync_states.emplace_back(state->sync_state);
     witness_unused(clock_, state->ltime, fresh_join);
     buffers_.witness(state->event_ltime, state->query_ltime, fresh_join);
 
@@ -262,8 +264,9 @@ void Cluster::repeat_missed_prunes(const PushPull& state, Output& out) {
     }
 }
 
-void Cluster::user_state(Bytes& out, std::optional<TimePoint> now) const {
+void Cluster::user_state(Bytes& out, std::optional<TimePoint> now, BytesView sync_state) const {
     PushPull state;
+    state.sync_state = sync_state;
     state.ltime = clock_.time();
     buffers_.fill(state);
     state.status_ltimes.reserve(members_.table().size());

@@ -24,6 +24,7 @@ void Output::clear() {
     key_reports.clear();
     done.clear();
     notices.clear();
+    sync_states.clear();
     rejected.clear();
     pruned.clear();
     rate_resets.clear();

@@ -48,6 +48,7 @@ struct Output {
     std::vector<RequestDone> done;
     std::vector<Notice> notices;
     std::vector<swim::PacketError> rejected;  // rejected messages, to count and log
+    std::vector<Bytes> sync_states;           // see PushPull::sync_state
     std::vector<Bytes> pruned;       // pruned while alive; replay the Join of any that still is
     std::vector<Bytes> rate_resets;  // reset SWIM's refutation rate for these members
     // Ping this member by name, and call Cluster::ping_acked() if it acks.

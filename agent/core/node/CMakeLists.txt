@@ -23,4 +23,4 @@ add_library(muster_node STATIC
     snapshot.cpp
     snapshot_builder.cpp
     snapshot_tracker.cpp)
-target_link_libraries(muster_node PUBLIC muster_cluster muster_data muster_election muster_hosts muster_locks muster_remote muster_ring muster_services muster_swim)
+target_link_libraries(muster_node PUBLIC muster_cluster muster_data muster_election muster_hosts muster_kv muster_locks muster_remote muster_ring muster_services muster_swim)

@@ -2,6 +2,7 @@
 
 #include "agent/features/data/driver/data_driver.h"
 #include "agent/features/hosts/driver/host_driver.h"
+#include "agent/features/kv/driver/kv_driver.h"
 #include "agent/features/locks/driver/lock_driver.h"
 #include "agent/features/remote/driver/remote_driver.h"
 #include "agent/features/services/driver/publication.h"
@@ -35,6 +36,7 @@ Features::Features(NodeConfig& config, const Core& core) {
         core, config.data.max_cluster_size, own.publisher(), Random(config.seed ^ 0x64617461U));
     add<ServiceDirectory>(core, documents);
     add<RemoteDriver>(core, Random(config.seed ^ 0x63616C6CU));
+    add<KvDriver>(core, std::exchange(config.kv, {}), Random(config.seed ^ 0x6B76U));
     // This is last, because it holds back what the others send at the start.
     add<HostDriver>(core, config, Random(config.seed ^ 0x686F7374U));
 }

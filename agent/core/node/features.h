@@ -22,6 +22,7 @@ struct FeatureConfig {
     bool extra_instances = false;  // see services::Room
     data::Config data = {};
     std::optional<hosts::Identity> identity = {};
+    Bytes kv = {};         // the stored settings; see KvDriver
     Bytes host_list = {};  // as stored; may be empty
 };
 
@@ -30,6 +31,8 @@ struct FeatureEffects {
     std::vector<locks::Reply> lock_replies;     // replies to LockDriver::submit()
     std::vector<remote::Reply> remote_replies;  // replies to RemoteDriver::call()
     std::vector<remote::Incoming> remote_calls;
+    std::vector<Bytes> kv_changes;      // the shared settings whose values have changed
+    bool has_new_kv_records = false;    // store KvDriver::map()
     std::optional<swim::Keyring> keys;  // replace the gossip keys before sending anything
     bool has_new_host_list = false;  // store HostDriver::list(), then call HostDriver::on_saved()
 };
@@ -54,6 +57,7 @@ struct NodeConfig;
 class Feature;
 class DataDriver;
 class HostDriver;
+class KvDriver;
 class LockDriver;
 class Publication;
 class RemoteDriver;
@@ -78,7 +82,7 @@ private:
     Added& add(Arguments&&... arguments);
 
     std::vector<std::unique_ptr<Feature>> all_;
-    std::tuple<LockDriver*, Publication*, DataDriver*, ServiceDirectory*, RemoteDriver*,
+    std::tuple<LockDriver*, Publication*, DataDriver*, ServiceDirectory*, RemoteDriver*, KvDriver*,
                HostDriver*>
         by_type_;
 };

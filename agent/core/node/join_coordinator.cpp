@@ -184,8 +184,12 @@ bool JoinCoordinator::has_joined() const {
     return has_peer_clocks() || (!has_seeds_ && !remembers_peers());
 }
 
+bool JoinCoordinator::has_found_cluster() const {
+    return has_joined() || (joins_.has_ended() && !state_follows_ && !remembers_peers());
+}
+
 bool JoinCoordinator::serves_view() const {
-    if (has_joined() || (joins_.has_ended() && !state_follows_ && !remembers_peers()))
+    if (has_found_cluster())
         return true;
     return has_waited_ && (has_met_peer_ || remembers_peers() ||
                            cluster::may_have_service_tags(swim_.self().meta));

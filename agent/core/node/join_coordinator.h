@@ -96,6 +96,8 @@ public:
     // Returns true once the node has a peer's member list, or if it knows of no cluster. A node
     // that left and has no seeds still knows of one, because its peers may have it as their seed.
     bool has_joined() const;
+    // Like has_joined(), and also true if the node is its own only seed and remembers no peer.
+    bool has_found_cluster() const;
     // Returns true if clients may use the node's view of services. That is so once it has joined,
     // if it is its own only seed and remembers no peer, or after max_join_wait. A new node that
     // still waits for its seeds and offers no service has nothing to serve.

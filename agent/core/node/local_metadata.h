@@ -59,7 +59,11 @@ public:
     void expire_updates(TimePoint now, Effects& effects);
     TimePoint next_deadline() const;
     // Sets the offset from TimePoint to wall time.
-    void set_wall(Duration offset) { drain_.set_wall(offset); }
+    void set_wall(Duration offset) {
+        wall_offset_ = offset;
+        drain_.set_wall(offset);
+    }
+    Duration wall(TimePoint now) const { return now.time_since_epoch() + wall_offset_; }
 
     // Returns the current tags, without the muster tag and those of the features.
     const cluster::Tags& tags() const { return tags_; }
@@ -93,6 +97,7 @@ private:
     JoinQuietPeriod quiet_period_;
     bool muster_tag_deferred_ = false;
     DrainTimer drain_;
+    Duration wall_offset_{};
     bool has_left_ = false;
     std::vector<PendingUpdate> updates_;
     std::uint64_t last_ticket_ = ticket_base;

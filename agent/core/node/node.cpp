@@ -101,7 +101,10 @@ struct Node::Impl final : swim::Delegate {
 
     // swim::Delegate
     void append_user_state(bool join, Bytes& out) const override {
-        cluster.user_state(out, join ? std::optional(last_input) : std::nullopt);
+        Bytes state;
+        for (const auto& feature : features.all())
+            state += feature->sync_state();
+        cluster.user_state(out, join ? std::optional(last_input) : std::nullopt, state);
     }
     void append_ack_payload(Bytes& out) const override { coordinates.append_payload(out); }
     std::optional<swim::Departure> find_departure(BytesView name) const override;
@@ -399,6 +402,9 @@ void Node::Impl::drain_cluster_output(TimePoint now, Effects& effects) {
         report_again(now, name);
     for (const Bytes& name : cluster_out.rate_resets)
         swim.forget_refutations(name);
+    for (const Bytes& state : cluster_out.sync_states)
+        for (const auto& feature : features.all())
+            feature->receive_sync_state(now, state);
     send_cluster_messages(now, effects.wire);
     observe_events(now, effects);
     publish_cluster_output(effects);

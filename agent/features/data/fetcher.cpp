@@ -22,6 +22,18 @@ constexpr Duration relay_pause = std::chrono::seconds(30);
 
 }  // namespace
 
+Duration fetch_jitter(Random& random, std::size_t members) {
+    // An owner can serve this many members at once.
+    constexpr std::size_t max_members_without_jitter = 10;
+    return members > max_members_without_jitter
+               ? random.below(jitter_per_member * static_cast<int>(members))
+               : Duration::zero();
+}
+
+Duration fetch_backoff(unsigned misses, Duration limit) {
+    return std::min(first_backoff * (1U << std::min(misses, 16U)), limit);
+}
+
 void Fetcher::set_peer(TimePoint now, const Bytes& name, Presence presence, bool publishes) {
     if (presence == Presence::Absent) {
         peers_.erase(name);
@@ -50,13 +62,8 @@ void Fetcher::want(TimePoint now, const SectionId& id) {
 
 // Sections share one random delay, so that they can share a request.
 void Fetcher::expedite(TimePoint now, Wanted& wanted) {
-    // An owner can serve this many members at once.
-    constexpr std::size_t max_members_without_jitter = 10;
-    if (round_ < now) {
-        round_ = now;
-        if (member_count_ > max_members_without_jitter)
-            round_ += random_.below(jitter_per_member * static_cast<int>(member_count_));
-    }
+    if (round_ < now)
+        round_ = now + fetch_jitter(random_, member_count_);
     wanted.misses = 0;
     wanted.due = std::min(wanted.due, round_);
     wake_ = std::min(wake_, wanted.due);
@@ -191,7 +198,7 @@ void Fetcher::back_off(TimePoint now, const SectionId& id, const Bytes& asked) {
     wanted.has_asked_owner = wanted.has_asked_owner || asked_owner;
     wanted.relay_turns = asked_owner ? 0 : wanted.relay_turns + 1;
     const Duration limit = peers_.contains(id.second) ? max_fetch_backoff : max_orphan_backoff;
-    wanted.due = now + std::min(first_backoff * (1U << std::min(wanted.misses++, 16U)), limit);
+    wanted.due = now + fetch_backoff(wanted.misses++, limit);
     wake_ = std::min(wake_, wanted.due);
 }
 

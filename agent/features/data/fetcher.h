@@ -20,6 +20,11 @@ inline constexpr Duration min_fetch_timeout = std::chrono::seconds(2);
 inline constexpr Duration max_fetch_timeout = std::chrono::seconds(10);
 inline constexpr Duration max_fetch_backoff = std::chrono::seconds(4);  // for a live owner
 
+// Returns a random delay that keeps the members from asking one of them all at once.
+Duration fetch_jitter(Random& random, std::size_t members);
+// Returns the pause after this many earlier requests in vain.
+Duration fetch_backoff(unsigned misses, Duration limit = max_fetch_backoff);
+
 struct Fetch {
     Bytes peer;
     std::vector<SectionId> sections;

@@ -51,17 +51,23 @@ std::optional<Tag> decode_tag(BytesView member, BytesView value) {
     return tag;
 }
 
-std::optional<Tag> find_tag(BytesView member, const cluster::Tags& tags) {
-    const auto found = tags.find(tag_name);
+std::optional<Tag> find_tag(BytesView member, const cluster::Tags& tags, BytesView name) {
+    const auto found = tags.find(name);
     if (found == tags.end() || !cluster::has_muster_tag(tags))
         return std::nullopt;
     return decode_tag(member, found->second);
 }
 
-std::optional<Tag> find_tag_in_meta(BytesView member, BytesView meta) {
-    if (meta.find(tag_name) == BytesView::npos)
+std::optional<Tag> find_tag_in_meta(BytesView member, BytesView meta, BytesView name) {
+    if (meta.find(name) == BytesView::npos)
         return std::nullopt;
-    return find_tag(member, cluster::decode_tags(meta));
+    return find_tag(member, cluster::decode_tags(meta), name);
+}
+
+void erase_announcements(BytesView member, cluster::Tags& tags) {
+    for (const BytesView name : {tag_name, settings_tag_name})
+        if (find_tag(member, tags, name))
+            tags.erase(Bytes(name));
 }
 
 }  // namespace muster::data

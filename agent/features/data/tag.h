@@ -12,6 +12,8 @@
 namespace muster::data {
 
 inline constexpr BytesView tag_name = "muster.data";
+// Announces a write to the shared settings. It has the same form, with their root in `values`.
+inline constexpr BytesView settings_tag_name = "muster.kv";
 // The size of the tag's value without the health text.
 inline constexpr std::size_t tag_base_size = 29;
 
@@ -32,8 +34,10 @@ Bytes encode_tag(BytesView member, const Tag& tag);
 // Returns nullopt if `value` is not a result of encode_tag() for this member.
 std::optional<Tag> decode_tag(BytesView member, BytesView value);
 // Returns nullopt if a member with these tags announces no document.
-std::optional<Tag> find_tag(BytesView member, const cluster::Tags& tags);
+std::optional<Tag> find_tag(BytesView member, const cluster::Tags& tags, BytesView name = tag_name);
 // Like find_tag(), for encoded tags. It does not decode them if they lack the tag's name.
-std::optional<Tag> find_tag_in_meta(BytesView member, BytesView meta);
+std::optional<Tag> find_tag_in_meta(BytesView member, BytesView meta, BytesView name = tag_name);
+// Removes both tags, unless they are a user's.
+void erase_announcements(BytesView member, cluster::Tags& tags);
 
 }  // namespace muster::data

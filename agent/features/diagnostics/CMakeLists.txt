@@ -7,6 +7,7 @@ add_library(muster_diagnostics STATIC
     health_window.cpp
     hook_findings.cpp
     host_findings.cpp
+    kv_findings.cpp
     lock_findings.cpp
     loop_lag.cpp
     partition_detector.cpp

@@ -42,6 +42,8 @@ constexpr Field service_tags_fields[] = {{Source::Subject, "member", "MUSTER_MEM
                                          {Source::ServiceName, "service", "MUSTER_SERVICE"},
                                          {Source::InstanceId, "id", "MUSTER_SERVICE_ID"},
                                          {Source::CauseIfAny, "change", "MUSTER_TAG_CHANGE"}};
+constexpr Field kv_fields[] = {{Source::Others, "keys", "MUSTER_KV_KEYS"},
+                               {Source::Number, "omitted", "MUSTER_KV_OMITTED"}};
 constexpr Field acquisition_fields[] = {{Source::Subject, "lock", "MUSTER_LOCK"},
                                         {Source::PayloadText, "token", "MUSTER_LOCK_TOKEN"},
                                         {Source::Number, "slot", "MUSTER_LOCK_SLOT"},
@@ -85,6 +87,7 @@ constexpr KindInfo kind_table[] = {
     {Kind::JobClaimed, "job-claimed", Category::Job, Streams::None, job_fields},
     {Kind::JobSkipped, "job-skipped", Category::Job, Streams::None, job_fields},
     {Kind::ServiceTags, "service-tags", Category::Other, Streams::None, service_tags_fields},
+    {Kind::KvChanged, "kv-changed", Category::Other, Streams::None, kv_fields},
 };
 
 constexpr bool has_each_kind_in_order() {

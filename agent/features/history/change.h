@@ -54,8 +54,12 @@ enum class Kind : std::uint8_t {
     JobClaimed,   // by a client of this agent
     JobSkipped,   // a client of this agent found the period claimed
     ServiceTags,  // an instance's tags changed; `payload` is the instance and `cause` the change
+    // Shared settings changed. `others` has some of their keys, `number` counts the rest, and
+    // `number_before` identifies the resulting values.
+    KvChanged,
 };
-inline constexpr Kind last_kind = Kind::ServiceTags;
+inline constexpr Kind last_kind = Kind::KvChanged;
+inline constexpr char settings_subject[] = "muster:kv";
 
 // A set of kinds, with one bit for each.
 using KindBits = std::uint32_t;
@@ -99,6 +103,7 @@ struct Field {
         CauseIfAny,   // omitted from JSON if it is empty
         ServiceName,  // `payload` up to its dot
         InstanceId,   // `payload` after its dot
+        Others,       // a list in JSON, and lines in a variable
         Drained,      // see was_drained()
     };
     Source source;

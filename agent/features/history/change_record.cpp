@@ -70,6 +70,8 @@ void write_field(format::Encoder& json, const Field& field, const ChangeRecord& 
             return json.text_field(key, service_name_in(change.payload));
         case Field::Source::InstanceId:
             return json.text_field(key, instance_id_in(change.payload));
+        case Field::Source::Others:
+            return json.text_list_field(key, change.others);
         case Field::Source::Drained:
             return json.boolean_field(key, was_drained(change.number, change.cause));
         case Field::Source::CauseIfAny:

@@ -91,12 +91,12 @@ Phrases user_tag_phrases(const format::TextMap& before, const format::TextMap& a
     return phrases;
 }
 
-// Removes the data tag, unless it is a user's. Returns the hash of the member's values.
-data::Hash take_values_hash(BytesView member, format::TextMap& tags) {
-    const std::optional<data::Tag> tag = data::find_tag(member, tags);
+// Removes an announcement, unless the tag is a user's. Returns the hash of the values.
+data::Hash take_values_hash(BytesView member, format::TextMap& tags, BytesView name) {
+    const std::optional<data::Tag> tag = data::find_tag(member, tags, name);
     if (!tag)
         return 0;
-    tags.erase(Bytes(data::tag_name));
+    tags.erase(Bytes(name));
     return tag->values;
 }
 
@@ -106,8 +106,15 @@ std::string describe_tag_change(format::TextMap before, format::TextMap after, B
     if (before == after)
         return {};
     Phrases phrases = muster_tag_phrases(before, after);
-    if (take_values_hash(member, before) != take_values_hash(member, after))
+    if (take_values_hash(member, before, data::tag_name) !=
+        take_values_hash(member, after, data::tag_name)) {
         phrases.emplace_back("changed its data");
+    }
+    const data::Hash old_root = take_values_hash(member, before, data::settings_tag_name);
+    if (const data::Hash root = take_values_hash(member, after, data::settings_tag_name);
+        root != 0 && root != old_root) {
+        phrases.emplace_back("wrote a shared setting");
+    }
     if (const Phrases tags = user_tag_phrases(before, after); !tags.empty())
         phrases.push_back("changed tags: " + format::join(tags, ", "));
     if (phrases.empty())  // only the internal tags of services differ

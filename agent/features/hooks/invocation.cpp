@@ -111,6 +111,8 @@ std::string field_text(history::Field::Source source, const Change& change) {
             return Bytes(history::service_name_in(change.payload));
         case Source::InstanceId:
             return Bytes(history::instance_id_in(change.payload));
+        case Source::Others:
+            return format::join(change.others, "\n");
         case Source::Drained:
             return history::was_drained(change.number, change.cause) ? "yes" : "no";
         case Source::Payload:

@@ -40,8 +40,7 @@ Health health_on(const Host& host, Health own) {
 SplitTags split_tags(const Host& host) {
     const auto tags = std::make_shared<cluster::Tags>(cluster::decode_tags(host.tags));
     SplitTags split{cluster::service_tags(*tags), tags, cluster::is_drained(*tags)};
-    if (data::find_tag(host.name, *tags))
-        tags->erase(Bytes(data::tag_name));
+    data::erase_announcements(host.name, *tags);
     if (auto counter = tags->extract(Bytes(cluster::service_counter_tag_name)))
         split.counter = std::move(counter.mapped());
     for (const ServiceTag& tag : split.services)

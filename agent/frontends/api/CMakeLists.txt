@@ -48,6 +48,7 @@ add_library(muster_api STATIC
     handlers/hosts.cpp
     handlers/instance_list.cpp
     handlers/key_text.cpp
+    handlers/kv.cpp
     handlers/leader.cpp
     handlers/local_services.cpp
     handlers/locks.cpp

@@ -33,8 +33,8 @@ constexpr std::pair<std::string_view, Route> read_routes[] = {
 
 // By the path's prefix.
 constexpr std::pair<std::string_view, std::string_view> unsupported_paths[] = {
-    {"/v1/session", "sessions (see `muster lock`)"},
-    {"/v1/txn", "transactions"},
+    {"/v1/session", "sessions (use `muster lock`, or a store such as etcd)"},
+    {"/v1/txn", "transactions (use `muster lock`, or a store such as etcd)"},
     {"/v1/acl", "ACLs"},
     {"/v1/connect", "Connect"},
     {"/v1/agent/connect", "Connect"},
@@ -127,9 +127,9 @@ Result<void> read_filters(const Request& request, Selection& selection) {
 }  // namespace
 
 std::optional<http::Response> refuse_unsupported(const Request& request,
-                                                 std::string_view datacenter) {
-    if (request.path.starts_with("/v1/kv/") && !is_read_method(request.method))
-        return unsupported("key/value writes (see `muster data`)");
+                                                 std::string_view datacenter, bool serves_kv) {
+    if (!serves_kv && request.path.starts_with("/v1/kv/") && !is_read_method(request.method))
+        return unsupported("key/value writes unless consul_kv is set (see `muster kv`)");
     for (const auto& [prefix, feature] : unsupported_paths)
         if (request.path.starts_with(prefix))
             return unsupported(feature);

@@ -73,7 +73,8 @@ struct Query {
 
 // Returns the error for a read or write that needs a feature that muster lacks, or else nullopt.
 std::optional<http::Response> refuse_unsupported(const Request& request,
-                                                 std::string_view datacenter);
+                                                 std::string_view datacenter,
+                                                 bool serves_kv = false);
 // Returns the query, or the error response.
 std::variant<Query, http::Response> parse_query(const Request& request);
 

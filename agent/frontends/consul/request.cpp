@@ -15,6 +15,12 @@ http::Response error_response(int status, std::string_view text) {
 
 // Clients would retry after a 5xx, and take a 404 for an absent item. npm's client shows
 // only a text of fewer than 80 characters.
+void add_index_headers(http::Response& response, std::uint64_t index) {
+    response.headers.emplace_back("X-Consul-Index", std::to_string(index));
+    response.headers.emplace_back("X-Consul-Knownleader", "true");
+    response.headers.emplace_back("X-Consul-Lastcontact", "0");
+}
+
 http::Response unsupported(std::string_view feature) {
     return error_response(http::bad_request, "muster does not support " + std::string(feature));
 }

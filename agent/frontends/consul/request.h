@@ -29,6 +29,8 @@ struct Request {
 
 // Returns `text` as plain text, which Consul's clients copy into their own errors.
 http::Response error_response(int status, std::string_view text);
+// Adds the headers that a blocking query needs.
+void add_index_headers(http::Response& response, std::uint64_t index);
 // Returns the response to a request for a `feature` of Consul that muster lacks.
 http::Response unsupported(std::string_view feature);
 

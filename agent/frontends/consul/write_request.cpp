@@ -26,18 +26,6 @@ std::string_view token_of(const Request& request) {
     return format::trim(format::trim(request.authorization).substr(scheme_size));
 }
 
-Result<void> authorize_write(const Request& request, const registry::Config& config) {
-    if (!config.enabled())
-        return Error{"writes are off on this agent (set consul_token)"};
-    if (!request.origin.empty())
-        return Error{"a web page may not write (the request has an Origin header)"};
-    if (!config.without_token && !is_token(token_of(request), config.token)) {
-        return Error{
-            "the token is missing or wrong (send this agent's consul_token in X-Consul-Token)"};
-    }
-    return {};
-}
-
 Write parse_maintenance(const Request& request) {
     const std::optional<bool> enable = format::parse_bool(request.parameter("enable").value_or(""));
     if (!enable)
@@ -75,6 +63,25 @@ Write parse_check_write(const Request& request) {
 bool is_write_path(std::string_view path) {
     return path == register_path || path.starts_with(deregister_prefix) ||
            path.starts_with(maintenance_prefix) || path.starts_with(check_prefix);
+}
+
+http::Response write_failed(const Error& error) {
+    const bool is_transient = error.code == ErrorCode::AgentSilent ||
+                              error.code == ErrorCode::NoAgent ||
+                              error.code == ErrorCode::NotJoined;
+    return error_response(is_transient ? http::unavailable : http::bad_request, error.text);
+}
+
+Result<void> authorize_write(const Request& request, const registry::Config& config) {
+    if (!config.enabled())
+        return Error{"writes are off on this agent (set consul_token)"};
+    if (!request.origin.empty())
+        return Error{"a web page may not write (the request has an Origin header)"};
+    if (!config.without_token && !is_token(token_of(request), config.token)) {
+        return Error{
+            "the token is missing or wrong (send this agent's consul_token in X-Consul-Token)"};
+    }
+    return {};
 }
 
 Write parse_write(const Request& request, const registry::Config& config) {

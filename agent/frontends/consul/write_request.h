@@ -19,4 +19,9 @@ bool is_write_path(std::string_view path);
 // REQUIRES: is_write_path(request.path)
 Write parse_write(const Request& request, const registry::Config& config);
 
+// Returns an error unless the request has the right to write.
+Result<void> authorize_write(const Request& request, const registry::Config& config);
+// Returns the response to a write that the agent has not performed.
+http::Response write_failed(const Error& error);
+
 }  // namespace muster::consul

@@ -93,9 +93,14 @@ Result<void> HttpFrontend::add_consul(api::Server& api_server) {
     if (!site)
         return site.error();
     const std::size_t writers = config_.registration.enabled() ? consul::write_connections : 0;
-    for (std::size_t i = 0; i < consul::read_connections + writers; ++i) {
+    const consul::KvMode kv = consul_config.kv;
+    const std::size_t first_for_kv = consul::read_connections + writers;
+    const std::size_t count =
+        first_for_kv + (kv != consul::KvMode::Off ? consul::kv_connections : 0);
+    for (std::size_t i = 0; i < count; ++i) {
         api::Access access = read_only_access();
-        access.may_register = i >= consul::read_connections;
+        access.may_register = i >= consul::read_connections && i < first_for_kv;
+        access.may_change = kv == consul::KvMode::Write && i + 1 == count;
         Result<os::Descriptor> connection = api_server.connect(access);
         if (!connection)
             return connection.error();
@@ -105,7 +110,8 @@ Result<void> HttpFrontend::add_consul(api::Server& api_server) {
     log_.info("serving Consul's discovery API at http://" + bound.to_string() + "/");
     if (!bound.is_loopback()) {
         log_.warn("Consul's API is open to other hosts: anyone who can reach " + bound.to_string() +
-                  " can read members, services and their tags");
+                  " can read members, services and their tags" +
+                  (kv != consul::KvMode::Off ? ", and the shared settings" : ""));
     }
     add(*std::move(site));
     return {};

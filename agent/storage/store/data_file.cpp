@@ -16,20 +16,30 @@ namespace muster::store {
 
 namespace {
 
-constexpr BytesView data_file_magic = "muster-data ";
-constexpr BytesView data_file_format = "muster-data 1 ";
+Bytes data_file_format(const char* magic) {
+    return Bytes(magic) + " 1 ";
+}
 
-Bytes data_file_content(const Bytes& section) {
-    return Bytes(data_file_format) + std::to_string(xxh3_64(section)) + "\n" + section;
+Bytes data_file_content(const char* magic, const Bytes& section) {
+    return data_file_format(magic) + std::to_string(xxh3_64(section)) + "\n" + section;
 }
 
 }  // namespace
 
+DataFile::Kind DataFile::member_data() {
+    return {files::member_data,
+            "muster-data",
+            data_marker,
+            2 * data::max_document_size,
+            [](BytesView section) { return data::decode_values(section) ? "" : "is damaged"; },
+            "this member's keys are lost (set them again with `muster data set`)"};
+}
+
 Bytes DataFile::open(const std::string& directory) {
     if (directory.empty())
         return {};
-    path_ = directory + "/" + files::member_data;
-    marker_ = directory + data_marker;
+    path_ = directory + "/" + kind_.name;
+    marker_ = kind_.marker != nullptr ? directory + kind_.marker : "";
     const Result<Bytes> section = load();
     if (!section) {
         is_unusable_ = true;
@@ -37,30 +47,36 @@ Bytes DataFile::open(const std::string& directory) {
         return {};
     }
     if (!loss_.empty()) {
-        loss_ += "; this member's keys are lost (set them again with `muster data set`)";
-        (void)set_marker(marker_, false);
+        loss_.append("; ").append(kind_.after_loss);
+        if (!marker_.empty())
+            (void)set_marker(marker_, false);
     }
     return *section;
 }
 
 Result<Bytes> DataFile::load() {
     if (!may_exist(path_)) {
-        if (may_exist(marker_))
+        if (!marker_.empty() && may_exist(marker_))
             loss_ = path_ + " is missing";
         return Bytes();
     }
-    const Result<Bytes> content = os::read_file(path_, 2 * data::max_document_size);
+    const Result<Bytes> content = os::read_file(path_, kind_.max_size);
     if (!content)
         return content.error();
     const std::size_t newline = content->find('\n');
+    std::string problem = "is damaged";
     if (newline != Bytes::npos) {
-        if (content->starts_with(data_file_magic) && !content->starts_with(data_file_format))
+        if (content->starts_with(Bytes(kind_.magic) + " ") &&
+            !content->starts_with(data_file_format(kind_.magic))) {
             return Error{path_ + " has a format that this musterd does not support"};
+        }
         Bytes section = content->substr(newline + 1);
-        if (*content == data_file_content(section) && data::decode_values(section))
+        if (*content == data_file_content(kind_.magic, section))
+            problem = kind_.check(section);
+        if (problem.empty())
             return section;
     }
-    loss_ = path_ + " is damaged and was moved to " + set_aside(path_);
+    loss_ = path_ + " " + problem + " and was moved to " + set_aside(path_);
     return Bytes();
 }
 
@@ -69,12 +85,13 @@ void DataFile::write(const Bytes& section) {
         return post_result({});
     if (const auto ready = is_unusable_ ? Error{last_error_} : start_worker(); !ready)
         return post_result(ready);
-    const bool submitted = worker_->submit(0, [path = path_, marker = marker_, section] {
-        Result<void> result = os::replace_file(path, data_file_content(section), 0600);
-        if (result)
-            (void)set_marker(marker, true);
-        return result;
-    });
+    const bool submitted =
+        worker_->submit(0, [path = path_, marker = marker_, magic = kind_.magic, section] {
+            Result<void> result = os::replace_file(path, data_file_content(magic, section), 0600);
+            if (result && !marker.empty())
+                (void)set_marker(marker, true);
+            return result;
+        });
     MUSTER_ASSERT(submitted);
 }
 

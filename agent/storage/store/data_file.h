@@ -1,5 +1,5 @@
-// DataFile stores this member's keys and values in the file `member-data`. The file has one line
-// with its format and a checksum, and then the encoded section. Released versions ignore it.
+// DataFile stores one opaque section in a file, such as `member-data` or `kv`. The file has one
+// line with its format and a checksum, and then the section.
 //
 // Writes run on a thread that exists only after the first one.
 //
@@ -21,7 +21,19 @@ public:
     using Post = std::function<void(std::function<void()>)>;
     using DoneFn = std::function<void(const Result<void>&)>;
 
-    DataFile(Post post, DoneFn on_done) : post_(std::move(post)), on_done_(std::move(on_done)) {}
+    struct Kind {
+        const char* name;
+        const char* magic;   // the start of the first line, before the format's number
+        const char* marker;  // shows that the file should exist; may be null
+        std::size_t max_size;
+        // Returns why an intact section must be set aside, or an empty string.
+        std::function<std::string(BytesView section)> check;
+        const char* after_loss;  // completes loss()
+    };
+    static Kind member_data();
+
+    DataFile(Post post, DoneFn on_done, Kind kind = member_data())
+        : post_(std::move(post)), on_done_(std::move(on_done)), kind_(std::move(kind)) {}
 
     // Returns the stored section, which is empty if there is none. A damaged file is set aside. One
     // that cannot be read or has a newer format is left alone, and all writes fail. With an empty
@@ -43,6 +55,7 @@ private:
 
     const Post post_;
     const DoneFn on_done_;
+    const Kind kind_;
     std::string path_;
     std::string marker_;
     std::string last_error_;

@@ -23,6 +23,7 @@ constexpr StoredFile stored_files[] = {
     {files::election, FileRole::Live},
     {files::annex, FileRole::Live},
     {files::member_data, FileRole::Plain},
+    {files::settings, FileRole::Plain},
     {files::losses, FileRole::Plain},
     {"hosts", FileRole::Plain},
     {marker_name(encrypted_marker), FileRole::Plain},

@@ -14,6 +14,7 @@ inline constexpr char journal[] = "journal.db";
 inline constexpr char election[] = "election.state";
 inline constexpr char annex[] = "election.annex";
 inline constexpr char member_data[] = "member-data";
+inline constexpr char settings[] = "kv";
 inline constexpr char losses[] = "data-loss";
 inline constexpr char lock[] = "lock";
 // The start of the names of the directories that `musterd restore` creates.

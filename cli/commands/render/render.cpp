@@ -8,6 +8,7 @@
 #include <optional>
 #include <utility>
 
+#include "agent/frontends/api/protocol/kv.h"
 #include "agent/frontends/api/protocol/leader.h"
 #include "cli/commands/data.h"
 #include "cli/commands/members.h"
@@ -90,11 +91,21 @@ Result<api::DataReply> read_used_data(InstanceFeed& feed, const TemplateUses& us
     return reply;
 }
 
+// An agent that is not ready returns an error, so that no key counts as absent.
+Result<api::KvListReply> read_used_settings(InstanceFeed& feed, const TemplateUses& uses) {
+    Result<api::KvListReply> reply =
+        uses.settings ? feed.call(commands::kv_list) : api::KvListReply();
+    if (!reply && reply.error().code == ErrorCode::UnknownCommand)
+        return Error{"the template uses shared settings, which need a newer musterd"};
+    return reply;
+}
+
 struct AgentState {
     api::ServicesReply services;
     api::DataReply keys;
     api::LeaderReply leader;
     api::MembersReply members;
+    api::KvListReply settings;
 };
 
 // If the view changes between the requests, it tries again a few times. A member could otherwise
@@ -106,8 +117,9 @@ Result<AgentState> read_state(InstanceFeed& feed, const TemplateUses& uses, bool
             read_used_services(feed, uses, std::exchange(max_wait, {}));
         Result<api::DataReply> keys =
             services ? read_used_data(feed, uses, waits_for_data) : services.error();
-        if (!keys)
-            return keys.error();
+        Result<api::KvListReply> settings = keys ? read_used_settings(feed, uses) : keys.error();
+        if (!settings)
+            return settings.error();
         // The leader is read first, so that the member list shows whether the agent was leaving.
         Result<api::LeaderReply> leader =
             uses.leader ? feed.call(commands::leader) : api::LeaderReply{};
@@ -116,7 +128,7 @@ Result<AgentState> read_state(InstanceFeed& feed, const TemplateUses& uses, bool
             return members.error();
         if (members->index == services->index || retries == 0) {
             return AgentState{*std::move(services), *std::move(keys), *std::move(leader),
-                              *std::move(members)};
+                              *std::move(members), *std::move(settings)};
         }
     }
 }
@@ -219,6 +231,8 @@ private:
         if (!view)
             return view;
         published_.add_to(*view);
+        for (const api::KvEntry& entry : state.settings.entries)
+            view->settings.emplace(entry.key, entry.value);
         if (!output_.watch && !view->lacks_data_of.empty()) {
             return Error{"the data of " + view->lacks_data_of +
                          " has not arrived (see `muster doctor`, or select other members)"};

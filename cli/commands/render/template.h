@@ -26,6 +26,7 @@ struct TemplateUses {
     bool descriptions = false;
     bool members = false;
     bool ip_tags = false;  // ipv4_tags or ipv6_tags
+    bool settings = false;
 };
 
 class Template {

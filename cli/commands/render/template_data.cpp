@@ -68,8 +68,7 @@ std::string percent_escaped(BytesView text, Escaping escaping) {
 
 // Returns a member's tags without those that muster sets.
 cluster::Tags visible_tags(BytesView member, cluster::Tags tags) {
-    if (data::find_tag(member, tags))
-        tags.erase(Bytes(data::tag_name));
+    data::erase_announcements(member, tags);
     std::erase_if(tags, [](const auto& tag) {
         return tag.first == cluster::muster_tag_name ||
                tag.first == cluster::service_counter_tag_name ||
@@ -93,6 +92,7 @@ public:
         for (const api::MemberInfo& member : view_.members)
             if (uses_.members)
                 members.push_back(of_member(member));
+        add_pairs(root, "kv", view_.settings);
         root["members"] = list_of(std::move(members));
 
         std::map<std::string, Items> lists{{"services", {}}};
@@ -227,6 +227,7 @@ std::uint64_t template_fingerprint(const ClusterView& view, const TemplateUses& 
         const auto values = view.data.find(member.name);
         add_map(values != view.data.end() ? values->second : format::TextMap());
     };
+    add_map(view.settings);
     add_member(view.self);
     add(view.leader ? "leader" : "no leader");
     if (view.leader)
@@ -251,6 +252,7 @@ TemplateData template_schema() {
                                      .meta = member.tags};
     ClusterView view{member, member, {member}, {instance}};
     view.data[member.name] = member.tags;
+    view.settings = member.tags;
     const TemplateUses all{
         .tags = {}, .services = {""}, .descriptions = true, .members = true, .ip_tags = true};
     return TemplateDataBuilder(view, all, Escaping::Percent, /*is_schema=*/true).build();

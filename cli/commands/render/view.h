@@ -21,7 +21,8 @@ struct ClusterView {
     // Published::add_to() sets the remaining fields.
     std::map<Bytes, format::TextMap> data = {};  // by member
     Bytes lacks_data_of = {};                    // like `lacks_instances_of`
-    bool lacks_any_data = false;  // also counts failed members, whose data a peer may have
+    bool lacks_any_data = false;    // also counts failed members, whose data a peer may have
+    format::TextMap settings = {};  // only if the template uses them
 };
 
 // Self and the leader are never filtered out.

@@ -60,6 +60,16 @@ struct FakeRemote final : RemoteBackend {
     std::vector<ForwardRequest> requests;
 };
 
+// An agent that has not joined yet.
+struct FakeKv final : KvBackend {
+    static Error not_ready() { return {"not ready yet", ErrorCode::NotJoined}; }
+    Result<KvGetReply> get(const KvGetRequest&) const override { return not_ready(); }
+    Result<KvListReply> list(const KvListRequest&) const override { return not_ready(); }
+    Result<KvStatusReply> status(const KvStatusRequest&) const override { return not_ready(); }
+    void put(const KvPutRequest&, Done done) override { done(not_ready()); }
+    void remove(const KvDeleteRequest&, Done done) override { done(not_ready()); }
+};
+
 class FakeBackend final : public MemberBackend,
                           public MessagingBackend,
                           public RingBackend,
@@ -122,6 +132,7 @@ public:
     FakeHosts fake_hosts;
     FakeRemote fake_remote;
     FakeBackup fake_backup;
+    FakeKv fake_kv;
 
     // The interfaces passed to the server.
     Backend interfaces{*this,
@@ -139,7 +150,8 @@ public:
                        fake_registrations,
                        fake_hosts,
                        fake_remote,
-                       fake_backup};
+                       fake_backup,
+                       fake_kv};
 
     // ---- inspected by the test ----
 

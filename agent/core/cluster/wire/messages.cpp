@@ -86,12 +86,17 @@ struct AsHolds : swim::AsMap<max_held, AsHoldTime> {
     static bool is_omitted(std::span<const HeldTime> holds) { return holds.empty(); }
 };
 
+struct AsOptionalText : swim::AsScalar {
+    static bool is_omitted(BytesView text) { return text.empty(); }
+};
+
 constexpr Field<PushPull> push_pull_fields[] = {
     field<&PushPull::event_ltime>("EventLTime"),
     {"Events", read_slots, write_slots},
     field<&PushPull::ltime>("LTime"),
     field<&PushPull::left_members>("LeftMembers", swim::AsList<max_status_times>{}),
     field<&PushPull::held>("MusterHeld", AsHolds{}),
+    field<&PushPull::sync_state>("MusterKv", AsOptionalText{}),
     field<&PushPull::query_ltime>("QueryLTime"),
     field<&PushPull::status_ltimes>("StatusLTimes", swim::AsMap<max_status_times>{}),
 };

@@ -77,6 +77,7 @@ struct PushPull {
     std::vector<HeldTime> held;  // omitted from the encoding if empty
     std::size_t slots = 0;       // size of the event buffer, including unused slots
     std::vector<Slot> events;    // the used slots, sorted by position
+    BytesView sync_state = {};   // opaque here; omitted from the encoding if empty
 };
 
 // Returns the member's status time in `state`, or 0 if it is not listed.

@@ -14,6 +14,7 @@
 #include "agent/frontends/api/backend/history.h"
 #include "agent/frontends/api/backend/hooks.h"
 #include "agent/frontends/api/backend/hosts.h"
+#include "agent/frontends/api/backend/kv.h"
 #include "agent/frontends/api/backend/leader.h"
 #include "agent/frontends/api/backend/locks.h"
 #include "agent/frontends/api/backend/members.h"
@@ -43,6 +44,7 @@ struct Backend {
     HostBackend& hosts;
     RemoteBackend& remote;
     BackupBackend& backups;
+    KvBackend& settings;
 };
 
 }  // namespace muster::api

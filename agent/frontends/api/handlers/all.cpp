@@ -19,6 +19,7 @@ Application make_application(Backend& backend) {
     add_host_handlers(router, backend);
     add_forward_handler(router, backend);
     add_backup_handler(router, backend);
+    add_kv_handlers(router, backend);
     add_status_handlers(router, backend);
     add_messaging_handlers(router, backend);
     add_ring_handlers(router, backend, queries);

@@ -17,6 +17,7 @@ void add_data_handlers(Router& router, Backend& backend);
 void add_host_handlers(Router& router, Backend& backend);
 void add_forward_handler(Router& router, Backend& backend);
 void add_backup_handler(Router& router, Backend& backend);
+void add_kv_handlers(Router& router, Backend& backend);
 void add_status_handlers(Router& router, Backend& backend);
 void add_messaging_handlers(Router& router, Backend& backend);
 void add_ring_handlers(Router& router, Backend& backend, BroadcastQueries& queries);

@@ -5,6 +5,7 @@ namespace muster::api {
 namespace {
 
 constexpr std::pair<std::string_view, RemoteAccess> forwardable_commands[] = {
+    {"kv-status", RemoteAccess::None},  // it shows no more than gossip does
     {"doctor", RemoteAccess::Read},
     {"drain-status", RemoteAccess::Read},
     {"services", RemoteAccess::Read},
@@ -16,8 +17,6 @@ constexpr std::pair<std::string_view, RemoteAccess> forwardable_commands[] = {
     {"leader-transfer", RemoteAccess::Change},
     {"voters-change", RemoteAccess::Change},
     {"voters-annex", RemoteAccess::Change}};
-
-constexpr std::size_t max_named_members = 1024;
 
 }  // namespace
 
@@ -37,7 +36,7 @@ Result<void> ForwardRequest::validate() const {
         return Error{"field Name: " + access.error().text};
     if (all == !members.empty())
         return Error{"give either Members or All"};
-    if (members.size() > max_named_members)
+    if (members.size() > max_forward_members)
         return Error{"field Members: expected at most 1024 names"};
     if (*access == RemoteAccess::Change && members.size() != 1)
         return Error{"a change goes to one member at a time"};

@@ -20,6 +20,7 @@ inline const char* to_string(RemoteAccess access) {
 // Returns the level that a forwarded command needs, or an error if it cannot be forwarded.
 Result<RemoteAccess> remote_access_for(std::string_view command);
 
+inline constexpr std::size_t max_forward_members = 1024;
 inline constexpr Duration default_forward_timeout = std::chrono::seconds(5);
 inline constexpr Duration max_forward_timeout = std::chrono::minutes(1);
 

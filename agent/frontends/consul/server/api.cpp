@@ -4,6 +4,8 @@
 
 #include <utility>
 
+#include "agent/frontends/consul/key_values.h"
+#include "agent/frontends/consul/server/kv_routes.h"
 #include "agent/frontends/consul/server/reads.h"
 #include "agent/frontends/consul/server/writes.h"
 #include "agent/frontends/registry/definition.h"
@@ -29,8 +31,8 @@ Request request_of(const http::Exchange& exchange) {
     return request;
 }
 
-Writes::Clients write_clients(const http::SiteContext& context) {
-    if (context.clients.size() < read_connections + write_connections)
+Writes::Clients write_clients(const http::SiteContext& context, const registry::Config& writes) {
+    if (!writes.enabled())
         return {};
     const auto client = [&context](std::size_t i) {
         return &*context.clients[read_connections + i];
@@ -43,12 +45,19 @@ public:
     Api(const http::SiteContext& context, const Config& config, const registry::Config& writes)
         : datacenter_(config.datacenter),
           reads_(context, config.datacenter),
-          writes_(writes, write_clients(context)) {}
+          writes_(writes, write_clients(context, writes)) {
+        if (config.kv != KvMode::Off)
+            settings_.emplace(context, config.kv, writes);
+    }
 
     void serve(const http::SharedExchange& exchange) override {
         const Request request = request_of(*exchange);
-        if (const std::optional<http::Response> refusal = refuse_unsupported(request, datacenter_))
+        if (const std::optional<http::Response> refusal =
+                refuse_unsupported(request, datacenter_, settings_.has_value())) {
             return exchange->respond(*refusal);
+        }
+        if (settings_ && request.path.starts_with(kv_path))
+            return settings_->serve(request, exchange);
         if (is_write_path(request.path)) {
             return writes_.serve(request, [exchange](const http::Response& response) {
                 exchange->respond(response);
@@ -60,7 +69,11 @@ public:
         reads_.serve(std::get<Query>(std::move(parsed)), exchange);
     }
 
-    void tick() override { reads_.tick(); }
+    void tick() override {
+        reads_.tick();
+        if (settings_)
+            settings_->tick();
+    }
 
     http::Response rejection(int status, std::string_view error) const override {
         return error_response(status, error);
@@ -70,6 +83,7 @@ private:
     std::string datacenter_;
     Reads reads_;
     Writes writes_;
+    std::optional<KvRoutes> settings_;
 };
 
 }  // namespace

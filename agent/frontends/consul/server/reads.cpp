@@ -108,11 +108,8 @@ void Reads::use_coordinates(std::shared_ptr<const api::CoordinatesReply> coordin
 }
 
 http::Response Reads::indexed_response(const Selection& selection, Body body) const {
-    http::Response response{
-        .body = std::move(body),
-        .headers = {{"X-Consul-Index", std::to_string(feed_.catalog().index(selection))},
-                    {"X-Consul-Knownleader", "true"},
-                    {"X-Consul-Lastcontact", "0"}}};
+    http::Response response{.body = std::move(body)};
+    add_index_headers(response, feed_.catalog().index(selection));
     if (selection.route == Route::KeyValue) {
         response.status = http::not_found;
         response.content_type = http::plain_text;

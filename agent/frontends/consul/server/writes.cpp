@@ -11,12 +11,6 @@ http::Response write_succeeded() {
     return http::make_response("", 200, http::plain_text);
 }
 
-http::Response write_failed(const Error& error) {
-    const bool is_transient =
-        error.code == ErrorCode::AgentSilent || error.code == ErrorCode::NoAgent;
-    return error_response(is_transient ? http::unavailable : http::bad_request, error.text);
-}
-
 // Some clients look for the first three words.
 http::Response unknown_id(const std::string& kind, BytesView id) {
     return error_response(http::not_found, "Unknown " + kind + " ID " + registry::excerpt(id) +

@@ -20,7 +20,8 @@ const values_hash = (/** @type {Object<string, string>} */ tags) =>
 
 // Returns the [key, value] pairs that the operator has set, and those that announce services.
 export function user_tags(tags) {
-    const internal = [reserved, service_counter, has_data_tag(tags) ? data_tag : null];
+    const internal = [reserved, service_counter, has_data_tag(tags) ? data_tag : null,
+                      tags?.[reserved] && /^1[A-Za-z0-9+/]{28}$/.test(tags["muster.kv"] ?? "") ? "muster.kv" : null];
     return Object.entries(tags ?? {}).filter(([key]) => !internal.includes(key));
 }
 

@@ -1,0 +1,168 @@
+#include "agent/controllers/kv_controller.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "agent/features/data/key.h"
+#include "agent/features/diagnostics/kv_findings.h"
+#include "agent/features/kv/driver/kv_driver.h"
+
+namespace muster {
+
+namespace {
+
+constexpr Duration kv_event_gap = std::chrono::milliseconds(250);
+constexpr std::size_t max_keys_in_event = 32;
+
+const KvDriver& settings_of(const NodeDriver& driver) {
+    return driver.node().feature<KvDriver>();
+}
+
+Error settings_not_ready() {
+    return {
+        "not ready yet: this agent has not received the cluster's settings (see `muster doctor`)",
+        ErrorCode::NotJoined};
+}
+
+std::vector<const kv::Record*> entries_with_prefix(const kv::Map& map, BytesView prefix) {
+    std::vector<const kv::Record*> found;
+    for (const auto& [hash, record] : map.records())
+        if (record.entry && record.entry->key.starts_with(prefix))
+            found.push_back(&record);
+    std::sort(found.begin(), found.end(),
+              [](const auto* a, const auto* b) { return a->entry->key < b->entry->key; });
+    return found;
+}
+
+}  // namespace
+
+// ---- events ----
+
+void KvController::start() {
+    first_version_ = settings_of(driver_).version();
+    if (settings_of(driver_).map().root() == 0)
+        return;
+    const history::Query query{
+        .since_ns = {}, .member = history::settings_subject, .limit = 1, .newest = true};
+    journal_.read(query, [this, stored = settings_of(driver_).map().content_hash()](
+                             const Result<history::Page>& page) {
+        if (page && !page->changes.empty() && page->changes.back().number_before == stored)
+            return;
+        for (const kv::Record* record : entries_with_prefix(settings_of(driver_).map(), {}))
+            changed_.insert(record->entry->key);
+        record_change();
+    });
+}
+
+void KvController::tick(TimePoint now) {
+    if (now >= next_deadline())
+        record_change();
+}
+
+void KvController::record_change() {
+    history::Change change;
+    change.kind = history::Kind::KvChanged;
+    change.subject = history::settings_subject;
+    change.health = driver_.node().health();
+    change.number_before = settings_of(driver_).map().content_hash();
+    for (const Bytes& key : std::exchange(changed_, {}))
+        if (change.others.size() < max_keys_in_event)
+            change.others.push_back(key);
+        else
+            ++change.number;
+    journal_.record(std::move(change));
+    journal_.flush(loop_.now());
+    next_event_ = loop_.now() + kv_event_gap;
+}
+
+// ---- requests ----
+
+Result<api::KvGetReply> KvController::get(const api::KvGetRequest& request) const {
+    if (auto result = data::check_key(request.key); !result)
+        return result.error();
+    if (!settings_of(driver_).is_ready())
+        return settings_not_ready();
+    const kv::Record* record = settings_of(driver_).map().find(request.key);
+    return record != nullptr && record->entry ? api::KvGetReply{record->entry->value}
+                                              : api::KvGetReply{};
+}
+
+Result<api::KvListReply> KvController::list(const api::KvListRequest& request) const {
+    constexpr std::uint64_t latest_shown_ms = 9'000'000'000'000;  // nanoseconds must not overflow
+    const KvDriver& settings = settings_of(driver_);
+    if (!settings.is_ready())
+        return settings_not_ready();
+    api::KvListReply reply{driver_.node().index(), settings.version()};
+    if (request.unless_version == reply.version)
+        return reply;
+    for (const kv::Record* record : entries_with_prefix(settings.map(), request.prefix)) {
+        const auto& [key, value, writer] = *record->entry;
+        const auto time_ms =
+            static_cast<std::int64_t>(std::min(record->stamp.time_ms, latest_shown_ms));
+        reply.entries.push_back(
+            {key, value, writer, time_ms * 1'000'000, std::max(record->index, first_version_)});
+    }
+    return reply;
+}
+
+Result<api::KvStatusReply> KvController::status(const api::KvStatusRequest& request) const {
+    const kv::Stamp stamp{request.stamp.time_ms, request.stamp.id};
+    const kv::Record* record = writer_.stored().find(request.key);
+    if (record == nullptr || record->stamp < stamp)
+        return api::KvStatusReply{api::KvState::Missing};
+    return api::KvStatusReply{record->stamp == stamp ? api::KvState::Stored
+                                                     : api::KvState::Superseded};
+}
+
+void KvController::put(const api::KvPutRequest& request, Done done) {
+    write({request.key}, request.value, std::move(done));
+}
+
+void KvController::remove(const api::KvDeleteRequest& request, Done done) {
+    std::vector<Bytes> keys;
+    if (!request.recurse)
+        return write({request.key}, std::nullopt, std::move(done));
+    for (const kv::Record* record : entries_with_prefix(settings_of(driver_).map(), request.key))
+        keys.push_back(record->entry->key);
+    write(std::move(keys), std::nullopt, std::move(done));
+}
+
+// A write before the first pull would be stored, and a restart would then serve that partial map.
+void KvController::write(std::vector<Bytes> keys, std::optional<Bytes> value, Done done) {
+    if (!settings_of(driver_).is_ready())
+        return done(settings_not_ready());
+    const auto on_stored = [this, done = std::move(done)](const Result<kv::Stamp>& stamp) {
+        if (!stamp)
+            return done(stamp.error());
+        api::KvWriteReply reply{{stamp->time_ms, stamp->id}};
+        if (!settings_of(driver_).can_announce()) {
+            reply.warning =
+                "this member cannot set the tag 'muster.kv', so the write may take minutes to "
+                "spread: remove some of its tags, or write on another member";
+        }
+        done(reply);
+    };
+    writer_.write({std::move(keys), std::move(value), on_stored});
+}
+
+// ---- status ----
+
+void KvController::add_stats(api::Stats& stats) const {
+    if (const kv::Map& map = settings_of(driver_).map(); map.root() != 0) {
+        stats["kv"] = {{"keys", std::to_string(map.key_count())},
+                       {"bytes", std::to_string(map.size())},
+                       {"root", hex16(map.root())}};
+    }
+}
+
+void KvController::add_findings(diagnostics::Report& report) const {
+    const KvDriver& settings = settings_of(driver_);
+    const TimePoint since = settings.puller().waiting_since();
+    diagnose(diagnostics::KvFacts{.behind_for = since == never ? Duration() : loop_.now() - since,
+                                  .pull_error = settings.puller().last_error(),
+                                  .store_error = writer_.last_error(),
+                                  .is_full = settings.map().is_full()},
+             report);
+}
+
+}  // namespace muster

@@ -1,0 +1,47 @@
+// KvController serves the shared settings, and records their changes in the history.
+#pragma once
+
+#include <set>
+
+#include "agent/controllers/status_source.h"
+#include "agent/frontends/api/backend/kv.h"
+#include "agent/runtime/kv_writer.h"
+#include "agent/storage/journal/journal.h"
+
+namespace muster {
+
+class KvController final : public api::KvBackend, public StatusSource {
+public:
+    KvController(const EventLoop& loop, const NodeDriver& driver, KvWriter& writer,
+                 journal::Journal& journal)
+        : loop_(loop), driver_(driver), writer_(writer), journal_(journal) {}
+
+    // Records a change if the previous run stored settings that the history lacks.
+    void start();
+    void on_changed(const std::vector<Bytes>& keys) { changed_.insert(keys.begin(), keys.end()); }
+    void tick(TimePoint now);
+    TimePoint next_deadline() const { return changed_.empty() ? never : next_event_; }
+
+    Result<api::KvGetReply> get(const api::KvGetRequest& request) const override;
+    Result<api::KvListReply> list(const api::KvListRequest& request) const override;
+    Result<api::KvStatusReply> status(const api::KvStatusRequest& request) const override;
+    void put(const api::KvPutRequest& request, Done done) override;
+    void remove(const api::KvDeleteRequest& request, Done done) override;
+
+    void add_stats(api::Stats& stats) const override;
+    void add_findings(diagnostics::Report& report) const override;
+
+private:
+    void write(std::vector<Bytes> keys, std::optional<Bytes> value, Done done);
+    void record_change();
+
+    const EventLoop& loop_;
+    const NodeDriver& driver_;
+    KvWriter& writer_;
+    journal::Journal& journal_;
+    std::set<Bytes> changed_;  // since the last event
+    TimePoint next_event_{};
+    std::uint64_t first_version_ = 0;
+};
+
+}  // namespace muster

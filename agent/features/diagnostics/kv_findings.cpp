@@ -1,0 +1,23 @@
+#include "agent/features/diagnostics/kv_findings.h"
+
+namespace muster::diagnostics {
+
+void diagnose(const KvFacts& facts, Report& out) {
+    if (facts.behind_for >= std::chrono::seconds(10)) {
+        out.add({"this agent cannot fetch the shared settings",
+                 "it has tried for " + rounded(facts.behind_for) + "; " + facts.pull_error,
+                 "check that this host reaches the gossip port of the other members over TCP, and "
+                 "that a member with the settings is running"});
+    }
+    if (!facts.store_error.empty()) {
+        out.add({"this agent cannot store the shared settings", facts.store_error,
+                 "check the disk of the data directory; until then, write on another member"});
+    }
+    if (facts.is_full) {
+        out.add({"this agent lacks some of the shared settings",
+                 "they have grown to 4 MiB, probably during a partition",
+                 "remove keys with muster kv remove"});
+    }
+}
+
+}  // namespace muster::diagnostics

@@ -1,0 +1,19 @@
+// The rules of `muster doctor` that concern the shared settings. Pure.
+#pragma once
+
+#include <string>
+
+#include "agent/features/diagnostics/report.h"
+
+namespace muster::diagnostics {
+
+struct KvFacts {
+    Duration behind_for{};  // since a member showed settings that this agent has not pulled
+    std::string pull_error = {};
+    std::string store_error = {};
+    bool is_full = false;
+};
+
+void diagnose(const KvFacts& facts, Report& out);
+
+}  // namespace muster::diagnostics

@@ -1,0 +1,189 @@
+#include "agent/features/kv/driver/kv_driver.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "agent/core/node/join_coordinator.h"
+#include "agent/core/node/local_metadata.h"
+#include "agent/features/data/fetcher.h"
+#include "agent/features/data/tag.h"
+#include "agent/features/kv/messages.h"
+
+namespace muster {
+
+namespace {
+
+constexpr Duration settings_announcement_gap = std::chrono::seconds(1);
+// A write can exceed every stamp that is accepted.
+constexpr auto max_stamp_lead = std::chrono::years(100);
+
+std::uint64_t latest_accepted_time(Duration wall) {
+    const auto limit = std::chrono::floor<std::chrono::milliseconds>(wall) + max_stamp_lead;
+    return static_cast<std::uint64_t>(limit.count());
+}
+
+}  // namespace
+
+KvDriver::KvDriver(const Core& core, BytesView saved, Random random)
+    : core_(core),
+      puller_(random),
+      timeout_(data::min_fetch_timeout),
+      version_(core.cluster.members().index()) {
+    if (std::optional<kv::Stored> stored =
+            saved.empty() ? std::nullopt : kv::decode_stored(saved)) {
+        map_ = std::move(stored->map);
+        is_ready_ = true;
+    }
+}
+
+void KvDriver::commit(TimePoint /*now*/, const std::vector<kv::Record>& records, Effects& effects) {
+    merge(records, effects);
+    has_unannounced_write_ = true;
+}
+
+void KvDriver::merge(const std::vector<kv::Record>& records, Effects& effects) {
+    const std::size_t changes_before = effects.kv_changes.size();
+    for (kv::Record record : records) {
+        record.index = core_.cluster.members().index() + 1;
+        effects.has_new_kv_records =
+            map_.merge(std::move(record), effects.kv_changes) || effects.has_new_kv_records;
+    }
+    if (effects.kv_changes.size() > changes_before) {
+        core_.cluster.raise_index();
+        version_ = core_.cluster.members().index();
+    }
+}
+
+// ---- announcing ----
+
+bool KvDriver::update_tags(TimePoint now) {
+    if (!has_unannounced_write_ || now < next_announcement_)
+        return false;
+    has_unannounced_write_ = false;
+    announced_root_ = map_.root();
+    next_announcement_ = now + settings_announcement_gap;
+    return true;
+}
+
+void KvDriver::add_tags(cluster::Tags& tags, const Fits& fits) const {
+    if (announced_root_ == 0)
+        return;
+    const auto [tag, is_new] = tags.emplace(
+        data::settings_tag_name, data::encode_tag(core_.name, {.values = announced_root_}));
+    if (is_new && !fits(tags))
+        tags.erase(tag);
+}
+
+bool KvDriver::can_announce() const {
+    cluster::Tags tags = cluster::decode_tags(core_.swim.self().meta);
+    const bool is_users = core_.metadata.tags().contains(data::settings_tag_name);
+    tags[Bytes(data::settings_tag_name)] = Bytes(data::tag_base_size, '0');
+    return !is_users && cluster::encode_tags(tags).has_value();
+}
+
+// A node that is not ready passes the root on, so that its own joiners wait too.
+Bytes KvDriver::sync_state() const {
+    const std::uint64_t root = is_ready_ ? map_.root() : awaited_root_;
+    return root == 0 ? Bytes() : kv::encode_root({core_.name, root});
+}
+
+// ---- pulling ----
+
+void KvDriver::observe(TimePoint now, const Bytes& member, std::uint64_t root) {
+    awaited_root_ = root;
+    const swim::Member* peer = core_.swim.table().find(member);
+    if (peer != nullptr && peer->is_live())
+        puller_.observe(now, member, root, core_.swim.table().live());
+}
+
+void KvDriver::receive_sync_state(TimePoint now, BytesView state) {
+    if (const auto shown = kv::decode_root(state); shown && shown->member != core_.name)
+        observe(now, shown->member, shown->root);
+}
+
+void KvDriver::update_member(TimePoint now, const Bytes& name) {
+    const swim::Member* peer = core_.swim.table().find(name);
+    if (peer == nullptr || !peer->is_live()) {
+        tagged_roots_.erase(name);
+        return puller_.lose(name);
+    }
+    const auto tag = data::find_tag_in_meta(name, peer->meta, data::settings_tag_name);
+    if (tag && tag->values != 0 && std::exchange(tagged_roots_[name], tag->values) != tag->values)
+        observe(now, name, tag->values);
+}
+
+void KvDriver::send(TimePoint now, kv::Pull pull, Effects& effects) {
+    const swim::Member* peer = core_.swim.table().find(pull.peer);
+    if (peer == nullptr) {
+        puller_.lose(pull.peer);
+        return puller_.finish(now, pull, "it is no longer a member");
+    }
+    swim::StreamOpen& open = effects.wire.opens.emplace_back();
+    open.id = core_.swim.next_stream();
+    open.to = peer->endpoint;
+    open.deadline = now + timeout_;
+    open.kind = swim::MessageType::User;
+    swim::encode_stream_user(kv::encode_pull(map_.bucket_hashes()), open.bytes);
+    streams_.emplace(open.id, std::move(pull));
+}
+
+// An empty reply closes the stream, so the peer asks another member.
+Bytes KvDriver::serve(BytesView payload) {
+    const std::optional<kv::BucketHashes> theirs = kv::decode_pull(payload);
+    if (!theirs)
+        core_.swim.count_rejected(swim::RejectReason::Body);
+    Bytes reply;
+    if (theirs && is_ready_)
+        swim::encode_stream_user(kv::encode_response(map_, *theirs), reply);
+    return reply;
+}
+
+bool KvDriver::receive_stream(TimePoint now, swim::StreamId id, const swim::StreamMessage& message,
+                              Effects& effects) {
+    const auto* user = std::get_if<swim::User>(&message);
+    const BytesView payload = user != nullptr ? user->payload : BytesView();
+    if (id.inbound && payload.starts_with(kv::message_type)) {
+        effects.wire.replies.push_back({id, serve(payload), swim::MessageType::User});
+        return true;
+    }
+    if (!streams_.contains(id))
+        return false;
+    std::optional<std::vector<kv::Record>> records = kv::decode_response(payload);
+    if (!records)
+        return stream_failed(now, id, "its response is not valid");
+    const std::uint64_t limit = latest_accepted_time(core_.metadata.wall(now));
+    std::erase_if(*records, [limit](const kv::Record& each) { return each.stamp.time_ms > limit; });
+    merge(*records, effects);
+    if (!std::exchange(is_ready_, true))
+        core_.cluster.raise_index();
+    timeout_ = data::min_fetch_timeout;
+    puller_.finish(now, streams_.extract(id).mapped(), {});
+    return true;
+}
+
+// A large map on a slow link needs more time.
+bool KvDriver::stream_failed(TimePoint now, swim::StreamId id, const std::string& error) {
+    const auto stream = streams_.extract(id);
+    if (!stream)
+        return false;
+    timeout_ = std::min(2 * timeout_, data::max_fetch_timeout);
+    puller_.finish(now, stream.mapped(), error);
+    return true;
+}
+
+void KvDriver::poll(TimePoint now, const std::vector<Bytes>& touched, Effects& effects) {
+    for (const Bytes& name : touched)
+        if (name != core_.name)
+            update_member(now, name);
+    if (!is_ready_ && awaited_root_ == 0 && core_.joins.has_found_cluster())
+        is_ready_ = true;
+    while (now >= puller_.next_deadline())
+        if (std::optional<kv::Pull> pull = puller_.next(now, map_.root()))
+            send(now, *std::move(pull), effects);
+}
+
+TimePoint KvDriver::next_deadline() const {
+    return std::min(puller_.next_deadline(), has_unannounced_write_ ? next_announcement_ : never);
+}
+
+}  // namespace muster

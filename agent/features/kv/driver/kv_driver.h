@@ -1,0 +1,62 @@
+// KvDriver holds the shared settings, announces this member's writes and pulls those of others. The
+// node's owner stores the map. Pure.
+#pragma once
+
+#include <map>
+
+#include "agent/core/node/feature.h"
+#include "agent/features/kv/map.h"
+#include "agent/features/kv/puller.h"
+
+namespace muster {
+
+class KvDriver final : public Feature {
+public:
+    // `saved` is empty, or a result of kv::encode_stored().
+    KvDriver(const Core& core, BytesView saved, Random random);
+
+    // Applies and announces local writes. REQUIRES: they are stored.
+    void commit(TimePoint now, const std::vector<kv::Record>& records, Effects& effects);
+
+    const kv::Map& map() const { return map_; }
+    // Returns false while an absent key might only be one that has not arrived.
+    bool is_ready() const { return is_ready_; }
+    // Returns the view's index at the last change of a value, or at the start.
+    std::uint64_t version() const { return version_; }
+    const kv::Puller& puller() const { return puller_; }
+    // Returns true if the member's tags have room for an announcement.
+    bool can_announce() const;
+
+    bool receive_stream(TimePoint now, swim::StreamId id, const swim::StreamMessage& message,
+                        Effects& effects) override;
+    bool stream_failed(TimePoint now, swim::StreamId id, const std::string& error) override;
+    Bytes sync_state() const override;
+    void receive_sync_state(TimePoint now, BytesView state) override;
+    bool update_tags(TimePoint now) override;
+    void on_leaving() override { next_announcement_ = TimePoint::min(); }
+    void add_tags(cluster::Tags& tags, const Fits& fits) const override;
+    void poll(TimePoint now, const std::vector<Bytes>& touched, Effects& effects) override;
+    TimePoint next_deadline() const override;
+
+private:
+    Bytes serve(BytesView payload);
+    void merge(const std::vector<kv::Record>& records, Effects& effects);
+    void observe(TimePoint now, const Bytes& member, std::uint64_t root);
+    void update_member(TimePoint now, const Bytes& name);
+    void send(TimePoint now, kv::Pull pull, Effects& effects);
+
+    const Core core_;
+    kv::Map map_;
+    kv::Puller puller_;
+    std::map<swim::StreamId, kv::Pull> streams_;
+    std::map<Bytes, std::uint64_t> tagged_roots_;  // of the live members that have the tag
+    Duration timeout_;
+    bool is_ready_ = false;
+    std::uint64_t awaited_root_ = 0;  // the last that a peer has shown before the first pull
+    std::uint64_t version_ = 0;
+    std::uint64_t announced_root_ = 0;
+    bool has_unannounced_write_ = false;
+    TimePoint next_announcement_ = TimePoint::min();
+};
+
+}  // namespace muster

@@ -1,0 +1,147 @@
+#include "agent/features/kv/messages.h"
+
+#include <limits>
+
+#include "agent/features/data/key.h"
+#include "swim/wire/message.h"
+#include "swim/wire/msgpack.h"
+
+namespace muster::kv {
+
+namespace {
+
+constexpr std::uint64_t any_number = std::numeric_limits<std::uint64_t>::max();
+constexpr std::uint64_t latest_time = std::uint64_t{1} << 62U;  // so that adding 1 is safe
+
+// Tombstones come first, because they make room for the entries.
+void write_records(const Map& map, const BucketHashes* theirs, Bytes& out) {
+    std::vector<const Record*> records;
+    for (const bool is_entry : {false, true}) {
+        for (const auto& [hash, record] : map.records()) {
+            const std::size_t bucket = bucket_of(hash);
+            if (is_entry == (record.entry != nullptr) &&
+                (theirs == nullptr || theirs->at(bucket) != map.bucket_hashes().at(bucket))) {
+                records.push_back(&record);
+            }
+        }
+    }
+    swim::write_array(records.size(), out);
+    for (const Record* record : records) {
+        swim::write_uint(record->stamp.time_ms, out);
+        swim::write_uint(record->stamp.id, out);
+        swim::write_string(record->entry ? BytesView(record->entry->key) : BytesView(), out);
+        if (record->entry) {
+            swim::write_string(record->entry->value, out);
+            swim::write_string(record->entry->writer, out);
+        } else {
+            swim::write_uint(record->hash[0], out);
+            swim::write_uint(record->hash[1], out);
+        }
+    }
+}
+
+std::optional<std::vector<Record>> read_records(swim::MsgpackReader& in) {
+    constexpr std::size_t max_records = max_merged_size / 64 + max_tombstones;
+    std::vector<Record> records;
+    std::size_t count = 0;
+    in.read_array(count);
+    while (records.size() < count && count <= max_records && !in.failed()) {
+        Record& record = records.emplace_back();
+        BytesView key;
+        BytesView value;
+        BytesView writer;
+        in.read_uint(record.stamp.time_ms, latest_time);
+        in.read_uint(record.stamp.id, any_number);
+        in.read_string(key);
+        if (key.empty()) {
+            in.read_uint(record.hash[0], any_number);
+            in.read_uint(record.hash[1], any_number);
+            continue;
+        }
+        in.read_string(value);
+        in.read_string(writer);
+        if (!data::check_key(key) || value.size() > max_value_size ||
+            writer.size() > swim::max_name) {
+            return std::nullopt;
+        }
+        record.hash = hash_key(key);
+        record.entry =
+            std::make_shared<const Entry>(Entry{Bytes(key), Bytes(value), Bytes(writer)});
+    }
+    return in.failed() || records.size() < count ? std::nullopt : std::optional(std::move(records));
+}
+
+}  // namespace
+
+Bytes encode_pull(const BucketHashes& hashes) {
+    Bytes out(1, message_type);
+    for (const std::uint64_t hash : hashes)
+        swim::write_uint(hash, out);
+    return out;
+}
+
+std::optional<BucketHashes> decode_pull(BytesView payload) {
+    if (!payload.starts_with(message_type))
+        return std::nullopt;
+    swim::Scratch scratch;
+    swim::MsgpackReader in(payload.substr(1), scratch);
+    BucketHashes hashes{};
+    for (std::uint64_t& hash : hashes)
+        in.read_uint(hash, any_number);
+    return in.failed() ? std::nullopt : std::optional(hashes);
+}
+
+Bytes encode_response(const Map& map, const BucketHashes& theirs) {
+    Bytes out(1, message_type);
+    write_records(map, &theirs, out);
+    return out;
+}
+
+std::optional<std::vector<Record>> decode_response(BytesView payload) {
+    if (!payload.starts_with(message_type) || payload.size() > max_encoded_size)
+        return std::nullopt;
+    swim::Scratch scratch;
+    swim::MsgpackReader in(payload.substr(1), scratch);
+    return read_records(in);
+}
+
+Bytes encode_root(const ShownRoot& shown) {
+    Bytes out;
+    swim::write_string(shown.member, out);
+    swim::write_uint(shown.root, out);
+    return out;
+}
+
+std::optional<ShownRoot> decode_root(BytesView bytes) {
+    swim::Scratch scratch;
+    swim::MsgpackReader in(bytes, scratch);
+    BytesView member;
+    std::uint64_t root = 0;
+    if (!in.read_string(member) || !in.read_uint(root, any_number) || root == 0)
+        return std::nullopt;
+    return ShownRoot{Bytes(member), root};
+}
+
+Bytes encode_stored(BytesView label, const Map& map) {
+    Bytes out;
+    swim::write_string(label, out);
+    write_records(map, nullptr, out);
+    return out;
+}
+
+std::optional<Stored> decode_stored(BytesView bytes) {
+    swim::Scratch scratch;
+    swim::MsgpackReader in(bytes, scratch);
+    BytesView label;
+    in.read_string(label);
+    std::optional<std::vector<Record>> records = read_records(in);
+    if (!records)
+        return std::nullopt;
+    Stored stored{Bytes(label), {}};
+    std::vector<Bytes> changed;
+    for (Record& record : *records)
+        stored.map.merge(std::move(record), changed);
+    return stored;
+}
+
+}  // namespace muster::kv

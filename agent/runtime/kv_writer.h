@@ -1,0 +1,67 @@
+// KvWriter stores the shared settings. The node gets a local write only once it is stored, and the
+// writes that arrive during one store share the next. Received records are stored once a second.
+//
+// Thread safety: call all methods on the event loop's thread.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "agent/features/kv/map.h"
+#include "agent/runtime/node_driver.h"
+#include "agent/storage/store/data_file.h"
+
+namespace muster {
+
+class KvWriter {
+public:
+    struct Edit {
+        std::vector<Bytes> keys;
+        std::optional<Bytes> value;                          // nullopt deletes the keys
+        std::function<void(const Result<kv::Stamp>&)> done;  // gets the stamp of the last key
+    };
+
+    KvWriter(EventLoop& loop, NodeDriver& driver, const Bytes& label);
+
+    // See store::DataFile.
+    Bytes open(const std::string& directory);
+    const std::string& loss() const { return file_.loss(); }
+    // Returns why the map cannot be stored, or an empty string.
+    std::string last_error() const;
+    // Returns the map as it is on the disk.
+    const kv::Map& stored() const { return stored_; }
+
+    // `edit.done` may run during this call.
+    void write(Edit edit);
+    // The node has received records.
+    void mark_dirty() { is_dirty_ = true; }
+
+    void tick(TimePoint now);
+    TimePoint next_deadline() const;
+
+private:
+    struct Batch {
+        kv::Map map;
+        TimePoint deadline;  // `never` once it has stalled
+        std::vector<kv::Record> records = {};
+        std::vector<std::pair<Edit, kv::Stamp>> edits = {};
+    };
+
+    Result<kv::Stamp> apply(const Edit& edit, Batch& batch) const;
+    void start(TimePoint now);
+    void on_written(const Result<void>& result);
+
+    EventLoop& loop_;
+    NodeDriver& driver_;
+    const Bytes label_;
+    std::vector<Edit> queue_;
+    std::optional<Batch> active_;
+    kv::Map stored_;
+    bool is_dirty_ = false;
+    TimePoint next_store_{};  // for received records
+    store::DataFile file_;
+};
+
+}  // namespace muster

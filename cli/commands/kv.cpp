@@ -1,0 +1,212 @@
+#include "cli/commands/kv.h"
+
+#include <algorithm>
+#include <thread>
+
+#include "agent/core/cluster/tags/muster_tag.h"
+#include "agent/frontends/api/protocol/kv.h"
+#include "agent/platform/format/timestamp.h"
+#include "cli/commands/data.h"
+#include "cli/member_option.h"
+#include "cli/table.h"
+
+namespace muster::cli {
+
+namespace {
+
+constexpr auto settings_ready_wait = std::chrono::seconds(5);
+constexpr auto settings_poll_interval = std::chrono::milliseconds(50);
+
+// Gives an agent that has just started a moment to fetch the settings.
+template <class Request, class Reply>
+Result<Reply> request_settings(const Context& context, const api::Command<Request, Reply>& command,
+                               const std::type_identity_t<Request>& request) {
+    const Clock::time_point deadline = Clock::now() + settings_ready_wait;
+    Result<Reply> reply = context.request(command, request);
+    while (!reply && reply.error().code == ErrorCode::NotJoined && Clock::now() < deadline) {
+        std::this_thread::sleep_for(settings_poll_interval);
+        reply = context.request(command, request);
+    }
+    if (!reply && reply.error().code == ErrorCode::UnknownCommand)
+        return Error{"shared settings need a newer musterd"};
+    return reply;
+}
+
+struct Spread {
+    std::vector<Bytes> missing = {};  // the live members that have not stored the write
+    bool is_superseded = false;
+};
+
+// A member that fails meanwhile is no longer waited for.
+Result<Spread> wait_for_spread(const Context& context, const api::KvStatusRequest& write,
+                               Clock::time_point deadline) {
+    Spread spread;
+    std::vector<Bytes> confirmed;
+    for (Duration pause = settings_poll_interval;;
+         pause = std::min<Duration>(2 * pause, std::chrono::seconds(1))) {
+        const Result<api::MembersReply> list = context.request(commands::members);
+        if (!list)
+            return list.error();
+        spread.missing.clear();
+        for (const api::MemberInfo* member : api::by_name(list->members)) {
+            if (member->status == api::MemberStatus::Alive &&
+                cluster::has_muster_tag(member->tags) && !is_in(member->name, confirmed)) {
+                spread.missing.push_back(member->name);
+            }
+        }
+        if (spread.missing.empty() || Clock::now() >= deadline)
+            return spread;
+        std::this_thread::sleep_for(pause);
+        spread.missing.resize(std::min(spread.missing.size(), api::max_forward_members));
+        const auto all =
+            forward(context, api::ForwardRequest::of(spread.missing, commands::kv_status, write,
+                                                     std::chrono::seconds(1)));
+        if (!all)
+            return all.error();
+        for (const api::ForwardedReply& answer : all->replies) {
+            const Result<api::KvStatusReply> reply = answer.as<api::KvStatusReply>();
+            if (reply && reply->state != api::KvState::Missing)
+                confirmed.push_back(answer.member);
+            spread.is_superseded |= reply && reply->state == api::KvState::Superseded;
+        }
+    }
+}
+
+struct WriteSetting final : Command {
+    bool is_put;
+    api::KvPutRequest request;
+    bool wait = false;
+    Duration timeout = std::chrono::seconds(15);
+
+    explicit WriteSetting(bool puts) : is_put(puts) {}
+
+    void declare(FlagSet& flags) override {
+        flags.argument("KEY", request.key, "the key").required().not_empty();
+        if (is_put)
+            flags.argument("VALUE", request.value, "the value, or - for standard input").required();
+        flags.toggle("--wait", wait, "wait until every live musterd has stored the change");
+        flags.option("--timeout", "DURATION", timeout, "limit --wait (default: 15s)")
+            .needs("--wait");
+    }
+
+    ExitStatus run(const Context& context) override {
+        if (auto result = read_value_argument(context, request.value); !result)
+            return context.fail(result.error());
+        const auto reply = is_put ? request_settings(context, commands::kv_put, request)
+                                  : request_settings(context, commands::kv_delete, {request.key});
+        if (!reply)
+            return context.fail(reply.error());
+        if (!reply->warning.empty())
+            context.warn("warning: " + reply->warning);
+        const Duration limit = std::min<Duration>(timeout, std::chrono::hours(24));
+        const Result<Spread> spread =
+            wait ? wait_for_spread(context, {request.key, reply->stamp}, Clock::now() + limit)
+                 : Spread();
+        if (!spread)
+            return context.fail("the change is stored on this host, but " + spread.error().text);
+        return report(context, *spread);
+    }
+
+    static ExitStatus report(const Context& context, const Spread& spread) {
+        if (spread.is_superseded)
+            context.warn("another write to this key has won");
+        if (!spread.missing.empty()) {
+            context.warn("the change is still spreading, and is not confirmed by " +
+                         name_list(spread.missing) + " (an older musterd never confirms it)");
+        }
+        const auto write = [&](format::JsonEncoder& json) {
+            json.text_list_field("missing", spread.missing);
+            json.boolean_field("superseded", spread.is_superseded);
+        };
+        return context.print(context.json() ? api::json_object(write) : "",
+                             spread.missing.empty() && !spread.is_superseded
+                                 ? ExitStatus::Done
+                                 : ExitStatus::NotReached);
+    }
+};
+
+struct GetSetting final : Command {
+    Bytes key;
+    std::optional<Bytes> fallback;
+
+    void declare(FlagSet& flags) override {
+        flags.argument("KEY", key, "the key").required().not_empty();
+        flags.option("--default", "VALUE", fallback, "print this if the key is not set");
+    }
+
+    ExitStatus run(const Context& context) override {
+        const Result<api::KvGetReply> reply = request_settings(context, commands::kv_get, {key});
+        if (!reply)
+            return context.fail(reply.error());
+        const std::optional<Bytes>& value = reply->value ? reply->value : fallback;
+        if (context.json()) {
+            const auto write = [&](format::Encoder& json) {
+                api::json_field(json, "key", key);
+                api::json_field(json, "value", value);
+            };
+            return context.print(api::json_object(write),
+                                 value ? ExitStatus::Done : ExitStatus::No);
+        }
+        if (value) {
+            return context.print(context.terminal().is_interactive() ? data_for_terminal(*value)
+                                                                     : *value);
+        }
+        context.warn("there is no setting '" + key + "' (see `muster kv list`)");
+        return ExitStatus::No;
+    }
+};
+
+struct ListSettings final : Command {
+    api::KvListRequest request;
+
+    void declare(FlagSet& flags) override {
+        flags.option("--prefix", "PREFIX", request.prefix, "only keys that start with this text");
+    }
+
+    ExitStatus run(const Context& context) override {
+        return context.show(request_settings(context, commands::kv_list, request), to_text);
+    }
+
+    static std::string to_text(const api::KvListReply& reply) {
+        std::vector<Row> rows{{"KEY", "WRITER", "WRITTEN", "BYTES", "VALUE"}};
+        for (const api::KvEntry& entry : reply.entries) {
+            rows.push_back({format::printable(entry.key), format::printable(entry.writer),
+                            format::to_rfc3339(entry.time_ns), std::to_string(entry.value.size()),
+                            data_preview(entry.value)});
+        }
+        return render_table(rows);
+    }
+};
+
+}  // namespace
+
+void add_kv_commands(CommandTable& table) {
+    constexpr Topic topic = Topic::Members;
+    table.add<WithDefaults<ListSettings>>(
+        {"kv", topic, "Read and write settings that the whole cluster shares",
+         "kv put release v42 --wait\nkv get release",
+         "Every musterd has a copy, and any of them can write, also during a partition. Of two "
+         "concurrent writes to one key, one is lost. This is not a database, and not a place for "
+         "secrets. An agent that has not received the settings within 5s fails the command."});
+    table.add<WriteSetting, true>(
+        {"kv put", topic, "Set a key", "kv put release v42 --wait\nkv put blocklist -",
+         "Returns once the value is stored on this host. With --wait, it exits with code 3 if a "
+         "member has not confirmed it in time, or if another write has won. The write is never "
+         "undone. The limits are 1,024 keys, 64 KiB for a value and 512 KiB in total.\n\n"
+         R"(JSON: {"missing":[], "superseded":false})"});
+    table.add<GetSetting>({"kv get", topic, "Print a key's value",
+                           "kv get release\nkv get maintenance --default off",
+                           "Prints the exact bytes, except on a terminal. Exits with code 4 if the "
+                           "key is not set and there is no --default.\n\n"
+                           R"(JSON: {"key":"release", "value":"v42"})"});
+    table.add<ListSettings>({"kv list", topic, "List the keys", "kv list\nkv list --prefix app/",
+                             "The table shortens the values.\n\n"
+                             R"(JSON: {"index":7, "entries":[{"key":"release", "value":"v42", )"
+                             R"("writer":"n1", "time":"..."}]})"});
+    table.add<WriteSetting, false>({"kv remove", topic, "Remove a key", "kv remove release --wait",
+                                    "Succeeds even if the key is not set. It otherwise works like "
+                                    "`muster kv put`. The spelling delete works too."});
+    table.add_alias("delete");
+}
+
+}  // namespace muster::cli
