@@ -7,6 +7,7 @@
 #include "tests/sim/guarantees.h"
 #include "tests/sim/leaders.h"
 #include "tests/sim/recovery_checker.h"
+#include "tests/sim/settings.h"
 #include "tests/sim/storm.h"
 
 namespace muster::sim {
@@ -41,8 +42,11 @@ StormReport run_storm(std::uint64_t seed, std::string* text) {
     StormReport report;
     report.seed = seed;
     DataWriter writer(world);
+    Settings settings(world);
+    settings.write_in_background();
     storm.run();
     writer.stop();
+    settings.stop();
     report.broken = invariants.broken();
     if (report.broken.empty()) {
         storm.stop_faults();
@@ -50,7 +54,13 @@ StormReport run_storm(std::uint64_t seed, std::string* text) {
         recovery_checker.check_agreement();
         leaders.judge();
         recovery_checker.check_liveness();
+        const bool has_settings =
+            world.run_until([&] { return settings.agree(); }, std::chrono::minutes(5));
         report.broken = invariants.broken();
+        if (!has_settings)
+            report.broken.emplace_back("the hosts do not agree on the shared settings");
+        if (settings.has_gone_back())
+            report.broken.emplace_back("a stored setting went back");
         report.broken.insert(report.broken.end(), recovery_checker.broken().begin(),
                              recovery_checker.broken().end());
     }

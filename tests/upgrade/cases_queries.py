@@ -84,3 +84,15 @@ def older_agents_and_serf_are_reported_as_unable_to_answer(run, previous):
     check_equal(old.cli("drain", "on", f"--member={new.name}", by=TODAY).returncode, 1, "a drain through the release")
     for agent in new, old:
         check_equal(agent.cli("drain", "status").returncode, 4, f"the drain status of {agent}")
+
+
+@case_for_each_release((FIRST, SECOND, THIRD), budget=90)
+def settings_spread_in_a_cluster_with_a_release_and_serf(run, previous):
+    new, old, serf = mixed_cluster(run, previous)
+    done = new.cli("kv", "put", "key", "value", "--wait", "--timeout=2s")
+    check(done.returncode == 3 and old.name in done.stderr and serf.name not in done.stderr, done.stderr)
+    old.terminate()
+    use(old, TODAY)
+    old.start(serf)
+    wait_until(lambda: old.cli("kv", "get", "key").stdout == "value", 30, "the value after the upgrade")
+    check_equal({member[2] for member in serf.table().values()}, {"alive"}, "the members at Serf")

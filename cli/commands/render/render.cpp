@@ -301,9 +301,10 @@ void add_render_command(CommandTable& table) {
          "is_leader, tags.KEY and the list tags, with key and value. A member's data, and an "
          "instance's meta and instance_tags, work like tags. So do ipv4_tags and ipv6_tags, which "
          "have only the tags whose value is one IP address. Every entry of a list has "
-         "first and last. Any other field is an error.\n\n"
+         "first and last. kv.KEY is a shared setting, and kv lists them like tags. Any other field "
+         "is an error.\n\n"
          "Without --status, members includes those that have failed, but not those that have left. "
-         "--name, --tag and --exclude-drained also select the instances.\n\n"
+         "--member, --tag and --exclude-drained also select the instances.\n\n"
          "With --watch, FILE keeps its members while the agent is down, restarting or cut off. CMD "
          "runs at most once a second, and is retried until it succeeds."});
 }
