@@ -80,3 +80,12 @@ def every_change_of_the_muster_tag_has_a_description(run):
     browser = run.closing(Browser()).open(serving(run.cluster()).start(), members=1)
     check_equal(browser.driver.execute_async_script(DESCRIBE, changes),
                 [f"web-1 {text}" for _, _, text in expected], "the descriptions")
+
+
+@case(budget=60)
+def a_change_of_an_instance_s_tags_has_a_description(run):
+    change = {"event": "service-tags", "member": "n2", "service": "db", "id": "", "change": "+primary -replica"}
+    browser = run.closing(Browser()).open(serving(run.cluster()).start(), members=1)
+    check_equal(browser.driver.execute_async_script(DESCRIBE, [change, change | {"id": "a", "change": "+x\n"}]),
+                ["service db on n2 changed its tags: +primary -replica",
+                 "service db.a on n2 changed its tags: +x\\u000a"], "the descriptions")

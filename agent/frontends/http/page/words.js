@@ -121,6 +121,7 @@ const sentences = {
     "service-up": (c) => `service ${shown(c.service)} on ${shown(c.member)} at ${shown(c.address)} is healthy`,
     "service-down": (c) => `service ${shown(c.service)} on ${shown(c.member)} at ${shown(c.address)} ` +
         (c.drained || c.reason === "drained" ? "was drained" : `is unhealthy (${shown(c.reason)})`),
+    "service-tags": (c) => `service ${shown(c.service)}${c.id ? `.${shown(c.id)}` : ""} on ${shown(c.member)} changed its tags: ${shown(c.change)}`,
     "lock-acquired": (c) => describe_lock(c, "acquired") + (c.omitted ? `, after ${plural(c.omitted, "unrecorded hold")}` : ""),
     "lock-released": (c) => describe_lock(c, "released"),
     "lock-lost": (c) => describe_lock(c, "lost"),
