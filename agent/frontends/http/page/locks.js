@@ -1,22 +1,19 @@
 // The locks panel: each lock with its holders and waiters.
-import {ask, pause, seen} from "./agent.js";
 import {by_id, el, set_text} from "./dom.js";
+import {LeaderListing} from "./leader-listing.js";
 import {draw_expanded, Pager} from "./paging.js";
-import {id_of, state} from "./state.js";
+import {id_of} from "./state.js";
 import {badge, member_link, placeholder, render} from "./widgets.js";
 import {duration, plural, shown} from "./words.js";
 
 /** @typedef {import("./types.js").Lock} Lock */
 
-// The agent forwards each request to the leader, so the page polls slowly.
-const poll_interval_ms = 5000;
 const initial_locks = 6;
 const page_size = 50;
 const initial_members = 8;
 
-/** @type {?Lock[]} */
-let locks = null;
-let error = "";
+/** @type {LeaderListing<Lock>} */
+const listing = new LeaderListing("locks");
 let limit = initial_locks;
 const pager = new Pager(initial_members);
 
@@ -28,47 +25,8 @@ export function start() {
     });
 }
 
-/**
- * Returns why the locks cannot be listed now, or an empty string if they can.
- * @returns {string}
- */
-function unavailable_reason() {
-    if (state.past)
-        return "Locks are shown only in the live view.";
-    if (!state.leader)
-        return "Waiting for the agent.";
-    if (state.leader.mode !== "quorum")
-        return "Locks need voters, and this agent knows of none.";
-    return state.leader.leader === null ? "Locks cannot be listed while there is no leader." : "";
-}
-
-/**
- * Polls the locks while the page is visible and live, and the cluster has an elected leader.
- * @param {() => void} on_change
- */
-export async function follow(on_change) {
-    for (;;) {
-        await seen();
-        if (unavailable_reason()) {
-            locks = null;
-            error = "";
-            await pause(250);
-            continue;
-        }
-        try {
-            // The reply has a reason if the leader's version does not support locks.
-            ({locks, reason: error = ""} = await ask("v1/locks"));
-        } catch (failure) {
-            locks = null;
-            error = /** @type {Error} */ (failure).message;
-        }
-        on_change();
-        await pause(poll_interval_ms);
-    }
-}
-
-/** @returns {Lock[]} */
-const current_locks = () => (unavailable_reason() ? [] : (locks ?? []));
+/** @param {() => void} on_change */
+export const follow = (on_change) => listing.follow(on_change);
 
 /**
  * Returns a phrase for each lock that a member holds or waits for.
@@ -77,7 +35,7 @@ const current_locks = () => (unavailable_reason() ? [] : (locks ?? []));
  */
 export function locks_of(id) {
     const includes = (/** @type {object[]} */ entries) => entries.some((each) => id_of(each, "member") === id);
-    return current_locks().flatMap((lock) => [
+    return listing.entries().flatMap((lock) => [
         ...(includes(lock.holders) ? [`holds ${shown(lock.name)}`] : []),
         ...(includes(lock.waiters) ? [`waits for ${shown(lock.name)}`] : []),
     ]);
@@ -117,19 +75,10 @@ function lock_item({name, limit: slots, holders, waiters}) {
                  member_list(name, "Waiting", "waiters", waiters, () => null)));
 }
 
-/** @returns {string} */
-function empty_text() {
-    if (unavailable_reason())
-        return unavailable_reason();
-    if (error)
-        return `Cannot list the locks: ${shown(error)}`;
-    return locks ? "No lock is held." : "Waiting for the leader.";
-}
-
 export function draw() {
-    const all = current_locks();
+    const all = listing.entries();
     const items = all.slice(0, limit).map(lock_item);
-    render(by_id("lock-list"), [items.length ? el("ul", {}, items) : placeholder(empty_text())]);
+    render(by_id("lock-list"), [items.length ? el("ul", {}, items) : placeholder(listing.empty_text("No lock is held."))]);
     set_text(by_id("lock-count"), all.length ? plural(all.length, "lock") : "");
     by_id("lock-more").hidden = all.length === items.length;
 }
