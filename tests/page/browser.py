@@ -9,8 +9,8 @@ from harness.waiting import check, check_equal, wait_until
 
 HTTP_PORT = 7374
 PAGE = os.path.join(ROOT, "agent/frontends/http/page")
-# Chromium logs every failed request. These two are expected while the leader changes or the agent starts.
-UNAVAILABLE = re.compile(r"/v1/(locks|services) - Failed to load resource: .* status of 503")
+# Chromium logs every failed request. These are expected while the leader changes or the agent starts.
+UNAVAILABLE = re.compile(r"/v1/(jobs|locks|services) - Failed to load resource: .* status of 503")
 
 
 def serving(cluster, name=None, config="", **options):

@@ -356,7 +356,7 @@ def what_a_screen_reader_is_told_has_names_an_order_and_headings(run):
         .filter(h => h.getClientRects().length).map(h => h.localName[1])""")]
     check_equal((levels[0], levels.count(1)), (1, 1), "one heading of the first level, at the beginning")
     check(all(b - a <= 1 for a, b in zip(levels, levels[1:])), f"headings that skip none: {levels}")
-    for title in ("Timeline", "Members", "Services", "Locks", "Suspicions", "Leader", "Ring", "History"):
+    for title in ("Timeline", "Members", "Services", "Locks", "Jobs", "Suspicions", "Leader", "Ring", "History"):
         check(("heading", title) in told, f"the heading {title}")
     check_equal(browser.js("return document.documentElement.lang"), "en", "the language")
     ids = browser.js("return [...document.querySelectorAll('[id]')].map(e => e.id)")

@@ -7,6 +7,7 @@ import * as details from "./details.js";
 import {announce, by_id, coalesced, el, set_text} from "./dom.js";
 import * as history from "./history.js";
 import * as hosts from "./hosts.js";
+import * as jobs from "./jobs.js";
 import * as locks from "./locks.js";
 import * as map from "./map.js";
 import * as filters from "./member-filters.js";
@@ -31,6 +32,7 @@ function draw_now() {
     members.draw();
     services.draw();
     locks.draw();
+    jobs.draw();
     hosts.draw();
     cluster.draw_suspicions();
     cluster.draw_leader();
@@ -250,6 +252,7 @@ filters.start();
 members.start(details.show);
 services.start();
 locks.start();
+jobs.start();
 history.start(on_change);
 timeline.start(history.load_older);
 time_travel.start(() => {
@@ -272,6 +275,7 @@ history.follow();
 trace.follow();
 services.follow(draw);
 locks.follow(draw);
+jobs.follow(jobs.draw);
 hosts.follow(hosts.draw);
 
 // What runs down between two answers; rarely where motion is not wanted.

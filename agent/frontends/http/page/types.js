@@ -58,4 +58,13 @@
  * @property {{member: string}[]} waiters In the order in which they get the lock.
  */
 
+/**
+ * @typedef {object} Job
+ * @property {string} id
+ * @property {?string} name Null if the leader knows only the name's hash.
+ * @property {?string} member The member that claimed the last period, or null if it is unknown.
+ * @property {string} start
+ * @property {string} end
+ */
+
 export {};
