@@ -90,7 +90,7 @@ function facts(member) {
     return el("dl", {class: "facts"},
               rows.filter(Boolean).flatMap(([key, value]) => [el("dt", {}, key), el("dd", {}, value)]),
               el("dt", {}, "Tags"),
-              el("dd", {}, tags.length ? el("ul", {class: "tags"}, tags.map(([key, value]) => el("li", {}, tag_button(key, value)))) : "none"));
+              el("dd", {}, tags.length ? el("ul", {class: "tags"}, tags.map(([key, value]) => el("li", {}, tag_button(key, value, {full: true})))) : "none"));
 }
 
 function reasons(member) {

@@ -1,4 +1,5 @@
 // Filters, sorts and groups the members as the view specifies. Does not touch the document.
+import {failing_text} from "./failing.js";
 import {failures, id_of, last_leader, members_shown, state, suspicion_of} from "./state.js";
 import {is_service_tag, user_tags} from "./tags.js";
 import {view} from "./view.js";
@@ -13,6 +14,7 @@ import {status_of} from "./words.js";
  * @property {Member} member
  * @property {?number} trip The round-trip time in milliseconds.
  * @property {number} failures
+ * @property {string} failing See failing_text().
  * @property {number} since When the member got its status, or 0 if that is unknown.
  * @property {string} addr
  * @property {[string, string][]} tags
@@ -91,6 +93,7 @@ const tag_value = (member, key) => (Object.hasOwn(member.tags, key) ? member.tag
 function has_selected_status(member) {
     switch (view.status) {
         case "": return true;
+        case "failing": return failing_text(member) !== "";
         case "drained": return member.drained;
         case "held": return Boolean(member.held_out);
         case "!alive": return member.status !== "alive";
@@ -120,7 +123,7 @@ export function matching_members(members) {
 /** @type {Record<string, (a: Entry, b: Entry) => number>} */
 const orders = {
     name: () => 0,
-    status: (a, b) => status_of(a.member.status).rank - status_of(b.member.status).rank,
+    status: (a, b) => status_of(a.member.status).rank - status_of(b.member.status).rank || Number(!a.failing) - Number(!b.failing),
     trip: (a, b) => (a.trip ?? Infinity) - (b.trip ?? Infinity),
     failures: (a, b) => b.failures - a.failures,
     since: (a, b) => b.since - a.since,
@@ -141,6 +144,7 @@ export function sorted_entries() {
         member,
         trip: round_trip(member),
         failures: counts.get(id_of(member)) ?? 0,
+        failing: failing_text(member),
         since: Date.parse(suspicion_of(member)?.time ?? member.since ?? "") || 0,
         addr: address(member),
         tags: plain_tags(member),

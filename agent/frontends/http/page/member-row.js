@@ -49,11 +49,15 @@ export class MemberRow {
         const {trip, failures, since, addr} = this.#cells;
         const is_self = member.name === state.node && !member.name_base64;
         this.element.dataset.status = member.status;
+        this.element.toggleAttribute("data-failing", entry.failing !== "");
         this.element.setAttribute("aria-current", String(entry.id === view.member));
         this.link.setAttribute("href", url_of({member: entry.id}));
         render(this.#roles, [...roles, ...(is_self ? ["this agent"] : [])].map(badge));
-        render(this.#notes, [...(member.drained ? ["drained"] : []), ...(member.held_out ? ["held out"] : [])].map(badge));
-        set_text(this.#sign, status_of(member.status).sign);
+        render(this.#notes, [
+            ...(entry.failing ? [el("span", {class: "badge failing"}, entry.failing)] : []),
+            ...[...(member.drained ? ["drained"] : []), ...(member.held_out ? ["held out"] : [])].map(badge),
+        ]);
+        set_text(this.#sign, entry.failing && member.status === "alive" ? "!" : status_of(member.status).sign);
         set_text(this.#status, member.status);
         set_text(trip, entry.trip === null ? "–" : milliseconds(entry.trip));
         trip.toggleAttribute("data-empty", entry.trip === null);

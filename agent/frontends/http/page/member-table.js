@@ -178,6 +178,9 @@ function group_head({value, entries}, visible) {
         const count = entries.filter((entry) => entry.member.status === status).length;
         return count ? [el("span", {"data-status": status}, `${count.toLocaleString("en")} ${status}`)] : [];
     });
+    const failing = entries.filter((entry) => entry.failing).length;
+    if (failing)
+        problems.push(el("span", {"data-failing": true}, `${failing.toLocaleString("en")} with a failing instance`));
     const more = Math.min(entries.length - visible, rows_per_page());
     render(row.children[0], [
         value === null ? el("bdi", {}, `no tag ${shown(view.group)}`) : tag_button(view.group, value),

@@ -1,6 +1,7 @@
 // The services panel: each service with its instances and their health.
 import {ask, pause, seen} from "./agent.js";
 import {by_id, el, set_text, svg} from "./dom.js";
+import {set_instances} from "./failing.js";
 import {address, compare_text, set_extra_instances} from "./member-list.js";
 import {draw_expanded, Pager} from "./paging.js";
 import {id_of, state} from "./state.js";
@@ -54,6 +55,7 @@ export async function follow(on_change) {
                 error = /** @type {Error} */ (failure).message;
             }
             set_extra_instances((catalog?.instances ?? []).filter((each) => each.extra));
+            set_instances(catalog?.instances ?? []);
             on_change();
         }
         await pause(state.known ? poll_interval_ms : 100);

@@ -28,7 +28,7 @@ const tag_prefix = "tag.";
  * @type {Record<string, RegExp>}
  */
 const choices = {
-    status: /^(!?alive|suspect|failed|leaving|left|drained|held)$/,
+    status: /^(!?alive|suspect|failed|leaving|left|failing|drained|held)$/,
     sort: /^-?(name|status|trip|failures|since|addr)$/,
     range: /^(1m|5m|15m|1h|6h|24h|7d|all)$/,
     events: /^(trouble|member|service|lock|leader|ring|user)$/,

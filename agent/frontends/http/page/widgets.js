@@ -3,6 +3,9 @@ import {by_id, el} from "./dom.js";
 import {navigate, url_of, view} from "./view.js";
 import {shown} from "./words.js";
 
+// Applies to a tag's key and to its value. With a short key, the tag then fits into the narrowest column of tags.
+const max_tag_part_length = 22;
+
 /**
  * Returns a link that opens a member's details.
  * @param {string} id
@@ -17,21 +20,42 @@ export function member_link(id, name, scope = "") {
 }
 
 /**
- * Returns a button that adds a tag to the member filter, or removes it if it is already there.
+ * Replaces the middle of a text that is too long with an ellipsis. Versions and hashes often differ only at the end.
+ * @param {string} text
+ * @param {number} max_length
+ * @returns {string}
+ */
+function shorten(text, max_length) {
+    const characters = [...text];
+    if (characters.length <= max_length)
+        return text;
+    const tail = Math.floor(max_length / 3);
+    return `${characters.slice(0, max_length - tail - 1).join("")}…${characters.slice(-tail).join("")}`;
+}
+
+/**
+ * Returns a button that adds a tag to the member filter, or removes it if it is already there. A long tag is
+ * shortened, and its tooltip has all of it.
  * @param {string} key
  * @param {string} value
+ * @param {object} [options]
+ * @param {boolean} [options.full] Shows the whole tag, however long it is.
  * @returns {HTMLElement}
  */
-export function tag_button(key, value) {
+export function tag_button(key, value, {full = false} = {}) {
+    const key_text = full ? shown(key) : shorten(shown(key), max_tag_part_length);
+    const value_text = full ? shown(value) : shorten(shown(value), max_tag_part_length);
+    const whole = `${shown(key)}=${shown(value)}`;
     const attributes = {
         type: "button",
         class: "tag",
+        title: `${key_text}=${value_text}` === whole ? null : whole,
         "aria-pressed": String(view.tags.get(key) === value),
         "data-tag": key,
         "data-value": value,
         "data-key": `${key}=${value}`,
     };
-    return el("button", attributes, el("bdi", {class: "tag-key"}, `${shown(key)}=`), el("bdi", {}, shown(value)));
+    return el("button", attributes, el("bdi", {class: "tag-key"}, `${key_text}=`), el("bdi", {}, value_text));
 }
 
 /**
