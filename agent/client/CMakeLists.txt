@@ -5,6 +5,8 @@ add_library(muster_client STATIC
     leadership.cpp
     live_ring.cpp
     lock.cpp
+    messaging.cpp
+    responder.cpp
     ring_copy.cpp
     session.cpp
     watch.cpp)

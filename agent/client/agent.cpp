@@ -1,11 +1,14 @@
-// Implements client::Agent. Each request is retried until it succeeds or the timeout expires.
+// Implements client::Agent. Each request is retried until it succeeds or the timeout expires,
+// except for events and queries.
 #include <utility>
 
+#include "agent/client/messaging.h"
 #include "agent/client/session.h"
 #include "agent/frontends/api/protocol/data.h"
 #include "agent/frontends/api/protocol/leader.h"
 #include "agent/frontends/api/protocol/local_services.h"
 #include "agent/frontends/api/protocol/locks.h"
+#include "agent/frontends/api/protocol/members.h"
 #include "agent/frontends/api/protocol/services.h"
 
 namespace muster::client {
@@ -57,18 +60,18 @@ std::vector<DescribedInstance> to_described(const std::vector<api::InstanceInfo>
 }  // namespace
 
 struct Agent::Parts {
-    explicit Parts(const Options& options) : timeout(options.patience), connection(options) {}
+    explicit Parts(const Options& given) : options(given), connection(given) {}
 
     template <class Request, class Reply>
     Reply call(const api::Command<Request, Reply>& command,
                const std::type_identity_t<Request>& request = {}) {
-        Result<Reply> reply = connection.call(command, request, deadline_in(timeout));
+        Result<Reply> reply = connection.call(command, request, deadline_in(options.patience));
         if (!reply)
             throw request_error(command.name, reply.error());
         return *std::move(reply);
     }
 
-    Duration timeout;
+    Options options;
     Session connection;
 };
 
@@ -131,8 +134,8 @@ std::vector<DescribedInstance> Agent::pick_with(const std::string& name, const D
                                    .tags = {options.tags.begin(), options.tags.end()},
                                    .instance_tags = filter.tags,
                                    .meta = {filter.meta.begin(), filter.meta.end()}};
-    const Result<api::PickReply> reply =
-        parts_->connection.call(api::commands::pick, request, deadline_in(parts_->timeout));
+    const Result<api::PickReply> reply = parts_->connection.call(
+        api::commands::pick, request, deadline_in(parts_->options.patience));
     if (reply)
         return to_described(reply->instances, filter);
     if (reply.error().code == ErrorCode::NoInstance)
@@ -195,6 +198,33 @@ std::vector<LockInfo> Agent::locks(const std::string& name) {
             lock.waiters.push_back(waiter.member);
     }
     return result;
+}
+
+void Agent::set_tags(const std::map<std::string, std::string>& tags,
+                     const std::vector<std::string>& remove) {
+    parts_->call(api::commands::tags, {.set = {tags.begin(), tags.end()}, .remove = remove});
+}
+
+void Agent::remove_tags(const std::vector<std::string>& keys) {
+    set_tags({}, keys);
+}
+
+void Agent::send_event(const std::string& name, const std::string& payload, bool coalesce) {
+    send_event_once(parts_->options, {.name = name, .payload = payload, .coalesce = coalesce});
+}
+
+QueryResult Agent::query(const std::string& name, const std::string& payload,
+                         const QueryOptions& options) {
+    api::QueryRequest request{.name = name,
+                              .payload = payload,
+                              .filter_nodes = options.members,
+                              .wants_acks = true,
+                              .timeout = options.timeout,
+                              .wants_outcomes = true};
+    // Members match a query's filter anywhere in the value.
+    for (const auto& [key, expression] : options.tags)
+        request.filter_tags[key] = "^(?:" + expression + ")$";
+    return run_query_once(parts_->options, request);
 }
 
 }  // namespace muster::client

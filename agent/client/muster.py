@@ -10,6 +10,7 @@
         while lead.left() > 0.1: schedule_one(lead.term)
     with muster.lock("backup", limit=3) as lock:        # waits for one of three slots, on any member
         while lock.left() > 1: copy_one(lock.token)
+    print(muster.query("load")["Responses"])            # asks every member
 
 One file, standard library only. It asks the agent (musterd) of this host; answers and changes are the
 records of docs/api.md, as dicts. An agent that is restarted is no error: connections are made again, and go on where
@@ -21,6 +22,7 @@ A forked child can go on with a LiveRing; watches, leadership and locks stay its
 import base64
 import bisect
 import collections
+import contextlib
 import json
 import os
 import re
@@ -30,12 +32,13 @@ import threading
 import time
 import warnings
 import weakref
-from typing import Any, Dict, Iterable, List, Optional, Union
+from typing import Any, Dict, Iterable, Iterator, List, Optional, Union
 
 __all__ = ["Error", "LiveRing", "Leadership", "Ring", "Watch", "lead", "leader", "members"]
 __all__ += ["Attachment", "pick", "report", "services"]
 __all__ += ["delete_data", "get_data", "list_data", "set_data"]
 __all__ += ["Lock", "lock", "locks", "RefusedError", "SocketPermissionError", "UnavailableError"]
+__all__ += ["Responder", "query", "remove_tags", "send_event", "set_tags"]
 
 FIRST_PAUSE, LAST_PAUSE = 0.05, 2     # between two tries to connect
 
@@ -726,8 +729,12 @@ def _instance_fields(instance):
     return {"Name": name, "ID": identifier}
 
 
+def _as_list(names: Iterable[str]) -> List[str]:
+    return [names] if isinstance(names, str) else list(names or ())
+
+
 def _description_fields(tags: Iterable[str], meta: Optional[Dict[str, str]]) -> Dict[str, Any]:
-    fields = {"InstanceTags": [tags] if isinstance(tags, str) else list(tags or ()), "Meta": meta}
+    fields = {"InstanceTags": _as_list(tags), "Meta": meta}
     return {key: value for key, value in fields.items() if value}
 
 
@@ -876,6 +883,170 @@ def list_data(prefix: str = "", path: Optional[str] = None, patience: float = 10
         start = _bytes(page, "Next")
         if not start:
             return copies
+
+
+# ---- tags, events and queries: docs/api.md ----
+
+
+def set_tags(tags: Dict[str, str], path: Optional[str] = None, patience: float = 10.0, *,
+             remove: Iterable[str] = ()) -> None:
+    """Sets these tags of this member and removes the keys in `remove`, in one update. Needs write access."""
+    _service_request("tags", path, patience, Tags=tags, DeleteTags=_as_list(remove))
+
+
+def remove_tags(keys: Iterable[str], path: Optional[str] = None, patience: float = 10.0) -> None:
+    """Removes these tags of this member, if they are set. Needs write access."""
+    set_tags({}, path, patience, remove=keys)
+
+
+@contextlib.contextmanager
+def _send_once(command: str, path: Optional[str], patience: float, **fields: Any) -> Iterator[_Line]:
+    """Waits for the agent, sends a request that must not be repeated, and yields the connection."""
+    line = _ServiceLine(path, patience)
+    try:
+        line.request("leader", _end(patience))      # a request that is safe to repeat
+        line.ask(command, **fields)
+        yield line
+    except OSError as error:
+        line.broke(error)
+        raise UnavailableError(f"{line.trouble}; the {command} may have been sent") from None
+    finally:
+        line.close()
+
+
+def _payload(record: Dict[str, Any]) -> bytes:
+    return _bytes(record, "Payload") if record["Payload"] else b""
+
+
+def send_event(name: str, payload: Union[str, bytes] = b"", path: Optional[str] = None, patience: float = 10.0, *,
+               coalesce: bool = False) -> None:
+    """Broadcasts a user event (docs/events.md). `coalesce` is as in `muster event`. Needs write access.
+
+    Waits for an agent that is down, but never repeats the request. If the connection fails before the reply, it
+    raises UnavailableError, and the event may or may not have been sent.
+    """
+    with _send_once("event", path, patience, **_binary_field("Name", name), **_binary_field("Payload", payload),
+                    Coalesce=coalesce):
+        pass
+
+
+def query(name: str, payload: Union[str, bytes] = b"", path: Optional[str] = None, patience: float = 10.0, *,
+          members: Iterable[str] = (), tags: Optional[Dict[str, str]] = None,
+          timeout: Optional[float] = None) -> Dict[str, Any]:
+    """Sends a query, and returns once all selected members have answered or `timeout` has passed.
+
+    members: exact names; empty selects all members. tags: RE2 regexes that must match the whole value.
+    timeout: None selects a default that depends on the cluster's size.
+
+    The result has Responses (member to bytes), Unanswered (From, Outcome and Detail for each other selected member)
+    and Lost (responses and acks that were dropped because you read too slowly). Needs write access. Like
+    send_event(), it never repeats the request.
+    """
+    # Members match a query's filter anywhere in the value.
+    filters = {key: f"^(?:{expression})$" for key, expression in (tags or {}).items()}
+    responses = {}
+    with _send_once("query", path, patience, **_binary_field("Name", name), **_binary_field("Payload", payload),
+                    FilterNodes=_as_list(members), FilterTags=filters, Timeout=round((timeout or 0) * 1e9),
+                    RequestAck=True, Outcomes=True) as line:
+        while True:
+            record = line.record(_end(patience))
+            if record is None:
+                line.ask("leader")      # the members may be slow, so fail only if the agent is silent too
+            elif record["Type"] == "response":
+                responses[_text(_bytes(record, "From"))] = _payload(record)
+            elif record["Type"] == "done":
+                unanswered = [{"From": _text(_bytes(each, "From")), "Outcome": each["Outcome"],
+                               "Detail": each["Detail"]} for each in record.get("Unanswered", [])]
+                return {"Responses": responses, "Unanswered": unanswered, "Lost": record.get("Lost", 0)}
+
+
+class Responder:
+    """Receives the queries that select this member, and responds to them: until close() or the end of its `with`.
+
+        with muster.Responder("load") as responder:
+            for query in responder: responder.respond(query, current_load())
+
+    Each query has ID, Name, Payload (bytes), Source (the member that sent it) and Deadline (nanoseconds since 1970).
+    It subscribes again if the agent restarts. Queries are not stored, so it misses those that arrive in between.
+    """
+
+    _TOO_LATE = ("response is past the deadline", "No pending queries matching ID")     # how Serf's messages end
+
+    def __init__(self, names: str, path: Optional[str] = None, patience: float = 10.0) -> None:
+        """names: the queries' names, separated by commas; empty selects all. Has subscribed when it returns."""
+        self._filter = ",".join(f"query:{name.strip()}" for name in names.split(",") if name.strip()) or "query"
+        self._line = _ServiceLine(path, patience)
+        # The agent numbers each connection's queries from 1. The offset keeps the IDs unique across connections.
+        self._id_offset = self._last_id = 0
+        self._line.request("stream", _end(patience), Type=self._filter)
+        self._subscribed = True
+
+    @property
+    def trouble(self) -> str:
+        """Why it is not subscribed; empty if it is."""
+        return self._line.trouble
+
+    def next(self, timeout: Optional[float] = None) -> Optional[Dict[str, Any]]:
+        """Waits for the next query. Returns None if `timeout` passes or stop() was called."""
+        end = _end(timeout)
+        while self._line.open(end):
+            try:
+                if not self._subscribed:
+                    if self._line.ask("stream", end, Type=self._filter) is None:
+                        break
+                    self._subscribed = True
+                    self._line.works()
+                record = self._line.record(end)
+            except (OSError, RefusedError) as error:
+                self._record_failure(error)
+                continue
+            if record is None:
+                break
+            if record["Event"] == "query":      # the other records count dropped queries
+                self._last_id = self._id_offset + record["ID"]
+                return {"ID": self._last_id, "Name": _text(_bytes(record, "Name")), "Payload": _payload(record),
+                        "Source": _text(_bytes(record, "Source")), "Deadline": record["Deadline"]}
+        return None
+
+    def __iter__(self) -> Iterator[Dict[str, Any]]:
+        return iter(self.next, None)
+
+    def respond(self, query: Dict[str, Any], payload: Union[str, bytes]) -> bool:
+        """Sends this member's response to a query from next(). Needs write access.
+
+        Returns False if the query's deadline has passed, the connection on which it arrived has failed, or stop() was
+        called. Raises RefusedError if the payload is too large or the member has already responded.
+        """
+        if query["ID"] <= self._id_offset or not self._line.open(_end(0)):
+            return False
+        try:
+            self._line.ask("respond", ID=query["ID"] - self._id_offset, **_binary_field("Payload", payload))
+        except OSError as error:
+            self._record_failure(error)
+            return False
+        except RefusedError as error:
+            if str(error).endswith(self._TOO_LATE):
+                return False
+            raise
+        return True
+
+    def stop(self) -> None:
+        """Interrupts next() and permanently stops the responder. Any thread."""
+        self._line.stop()
+
+    def close(self) -> None:
+        """Stops the responder and closes its connection."""
+        self._line.close()
+
+    def __enter__(self) -> "Responder":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def _record_failure(self, error: Exception) -> None:
+        self._subscribed, self._id_offset = False, self._last_id
+        self._line.broke(error)
 
 
 # ---- locks: docs/internals/locks.md ----

@@ -43,6 +43,12 @@ muster::Error timeout_error() {
     return {"the agent does not answer (is it stopped, or very busy?)", ErrorCode::AgentSilent};
 }
 
+std::chrono::system_clock::time_point to_time_point(std::int64_t wall_ns) {
+    using std::chrono::system_clock;
+    return system_clock::time_point(
+        std::chrono::duration_cast<system_clock::duration>(std::chrono::nanoseconds(wall_ns)));
+}
+
 Session::Session(const Options& options, Duration max_backoff)
     : ReconnectingClient({.sockets = sockets(options), .rpc_addr = {}, .rpc_auth = {}},
                          {min_backoff, max_backoff}),

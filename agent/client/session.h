@@ -103,6 +103,9 @@ void replace_parts(std::unique_ptr<Parts>& parts, std::unique_ptr<Parts> next = 
 // Returns the error for an agent that does not respond.
 muster::Error timeout_error();
 
+// Converts an API timestamp, in nanoseconds since 1970.
+std::chrono::system_clock::time_point to_time_point(std::int64_t wall_ns);
+
 // Returns now + timeout, or nullopt (no deadline) if the timeout is effectively infinite.
 api::Deadline deadline_in(Duration timeout);
 // Returns the earlier of two deadlines.

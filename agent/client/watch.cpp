@@ -13,9 +13,7 @@ using api::WatchCursor;
 Change change_of(const history::ChangeRecord& read) {
     Change change;
     change.seq = read.seq;
-    change.time = std::chrono::system_clock::time_point(
-        std::chrono::duration_cast<std::chrono::system_clock::duration>(
-            std::chrono::nanoseconds(read.wall_ns)));
+    change.time = to_time_point(read.wall_ns);
     change.event = read.event;
     change.subject = read.subject;
     change.from = read.from;

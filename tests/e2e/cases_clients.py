@@ -54,11 +54,11 @@ class Worker:
         self.process.wait()
 
 
-def built(directory) -> str:
-    """worker.cpp, as a program of somebody else's is built."""
+def built(directory, source=f"{EXAMPLES}/worker.cpp") -> str:
+    """Builds `source` against the shared library, as a user would, and returns the program."""
     library = os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(BINARIES["muster"]))), "agent/client")
     program = os.path.join(directory, "worker")
-    subprocess.run(["c++", "-std=c++17", f"{EXAMPLES}/worker.cpp", "-o", program, f"-I{CLIENT}", f"-L{library}",
+    subprocess.run(["c++", "-std=c++17", source, "-o", program, f"-I{CLIENT}", f"-L{library}",
                     "-lmuster-client", f"-Wl,-rpath,{library}"], check=True)
     return program
 

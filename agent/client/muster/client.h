@@ -1,6 +1,7 @@
 // The C++ client library for muster. It queries the local agent (musterd) for the cluster's
-// members and services, the owner of a key, the leader and the stream of changes, and it holds
-// locks. See docs/clients.md for examples and for the guarantees behind each result.
+// members and services, the owner of a key, the leader and the stream of changes. It also holds
+// locks, sets tags, sends events, and sends and answers queries. See docs/clients.md for examples
+// and for the guarantees behind each result.
 //
 //     muster::client::LiveRing ring;                          // a local copy, kept current
 //     if (ring.now().is_mine("user:42")) ...
@@ -133,6 +134,26 @@ struct LockInfo {
     std::vector<std::string> waiters;  // their members, the next in line first
 };
 
+// A member receives a query if it matches both filters.
+struct QueryOptions {
+    std::vector<std::string> members = {};         // exact names; empty selects all members
+    std::map<std::string, std::string> tags = {};  // RE2 regexes that must match the whole value
+    Duration timeout = {};  // zero selects a default that depends on the cluster's size
+};
+
+struct QueryResult {
+    // A selected member that sent no response.
+    struct Unanswered {
+        std::string member;
+        std::string outcome;  // as in `muster query`: "no-hook", "failed", "timeout", "down", ...
+        std::string detail;   // human-readable
+    };
+
+    std::map<std::string, std::string> responses;  // the payloads, by member
+    std::vector<Unanswered> unanswered;
+    std::uint64_t lost = 0;  // responses and acks that were dropped because you read too slowly
+};
+
 // Queries the local agent. Results reflect that agent's view, which other members may not share
 // yet.
 class Agent {
@@ -170,6 +191,23 @@ public:
     // Returns the locks that have a holder or a waiter, or only the lock `name`. The agent asks the
     // leader, so this call treats a cluster without a leader like an agent that is down.
     std::vector<LockInfo> locks(const std::string& name = {});
+
+    // These change this member's tags, and keep those that you do not name. set_tags() sets and
+    // removes in one update. They require write access.
+    void set_tags(const std::map<std::string, std::string>& tags,
+                  const std::vector<std::string>& remove = {});
+    void remove_tags(const std::vector<std::string>& keys);
+
+    // These two require write access. They wait for an agent that is down, but never repeat a
+    // request. If the connection fails before the reply, they throw, and the event or query may or
+    // may not have been sent.
+
+    // Broadcasts a user event (docs/events.md). `coalesce` is as in `muster event`.
+    void send_event(const std::string& name, const std::string& payload = {},
+                    bool coalesce = false);
+    // Sends a query, and returns once all selected members have answered or its timeout expires.
+    QueryResult query(const std::string& name, const std::string& payload = {},
+                      const QueryOptions& options = {});
 
 private:
     struct Parts;
@@ -292,6 +330,44 @@ public:
     // Interrupts next() and permanently stops the watch. Thread-safe.
     void stop() noexcept;
     // Returns why the watch is interrupted, or an empty string if it is connected. Thread-safe.
+    std::string trouble() const;
+
+private:
+    struct Parts;
+    std::unique_ptr<Parts> parts_;
+};
+
+struct IncomingQuery {
+    std::uint64_t id = 0;  // meaningful only to the Responder that returned the query
+    std::string name;
+    std::string payload;
+    std::string source;                              // the member that sent it; empty if unknown
+    std::chrono::system_clock::time_point deadline;  // for the response
+};
+
+// Receives the queries that select this member, and responds to them. It subscribes again if the
+// agent restarts. Queries are not stored, so it misses those that arrive in between.
+//
+//     Responder responder("load");
+//     while (auto query = responder.next()) responder.respond(*query, current_load());
+class Responder {
+public:
+    // Blocks until it has subscribed. `names` lists the queries' names, separated by commas. An
+    // empty string selects all queries.
+    explicit Responder(const std::string& names, const Options& options = {});
+    Responder(Responder&&) noexcept;
+    Responder& operator=(Responder&&) noexcept;
+    ~Responder();
+
+    // Waits for the next query. Returns nullopt if `patience` expires or stop() was called.
+    std::optional<IncomingQuery> next(Duration patience = forever);
+    // Sends this member's response. Returns false if the query's deadline has passed, the
+    // connection on which it arrived has failed, or stop() was called. Throws if the payload is too
+    // large or the member has already responded. Requires write access.
+    bool respond(const IncomingQuery& query, const std::string& payload);
+    // Interrupts next() and permanently stops the responder. Thread-safe.
+    void stop() noexcept;
+    // Returns why it is not subscribed, or an empty string if it is. Thread-safe.
     std::string trouble() const;
 
 private:
