@@ -30,7 +30,7 @@ void print(const Fields& fields) {
             std::cout << std::hex << std::setw(2) << std::setfill('0') << (byte & 0xff);
         std::cout << ',';
     }
-    std::cout << std::endl;
+    std::cout << '\n' << std::flush;
 }
 
 Duration milliseconds(const std::string& text) {
