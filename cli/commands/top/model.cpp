@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "agent/features/services/catalog.h"
+#include "agent/features/services/marks.h"
 
 namespace muster::cli {
 
@@ -59,6 +60,22 @@ std::vector<api::InstanceInfo> Model::instances() const {
     for (const services::Instance& instance : services::Catalog(hosts).all())
         all.push_back(api::InstanceInfo::of(instance));
     return all;
+}
+
+std::map<Bytes, std::vector<Bytes>> Model::failing_instances() const {
+    // An instance that was drained on its own is also reported as down. Only its mark differs.
+    std::map<BytesView, BytesView> marks;
+    for (const api::MemberInfo& member : members.members)
+        marks[member.name] = cluster::tag_value(member.tags, cluster::service_counter_tag_name);
+    std::map<Bytes, std::vector<Bytes>> failing;
+    for (const api::InstanceInfo& instance : instances()) {
+        const services::InstanceName name{instance.service, instance.id};
+        if (instance.reason == services::Health::Down &&
+            !services::has_mark(marks[instance.member], services::Mark::Drained, name)) {
+            failing[instance.member].push_back(name.to_string());
+        }
+    }
+    return failing;
 }
 
 }  // namespace muster::cli

@@ -65,6 +65,9 @@ struct Model {
     Bytes node() const;
     // Returns the polled instances, or else derives them from the members as the agent does.
     std::vector<api::InstanceInfo> instances() const;
+    // Returns the instances (NAME or NAME.ID) whose check is down, by member. Drained instances are
+    // not included, and neither are those of a failed member.
+    std::map<Bytes, std::vector<Bytes>> failing_instances() const;
 };
 
 }  // namespace muster::cli

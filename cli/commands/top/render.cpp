@@ -244,8 +244,20 @@ using Cells = std::array<std::string, table_column_count>;
 using CellStyles = std::array<Style, table_column_count>;
 constexpr std::size_t table_header_lines = 2;
 
-std::string status_cell(const api::MemberInfo& member, std::int64_t now_ns) {
+// Returns "db failing", or a count if the names would displace other columns.
+std::string failing_text(const std::vector<Bytes>& instances) {
+    constexpr std::size_t max_name_width = 12;
+    if (instances.size() == 1 && instances[0].size() <= max_name_width)
+        return printable(instances[0]) + " failing";
+    return std::to_string(instances.size()) + " failing";
+}
+
+std::string status_cell(const MemberRow& row, std::int64_t now_ns) {
+    const api::MemberInfo& member = *row.member;
     std::string text = printable(member.shown_status().text);
+    // The sign comes first, so that it remains when a narrow terminal shortens the cell.
+    if (!row.failing.empty())
+        text = "! " + text + ", " + failing_text(row.failing);
     if (member.held_until_ns) {
         text += *member.held_until_ns > now_ns
                     ? ", held out " + coarse_duration(*member.held_until_ns - now_ns)
@@ -259,7 +271,7 @@ std::string status_cell(const api::MemberInfo& member, std::int64_t now_ns) {
 Cells cells_of(const MemberRow& row, std::int64_t now_ns) {
     const api::MemberInfo& member = *row.member;
     return {printable(member.name),
-            status_cell(member, now_ns),
+            status_cell(row, now_ns),
             row.rtt ? milliseconds_text(std::chrono::duration<double, std::milli>(*row.rtt).count())
                     : "-",
             std::to_string(row.failures),
@@ -361,7 +373,8 @@ void add_members(const Model& model, const std::vector<MemberRow>& rows, const U
         const api::MemberInfo& member = *rows[i].member;
         CellStyles styles{};
         styles[NameColumn] = member.name == ui.selected ? Style::Selected : Style::Plain;
-        styles[StatusColumn] = style_of(member.shown_status());
+        styles[StatusColumn] =
+            rows[i].failing.empty() ? style_of(member.shown_status()) : Style::Warning;
         out.push_back(row_line(cells[i], widths, columns, styles));
     }
 }
@@ -443,7 +456,7 @@ Line key_bar(const UiState& ui, std::size_t columns) {
     return bar(LineBuilder(columns).add(std::string(text)).take(), columns);
 }
 
-constexpr std::array<std::string_view, 18> top_help{
+constexpr std::array<std::string_view, 19> top_help{
     "q          quit",
     "Enter      explain the member selected with arrows, PgUp, PgDn, Home or End",
     "s          sort by the next column (marked v or ^)",
@@ -455,6 +468,7 @@ constexpr std::array<std::string_view, 18> top_help{
     "RTT        estimated round-trip time from this agent (see muster rtt)",
     "FAILED     failures in the last 24 hours, from this agent's recent history",
     "FOR        time in the current status",
+    "! failing  the check of one of the member's service instances is down",
     "held out   the member is flapping, and counts as failed until it is stable",
     "drained    the member was taken out of services, rings and leadership",
     "",
@@ -496,7 +510,8 @@ Frame render_frame(const Model& model, UiState& ui, Size size, std::int64_t now_
     const std::vector<MemberRow> rows = member_rows(model, ui, now_ns);
     const std::size_t available = lines - all.size() - 1;
     if (ui.page == UiState::Page::Help) {
-        all.emplace_back();
+        if (available > top_help.size())
+            all.emplace_back();
         for (const std::string_view text : top_help)
             all.push_back(LineBuilder(size.columns).add(std::string(text)).take());
     } else if (ui.page == UiState::Page::Explanation) {

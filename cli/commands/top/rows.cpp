@@ -34,11 +34,14 @@ std::vector<std::string> split_filter(std::string_view text) {
 }
 
 // Returns true if every word occurs in the member's name, address, status or tags.
-bool matches_filter(const api::MemberInfo& member, const std::vector<std::string>& words) {
+bool matches_filter(const MemberRow& row, const std::vector<std::string>& words) {
     if (words.empty())
         return true;
+    const api::MemberInfo& member = *row.member;
     std::string text = format::printable(member.name) + "\n" + member.endpoint.to_string() + "\n" +
                        member.shown_status().text;
+    for (const Bytes& instance : row.failing)
+        text += "\n" + instance + " failing";
     for (const std::string& tag : tag_texts(member))
         text += "\n" + tag;
     text = lower(std::move(text));
@@ -53,6 +56,11 @@ std::tuple<std::size_t, BytesView, std::uint16_t> address(const api::MemberInfo&
     return {ip.size(), ip, member.endpoint.port()};
 }
 
+// Returns a sort key that puts a member with a failing instance before others of its status.
+std::pair<int, bool> severity(const MemberRow& row) {
+    return {severity_rank(row.member->shown_status()), row.failing.empty()};
+}
+
 bool comes_before(const MemberRow& a, const MemberRow& b, SortOrder order) {
     const auto by = [&](const auto& first, const auto& second) {
         return std::tie(first, a.member->name) < std::tie(second, b.member->name);
@@ -61,8 +69,7 @@ bool comes_before(const MemberRow& a, const MemberRow& b, SortOrder order) {
         case SortOrder::Name:
             break;
         case SortOrder::Status:
-            return by(severity_rank(a.member->shown_status()),
-                      severity_rank(b.member->shown_status()));
+            return by(severity(a), severity(b));
         case SortOrder::RoundTrip:
             return by(a.rtt.value_or(Duration::max()), b.rtt.value_or(Duration::max()));
         case SortOrder::Failures:
@@ -95,12 +102,15 @@ std::vector<MemberRow> member_rows(const Model& model, const UiState& ui, std::i
     const auto own = coordinates.find(model.coordinates.self);
     const std::map<Bytes, unsigned> failures = model.history.failures(now_ns - day_ns);
     const std::vector<std::string> words = split_filter(lower(ui.filter));
+    std::map<Bytes, std::vector<Bytes>> failing = model.failing_instances();
     std::vector<MemberRow> rows;
     for (const api::MemberInfo& member : model.members.members) {
-        if (!matches_filter(member, words))
-            continue;
         MemberRow row;
         row.member = &member;
+        if (const auto instances = failing.find(member.name); instances != failing.end())
+            row.failing = std::move(instances->second);
+        if (!matches_filter(row, words))
+            continue;
         row.since_ns = member.since_ns.value_or(0);
         const auto found = coordinates.find(member.name);
         const bool is_gone =
@@ -115,7 +125,7 @@ std::vector<MemberRow> member_rows(const Model& model, const UiState& ui, std::i
                                                      : nullptr;
         if (suspicion != nullptr)
             row.since_ns = suspicion->wall_ns;
-        rows.push_back(row);
+        rows.push_back(std::move(row));
     }
     std::sort(rows.begin(), rows.end(), [&](const MemberRow& a, const MemberRow& b) {
         return ui.reversed ? comes_before(b, a, ui.order) : comes_before(a, b, ui.order);

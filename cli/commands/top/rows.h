@@ -16,6 +16,7 @@ struct MemberRow {
     std::optional<Duration> rtt;              // from the polled agent; nullopt if unknown or self
     unsigned failures = 0;                    // in the 24 hours before `now_ns`
     std::int64_t since_ns = 0;                // Unix time when the status began; 0 if unknown
+    std::vector<Bytes> failing;               // see Model::failing_instances()
 };
 
 // Returns the members that match the filter in `ui`, in its sort order. `now_ns` is Unix time.

@@ -200,6 +200,7 @@ void add_top_command(CommandTable& table) {
          "keeps "
          "running while the agent restarts. Set $NO_COLOR to disable colours. There is no "
          "JSON output.\n\n"
+         "A member whose status starts with ! has a service instance whose check is down.\n\n"
          "Press s to change the sort column, r to reverse the order, / to search, m for a "
          "map of round-trip times, ? for help and q to quit. The arrow keys, Page Up, Page"
          " Down, Home and End select a member. Enter shows its tags and its explanation, "

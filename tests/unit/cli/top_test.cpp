@@ -3,6 +3,7 @@
 #include <chrono>
 #include <sstream>
 
+#include "agent/features/services/marks.h"
 #include "cli/commands/top/map.h"
 #include "cli/commands/top/render.h"
 #include "cli/commands/top/rows.h"
@@ -412,4 +413,50 @@ TEST_CASE("top: shows the worst services and the oldest holders first, and keeps
                         "           c: kept by n1 for 7 s; 1 more in muster locks\n"));
     for (std::size_t lines = 12; lines <= 24; ++lines)
         CHECK_THAT(drawn(model, ui, {80, lines}), Contains("10.0.0."));
+}
+
+TEST_CASE("top: a member with a failing instance is marked, sorted first and found") {
+    Model model = sample_model();
+    model.members.members[1].tags = {{"svc.db", "5432/down"}, {"svc.web", "80/up"}};
+    UiState ui;
+    CHECK_THAT(drawn(model, ui), Contains("\nn2        ! alive, db failing  "));
+    CHECK(names(model, ui) == Names{"n3", "n4", "n2", "n1"});
+    CHECK_THAT(frame_to_text(render_full_frame(model, 80, now), false),
+               Contains("! alive, db failing"));
+    ui.filter = "failing";
+    CHECK(names(model, ui) == Names{"n2"});
+
+    model.members.members[1].tags = {{"svc.db.a", "5432/down"}, {"svc.db.b", "5433/down"}};
+    CHECK_THAT(drawn(model, ui), Contains("! alive, 2 failing"));
+}
+
+TEST_CASE("top: the mark of a failing instance remains beside a long name and address") {
+    Model model = sample_model();
+    api::MemberInfo& failing = model.members.members[1];
+    failing.name = "database-primary-17.eu-west-1.production.example.net";
+    failing.tags = {{"svc.a-service-with-a-long-name", "5432/down"}};
+    UiState ui;
+    CHECK_THAT(drawn(model, ui), Contains("! alive, 1 failing"));
+    failing.endpoint = *Endpoint::parse("fd00:1111:2222:3333:4444:5555:6666:7777", 7946);
+    CHECK_THAT(drawn(model, ui), Contains("! alive"));
+}
+
+TEST_CASE("top: drained instances and those of a failed member are not marked as failing") {
+    const Bytes marks = "3f" + services::encode_mark(services::Mark::Drained, {"db", "a"});
+    Model model = sample_model();
+    model.members.members[0].tags = {{"muster", "1d"}, {"svc.web", "80/up"}};
+    model.members.members[1].tags = {{"muster.svc", marks}, {"svc.db.a", "5432/down"}};
+    model.members.members[2].tags = {{"svc.db", "5432/down"}};
+    model.members.members[3].tags = {{"svc.db", "5432/up/0"}};
+    UiState ui;
+    CHECK_THAT(drawn(model, ui), !Contains("failing"));
+
+    model.members.members[1].tags["svc.db.b"] = "5433/down";
+    CHECK_THAT(drawn(model, ui), Contains("! alive, db.b failing"));
+}
+
+TEST_CASE("top: the help explains the mark of a failing instance, and fits in 80 by 24") {
+    UiState ui;
+    CHECK_THAT(drawn_after(sample_model(), ui, "?"),
+               Contains("\n! failing  ") && Contains("muster ring status\n"));
 }
