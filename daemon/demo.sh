@@ -237,8 +237,8 @@ hold_lock web-2
 show_when 'web-1 +held.*web-2 +waiting' db-1 locks
 
 say "Share a setting. Any agent can write it, and all of them store it"
-show web-1 kv put release v42 --wait
-show db-2 kv list
+run web-1 kv put release v42 --wait
+run db-2 kv list
 
 page=${http_of[web-1]}
 say "Each agent serves a live web page. That of web-1 is at http://$page/"

@@ -5,6 +5,7 @@
 #include "agent/client/messaging.h"
 #include "agent/client/session.h"
 #include "agent/frontends/api/protocol/data.h"
+#include "agent/frontends/api/protocol/kv.h"
 #include "agent/frontends/api/protocol/leader.h"
 #include "agent/frontends/api/protocol/local_services.h"
 #include "agent/frontends/api/protocol/locks.h"
@@ -180,6 +181,26 @@ std::vector<MemberData> Agent::list_data(const std::string& prefix) {
     for (const api::MemberData& copy : reply.members)
         all.push_back({copy.member, copy.status, copy.stale, {copy.data.begin(), copy.data.end()}});
     return all;
+}
+
+void Agent::kv_put(const std::string& key, const std::string& value) {
+    parts_->call(api::commands::kv_put, {key, value});
+}
+
+void Agent::kv_delete(const std::string& key) {
+    parts_->call(api::commands::kv_delete, {key});
+}
+
+std::optional<std::string> Agent::kv_get(const std::string& key) {
+    return parts_->call(api::commands::kv_get, {key}).value;
+}
+
+std::map<std::string, std::string> Agent::kv_list(const std::string& prefix) {
+    api::KvListReply reply = parts_->call(api::commands::kv_list, {prefix});
+    std::map<std::string, std::string> values;
+    for (api::KvEntry& entry : reply.entries)
+        values.emplace(std::move(entry.key), std::move(entry.value));
+    return values;
 }
 
 std::vector<LockInfo> Agent::locks(const std::string& name) {

@@ -37,6 +37,7 @@ from typing import Any, Dict, Iterable, Iterator, List, Optional, Union
 __all__ = ["Error", "LiveRing", "Leadership", "Ring", "Watch", "lead", "leader", "members"]
 __all__ += ["Attachment", "pick", "report", "services"]
 __all__ += ["delete_data", "get_data", "list_data", "set_data"]
+__all__ += ["kv_delete", "kv_get", "kv_list", "kv_put"]
 __all__ += ["Lock", "lock", "locks", "RefusedError", "SocketPermissionError", "UnavailableError"]
 __all__ += ["Responder", "query", "remove_tags", "send_event", "set_tags"]
 
@@ -833,6 +834,35 @@ class Attachment:
         if isinstance(error, Exception):    # a failure, unlike SystemExit and KeyboardInterrupt
             self._line.stop()
         self.close()
+
+
+# ---- shared settings: docs/settings.md ----
+
+
+def _setting_value(record: Dict[str, Any]) -> bytes:
+    return base64.b64decode(record["ValueBase64"]) if "ValueBase64" in record else str(record["Value"]).encode()
+
+
+def kv_put(key: str, value: Union[str, bytes], path: Optional[str] = None, patience: float = 10.0) -> None:
+    """Sets a key for the whole cluster, and returns once it is stored on this host. Needs write access."""
+    _service_request("kv-put", path, patience, Key=key, **_binary_field("Value", value))
+
+
+def kv_delete(key: str, path: Optional[str] = None, patience: float = 10.0) -> None:
+    """Deletes a key for the whole cluster, if it is set. Needs write access."""
+    _service_request("kv-delete", path, patience, Key=key)
+
+
+def kv_get(key: str, path: Optional[str] = None, patience: float = 10.0) -> Optional[bytes]:
+    """Returns the key's value, or None if it is not set. An agent that lacks the settings counts as down."""
+    reply = _service_request("kv-get", path, patience, Key=key)
+    return None if reply["Value"] is None else _setting_value(reply)
+
+
+def kv_list(prefix: str = "", path: Optional[str] = None, patience: float = 10.0) -> Dict[str, bytes]:
+    """Returns the keys that start with `prefix`, with their values."""
+    entries = _service_request("kv-list", path, patience, Prefix=prefix)["Entries"]
+    return {entry["Key"]: _setting_value(entry) for entry in entries}
 
 
 # ---- member data: docs/data.md ----

@@ -42,7 +42,8 @@ def traefik_follows_its_configuration_in_the_settings(run):
     proxy, *hosts = form(run, 'consul_kv = "read"\n', "", "")
     start_backends(run, hosts)
     url = "traefik/http/services/web/loadbalancer/servers/0/url"
-    for key, value in (("traefik/http/routers/web/rule", "PathPrefix(`/`)"), ("traefik/http/routers/web/service", "web"),
+    router = "traefik/http/routers/web"
+    for key, value in ((f"{router}/rule", "PathPrefix(`/`)"), (f"{router}/service", "web"),
                        (url, f"http://{hosts[0].ip}:8080")):
         output_of(hosts[0].cli("kv", "put", key, value, "--wait"))
     traefik = Background(run, program("traefik"), f"--entryPoints.web.address={proxy.ip}:8000",

@@ -2,10 +2,12 @@
 import json
 import pathlib
 import sqlite3
-import tarfile
+import subprocess
 
+from cases_clients import built, muster
 from cases_hosts import restart
 from cases_http_socket import call, with_socket
+from harness.agents import ROOT
 from harness.background import Background
 from harness.cases import case
 from harness.enrolment import data_of, succeeds
@@ -79,7 +81,7 @@ def a_damaged_file_is_set_aside_and_a_lone_agent_does_not_guess(run):
     succeeds(first, "kv", "put", "key", "value", "--wait")
     archive = pathlib.Path(run.directory, "backup")
     succeeds(first, "backup", str(archive))
-    check(b"muster-kv 1" in archive.read_bytes() or "kv" in tarfile.open(archive).getnames(), "the backup")
+    check(b"muster-kv 1" in archive.read_bytes(), "the backup")
     for agent in (first, second):
         agent.kill()
     path = data_of(second) / "kv"
@@ -98,8 +100,8 @@ def hooks_and_templates_follow_a_setting_also_across_a_crash(run):
     calls, template, output = (pathlib.Path(run.directory, name) for name in ("calls", "template", "output"))
     calls.touch()
     writer = cluster.add("muster").start()
-    reader = cluster.add("muster", data=True, config=hook("note", "kv-changed", shell=f"echo $MUSTER_KV_KEYS >>{calls}"))
-    reader.start(writer)
+    config = hook("note", "kv-changed", shell=f"echo $MUSTER_KV_KEYS >>{calls}")
+    reader = cluster.add("muster", data=True, config=config).start(writer)
     cluster.converge()
     template.write_text("release={{kv.app.release}}\n")
     Background.muster(run, reader, "render", str(template), f"--write={output}", "--watch")
@@ -130,3 +132,16 @@ def a_member_without_the_tag_warns_and_its_write_still_spreads(run):
     succeeds(first, "join", writer.ip)
     wait_for_value(first, "key", "value")
     check("muster.kv=mine" in first.cli("members").stdout, "the user's tag")
+
+
+@case(budget=120, needs="muster")
+def both_client_libraries_read_and_write_binary_settings(run):
+    path = run.cluster().add("muster").start().socket
+    for key in ("app/python", "other"):
+        muster.kv_put(key, b"\x00\xff\n", path)
+    program = built(run.directory, f"{ROOT}/tests/e2e/settings_client.cpp")
+    check_equal(subprocess.run([program, path], capture_output=True, timeout=60).stdout, b"1 0", "the C++ client")
+    check_equal(muster.kv_list("app/", path), {"app/cpp": b"\x00\xff\n"}, "the list")
+    muster.kv_delete("other", path)
+    muster.kv_put("empty", "", path)
+    check_equal((muster.kv_get("other", path), muster.kv_get("empty", path)), (None, b""), "the values")

@@ -188,6 +188,14 @@ public:
     // Returns the members that have a key with this prefix or are stale, sorted by name.
     std::vector<MemberData> list_data(const std::string& prefix = {});
 
+    // These change the settings that the cluster shares (docs/settings.md), and return once the
+    // change is stored on this host. They require write access.
+    void kv_put(const std::string& key, const std::string& value);
+    void kv_delete(const std::string& key);
+    // These read the local copy. An agent that has not received it counts as one that is down.
+    std::optional<std::string> kv_get(const std::string& key);
+    std::map<std::string, std::string> kv_list(const std::string& prefix = {});
+
     // Returns the locks that have a holder or a waiter, or only the lock `name`. The agent asks the
     // leader, so this call treats a cluster without a leader like an agent that is down.
     std::vector<LockInfo> locks(const std::string& name = {});
