@@ -49,8 +49,10 @@ def register(agent, name, number=0) -> http.client.HTTPConnection:
                  "Check": {"TTL": "1h", "Status": "passing"}})
 
 
-def start_muster(stack) -> list:
-    fleet = stack.enter_context(Fleet("muster", AGENTS, config=f'consul_token = "{TOKEN}"\n', data=True))
+def start_muster(stack, count=AGENTS, config="", voters=0) -> list:
+    fleet = stack.enter_context(Fleet("muster", count, config=f'consul_token = "{TOKEN}"\n{config}', data=True))
+    for agent in fleet.agents[:voters]:
+        agent.extra += ["--voter", f"--expect={voters}"]
     for agent in fleet.agents:
         os.chmod(agent.config, 0o600)
         agent.extra.append(f"--consul-addr={agent.ip}")
@@ -58,11 +60,11 @@ def start_muster(stack) -> list:
     return fleet.agents
 
 
-def start_consul(stack) -> list:
+def start_consul(stack, count=AGENTS) -> list:
     directory, remove = cases.working_directory()
     stack.callback(remove)
     agents = []
-    for number in range(1, AGENTS + 1):
+    for number in range(1, count + 1):
         settings = {"retry_join": [each.ip for each in agents[:1]], "retry_interval": "1s",
                     "limits": {"http_max_conns_per_client": 2 * WATCHERS},
                     **({"server": True, "bootstrap_expect": SERVERS} if number <= SERVERS else {})}

@@ -1,0 +1,60 @@
+"""The shared settings on 50 musterd agents, beside three Consul servers with 47 clients."""
+import contextlib
+import subprocess
+import time
+
+from harness.agents import BINARIES, command_in
+from harness.waiting import check, wait_until
+
+from . import consul
+from .consul_api import SERVERS, late_probes, receive, responses_per_second, send, start_consul, start_muster
+from .experiments import Row, experiment
+
+
+def spread_ms(writer, agents, value) -> float:
+    """Returns the time from the start of a write until the blocking queries on all agents have returned."""
+    queries = [send(agent, f"kv/key?index={receive(send(agent, 'kv/key'))[0]}") for agent in agents]
+    time.sleep(1.5)  # writes are announced at most once a second
+    start = time.monotonic()
+    write = send(writer, "kv/key", value)
+    for query in queries:
+        receive(query)
+    elapsed = time.monotonic() - start
+    receive(write)
+    return elapsed * 1000
+
+
+def flood(agents, seconds) -> dict:
+    """Writes as fast as one client can, while another host holds a lock."""
+    first, holding, writer = agents[0], agents[-2], agents[-1]
+    check(first.cli("wait", "--leader", "--timeout=60s", timeout=70).returncode == 0, "no leader")
+    holder = subprocess.Popen(command_in(None, BINARIES["muster"], f"--api={holding.socket}", "lock", "work", "--",
+                                         "sleep", "600"))
+    wait_until(lambda: first.json("locks")["locks"], 30, "the lock")
+    term, late_before, count, end = first.json("leader")["term"], late_probes(agents), 0, time.monotonic() + seconds
+    while time.monotonic() < end:
+        count += 1
+        receive(send(writer, f"kv/flood/{count % 100}", count))
+    lost = (first.json("leader")["term"] != term) + (holder.poll() is not None)
+    holder.terminate()
+    holder.wait()
+    return {"writes": count / seconds, "late": late_probes(agents) - late_before, "lost": lost}
+
+
+if consul.PROGRAM:
+    @experiment(Row("spread", "beside Consul: a setting, until all 50 agents return it", "ms", most=250),
+                Row("reads", "beside Consul: reads of one key", "responses/s", 10, more=True),
+                Row("writes", "writes of one client", "writes/s", more=True),
+                Row("late", "late probes during those writes", "probes", most=0),
+                Row("lost", "lost leases during those writes", "leases", most=0),
+                rounds=1, kinds=("muster", "consul"))
+    def settings(kind, scale):
+        with contextlib.ExitStack() as stack:
+            count = scale(50, 6)
+            agents = (start_muster(stack, count, 'consul_kv = "write"\n', SERVERS) if kind == "muster"
+                      else start_consul(stack, count))
+            receive(send(agents[-1], "kv/key", "first"))
+            time.sleep(2)
+            figures = {"spread": [spread_ms(agents[-1], agents, number + 1) for number in range(scale(11, 2))],
+                       "reads": [responses_per_second(agents[-2], "kv/key", scale(2, 1)) for _ in range(scale(3, 1))]}
+            return figures | (flood(agents, scale(20, 2)) if kind == "muster" else {})
