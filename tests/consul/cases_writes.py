@@ -177,6 +177,7 @@ def a_host_name_gets_no_traffic_until_it_resolves_and_then_outlasts_dns(run):
             wait_for_passing(agent.ip, name, [agent])
     check_equal(picks(), ["", ""], "the picks")
     check_equal(agent.cli("services").stdout.count("unresolved"), 2, "the reasons")
+    check("db.test does not resolve" in agent.cli("doctor").stdout, "the name in doctor's report")
     host.resolve({"db.test": "10.78.0.2"})
     wait_until(lambda: picks() == ["10.78.0.2:80"] * 2, 45, lambda: f"the address, but {picks()}")
     host.resolve({})

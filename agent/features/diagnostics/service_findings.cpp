@@ -36,6 +36,12 @@ void diagnose(const ServiceFacts& facts, Report& out) {
                      ", which is their own host",
                  "remove its `address`; to run only the check on loopback, use `check_address`"});
         }
+        if (instance.reason == services::Health::Unresolved) {
+            out.add({"service " + name + " has no address",
+                     "its host name " + instance.host +
+                         " does not resolve, so DNS, picks and proxies leave it out",
+                     "correct the name, or add it to DNS or /etc/hosts on this host"});
+        }
         if (check.drained) {
             out.add({"service " + name + " is drained", "it gets no traffic",
                      "when it is ready, run muster service drain off " + name});

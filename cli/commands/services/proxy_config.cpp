@@ -46,11 +46,12 @@ std::string weight_and_role(const Server& server) {
 
 std::string nginx_servers(std::span<const api::InstanceInfo> instances) {
     std::string text;
-    for (const auto& [endpoint, server] : servers_of(instances)) {
+    const Servers servers = servers_of(instances);
+    for (const auto& [endpoint, server] : servers) {
         text += "    server " + endpoint.to_string();
         text += server.weight == 0 ? " down;\n" : " weight=" + weight_and_role(server) + ";\n";
     }
-    if (instances.empty())
+    if (servers.empty())
         text += "    server 127.0.0.1:1 down;  # placeholder: the service has no instances\n";
     return text;
 }
@@ -67,13 +68,14 @@ std::string haproxy_backend(std::string_view service,
                     [](const auto& each) { return each.backup; })) {
         text += "    option allbackups\n";
     }
-    for (const auto& [endpoint, server] : servers_of(instances)) {
+    const Servers servers = servers_of(instances);
+    for (const auto& [endpoint, server] : servers) {
         // A server's name may not contain brackets.
         text += "    server " + endpoint.ip_text() + "_" + std::to_string(endpoint.port());
         text += " " + endpoint.to_string();
         text += server.weight == 0 ? " disabled\n" : " weight " + weight_and_role(server) + "\n";
     }
-    if (instances.empty())
+    if (servers.empty())
         text += "    server placeholder 127.0.0.1:1 disabled  # the service has no instances\n";
     return text;
 }

@@ -58,6 +58,11 @@ TEST_CASE("proxy config: backups are marked") {
 TEST_CASE("proxy config: a service without instances gets a disabled placeholder") {
     CHECK_THAT(nginx_upstream("web", {}), Catch::Contains("\n    server 127.0.0.1:1 down;"));
     CHECK_THAT(haproxy_backend("web", {}), Catch::Contains(" 127.0.0.1:1 disabled"));
+
+    api::InstanceInfo worker = server_at("10.0.0.1", 1);
+    worker.no_port = true;
+    CHECK(nginx_upstream("web", {&worker, 1}) == nginx_upstream("web", {}));
+    CHECK(haproxy_backend("web", {&worker, 1}) == haproxy_backend("web", {}));
 }
 
 TEST_CASE("proxy config: no text from another member reaches the output") {

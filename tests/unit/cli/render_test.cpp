@@ -1,5 +1,8 @@
 // The pure parts of `muster render`.
 #include <catch2/catch.hpp>
+#include <cstdint>
+#include <set>
+#include <utility>
 
 #include "cli/commands/render/published.h"
 #include "cli/commands/render/render_guard.h"
@@ -157,16 +160,14 @@ TEST_CASE("template_fingerprint: changes only with what the template uses") {
     CHECK(template_fingerprint(view(), uses) == before);
     CHECK(template_data(view(), uses, Escaping::Percent).get("services.db") == nullptr);
 
-    SECTION("an instance") {
-        members[1].tags["svc.web"] = "80/down";
-    }
-    SECTION("a tag") {
-        members[0].tags["role"] = "db";
-    }
-    SECTION("a status") {
-        members[1].status.text = "failed";
-    }
-    CHECK(template_fingerprint(view(), uses) != before);
+    std::set<std::uint64_t> seen{before};
+    const auto is_new = [&] { return seen.insert(template_fingerprint(view(), uses)).second; };
+    members[1].tags["svc.web"] = "80/down";
+    CHECK(is_new());
+    members[0].tags["role"] = "db";
+    CHECK(is_new());
+    members[1].status.text = "failed";
+    CHECK(is_new());
 }
 
 TEST_CASE("Template: a byte order mark is skipped, and UTF-16 is rejected") {
