@@ -130,7 +130,7 @@ def a_member_that_does_not_vote_changes_the_leader_and_the_voters(run):
     wait_until(lambda: plain.json("leader")["leader"] == second.name, 20, "the new leader's name")
     listed = json.loads(succeeds(plain, "voters", "remove", first.name, "--json").stdout)
     check_equal((len(listed["voters"]), listed["spares"]), (2, [{"name": first.name, "reachable": True}]), "the list")
-    check("spare" in succeeds(plain, "voters").stdout, "the spare in the table")
+    wait_until(lambda: "spare" in succeeds(plain, "voters").stdout, 20, "the spare in the table")
     succeeds(plain, "voters", "add", "typo", code=1)
     succeeds(plain, "leader", "resign", f"--member={second.name}")
 

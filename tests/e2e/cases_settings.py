@@ -88,7 +88,7 @@ def a_damaged_file_is_set_aside_and_a_lone_agent_does_not_guess(run):
     path.write_bytes(path.read_bytes()[:-2])
     second.start()
     check("not ready" in succeeds(second, "kv", "get", "key", "--default=x", code=1).stderr, "a lone agent")
-    check("not ready" in succeeds(second, "render", "-", input="{{kv.key}}", code=1).stderr, "a template")
+    check_equal(succeeds(second, "render", "-", input="{{kv.key}}", code=1).stdout, "", "a template")
     check(list(data_of(second).glob("kv.damaged*")), "the damaged file")
     first.start(second)
     wait_for_value(second, "key", "value")

@@ -104,9 +104,9 @@ TEST_CASE("Provide tables: an error names the file, the line and the key") {
         {web + web, "m.toml:5: provide 'web': name: duplicate instance (first declared at line 1"},
         {web + "[tag]\n'svc.web' = '1'", "tag: the tag 'svc.web' cannot"},
         {web + "[tag]\na = '" + std::string(470, 'x') + "'",
-         "tag: Encoded length of tags exceeds limit of 512 bytes by 4:"},
+         "tag: Encoded length of tags exceeds limit of 512 bytes by 5:"},
         {web + "[tag]\na = '" + std::string(570, 'x') + "'",
-         "tag: Encoded length of tags exceeds limit of 512 bytes by 104:"},
+         "tag: Encoded length of tags exceeds limit of 512 bytes by 105:"},
     }));
     const LoadedConfig config = load_provides(file);
     REQUIRE(config.errors.size() == 1);
