@@ -285,7 +285,8 @@ Result<void> Agent::Impl::create_node() {
     losses.report(data_writer.loss());
     member_data.restore(node);
     node.kv = kv_writer.open(snapshotter.directory());
-    if (!kv_writer.loss().empty())
+    node.kv_was_lost = !kv_writer.loss().empty();
+    if (node.kv_was_lost)
         log.warn(kv_writer.loss());
     if (auto result = leader.open(snapshotter.directory(), node); !result)
         return result;

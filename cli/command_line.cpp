@@ -38,12 +38,20 @@ struct Level {
     std::string_view name() const { return spec != nullptr ? spec->name : ""; }
 };
 
+bool has_member_option(const Level& level) {
+    return std::any_of(level.flags.all().begin(), level.flags.all().end(),
+                       [](const Flag& flag) { return flag.name == "--member"; });
+}
+
 // CLI11 only sorts the arguments. Conversions and checks follow in apply_flags(). CLI11 would run
 // them before --help and split_at_separator(), and cannot give an argument a name like KEY=VALUE.
 void bind_flags(Level& level) {
+    bool has_member = has_member_option(level);
     for (const Flag& flag : level.flags.all()) {
         std::string name = flag.name.empty() ? "arg" + std::to_string(level.options.size())
                                              : std::string(flag.name);
+        if (flag.name.empty() && flag.placeholder == "MEMBER" && !std::exchange(has_member, true))
+            name += ",--member";  // as in the commands where a member is optional
         if (!flag.alias.empty())
             name.append(",").append(flag.alias);
         CLI::Option* option = flag.toggle != nullptr ? level.app->add_flag(name, *flag.toggle)
@@ -185,6 +193,7 @@ std::string hint_for_guess(std::string_view parent, const std::string& word) {
         {"", "template", "'muster render'"},
         {"", "remove", "'muster force-leave' for a failed member, or 'muster evict'"},
         {"", "events", "'muster watch' or 'muster history', or 'muster event' to send one"},
+        {"kv", "set", "'muster kv put'"},
         {"service", "list", "'muster services'"}};
     for (const Guess& guess : guesses)
         if (guess.parent == parent && guess.word == (word == "ls" ? "list" : word))
@@ -288,7 +297,9 @@ std::string Parser::unexpected(const Level& level, const std::string& argument) 
     const auto is_child = [&](const CommandSpec& spec) { return spec.parent() == level.name(); };
     if (std::any_of(table_.all().begin(), table_.all().end(), is_child))
         return unknown_command(table_, level.name(), argument);
-    return "unexpected argument '" + argument + "'" + hint_for_guess(level.name(), argument);
+    const std::string hint = hint_for_guess(level.name(), argument);
+    return "unexpected argument '" + argument + "'" +
+           (hint.empty() && has_member_option(level) ? "; for a member, use --member" : hint);
 }
 
 Usage Parser::help(ExitStatus status, std::string_view command) const {

@@ -12,7 +12,11 @@ Result<api::ForwardReply> forward(const Context& context, const api::ForwardRequ
 }
 
 std::string error_text(const api::ForwardedReply& reply) {
-    return reply.member + ": " + reply.error;
+    constexpr std::string_view local_option = "--local`";  // in a suggested command
+    std::string error = reply.error;
+    if (const std::size_t at = error.find(local_option); at != std::string::npos)
+        error.replace(at, local_option.size(), "--member " + reply.member + "`");
+    return reply.member + ": " + error;
 }
 
 Flag& MemberOption::declare(FlagSet& flags, std::string_view help) {

@@ -5,6 +5,7 @@
 #include "agent/core/cluster/coordinates/coordinate.h"
 #include "agent/features/services/driver/service_directory.h"
 #include "agent/features/services/marks.h"
+#include "agent/features/services/published.h"
 
 namespace muster {
 
@@ -38,14 +39,23 @@ history::LiveStatus HistoryController::live(const Bytes& member) const {
     if (view->held_until)
         facts.held_until_ns = *view->held_until == never ? 0 : clock_.wall(*view->held_until);
     const services::Host host = host_of(*view);
-    const Bytes marks = services::split_tags(host).counter;
-    for (const services::Instance& instance : services::instances_of(host)) {
-        if (instance.health == services::Health::Down) {
+    services::SplitTags tags = services::split_tags(host);
+    for (services::ServiceTag& extra : host.published != nullptr
+                                           ? host.published->extras()
+                                           : std::vector<services::ServiceTag>()) {
+        tags.services.push_back(std::move(extra));
+    }
+    // The announced state counts, because the health of a drained host's instances hides it.
+    for (const services::ServiceTag& tag : tags.services) {
+        if (!tag.up && view->status == cluster::Status::Alive) {
             const bool is_drained =
-                services::has_mark(marks, services::Mark::Drained, instance.name);
-            (is_drained ? facts.drained : facts.failing).push_back(instance.name.to_string());
+                services::has_mark(tags.counter, services::Mark::Drained, tag.name);
+            (is_drained ? facts.drained : facts.failing).push_back(tag.name.to_string());
         }
     }
+    const election::LeaderStatus leadership = driver_.leader();
+    for (const auto& voter : leadership.voters)
+        facts.is_voter = facts.is_voter || voter.name == member;
     facts.crash_loop = view->hold_reason == cluster::HoldReason::CrashLoop;
     if (const std::optional<swim::LastHeard> contact = node.last_heard(member)) {
         facts.direct_ns = wall(contact->direct());

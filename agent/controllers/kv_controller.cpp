@@ -129,7 +129,7 @@ void KvController::remove(const api::KvDeleteRequest& request, Done done) {
 
 // A write before the first pull would be stored, and a restart would then serve that partial map.
 void KvController::write(std::vector<Bytes> keys, std::optional<Bytes> value, Done done) {
-    if (!settings_of(driver_).is_ready())
+    if (!settings_of(driver_).accepts_writes())
         return done(settings_not_ready());
     const auto on_stored = [this, done = std::move(done)](const Result<kv::Stamp>& stamp) {
         if (!stamp)
@@ -161,7 +161,8 @@ void KvController::add_findings(diagnostics::Report& report) const {
     diagnose(diagnostics::KvFacts{.behind_for = since == never ? Duration() : loop_.now() - since,
                                   .pull_error = settings.puller().last_error(),
                                   .store_error = writer_.last_error(),
-                                  .is_full = settings.map().is_full()},
+                                  .is_full = settings.map().is_full(),
+                                  .loss = settings.is_lost() ? writer_.loss() : ""},
              report);
 }
 

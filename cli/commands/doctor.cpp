@@ -1,6 +1,7 @@
 #include "cli/commands/doctor.h"
 
 #include <algorithm>
+#include <set>
 #include <thread>
 
 #include "agent/frontends/api/protocol/ring.h"
@@ -53,11 +54,16 @@ void add_ring_findings(const Context& context, std::vector<api::Finding>& findin
     }
 }
 
-std::string doctor_text(const api::DoctorReply& reply) {
+// A remedy's commands act on the host where they run.
+std::string remedy_label(const std::string& host) {
+    return host.empty() ? "  remedy: " : "  remedy, on " + host + ": ";
+}
+
+std::string doctor_text(const api::DoctorReply& reply, const Bytes& member) {
     std::string text;
     for (const api::Finding& each : reply.findings) {
-        text += printable(each.finding) + "\n  evidence: " + printable(each.evidence) +
-                "\n  remedy: " + printable(each.remedy) + "\n";
+        text += printable(each.finding) + "\n  evidence: " + printable(each.evidence) + "\n" +
+                remedy_label(printable(member)) + printable(each.remedy) + "\n";
     }
     return text.empty() ? "no problems found\n" : text;
 }
@@ -95,14 +101,20 @@ using api::to_json;  // for Context::show()
 
 std::string cluster_findings_text(const ClusterFindings& all) {
     std::vector<Row> rows{{"MEMBER", "FINDING"}};
-    const auto add = [&rows](const Bytes& member, const std::vector<api::Finding>& findings) {
+    // Many members often report the same problem, which is then explained once.
+    std::set<std::pair<std::string, std::string>> explained;
+    const auto add = [&](const Bytes& member, const std::vector<api::Finding>& findings) {
         for (const api::Finding& each : findings) {
-            rows.push_back({printable(member), printable(each.finding)});
-            rows.push_back({"", "  evidence: " + printable(each.evidence)});
-            rows.push_back({"", "  remedy: " + printable(each.remedy)});
+            rows.push_back({member.empty() ? "(all)" : printable(member), printable(each.finding)});
+            if (explained.emplace(each.finding, each.remedy).second) {
+                rows.push_back({"", "  evidence: " + printable(each.evidence)});
+                rows.push_back({"", remedy_label(printable(member)) + printable(each.remedy)});
+            } else {
+                rows.back().back() += " (see above)";
+            }
         }
     };
-    add("(all)", all.findings);
+    add({}, all.findings);
     std::size_t healthy = 0;
     for (const MemberFindings& each : all.members) {
         add(each.member, each.findings);
@@ -145,8 +157,9 @@ struct RunDoctor final : Command {
         Result<api::DoctorReply> reply = member.request(context, commands::doctor);
         if (reply && member.name.empty())
             add_ring_findings(context, reply->findings);
-        return context.show(reply, doctor_text,
-                            [](const api::DoctorReply& each) { return each.findings.empty(); });
+        return context.show(
+            reply, [this](const auto& each) { return doctor_text(each, member.name); },
+            [](const api::DoctorReply& each) { return each.findings.empty(); });
     }
 };
 

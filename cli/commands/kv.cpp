@@ -14,7 +14,7 @@ namespace muster::cli {
 
 namespace {
 
-constexpr auto settings_ready_wait = std::chrono::seconds(5);
+constexpr auto settings_ready_wait = std::chrono::seconds(12);
 constexpr auto settings_poll_interval = std::chrono::milliseconds(50);
 
 // Gives an agent that has just started a moment to fetch the settings.
@@ -23,7 +23,10 @@ Result<Reply> request_settings(const Context& context, const api::Command<Reques
                                const std::type_identity_t<Request>& request) {
     const Clock::time_point deadline = Clock::now() + settings_ready_wait;
     Result<Reply> reply = context.request(command, request);
-    while (!reply && reply.error().code == ErrorCode::NotJoined && Clock::now() < deadline) {
+    for (int round = 0;
+         !reply && reply.error().code == ErrorCode::NotJoined && Clock::now() < deadline; ++round) {
+        if (round == 20)
+            context.warn("waiting for the agent to find its cluster's settings");
         std::this_thread::sleep_for(settings_poll_interval);
         reply = context.request(command, request);
     }
@@ -34,6 +37,8 @@ Result<Reply> request_settings(const Context& context, const api::Command<Reques
 
 struct Spread {
     std::vector<Bytes> missing = {};  // the live members that have not stored the write
+    std::vector<Bytes> failed = {};
+    format::TextMap errors = {};  // why a member gave no answer
     bool is_superseded = false;
 };
 
@@ -48,10 +53,14 @@ Result<Spread> wait_for_spread(const Context& context, const api::KvStatusReques
         if (!list)
             return list.error();
         spread.missing.clear();
+        spread.failed.clear();
         for (const api::MemberInfo* member : api::by_name(list->members)) {
             if (member->status == api::MemberStatus::Alive &&
                 cluster::has_muster_tag(member->tags) && !is_in(member->name, confirmed)) {
                 spread.missing.push_back(member->name);
+            } else if (member->status == api::MemberStatus::Failed &&
+                       cluster::has_muster_tag(member->tags)) {
+                spread.failed.push_back(member->name);
             }
         }
         if (spread.missing.empty() || Clock::now() >= deadline)
@@ -67,6 +76,7 @@ Result<Spread> wait_for_spread(const Context& context, const api::KvStatusReques
             const Result<api::KvStatusReply> reply = answer.as<api::KvStatusReply>();
             if (reply && reply->state != api::KvState::Missing)
                 confirmed.push_back(answer.member);
+            spread.errors[answer.member] = reply ? "it has not stored it yet" : reply.error().text;
             spread.is_superseded |= reply && reply->state == api::KvState::Superseded;
         }
     }
@@ -74,34 +84,34 @@ Result<Spread> wait_for_spread(const Context& context, const api::KvStatusReques
 
 struct WriteSetting final : Command {
     bool is_put;
-    api::KvPutRequest request;
+    Bytes key;
+    Bytes value;
     bool wait = false;
     Duration timeout = std::chrono::seconds(15);
 
     explicit WriteSetting(bool puts) : is_put(puts) {}
 
     void declare(FlagSet& flags) override {
-        flags.argument("KEY", request.key, "the key").required().not_empty();
+        flags.argument("KEY", key, "the key").required().not_empty();
         if (is_put)
-            flags.argument("VALUE", request.value, "the value, or - for standard input").required();
+            flags.argument("VALUE", value, "the value, or - for standard input").required();
         flags.toggle("--wait", wait, "wait until every live musterd has stored the change");
         flags.option("--timeout", "DURATION", timeout, "limit --wait (default: 15s)")
             .needs("--wait");
     }
 
     ExitStatus run(const Context& context) override {
-        if (auto result = read_value_argument(context, request.value); !result)
+        if (auto result = read_value_argument(context, value); !result)
             return context.fail(result.error());
-        const auto reply = is_put ? request_settings(context, commands::kv_put, request)
-                                  : request_settings(context, commands::kv_delete, {request.key});
+        const auto reply = is_put ? request_settings(context, commands::kv_put, {key, value})
+                                  : request_settings(context, commands::kv_delete, {key});
         if (!reply)
             return context.fail(reply.error());
         if (!reply->warning.empty())
             context.warn("warning: " + reply->warning);
         const Duration limit = std::min<Duration>(timeout, std::chrono::hours(24));
         const Result<Spread> spread =
-            wait ? wait_for_spread(context, {request.key, reply->stamp}, Clock::now() + limit)
-                 : Spread();
+            wait ? wait_for_spread(context, {key, reply->stamp}, Clock::now() + limit) : Spread();
         if (!spread)
             return context.fail("the change is stored on this host, but " + spread.error().text);
         return report(context, *spread);
@@ -111,11 +121,22 @@ struct WriteSetting final : Command {
         if (spread.is_superseded)
             context.warn("another write to this key has won");
         if (!spread.missing.empty()) {
-            context.warn("the change is still spreading, and is not confirmed by " +
-                         name_list(spread.missing) + " (an older musterd never confirms it)");
+            const auto error = spread.errors.find(spread.missing.front());
+            context.warn("the change is stored on this host, but is not confirmed by " +
+                         name_list(spread.missing) +
+                         (error != spread.errors.end()
+                              ? " (" + error->first + ": " + error->second + ")"
+                              : ""));
+        }
+        if (!spread.failed.empty()) {
+            context.warn(
+                "warning: members that are listed as failed get the change only when they are "
+                "reached again: " +
+                name_list(spread.failed));
         }
         const auto write = [&](format::JsonEncoder& json) {
             json.text_list_field("missing", spread.missing);
+            json.text_list_field("failed", spread.failed);
             json.boolean_field("superseded", spread.is_superseded);
         };
         return context.print(context.json() ? api::json_object(write) : "",
@@ -187,13 +208,13 @@ void add_kv_commands(CommandTable& table) {
          "kv put release v42 --wait\nkv get release",
          "Every musterd has a copy, and any of them can write, also during a partition. Of two "
          "concurrent writes to one key, one is lost. This is not a database, and not a place for "
-         "secrets. An agent that has not received the settings within 5s fails the command."});
+         "secrets. An agent that has not received the settings within 12s fails the command."});
     table.add<WriteSetting, true>(
         {"kv put", topic, "Set a key", "kv put release v42 --wait\nkv put blocklist -",
          "Returns once the value is stored on this host. With --wait, it exits with code 3 if a "
          "member has not confirmed it in time, or if another write has won. The write is never "
          "undone. The limits are 1,024 keys, 64 KiB for a value and 512 KiB in total.\n\n"
-         R"(JSON: {"missing":[], "superseded":false})"});
+         R"(JSON: {"missing":[], "failed":[], "superseded":false})"});
     table.add<GetSetting>({"kv get", topic, "Print a key's value",
                            "kv get release\nkv get maintenance --default off",
                            "Prints the exact bytes, except on a terminal. Exits with code 4 if the "

@@ -165,7 +165,9 @@ ExitStatus change_election(const Context& context, const Place& place,
         return context.fail(outcome.error());
     if (!outcome->error)
         return on_success(member, outcome->reply);
-    context.warn(outcome->error->text);
+    const bool has_other_way =
+        outcome->reply.not_leader && command.name == commands::leader_resign.name;
+    context.warn(outcome->error->text + (has_other_way ? ", or name it with --member" : ""));
     return outcome->reply.not_leader ? ExitStatus::No : ExitStatus::Error;
 }
 

@@ -104,8 +104,6 @@ private:
             service.weight = cluster::max_service_weight;
             note("its weight is lowered to 100: scale those of the other instances to match");
         }
-        if (service.address == "localhost")
-            service.address = "127.0.0.1";
         Result<services::Spec> spec = registry::to_spec(service);
         if (!spec)
             return spec;

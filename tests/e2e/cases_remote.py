@@ -48,6 +48,11 @@ def another_hosts_failing_check_is_explained(run):
     findings = {each["member"]: str(each["findings"]) for each in report["members"] if each["answered"]}
     check("disk is full" in findings[there.name] and "disk is full" not in findings[here.name], findings)
 
+    succeeds(here, "drain", "on", f"--member={there.name}")
+    wait_until(lambda: "drain off" in here.cli("explain", there.name).stdout, 20, "the drain")
+    check("disk is full" in succeeds(here, "explain", f"--member={there.name}").stdout, "a check on a drained host")
+    check(f"remedy, on {there.name}:" in succeeds(here, "doctor", "--all", code=4).stdout, "the remedy's host")
+
     there.kill()
     text = succeeds(here, "doctor", "--all", code=4).stdout
     check(any(line.startswith(there.name) and "no answer" in line for line in text.splitlines()), text)
@@ -140,15 +145,18 @@ def a_slow_query_hook_finishes_and_is_reported_as_running(run):
     marker = pathlib.Path(run.directory, "restarted")
     here, there = pair(run, hook("slow", "query:slow", shell=f"sleep 5; touch {marker}") +
                        hook("quiet", "query:quiet", shell="true") +
-                       hook("bad", "query:bad", shell="seq 1000; echo no space left >&2; exit 3"))
+                       hook("bad", "query:bad", shell="seq 1000; echo no space for $KEY >&2; exit 3") +
+                       'environment = { KEY = "a-secret" }\n')
     member = f"--member={there.name}"
     done = succeeds(here, "query", "slow", member, "--timeout=2s", "--require-all", "--json", code=3)
     check_equal(json.loads(done.stdout.splitlines()[-1])["unanswered"][0]["running"], True, "the outcome")
     wait_until(marker.exists, 30, "the end of the hook")
-    check("1000\\x0ano space left" in succeeds(here, "query", "bad", member, "--require-all", code=4).stdout, "output")
+    text = succeeds(here, "query", "bad", member, "--require-all", code=4).stdout
+    check("999 1000 no space for ***" in text, text)
     succeeds(here, "query", "quiet", member, "--require-all")
     succeeds(here, "query", "quiet", "--require-all", code=4)
     check("did you mean" in succeeds(here, "query", "quiet", member + "x", "--timeout=1s").stderr, "a misspelt member")
+    check("typo: it is not a member" in succeeds(here, "query", "quiet", member, "--member=typo").stdout, "the list")
     check("no member matches" in succeeds(here, "query", "quiet", "--tag=a=b", "--timeout=1s").stderr, "no match")
     succeeds(here, "query", "quiet", member, "--member=typo", "--require-all", code=4)
 

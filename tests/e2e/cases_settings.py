@@ -70,6 +70,7 @@ def limits_are_refused_with_the_excess_and_the_stored_map_stays(run):
     for arguments, text, excess in ((("key", "-"), "x" * 65540, "4 bytes over"), (("k" * 256, "v"), "", "1 byte over"),
                                     (("key", "-"), "", "is empty"), (("a\nb", "v"), "", "printable")):
         check(excess in succeeds(agent, "kv", "put", *arguments, input=text, code=1).stderr, excess)
+    call(agent, "kv-put", status=400, Key="key")
     check_equal(call(restart(agent), "kv-get", Key="key")["Value"], "old", "the value")
     call(agent, "kv-delete", Key="key")
     check_equal(call(agent, "kv-list")["Entries"], [], "the entries")

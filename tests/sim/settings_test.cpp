@@ -163,6 +163,33 @@ TEST_CASE("Settings: a new host never reports a key as absent, even through anot
     CHECK(shared.agreed("key", 15s) == "value");
 }
 
+TEST_CASE("Settings: a first host that is rebuilt without seeds reports no key as absent") {
+    Shared shared(3);
+    shared.put(1, "key", "value");
+    CHECK(shared.agreed("key", 1s) == "value");
+    Sim& sim = shared.sim;
+    sim.kill(0);
+    const HostId blank = sim.add();
+    sim.copy_disk(blank, 0);
+    sim.config(0).kv.clear();
+    sim.boot(0);
+    CHECK_FALSE(sim.run_until([&] { return shared.settings.get(0, "key") == "-"; }, 1min));
+    CHECK(shared.settings.get(0, "key") == "value");
+}
+
+TEST_CASE("Settings: if every copy is lost, no key counts as absent until the next write") {
+    Shared shared(2);
+    for (const HostId host : {0U, 1U}) {
+        shared.sim.config(host).kv_was_lost = true;
+        shared.sim.restart(host);
+    }
+    shared.sim.run_for(1min);
+    CHECK(shared.settings.get(1, "key") == "?");
+    shared.put(0, "other", "value");
+    shared.sim.run_for(1s);
+    CHECK(shared.settings.get(1, "key") == "-");
+}
+
 TEST_CASE("Settings: a loop that writes as fast as it can causes one announcement a second") {
     Shared shared(10);
     const std::size_t before = shared.sim.count(0, MemberEvent::Kind::Update);

@@ -22,7 +22,8 @@ struct FeatureConfig {
     bool extra_instances = false;  // see services::Room
     data::Config data = {};
     std::optional<hosts::Identity> identity = {};
-    Bytes kv = {};         // the stored settings; see KvDriver
+    Bytes kv = {};  // the stored settings; see KvDriver
+    bool kv_was_lost = false;
     Bytes host_list = {};  // as stored; may be empty
 };
 

@@ -121,8 +121,11 @@ Result<void> check_transfer(const LeaderRequests::Context& context, const Bytes&
     if (target->priority == 0)
         return Error{name + " has priority 0: it votes but cannot lead"};
     const cluster::Member* member = context.members.find(name);
-    if (member != nullptr && cluster::is_drained(cluster::decode_tags(member->meta)))
-        return Error{name + " is drained and cannot lead (see `muster drain`)"};
+    if (member != nullptr && cluster::is_drained(cluster::decode_tags(member->meta))) {
+        return Error{name +
+                     " is drained and cannot lead (to end that, run `muster drain off --member " +
+                     name + "`)"};
+    }
     if (target->id == election.state().id)
         return Error{name + " is already the leader"};
     // A transfer stops the commands that run under this leader, so it must be likely to succeed.

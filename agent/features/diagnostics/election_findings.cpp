@@ -16,7 +16,7 @@ void check_missing_voters(const ElectionFacts& facts, Report& out) {
          std::to_string(reachable) + " of " + format::pluralize(found.voters, "voter", "voters") +
              " reachable, " + std::to_string(found.needed) + " needed; degraded since " +
              found.since + "; unreachable: " + format::join(found.missing_voters),
-         "start each one, or run muster doctor --all if it is running; if one is gone permanently, "
+         "start each one, or see muster explain NAME if it is running; if one is gone permanently, "
          "run muster voters replace OLD NEW"});
 }
 

@@ -13,6 +13,11 @@ void diagnose(const KvFacts& facts, Report& out) {
         out.add({"this agent cannot store the shared settings", facts.store_error,
                  "check the disk of the data directory; until then, write on another member"});
     }
+    if (!facts.loss.empty()) {
+        out.add({"this agent has lost the shared settings, and no member has sent them", facts.loss,
+                 "start a member that has them, restore a backup on one host, or start again with "
+                 "muster kv put"});
+    }
     if (facts.is_full) {
         out.add({"this agent lacks some of the shared settings",
                  "they have grown to 4 MiB, probably during a partition",

@@ -11,7 +11,8 @@ std::string advice_for_check(const ServiceFacts& facts, const api::CheckInfo& ch
         return "start it with muster service run " + name;
     if (check.kind == to_string(services::CheckKind::Ttl))
         return "have it run muster service pass " + name + " before its ttl expires";
-    std::string advice = "start or repair the service, or correct its [[provide]] table";
+    std::string advice =
+        "start or repair the service, or correct its [[provide]] table or registration";
     if (facts.is_sandboxed && check.kind == to_string(services::CheckKind::Command)) {
         advice +=
             "; if the command works in your shell, the unit's sandbox is the likely cause: it "

@@ -376,23 +376,25 @@ private:
                 "What to do: check this agent first (muster doctor). Its health score is " +
                 std::to_string(live_.health) + " (0 is healthy), so the problem may be local.");
         }
+        add_instance_advice();
         if (is_drained()) {
             add_sentence(
                 "What to do: it is drained. To return it to services, rings and leadership, run "
                 "muster drain off --member " +
                 shell_quote(explanation_.member) + ".");
         }
-        add_instance_advice();
+        if (live_.is_voter &&
+            (live_.state == MemberState::Left || live_.state == MemberState::Failed)) {
+            add_sentence(
+                "What to do: it is a voter, so start it again, or replace it (muster voters).");
+        }
         add_state_advice(port, /*is_advised=*/explanation_.sentences.size() > count_before);
     }
 
     void add_instance_advice() {
         const std::string member = " --member " + shell_quote(explanation_.member);
-        if (!live_.failing.empty()) {
-            add_sentence("What to do: repair " + format::join(live_.failing) +
-                         " on its host. For the output of the checks, run muster services" +
-                         member + ".");
-        }
+        if (!live_.failing.empty())
+            add_sentence("What to do: repair " + format::join(live_.failing) + " on its host.");
         if (!live_.drained.empty()) {
             add_sentence("What to do: " + format::join(live_.drained) +
                          (live_.drained.size() == 1 ? " is" : " are") +

@@ -31,6 +31,7 @@ struct LiveStatus {
     MemberState state = MemberState::None;  // None if it is not a member
     bool leaving = false;
     bool self = false;  // the member is this agent
+    bool is_voter = false;
     std::int64_t since_ns = 0;
     std::uint32_t incarnation = 0;
     Endpoint endpoint;

@@ -6,6 +6,12 @@ namespace muster::http {
 
 namespace {
 
+std::string duration_schema(bool is_nullable) {
+    return std::string(R"("oneOf":[{"type":"integer","format":"int64")") +
+           (is_nullable ? R"(,"nullable":true)" : "") +
+           R"(},{"type":"string"}],"description":"Nanoseconds, or in a request also text such as 10m")";
+}
+
 using SchemaFields = std::vector<api::FieldType::Member>;
 
 void add_json_object(std::string& entries, std::string_view key, const std::string& content) {
@@ -32,9 +38,10 @@ std::string value_schema(const api::FieldType& type, unsigned options) {
         case Kind::Number:
             return R"("type":"number")";
         case Kind::Nanoseconds:
-            return R"("oneOf":[{"type":"integer","format":"int64"},{"type":"string"}],)"
-                   R"("description":"Nanoseconds, or in a request also text such as 10m")";
+            return duration_schema(/*is_nullable=*/false);
         case Kind::Nullable:
+            if (type.element().kind == Kind::Nanoseconds)
+                return duration_schema(/*is_nullable=*/true);
             return value_schema(type.element(), options) + R"(,"nullable":true)";
         case Kind::List:
             return R"("type":"array","items":{)" + value_schema(type.element(), options) + "}";

@@ -94,7 +94,7 @@ Result<api::DataReply> read_used_data(InstanceFeed& feed, const TemplateUses& us
 // An agent that is not ready returns an error, so that no key counts as absent.
 Result<api::KvListReply> read_used_settings(InstanceFeed& feed, const TemplateUses& uses) {
     Result<api::KvListReply> reply =
-        uses.settings ? feed.call(commands::kv_list) : api::KvListReply();
+        uses.settings.empty() ? api::KvListReply() : feed.call(commands::kv_list);
     if (!reply && reply.error().code == ErrorCode::UnknownCommand)
         return Error{"the template uses shared settings, which need a newer musterd"};
     return reply;
@@ -142,7 +142,7 @@ public:
         flags.toggle("--healthy", filter_.healthy, "only healthy instances");
         flags
             .option("--escape", "percent|item|line|json|none", escape_,
-                    "how names and tags are escaped (default: percent)")
+                    "how names and values are escaped (default: percent)")
             .one_of({"percent", "item", "line", "json", "none"});
         output_.declare(flags);
     }
@@ -262,6 +262,9 @@ private:
             context.warn("warning: instances of " + view.lacks_instances_of + " may be missing");
         for (const std::string& key : unknown.data)
             context.warn("warning: no member has the key '" + key + "'");
+        for (const std::string& key : unknown.settings)
+            if (!key.empty() && !view.settings.contains(key))
+                context.warn("warning: there is no setting '" + key + "'");
         for (const std::string& tag : unknown.tags)
             context.warn("warning: no member has the tag '" + tag + "'");
         for (const std::string& service : unknown.services)

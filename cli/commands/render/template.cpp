@@ -227,7 +227,8 @@ private:
         uses_.ip_tags = uses_.ip_tags || is_ip_tag;
         if ((head == "tags" || is_ip_tag) && !key.empty())
             uses_.tags.insert(key);
-        uses_.settings = uses_.settings || head == "kv";
+        if (head == "kv")
+            uses_.settings.insert(key);
         if (head == "data")
             uses_.data.insert(key);
         uses_.descriptions = uses_.descriptions || head == "meta" || head == "instance_tags";

@@ -25,8 +25,8 @@ struct TemplateUses {
     std::set<std::string> data = {};  // an empty key stands for the list of all keys
     bool descriptions = false;
     bool members = false;
-    bool ip_tags = false;  // ipv4_tags or ipv6_tags
-    bool settings = false;
+    bool ip_tags = false;                 // ipv4_tags or ipv6_tags
+    std::set<std::string> settings = {};  // like `data`
 };
 
 class Template {

@@ -155,7 +155,9 @@ struct DrainService final : Command {
             return context.fail(
                 reply.error().code == ErrorCode::UnknownCommand
                     ? "the agent cannot drain one instance (it is Serf or an older musterd)"
-                    : reply.error().text);
+                    : reply.error().text + (words.size() == 1 && is_switch(words.front())
+                                                ? "; add the service's name after " + words.front()
+                                                : ""));
         }
         if (!context.json())
             return ExitStatus::Done;

@@ -187,9 +187,15 @@ std::string reasons_for_down(const Context& context, const api::ServicesReply& l
                 format::printable(answer.member + " gave no reason: " + reply.error().text) + "\n";
             continue;
         }
-        for (const api::InstanceInfo& each : reply->instances)
-            if (labels.contains(label_of(each)) && each.check && !each.check->problem().empty())
-                text += format::printable(label_of(each) + ": " + each.check->problem()) + "\n";
+        for (const api::InstanceInfo& each : reply->instances) {
+            if (labels.contains(label_of(each)) && each.check) {
+                const std::string problem = each.check->problem();
+                text +=
+                    format::printable(label_of(each) + ": " +
+                                      (problem.empty() ? "its check has just passed" : problem)) +
+                    "\n";
+            }
+        }
     }
     return text;
 }

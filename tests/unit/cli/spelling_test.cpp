@@ -57,6 +57,8 @@ TEST_CASE("Spelling: both the first and the released spellings are accepted") {
         {"wait", "--service", "s", "--member", "a", "--instance-tag", "t", "--timeout", "1s"},
         {"wait", "--service", "s", "--on", "a", "--member", "b=left", "--timeout", "1s"},
         {"service", "run", "s", "--instance-tag", "a", "--tag", "b", "--", "true"},
+        {"explain", "--member", "a"},
+        {"leader", "transfer", "--member", "a"},
         {"history", "--watch"},
         {"history", "--follow"},
         {"tags", "remove", "a"},

@@ -88,6 +88,12 @@ QueryTally::QueryTally(const QueryRequest& spec, const Members& members) {
             unanswered_[name] = {QueryOutcome::Kind::Down, "it is listed as failed"};
         }
     }
+    for (const Bytes& name : spec.filter_nodes) {
+        if (const Member* member = members.find(name);
+            member == nullptr || member->status == Status::Left) {
+            unanswered_[name] = {QueryOutcome::Kind::Down, "it is not a member"};
+        }
+    }
     can_complete_ = !waiting_.empty();
 }
 

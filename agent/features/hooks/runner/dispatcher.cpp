@@ -7,6 +7,7 @@
 
 #include "agent/features/hooks/net_change.h"
 #include "agent/features/hooks/runner/command.h"
+#include "agent/platform/format/secrets.h"
 
 namespace muster::hooks {
 
@@ -35,6 +36,17 @@ std::string with_output_end(const std::string& why, BytesView output, std::size_
     const std::size_t room = cluster::max_outcome_detail - used;
     return why + (output.size() > room ? ": ..." : ": ") +
            Bytes(output.substr(output.size() - std::min(output.size(), room)));
+}
+
+// Returns the output as other members may see it: on one line, and without the hook's secrets.
+Bytes output_for_querier(const std::map<std::string, std::string>& environment, BytesView output) {
+    std::vector<BytesView> secrets;
+    secrets.reserve(environment.size());
+    for (const auto& [name, value] : environment)
+        secrets.emplace_back(value);
+    Bytes text = format::hide_secrets(secrets, output);
+    std::replace(text.begin(), text.end(), '\n', ' ');
+    return text;
 }
 
 RunResult to_run_result(const process::ProcessPool::Completion& completion, Duration timeout) {
@@ -458,13 +470,16 @@ void Dispatcher::run_query_hook(Hook& hook, const std::shared_ptr<OpenQuery>& op
     }
     const QueryCall call{query.name, query.payload, query.source, query.ltime, time_left};
     const Duration timeout = spec.timeout;
-    const auto on_done = [this, open, name = spec.name,
+    const auto on_done = [this, open, name = spec.name, environment = spec.environment,
                           timeout](const process::ProcessPool::Completion& completion) {
         const auto found = hooks_.find(name);
         if (found != hooks_.end() && found->second.running_queries > 0)
             --found->second.running_queries;
         --open->running;
-        on_query_hook_finished(name, *open, to_run_result(completion, timeout));
+        RunResult result = to_run_result(completion, timeout);
+        if (!result.ok)
+            result.output = output_for_querier(environment, result.output);
+        on_query_hook_finished(name, *open, std::move(result));
         decline_if_unanswered(*open);
     };
     if (auto started = run(spec, make_invocation(call, spec, deps_.caller()), timeout, on_done);

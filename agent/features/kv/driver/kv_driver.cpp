@@ -24,10 +24,11 @@ std::uint64_t latest_accepted_time(Duration wall) {
 
 }  // namespace
 
-KvDriver::KvDriver(const Core& core, BytesView saved, Random random)
+KvDriver::KvDriver(const Core& core, BytesView saved, bool was_lost, Random random)
     : core_(core),
       puller_(random),
       timeout_(data::min_fetch_timeout),
+      was_lost_(was_lost),
       version_(core.cluster.members().index()) {
     if (std::optional<kv::Stored> stored =
             saved.empty() ? std::nullopt : kv::decode_stored(saved)) {
@@ -39,6 +40,11 @@ KvDriver::KvDriver(const Core& core, BytesView saved, Random random)
 void KvDriver::commit(TimePoint /*now*/, const std::vector<kv::Record>& records, Effects& effects) {
     merge(records, effects);
     has_unannounced_write_ = true;
+    is_ready_ = true;
+}
+
+bool KvDriver::accepts_writes() const {
+    return is_ready_ || (awaited_root_ == 0 && core_.joins.has_found_cluster());
 }
 
 void KvDriver::merge(const std::vector<kv::Record>& records, Effects& effects) {
@@ -175,15 +181,22 @@ void KvDriver::poll(TimePoint now, const std::vector<Bytes>& touched, Effects& e
     for (const Bytes& name : touched)
         if (name != core_.name)
             update_member(now, name);
-    if (!is_ready_ && awaited_root_ == 0 && core_.joins.has_found_cluster())
-        is_ready_ = true;
+    // A first host that was rebuilt has no seeds, so it waits for its members to find it.
+    if (wait_ends_ == TimePoint::min())
+        wait_ends_ = now + JoinCoordinator::max_join_wait;
+    else if (now >= wait_ends_)
+        wait_ends_ = never;
+    if (!was_lost_ && (wait_ends_ == never || core_.joins.has_peer_clocks()))
+        is_ready_ = accepts_writes();
     while (now >= puller_.next_deadline())
         if (std::optional<kv::Pull> pull = puller_.next(now, map_.root()))
             send(now, *std::move(pull), effects);
 }
 
 TimePoint KvDriver::next_deadline() const {
-    return std::min(puller_.next_deadline(), has_unannounced_write_ ? next_announcement_ : never);
+    const bool is_waiting = !is_ready_ && wait_ends_ != TimePoint::min();
+    return std::min({puller_.next_deadline(), is_waiting ? wait_ends_ : never,
+                     has_unannounced_write_ ? next_announcement_ : never});
 }
 
 }  // namespace muster

@@ -13,7 +13,8 @@ namespace muster {
 class KvDriver final : public Feature {
 public:
     // `saved` is empty, or a result of kv::encode_stored().
-    KvDriver(const Core& core, BytesView saved, Random random);
+    // `was_lost` is set if the stored settings have been set aside.
+    KvDriver(const Core& core, BytesView saved, bool was_lost, Random random);
 
     // Applies and announces local writes. REQUIRES: they are stored.
     void commit(TimePoint now, const std::vector<kv::Record>& records, Effects& effects);
@@ -21,6 +22,10 @@ public:
     const kv::Map& map() const { return map_; }
     // Returns false while an absent key might only be one that has not arrived.
     bool is_ready() const { return is_ready_; }
+    // Returns true if the node is ready, or has no reason to expect settings from its cluster.
+    bool accepts_writes() const;
+    // Returns true if the stored settings were lost, and no member has had others.
+    bool is_lost() const { return was_lost_ && !is_ready_; }
     // Returns the view's index at the last change of a value, or at the start.
     std::uint64_t version() const { return version_; }
     const kv::Puller& puller() const { return puller_; }
@@ -51,6 +56,8 @@ private:
     std::map<swim::StreamId, kv::Pull> streams_;
     std::map<Bytes, std::uint64_t> tagged_roots_;  // of the live members that have the tag
     Duration timeout_;
+    const bool was_lost_;
+    TimePoint wait_ends_ = TimePoint::min();  // for a node that is alone; set at the start
     bool is_ready_ = false;
     std::uint64_t awaited_root_ = 0;  // the last that a peer has shown before the first pull
     std::uint64_t version_ = 0;

@@ -54,9 +54,12 @@ struct KvListReply {
 
 struct KvPutRequest {
     Bytes key = {};
-    Bytes value = {};
+    std::optional<Bytes> value = {};  // required
 
     Fields fields() { return {{"Key", key}, {"Value", value}}; }
+    Result<void> validate() const {
+        return value ? Result<void>() : Error{"field Value is missing (it may be empty)"};
+    }
 };
 
 struct KvDeleteRequest {

@@ -14,7 +14,8 @@ http::Response write_succeeded() {
 // Some clients look for the first three words.
 http::Response unknown_id(const std::string& kind, BytesView id) {
     return error_response(http::not_found, "Unknown " + kind + " ID " + registry::excerpt(id) +
-                                               ": no client has registered it with this agent");
+                                               ": no client has registered it with this agent (for "
+                                               "a [[provide]] table, use `muster service`)");
 }
 
 }  // namespace
