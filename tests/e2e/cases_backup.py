@@ -39,7 +39,7 @@ def a_restored_host_has_its_data_and_resyncs_its_hooks(run):
     recorder = Recorder(run.directory)
     agent = run.cluster().add("muster", data=True, config=hook("table", "member-failed", run=recorder.words)).start()
     for number in range(400):
-        agent.rpc.call("event", {"Name": f"event-{number}", "Payload": os.urandom(400), "Coalesce": False})
+        agent.rpc.ask("event", {"Name": f"event-{number}", "Payload": os.urandom(400), "Coalesce": False})
     agent.cli("data", "set", "route", "10.1.0.0/16")
     agent.cli("tags", "set", "role=db")
     path = back_up(agent)

@@ -1018,7 +1018,8 @@ void Election::decide_attempt(TimePoint now, Output& out) {
         return cancel_attempt(now, out);
     }
     // After a reset, the operator knows of the loss.
-    if (!prepared.recover && bootstrap_.predecessor().term != 0 && !state().forsaken) {
+    if (!prepared.recover && bootstrap_.predecessor().term != 0 &&
+        state().forsaken != bootstrap_.predecessor().cluster) {
         out.losses.push_back("all voters of " + describe_cluster(bootstrap_.predecessor()) +
                              " have lost their election state, with its kept holds and jobs; the "
                              "new voters grant no lock for a minute (give each voter a persistent "
@@ -1165,7 +1166,8 @@ void Election::update_last_term(Output& out) {
         (current.cluster == last_term_.cluster && current.term <= last_term_.term)) {
         return;
     }
-    if (last_term_.term != 0 && current.cluster != last_term_.cluster && !state().forsaken &&
+    if (last_term_.term != 0 && current.cluster != last_term_.cluster &&
+        state().forsaken != last_term_.cluster &&
         current.term < last_term_.term + Bootstrap::replacement_step / 2) {
         out.losses.push_back(describe_cluster(last_term_) + " was replaced by " +
                              describe_cluster(current) +

@@ -203,9 +203,9 @@ Result<Restored> restore(Archive archive, const std::string& directory, std::uin
         fs::permissions(directory, fs::perms::owner_all, error);
     if (error)
         return Error{"cannot create " + directory + ": " + error.message()};
-    const Result<store::DataDir> locked = store::DataDir::lock(directory);
+    const Result<store::DataDir> locked = store::DataDir::lock(directory, "stop it first");
     if (!locked)
-        return Error{locked.error().text + "; a restore needs a directory whose agent is stopped"};
+        return locked.error();
     if (auto given = give_to_owner(directory, locked->file(store::files::lock)); !given)
         return given.error();
     const Result<std::string> staging = make_subdirectory(directory, "staging");

@@ -54,7 +54,7 @@ bool DataDir::exists() const {
     return !deleted && !moved;
 }
 
-Result<DataDir> DataDir::lock(const std::string& path) {
+Result<DataDir> DataDir::lock(const std::string& path, const char* if_in_use) {
     const std::string file = path + "/lock";
     int fd = open(file.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     // On a read-only file system the existing file can still be locked.
@@ -72,7 +72,7 @@ Result<DataDir> DataDir::lock(const std::string& path) {
         if (errno != EWOULDBLOCK)
             return Error{"cannot lock " + file + ": " + errno_text(errno) + hint};
         return Error{"the data directory " + path + " is in use by another process (pid " +
-                     lock_holder(fd) + "; use a different --data-dir, or --ephemeral)"};
+                     lock_holder(fd) + "; " + if_in_use + ")"};
     }
     // Writing the pid fails on a full disk. The lock holds regardless.
     const std::string pid = std::to_string(getpid()) + "\n";

@@ -15,8 +15,10 @@ namespace muster::store {
 class DataDir {
 public:
     // Locks `path`, an existing directory. The error names the lock's holder or the cause of
-    // failure.
-    static Result<DataDir> lock(const std::string& path);
+    // failure. `if_in_use` is its advice for the first case.
+    static Result<DataDir> lock(
+        const std::string& path,
+        const char* if_in_use = "use a different --data-dir, or --ephemeral");
     DataDir(DataDir&& other) noexcept;
     DataDir& operator=(DataDir&& other) noexcept;
     ~DataDir();

@@ -176,6 +176,10 @@ TEST_CASE("Handover: a successor that adopts, grants and restarts does not adopt
     if (mirrors)
         c.await_mirrors();
     const HostId second = c.after(c.leader());
+    // A target that lacks the record is passed over, and the leader in between would get no table.
+    const election::Election& first = *c.sim.node(c.leader()).election();
+    const election::VoterId target = c.sim.node(second).election()->state().id;
+    c.await([&] { return first.lease()->peer(target)->key == first.state().key(); }, 1s);
     c.withhold<TablePage>();
     c.transfer_to(second);
     c.pass_all();

@@ -31,5 +31,40 @@ TEST_CASE("Releases: a new leader gets one that its mirrors missed") {
     c.await([&] { return b.holds(); }, 5s);
 }
 
+// Three clients take turns, as `muster lock` in a loop would. Each works for 3 s, and exits 3 s
+// after it began to release. Every 15 s a holder's host is cut off for 6 s, just before its
+// release.
+TEST_CASE("Releases: a busy lock stays in use although its holders are cut off repeatedly") {
+    LockCluster c(GENERATE(from_range(seeds(1))));
+    constexpr int steps = 3000;  // of 100 ms
+    std::map<HostId, LockClient*> clients;
+    for (const HostId host : {3U, 4U, 5U})
+        clients[host] = &c.clients.acquire(host, {.name = "x"});
+    int used = 0;
+    int worked = 0;
+    bool is_cut_due = false;
+    for (int step = 0; step < steps; ++step) {
+        c.sim.run_for(100ms);
+        is_cut_due = is_cut_due || step % 150 == 0;
+        for (auto& [host, client] : clients) {
+            if (!client->holds())
+                continue;
+            ++used;
+            if (++worked < 30)
+                continue;
+            worked = 0;
+            if (std::exchange(is_cut_due, false)) {
+                c.isolate(host);
+                c.sim.after(6s, [&c, cut = host] { c.reconnect(cut); });
+            }
+            client->release();
+            c.sim.after(3s, [exited = client] { exited->crash(); });
+            client = &c.clients.acquire(host, {.name = "x"});
+        }
+    }
+    CAPTURE(used, steps);
+    CHECK(used > steps / 2);
+}
+
 }  // namespace
 }  // namespace muster::sim
