@@ -62,6 +62,11 @@ void BackupController::encode() {
     archive.member = driver_.node().name();
     archive.created = static_cast<std::uint64_t>(loop_.clock().wall(loop_.now()) / 1'000'000'000);
     const election::Election* election = driver_.node().election();
+    if (election != nullptr && election->stored_state().lacks_annex()) {
+        return fail(
+            Error{"this voter lacks its annex, so the backup would have no jobs and kept holds: "
+                  "keep the previous backup, and back up another voter or restore this one"});
+    }
     if (election != nullptr && election->stored_state().id != election::no_voter)
         backup::add_election_state(election->stored_state(), archive);
     try {

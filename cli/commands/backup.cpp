@@ -7,6 +7,7 @@
 
 #include "agent/frontends/api/protocol/backup.h"
 #include "agent/platform/format/escape.h"
+#include "agent/platform/os/read_file.h"
 #include "agent/platform/os/replace_file.h"
 
 namespace muster::cli {
@@ -36,7 +37,9 @@ struct BackupCommand final : MusterdCommand {
     std::string path;
 
     void declare(FlagSet& flags) override {
-        flags.argument("FILE", path, "the archive to create or replace").required().not_empty();
+        flags.argument("FILE", path, "the archive to create, or an older one to replace")
+            .required()
+            .not_empty();
     }
 
     ExitStatus run_with(const Context& context, Client& client) override {
@@ -50,6 +53,13 @@ struct BackupCommand final : MusterdCommand {
             return context.fail(archive.error().code == ErrorCode::UnknownCommand
                                     ? "this musterd does not support backups: upgrade it"
                                     : archive.error().text);
+        }
+        // The file may belong to the agent itself. Every archive starts with the same word.
+        const Bytes magic = archive->data.substr(0, archive->data.find(' '));
+        if (const Result<Bytes> old = os::read_file(path, magic.size());
+            old && !old->empty() && !old->starts_with(magic)) {
+            return context.fail(path +
+                                " exists and is not a backup: name another file, or remove it");
         }
         if (const Result<void> saved = os::replace_file(path, archive->data, 0600); !saved)
             return context.fail(saved.error());

@@ -1,4 +1,5 @@
 """`muster backup`, `musterd restore`, and voters whose disks go back in time."""
+import concurrent.futures
 import os
 import shutil
 import signal
@@ -86,6 +87,35 @@ def restored_voters_recover_with_their_jobs_and_kept_holds(run):
     check(not runs_job(leader), "the job must not run again")
     check_equal([lock["name"] for lock in leader.json("locks")["locks"]], ["reboot"], "the kept holds")
     back_up(leader)
+    state = f"{directory_of(leader)}/election.state"
+    check("is not a backup" in leader.cli("backup", state).stderr, "the agent's own file as the target")
+
+
+@case(budget=180)
+def a_second_restore_starts_above_a_recovery_that_followed_the_first(run):
+    voters = start_voters(run, 3)
+    leader_of(voters)
+    paths, highest = [back_up(voter) for voter in voters], 0
+    for _ in range(2):
+        for voter, path in zip(voters, paths):
+            voter.kill()
+            restore(voter, path)
+        for voter in voters:
+            voter.start()
+        check(int(term_of(leader_of(voters, 60))) > highest, "the term after the restore")
+        for voter in voters[1:]:
+            voter.kill()
+        wait_until(lambda: voters[0].cli("voters", "recover", voters[0].name).returncode == 0, 60, "the recovery")
+        highest = int(term_of(leader_of(voters[:1], 60)))
+
+
+@case(budget=60)
+def concurrent_requests_for_a_new_kept_hold_all_succeed(run):
+    leader = leader_of(start_voters(run, 1))
+    with concurrent.futures.ThreadPoolExecutor(4) as pool:
+        outcomes = list(pool.map(
+            lambda _: leader.cli("lock", "new", "--keep", "--", "printenv", "MUSTER_LOCK_TOKEN", timeout=40), range(4)))
+    check_equal(len({done.stdout for done in outcomes if done.returncode == 0}), 4, f"the tokens of {outcomes}")
 
 
 @case(budget=90)

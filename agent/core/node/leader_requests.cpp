@@ -266,8 +266,9 @@ bool LeaderRequests::try_finish(TimePoint now, const Election& election, Pending
                 return finish_write(election, expired, pending.reply);
             if (expired || !election.state().prepared) {
                 pending.reply.error =
-                    "not all listed voters agreed, so nothing was changed (all must be running and "
-                    "have no leader; this agent logs any rejection)";
+                    "not all listed voters agreed, so nothing was changed (all must be running, "
+                    "have no leader and have the voters' state; leave out a host with an empty "
+                    "disk, and add it afterwards)";
                 return true;
             }
             return false;

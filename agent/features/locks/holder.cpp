@@ -76,6 +76,8 @@ void Holder::on_reply(TimePoint now, const Reply& reply) {
                 hold_.cluster = reply.cluster;
                 if (!options_.wait && reply.reason == Reason::Full)
                     phase_ = Phase::Full;
+                // Another client of this member may have made a kept hold meanwhile.
+                probing_ = options_.keep && reply.reason == Reason::Full;
             }
             return;
         case State::Unavailable:

@@ -34,8 +34,21 @@ BytesView slot_of(BytesView file, std::size_t index, std::size_t size) {
     return file.substr(std::min(file.size(), index * size), size);
 }
 
+// Returns the highest term in the election state that the restore replaces, or 0. A recovery after
+// an earlier restore can have taken it beyond the margin that the backup's own term gets.
+election::Term replaced_term(const std::string& directory, const Bytes& member) {
+    const Result<Bytes> slots =
+        os::read_file(directory + "/" + store::files::election, 2 * election::slot_size);
+    if (!slots)
+        return 0;
+    const election::LoadedState loaded = election::choose_slot(
+        slot_of(*slots, 0, election::slot_size), slot_of(*slots, 1, election::slot_size), member);
+    return loaded.slot ? loaded.slot->state.term : 0;
+}
+
 // Gives the archived voter a new id. Returns true if the archive's record lists it.
-Result<bool> renew_voter(Archive& archive, std::uint64_t now, election::VoterId id) {
+Result<bool> renew_voter(Archive& archive, std::uint64_t now, election::VoterId id,
+                         election::Term replaced) {
     const auto take = [&archive](const char* name) {
         const auto file = archive.files.extract(name);
         return file ? std::move(file.mapped()) : Bytes();
@@ -51,6 +64,7 @@ Result<bool> renew_voter(Archive& archive, std::uint64_t now, election::VoterId 
         return false;
     election::choose_annex(slot_of(annexes, 0, election::max_annex_size),
                            slot_of(annexes, 1, election::max_annex_size), loaded);
+    loaded.slot->state.term_floor = std::max(loaded.slot->state.term_floor, replaced);
     const election::HardState state =
         election::restored_state(loaded.slot->state, id, now - std::min(now, archive.created));
     const Bytes slot = election::encode_slot(state, 1);
@@ -195,7 +209,8 @@ Result<Archive> read_archive(const std::string& path) {
 
 Result<Restored> restore(Archive archive, const std::string& directory, std::uint64_t now,
                          election::VoterId id) {
-    const Result<bool> was_voter = renew_voter(archive, now, id);
+    const Result<bool> was_voter =
+        renew_voter(archive, now, id, replaced_term(directory, archive.member));
     if (!was_voter)
         return was_voter.error();
     std::error_code error;
