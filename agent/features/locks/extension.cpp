@@ -88,10 +88,11 @@ void add_labels(const std::vector<Job>& jobs, election::Record& record) {
     std::vector<JobLabel> labels;
     const auto fits = [&] { return used + encode_labels(labels).size() <= max_record_bytes; };
     std::vector<const Job*> named;
-    for (auto job = jobs.rbegin(); job != jobs.rend(); ++job) {
+    for (std::size_t left = jobs.size(); left > 0; --left) {
+        const Job* job = &jobs[left - 1];
         labels.push_back({job->name});
         if (!job->name.empty() && fits())
-            named.push_back(&*job);
+            named.push_back(job);
         else
             labels.pop_back();
     }

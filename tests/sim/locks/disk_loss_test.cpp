@@ -72,12 +72,21 @@ TEST_CASE("Lost disks: a bootstrap that hears of a cluster starts above it and w
 
 TEST_CASE("Lost disks: members report a new cluster that did not hear of the old one") {
     LockCluster c(GENERATE(from_range(seeds(1))), 1);
+    // A member that missed an announcement learns of the leader only when a client needs it.
+    const auto look_up_leader = [&c] {
+        for (HostId host = 1; host < LockCluster::members; ++host)
+            c.sim.leader_request(host, election::QueryLeader{});
+        c.sim.run_for(1s);
+    };
+    look_up_leader();
     c.agents.filter([](const SentDatagram& sent) { return sent.to == 0U; });
     DiskLosses(c.agents, c.checker, Random(1)).wipe_all();
     c.leader();
     CHECK(c.checker.reported_losses() == 0);
     c.pass_all();
-    c.await([&] { return c.checker.reported_losses() == LockCluster::members - 1; }, 1min);
+    c.await([&] { return c.sim.converged(); }, 1min);
+    look_up_leader();
+    CHECK(c.checker.reported_losses() == LockCluster::members - 1);
 }
 
 TEST_CASE("Lost disks: a member remembers the last term across a restart") {
