@@ -168,7 +168,7 @@ def a_python_lock_names_its_revocation(run):
     with warnings.catch_warnings(record=True) as caught:
         warnings.simplefilter("always", RuntimeWarning)
         with muster.lock("stuck", timeout=30, path=agent.socket) as held:
-            agent.json("revoke", "stuck")
+            agent.json("revoke", "stuck", "--no-wait")
             check(held.wait_lost(30), "the loss")
     messages = [str(each.message) for each in caught]
     check(any(text.endswith("an operator has revoked it") for text in messages), f"the warnings: {messages}")

@@ -314,7 +314,7 @@ def a_query_is_answered_by_a_hook_that_succeeds_in_time(run):
         hook("fails", "query:fails", shell="echo nonsense; exit 1"),
         hook("large", "query:large", shell="head -c 3000 /dev/zero"),
         hook("silent", "query:silent", shell="exit 0"),
-        hook("slow", "query:slow", shell=f"trap '' TERM; echo $$ >> {slow.path}; while :; do sleep 1; done"),
+        hook("slow", "query:slow", shell=f"trap '' TERM; echo $$ >> {slow.path}; while :; do sleep 1; done", timeout="3s"),
         hook("patient", "query:patient", shell=f"echo $$ >> {slow.path}; exec sleep 600", timeout="500ms")]))
     answering.start()
     asking = cluster.add("muster").start(answering)

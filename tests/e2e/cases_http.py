@@ -504,7 +504,7 @@ def every_answer_is_as_the_openapi_file_says(run):
              "/v1/coordinates?x=1", "/v1/ring", "/v1/ring?ring=nope", "/v1/ring?at=1", "/v1/ring/status", "/v1/ring/status?x=1",
              "/v1/trace", "/v1/trace?x=1", "/v1/services", "/v1/services?name=X", "/v1/sd", "/v1/sd?x=1",
              "/v1/pick?name=web", "/v1/pick?name=none", "/v1/ring/owners?key=a", "/v1/ring/owners", "/v1/doctor",
-             "/v1/locks", "/v1/locks?x=1", "/v1/jobs", "/v1/jobs?x=1", "/v1/data", "/v1/data?x=1",
+             "/v1/locks", "/v1/locks?x=1", "/v1/jobs", "/v1/jobs?x=1", "/v1/hosts", "/v1/hosts?x=1", "/v1/data", "/v1/data?x=1",
              "/v1/history?limit=1000", "/v1/history?from=x", f"/v1/explain?member={other.name}", f"/v1/explain?member={agent.name}",
              "/v1/explain?member=nobody", "/v1/explain", "/v1/info", "/v1/watch?on=nothing", "/healthz/live", "/healthz/ready",
              "/healthz/startup", "/metrics"]

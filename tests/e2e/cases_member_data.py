@@ -102,10 +102,11 @@ def member_data_of_a_failed_member_survives_a_restart_of_its_reader(run):
     template = write_template(run, "{{#members}}{{data.k}} {{/members}}")
     Background.muster(run, reader, "render", template, f"--write={file}", "--watch")
     wait_for_words(file, [owner.name, third.name])
+    wait_for_data(third, owner, {"k": owner.name})
     owner.kill()
     wait_until(lambda: reader.table()[owner.name][2] == "failed", 60, "the failure")
     reader.terminate()
-    data(reader.start(third), "set", "k", reader.name)
+    data(reader.start(owner, third), "set", "k", reader.name)
     wait_for_words(file, [owner.name, reader.name, third.name])
     wait_for_data(reader, owner, {"k": owner.name})
 

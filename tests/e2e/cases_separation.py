@@ -44,9 +44,10 @@ def replaced_seeds_do_not_pull_a_member_into_another_cluster(run):
 @case(needs="muster")
 def a_secret_is_refused_as_a_tag_or_as_meta(run):
     provide = '[[provide]]\nname = "web"\nport = 80\ncheck = "none"\n'
+    cluster = run.cluster()
     for config in ('[tag]\nconsul_token = "hidden"\n', 'tag = { rpc_auth = "hidden" }\n',
                    provide + 'meta = { encrypt_key = "hidden" }\n'):
-        agent = run.cluster().add("muster", config=config)
+        agent = cluster.add("muster", config=config)
         done = run_in(None, *agent.command([]), "--validate")
         check(done.returncode == 2 and "is a secret" in done.stderr and "hidden" not in done.stderr, done.stderr)
         agent.start().wait_for_log("is a secret")

@@ -190,7 +190,7 @@ def the_drain_of_one_instance_survives_a_crash_and_a_reboot(run):
         check_equal([each["Reason"] for each in call(agent, "services", Local=True)["Instances"]], ["", "drained"],
                     "the local reasons")
         wait_for_states(observer, {web: "down", db: "healthy"})
-    check("muster service undrain web" in agent.cli("doctor").stdout, "the drain in doctor's report")
+    check("muster service drain off web" in agent.cli("doctor").stdout, "the drain in doctor's report")
     agent.cli("service", "undrain", "web")
     wait_for_states(observer, {web: "healthy", db: "healthy"})
 
