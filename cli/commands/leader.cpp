@@ -131,28 +131,34 @@ Result<api::Outcome<api::ElectionReply>> exchange_with(
         reply ? *reply : api::ElectionReply()};
 }
 
-// Where a request that changes the election's state takes effect.
-struct Place {
-    bool is_leader = false;  // on whichever member is the leader
-    Bytes member = {};       // otherwise on this one, which is empty for this agent
+// The flag of the changes that only the leader can make. Forwarding is not the default, because
+// scripts run these commands on every host and rely on the exit code "no" of the others.
+struct ForwardFlag {
+    bool is_set = false;
+
+    void declare(FlagSet& flags) {
+        flags.toggle("--forward", is_set, "if this host is not the leader, ask the leader to do it");
+    }
 };
-const Place on_the_leader{.is_leader = true};
 
 // Sends the request, and returns `on_success(member, reply)`, where the member is the one that has
 // performed it. A request that does not reach the leader has the exit code "no".
 template <class Request, class OnSuccess>
-ExitStatus change_election(const Context& context, const Place& place,
+ExitStatus change_election(const Context& context, ForwardFlag forwards,
                            const commands::ElectionCommand<Request>& command,
                            const std::type_identity_t<Request>& request, OnSuccess on_success) {
     Result<Client> client = context.connect_to_musterd();
     if (!client)
         return context.fail(client.error());
-    MemberOption member{place.member};
-    auto outcome = member.name.empty() ? client->exchange(command, request)
-                                       : exchange_with(context, member.name, command, request);
-    if (place.is_leader && outcome && outcome->reply.not_leader) {
+    MemberOption member;
+    auto outcome = client->exchange(command, request);
+    if (outcome && outcome->error && outcome->reply.not_leader) {
         if (const auto status = client->call(commands::leader);
             status && status->fenced && status->leader) {
+            if (!forwards.is_set) {
+                context.warn(outcome->error->text + ", or add --forward");
+                return ExitStatus::No;
+            }
             member.name = *status->leader;
             outcome = exchange_with(context, member.name, command, request);
             if (!outcome) {
@@ -165,9 +171,7 @@ ExitStatus change_election(const Context& context, const Place& place,
         return context.fail(outcome.error());
     if (!outcome->error)
         return on_success(member, outcome->reply);
-    const bool has_other_way =
-        outcome->reply.not_leader && command.name == commands::leader_resign.name;
-    context.warn(outcome->error->text + (has_other_way ? ", or name it with --member" : ""));
+    context.warn(outcome->error->text);
     return outcome->reply.not_leader ? ExitStatus::No : ExitStatus::Error;
 }
 
@@ -179,33 +183,34 @@ ExitStatus show_ended_term(const Context& context, const std::string& action, st
 
 struct LeaderResign final : Command {
     api::ResignRequest request;
-    MemberOption member;
+    ForwardFlag forwards;
 
     void declare(FlagSet& flags) override {
         flags.option("--hold-off", "DURATION", request.hold_off,
                      "do not campaign for this long (default: a few election timeouts)");
-        member.declare(flags, "make another member resign");
+        forwards.declare(flags);
     }
     ExitStatus run(const Context& context) override {
-        const auto show = [&](const MemberOption&, const api::ElectionReply& reply) {
-            return show_ended_term(context, member.host() + " resigned as leader", reply.term);
+        const auto show = [&](const MemberOption& leader, const api::ElectionReply& reply) {
+            return show_ended_term(context, leader.host() + " resigned as leader", reply.term);
         };
-        return change_election(context, {.member = member.name}, commands::leader_resign, request,
-                               show);
+        return change_election(context, forwards, commands::leader_resign, request, show);
     }
 };
 
 struct LeaderTransfer final : Command {
     Bytes voter;
+    ForwardFlag forwards;
 
     void declare(FlagSet& flags) override {
         flags.argument("MEMBER", voter, "the voter that should become leader").required();
+        forwards.declare(flags);
     }
     ExitStatus run(const Context& context) override {
         const auto show = [&](const MemberOption&, const api::ElectionReply& reply) {
             return show_ended_term(context, "handed over to " + printable(voter), reply.term);
         };
-        return change_election(context, on_the_leader, commands::leader_transfer, {voter}, show);
+        return change_election(context, forwards, commands::leader_transfer, {voter}, show);
     }
 };
 
@@ -344,6 +349,7 @@ struct VotersChange final : Command {
 
     Action action;
     api::ChangeVotersRequest request;
+    ForwardFlag forwards;
 
     explicit VotersChange(Action chosen) : action(chosen), request{action_names[chosen]} {}
 
@@ -359,6 +365,7 @@ struct VotersChange final : Command {
             flags.argument("MEMBER", request.node, action == Add ? "the spare" : "the voter")
                 .required();
         }
+        forwards.declare(flags);
     }
     ExitStatus run(const Context& context) override {
         const auto show = [&](const MemberOption& leader, const api::ElectionReply&) {
@@ -366,7 +373,7 @@ struct VotersChange final : Command {
             const auto reply = leader.request(context, commands::leader);
             return show_voters(context, reply ? reply : context.request(commands::leader));
         };
-        return change_election(context, on_the_leader, commands::voters_change, request, show);
+        return change_election(context, forwards, commands::voters_change, request, show);
     }
 };
 
@@ -396,9 +403,11 @@ struct VotersRecover final : Command {
 
 struct VotersAnnex final : Command {
     bool enable;
+    ForwardFlag forwards;
 
     explicit VotersAnnex(bool chosen) : enable(chosen) {}
 
+    void declare(FlagSet& flags) override { forwards.declare(flags); }
     ExitStatus run(const Context& context) override {
         const auto show = [&](const MemberOption&, const api::ElectionReply&) {
             if (!context.json()) {
@@ -408,7 +417,7 @@ struct VotersAnnex final : Command {
             return context.print(
                 api::json_object([&](auto& json) { json_field(json, "annex", enable); }));
         };
-        return change_election(context, on_the_leader, commands::voters_annex,
+        return change_election(context, forwards, commands::voters_annex,
                                {enable ? "enable" : "disable"}, show);
     }
 };
@@ -418,7 +427,7 @@ struct VotersAnnex final : Command {
 void add_leader_commands(CommandTable& table) {
     constexpr Topic topic = Topic::Leader;
     constexpr std::string_view on_leader =
-        "It works on any member, and exits with code 4 if no leader can be reached.";
+        "Run this on the leader, or add --forward. Otherwise it exits with code 4.";
     table.add<LeaderShow>(
         {"leader", topic, "Show the leader, or change it",
          "leader\nleader --am-i\nleader --wait --timeout 30s",
@@ -432,14 +441,13 @@ void add_leader_commands(CommandTable& table) {
          R"("cluster_id":"...", "age_ms":0, "voters":[{"name":"n1", "reachable":true}, ...]})"});
     table.add<LeaderResign>({"leader resign", topic, "Resign, so that a new leader is elected",
                              "leader resign --hold-off 1m",
-                             "Exits with code 4 if this host, or the member that --member names, "
-                             "is not the leader. It prints the term that ended.\n\n"
+                             "Run this on the leader, or add --forward. Otherwise it exits with "
+                             "code 4. It prints the term that ended.\n\n"
                              R"(JSON: {"term":7})"});
     table.add<LeaderTransfer>(
         {"leader transfer", topic, "Hand leadership over to another voter", "leader transfer db-2",
-         "It works on any member, and exits with code 4 if no leader can be reached. It fails "
-         "without"
-         " any change if the voter does not respond, has just started, is drained or has "
+         "Run this on the leader, or add --forward. Otherwise it exits with code 4. It fails "
+         "without any change if the voter does not respond, has just started, is drained or has "
          "priority 0. The JSON is that of `muster leader resign`."});
     table.add<LeaderCheckToken>(
         {"leader check-token", topic, "Check whether a fencing token is the newest",
@@ -455,7 +463,7 @@ void add_leader_commands(CommandTable& table) {
          "set's leader may lose its majority.\n\n"
          R"(JSON: {"id":"e111b4e72d689026", "waits_ms":818})"});
     table.add<VotersList>(
-        {"voters", topic, "List or change voters", "voters\nvoters replace db-3 db-4",
+        {"voters", topic, "List or change voters", "voters\nvoters replace db-3 db-4 --forward",
          "A spare is an agent that was started as a voter but is not in the set. A change "
          "prints the list of voters once it is committed. The leader pauses for 10s "
          "between changes, so a second change takes that much longer."});
@@ -473,17 +481,17 @@ void add_leader_commands(CommandTable& table) {
                                                     "voters replace db-3 db-4", on_leader});
     table.add<VotersChange, VotersChange::SetTarget>(
         {"voters target", topic, "Set the number of voters", "voters target 5", on_leader});
-    table.add<VotersAnnex, true>({"voters enable-annex", topic,
-                                  "Store jobs and kept holds in a file of their own",
-                                  "voters enable-annex",
-                                  "The annex has room for 1,000 jobs, with their names, and 256 "
-                                  "kept holds. The leader enables it when it needs the room, "
-                                  "unless you have disabled it."});
+    table.add<VotersAnnex, true>(
+        {"voters enable-annex", topic, "Store jobs and kept holds in a file of their own",
+         "voters enable-annex",
+         "The annex has room for 1,000 jobs, with their names, and 256 "
+         "kept holds. The leader enables it when it needs the room, "
+         "unless you have disabled it. Run this on the leader, or add --forward."});
     table.add<VotersAnnex, false>(
         {"voters disable-annex", topic, "Prepare the voters for a downgrade",
          "voters disable-annex",
          "Moves the jobs and kept holds back to the voters' record, where older versions can read "
-         "them. At most 32 jobs and 8 kept holds fit."});
+         "them. At most 32 jobs and 8 kept holds fit. Run this on the leader, or add --forward."});
     table.add<VotersRecover>(
         {"voters recover", topic, "Form a new voter set after the majority is lost",
          "voters recover db-1 db-2",

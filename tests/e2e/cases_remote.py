@@ -129,15 +129,17 @@ def a_member_that_does_not_vote_changes_the_leader_and_the_voters(run):
     *voters, plain = agents
     first = leader_of(voters)
     second = next(agent for agent in voters if agent is not first)
-    succeeds(plain, "leader", "resign", code=4)
-    wait_until(lambda: plain.cli("leader", "transfer", second.name).returncode == 0, 40, "the transfer")
+    wait_until(lambda: plain.json("leader")["leader"] == first.name, 20, "the leader's name")
+    for change in ("leader", "resign"), ("leader", "transfer", second.name), ("voters", "remove", second.name):
+        check("--forward" in succeeds(plain, *change, code=4).stderr, f"the advice of {change}")
+    wait_until(lambda: plain.cli("leader", "transfer", second.name, "--forward").returncode == 0, 40, "the transfer")
     check(leader_of(voters, but=[first]) is second, "the new leader")
     wait_until(lambda: plain.json("leader")["leader"] == second.name, 20, "the new leader's name")
-    listed = json.loads(succeeds(plain, "voters", "remove", first.name, "--json").stdout)
+    listed = json.loads(succeeds(plain, "voters", "remove", first.name, "--forward", "--json").stdout)
     check_equal((len(listed["voters"]), listed["spares"]), (2, [{"name": first.name, "reachable": True}]), "the list")
     wait_until(lambda: "spare" in succeeds(plain, "voters").stdout, 20, "the spare in the table")
-    succeeds(plain, "voters", "add", "typo", code=1)
-    succeeds(plain, "leader", "resign", f"--member={second.name}")
+    succeeds(plain, "voters", "add", "typo", "--forward", code=1)
+    succeeds(plain, "leader", "resign", "--forward")
 
 
 @case(needs="muster")

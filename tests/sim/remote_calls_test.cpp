@@ -49,13 +49,13 @@ TEST_CASE("Remote calls: a slow call starts once, and its result arrives") {
 TEST_CASE("Remote calls: a call whose outcome is unknown says so, and is not repeated") {
     Calls calls;
     calls.call(calls.sim.name(1), 10s);
-    SECTION("it never finishes") {}
-    SECTION("a cable is pulled") {
+    enum Fault : std::uint8_t { NeverFinishes, CablePulled, MemberRestarts };
+    const Fault fault = GENERATE(NeverFinishes, CablePulled, MemberRestarts);
+    CAPTURE(fault);
+    if (fault == CablePulled)
         calls.sim.partition({0, 2}, {1});
-    }
-    SECTION("the member restarts") {
+    if (fault == MemberRestarts)
         calls.sim.restart(1);
-    }
     CHECK_THAT(calls.only_reply().error, Contains("may have received the request"));
     CHECK(calls.started.size() == 1);
 }

@@ -17,7 +17,7 @@ void check_missing_voters(const ElectionFacts& facts, Report& out) {
              " reachable, " + std::to_string(found.needed) + " needed; degraded since " +
              found.since + "; unreachable: " + format::join(found.missing_voters),
          "start each one, or see muster explain NAME if it is running; if one is gone permanently, "
-         "run muster voters replace OLD NEW"});
+         "run muster voters replace OLD NEW --forward"});
 }
 
 void check_leader(const ElectionFacts& facts, Report& out) {
@@ -65,8 +65,9 @@ void check_voter_count(const ElectionFacts& facts, Report& out) {
              "the cluster has " + format::pluralize(count.actual, "voter", "voters") +
                  (is_target ? ", but its target is " : ", but this agent expects ") +
                  std::to_string(wanted),
-             std::string("start spares with --voter, and run muster voters add NAME; or lower ") +
-                 (is_target ? "the target with muster voters target"
+             std::string(
+                 "start spares with --voter, and run muster voters add NAME --forward; or lower ") +
+                 (is_target ? "the target with muster voters target N --forward"
                             : "`expect` or shorten `election.voters`, and restart musterd")});
 }
 
@@ -76,7 +77,7 @@ void check_stranded_commands(const ElectionFacts& facts, Report& out) {
                  "it is waiting on " + command.standby + ", but the leader " + command.leader +
                      " does not run it",
                  "start it on " + command.leader + ", or run muster leader transfer " +
-                     command.standby + ", which also moves the leader's other commands"});
+                     command.standby + " --forward, which also moves the leader's other commands"});
     }
 }
 

@@ -54,7 +54,7 @@ void check_lock_capacity(const locks::Stats& table, Report& out) {
           "see muster jobs, and remove those that are not needed; an entry is reused after its job "
           "has missed two periods");
     check(table.record_bytes, locks::max_record_bytes, "the voters' record is nearly full", "bytes",
-          "run muster voters enable-annex, or use fewer keys with muster run --once");
+          "run muster voters enable-annex --forward, or use fewer keys with muster run --once");
 }
 
 void check_lock_losses(const std::vector<history::LockEvent>& losses, Report& out) {

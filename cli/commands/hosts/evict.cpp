@@ -176,8 +176,10 @@ private:
     std::string remaining_steps() const {
         const std::string name = format::printable(change_.evicted);
         std::string text = "What is left to do:\n";
-        if (is_voter(change_.evicted))
-            text += "  - Run `muster voters remove " + name + "`, and add another voter.\n";
+        if (is_voter(change_.evicted)) {
+            text +=
+                "  - Run `muster voters remove " + name + " --forward`, and add another voter.\n";
+        }
         if (!election_.voters.empty())
             text += "  - Revoke any holds that " + name + " kept (see `muster locks`).\n";
         return text + "  - Replace the other secrets that " + name +

@@ -387,7 +387,7 @@ TEST_CASE("messaging handlers: read-only clients cannot send messages or access 
 TEST_CASE("messaging handlers: a wrong field type closes only a Serf client's connection") {
     const auto line = GENERATE(
         as<std::string>(), R"({"Command":"event","Name":[]})",
-        R"({"Command":"event","Coalesce":"yes"})", R"({"Command":"query","Timeout":"1s"})",
+        R"({"Command":"event","Coalesce":"yes"})", R"({"Command":"query","Timeout":[]})",
         R"({"Command":"query","FilterTags":{"a":1}})", R"({"Command":"respond","ID":-1})",
         R"({"Command":"install-key","Key":7})", R"({"Command":"get-coordinate","Node":{}})");
     CAPTURE(line);

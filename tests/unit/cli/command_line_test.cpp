@@ -129,7 +129,7 @@ TEST_CASE("command line: members takes filters, --detailed and --watch") {
     CHECK(values_of("members", split_at("--status alive|failed --name n.* --tag role=web=1 --tag "
                                         "dc= --watch --detailed")) ==
           Values{{"--status", {"alive|failed"}},
-                 {"--name", {"n.*"}},
+                 {"--member", {"n.*"}},
                  {"--tag", {"role=web=1", "dc="}}});
     Agent agent;
     agent.backend.add("n3", "10.0.0.3:7946", {{"role", "web=1"}});
@@ -267,7 +267,7 @@ TEST_CASE("command line: an error names the problem and points to the help") {
         {"members --bogus", "unknown option '--bogus' (see muster members --help)"},
         {"members extra", "unexpected argument 'extra'"},
         {"members --name", "--name needs a value"},
-        {"members --name a --name b", "--name can be given only once"},
+        {"members --name a --name b", "--member can be given only once"},
         {"members --tag role", "--tag: expected KEY=REGEX, got 'role'"},
         {"members --format xml", "--format: expected text or json, got 'xml'"},
         {"members --status fail", "left or failed, got 'fail'"},
@@ -289,7 +289,7 @@ TEST_CASE("command line: an error names the problem and points to the help") {
         {"wait --members x --timeout 1s", "'x' is not a non-negative integer"},
         {"wait --members -1 --timeout 1s", "'-1' is not a non-negative integer"},
         {"wait --members 2 --timeout 1x", "'1x' is not a duration"},
-        {"wait --member n1 --timeout 1s", "or none, got 'n1'"},
+        {"wait --member n1= --timeout 1s", "or none, got 'n1='"},
         {"wait --member n1=bogus --timeout 1s", "or none, got 'n1=bogus'"},
         {"wait --member =alive --timeout 1s", "or none, got '=alive'"},
         {"monitor --log-level loud", "got 'loud'"},
@@ -317,13 +317,13 @@ TEST_CASE("command line: an error names the problem and points to the help") {
         {"service pass web.", "invalid instance ID ''"},
         {"info [a]", "unexpected argument '[a]' (see"},
         {"info --format [a]", "got '[a]' (see"},
-        {"wait --timeout 1s --member [a]", "got '[a]' (see"},
+        {"wait --timeout 1s --member [a=b]", "got '[a=b]' (see"},
         {"membrs", "unknown command 'membrs'; did you mean 'members'?"},
         {"status", "unknown command 'status'; use 'muster info'"},
         {"nodes --json", "use 'muster members'"},
         {"logs -f", "use 'muster monitor'"},
         {"help logs", "use 'muster monitor'"},
-        {"tags list", "use 'muster members'"},
+
         {"members ls", "unexpected argument 'ls'; use 'muster members'"},
         {"members --json --format text", "--json cannot be combined with --format"},
         {"hel", "did you mean 'help'?"},
@@ -374,7 +374,7 @@ TEST_CASE("command line: arguments with brackets or dashes are kept as they are"
     CHECK(values_of("run", line) == Values{{"--name", {"[n]"}}, {"CMD", command}});
     CHECK(values_of("ring owners", {"[user:42]", "[]"}) == Values{{"KEY", {"[user:42]", "[]"}}});
     CHECK(values_of("members", split_at("--name [ab] --tag [k]=[v]")) ==
-          Values{{"--name", {"[ab]"}}, {"--tag", {"[k]=[v]"}}});
+          Values{{"--member", {"[ab]"}}, {"--tag", {"[k]=[v]"}}});
     CHECK(values_of("explain", {"[a]"}) == Values{{"MEMBER", {"[a]"}}});
 }
 
@@ -401,7 +401,8 @@ TEST_CASE("help: every command has a usage line, valid examples and no parser in
         CHECK_THAT(help, Contains("\nExamples:\n  muster " + name));
         for (const std::string& example : split_at(spec.examples, '\n')) {
             CHECK_THAT(example + " ", StartsWith(name + " "));
-            CHECK(accepted(split_at(example)).command != nullptr);
+            const std::string before_pipe = example.substr(0, example.find(" | "));
+            CHECK(accepted(split_at(before_pipe)).command != nullptr);
         }
         for (const char* internal : {"TEXT", "UINT", ":INT", "REQUIRED", "Needs:", "Excludes:",
                                      "Env:", "Positionals:", "SUBCOMMAND", "arg0", ":{"}) {
@@ -427,7 +428,7 @@ TEST_CASE("help: `help COMMAND` prints the same as `COMMAND --help`") {
 
 TEST_CASE("help: a missing command or subcommand prints the help as a usage error") {
     const Agent agent;
-    for (const char* group : {"", "tags", "keys", "ring", "drain", "hooks", "voters"}) {
+    for (const char* group : {"", "ring", "drain"}) {
         CAPTURE(group);
         const Outcome outcome = muster_at(agent, split_at(group));
         CHECK(outcome.status == ExitStatus::Usage);

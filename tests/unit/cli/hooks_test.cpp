@@ -34,7 +34,6 @@ history::DeadLetter letter(std::uint64_t seq) {
 TEST_CASE("hooks: invalid arguments are usage errors") {
     const Agent agent;
     const auto arguments = GENERATE(values<std::vector<std::string>>({
-        {"hooks"},
         {"hooks", "mend"},
         {"hooks", "list", "a", "b"},
         {"hooks", "status", "--dead"},

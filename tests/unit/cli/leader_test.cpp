@@ -188,7 +188,7 @@ TEST_CASE("voters: list, replace, target and recover") {
           R"({"version":4,"target":3,"voters":[)"
           R"({"name":"n1","id":"0000000000000001","reachable":true},)"
           R"({"name":"n2","id":"0000000000000002","reachable":true},)"
-          R"({"name":"n3","id":"0000000000000003","reachable":false}]})"
+          R"({"name":"n3","id":"0000000000000003","reachable":false}],"spares":[]})"
           "\n");
     const auto change = [&] {
         for (std::size_t i = agent.backend.leader_requests.size(); i > 0; --i) {
@@ -204,7 +204,7 @@ TEST_CASE("voters: list, replace, target and recover") {
     muster_at(agent, {"voters", "target", "5"});
     CHECK(change().target == 5);
     CHECK(muster_at(agent, {"voters", "target", "10"}).status == ExitStatus::Usage);
-    CHECK(muster_at(agent, {"voters"}).status == ExitStatus::Usage);
+    CHECK(muster_at(agent, {"voters"}).output == muster_at(agent, {"voters", "list"}).output);
     muster_at(agent, {"voters", "recover", "n1", "n2"});
     const auto recovered = std::find_if(
         agent.backend.leader_requests.begin(), agent.backend.leader_requests.end(),

@@ -228,7 +228,7 @@ TEST_CASE("explain: counts recoveries in the last hour and day") {
         "the last 24 hours."));
     CHECK(has_sentence(
         *explanation,
-        "What to do: check the load and network of its host (run muster doctor there). It "
+        "What to do: check the load and network of its host (muster doctor --member n3). It "
         "is flapping."));
     CHECK(count_recoveries(changes, now - 48 * hour) == 5);
     const auto once = explain_n3({suspected(5 * hour), cleared(4 * hour)}, is(MemberState::Alive));
@@ -280,9 +280,10 @@ TEST_CASE("explain: the advice depends on the member's state") {
           "What to do: nothing. To bring it back, start its agent and join it to the cluster.");
     LiveStatus held = is(MemberState::Failed);
     held.held_until_ns = now + minute;
-    CHECK(last(held) ==
-          "What to do: check the load and network of its host (run muster doctor there). The hold "
-          "ends automatically.");
+    CHECK(
+        last(held) ==
+        "What to do: check the load and network of its host (muster doctor --member n3). The hold "
+        "ends automatically.");
     CHECK(has_sentence(
         *explain_n3({}, held),
         "It is held out because it failed repeatedly or kept refuting suspicions. It stays "

@@ -424,6 +424,8 @@ TEST_CASE("Dispatcher: a hook's output answers a query if the hook succeeds in t
     ask("slow");
     ask("nobody's");
     world.pass(11s);
+    CHECK(world.dispatcher->is_busy());  // The query's deadline does not kill the hook.
+    world.pass(spec.timeout);
     world.until([&] { return world.notes.size() == 2; });
     CHECK(world.answers.size() == 1);
     CHECK_FALSE(world.dispatcher->is_busy());

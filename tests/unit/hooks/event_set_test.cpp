@@ -50,7 +50,8 @@ TEST_CASE("EventSet: wildcards expand to groups of events") {
           "start member-join member-leave member-failed member-update member-reap member-suspect "
           "member-cleared conflict user leader-acquired leader-lost new-leader quorum-lost "
           "quorum-regained ring-changed gap members-missing members-back service-up service-down "
-          "lock-acquired lock-released lock-lost lock-kept job-claimed job-skipped query");
+          "lock-acquired lock-released lock-lost lock-kept job-claimed job-skipped service-tags "
+          "kv-changed query");
     CHECK(kinds_of(parsed(" member-join ,\tgap")) == "member-join gap");
     CHECK(parsed("*,all") == parsed("all"));
 }
@@ -87,8 +88,7 @@ TEST_CASE("EventSet: an error for an unknown event suggests valid ones") {
           "member-cleared, conflict, user, leader-acquired, leader-lost, new-leader, quorum-lost, "
           "quorum-regained, ring-changed, gap, members-missing, members-back, service-up, "
           "service-down, lock-acquired, lock-released, lock-lost, lock-kept, job-claimed, "
-          "job-skipped, query, user:NAME or "
-          "query:NAME)");
+          "job-skipped, service-tags, kv-changed, query, user:NAME or query:NAME)");
     CHECK_THAT(error("bogus"), StartsWith("unknown event 'bogus' (valid events: *, all,"));
     CHECK_THAT(error("member-join,-,gap"), StartsWith("unknown event '-'"));
     CHECK_THAT(error(""), StartsWith("no events given"));
