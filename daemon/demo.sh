@@ -237,7 +237,7 @@ hold_lock web-2
 show_when 'web-1 +held.*web-2 +waiting' db-1 locks
 
 say "Share a setting. Any agent can write it, and all of them store it"
-run web-1 kv put release v42 --wait
+run web-1 kv put release v42 --wait 2>&1
 run db-2 kv list
 
 page=${http_of[web-1]}

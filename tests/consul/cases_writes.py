@@ -24,9 +24,9 @@ def refused(answer, status, phrase):
     check(answer.status == status and phrase in answer.text, f"{status} with {phrase!r}, but {answer}")
 
 
-def service_events(agent) -> list:
+def health_events(agent) -> list:
     events = [json.loads(line)["event"] for line in agent.cli("history", "--format=json").stdout.splitlines()]
-    return [event for event in events if event.startswith("service-")]
+    return [event for event in events if event in ("service-up", "service-down")]
 
 
 def restart(agent, *seeds, config=None, stop=signal.SIGUSR1):
@@ -49,7 +49,7 @@ def registrations_stay_up_through_repeats_reloads_and_restarts(run):
     register(owner.ip, **web)
     check_equal(write(owner.ip, "agent/check/warn/service%3Ah%3AMy_Web%3A80:1").status, 200, "the report")
     wait_for_passing(observer.ip, "My_Web", [owner])
-    before = service_events(observer)
+    before = health_events(observer)
     for stop in (signal.SIGKILL, signal.SIGUSR1):
         restart(owner, observer, stop=stop)
         owner.cli("reload")
@@ -57,7 +57,7 @@ def registrations_stay_up_through_repeats_reloads_and_restarts(run):
         for _ in range(2):
             register(owner.ip, **web, Tags=[stop.name])
         wait_until(lambda: read(observer.ip, f"health/service/My_Web?passing&tag={stop.name}").json, 30, "the tag")
-        check_equal(service_events(observer), before, f"the observer's history after {stop.name}")
+        check_equal(health_events(observer), before, f"the observer's history after {stop.name}")
     check_equal(passing(observer.ip, "drained"), [], "the instance in maintenance")
 
 

@@ -92,6 +92,14 @@ TEST_CASE("RecordReader: a record that is not a map is an error") {
     CHECK(reader.error()->text == "stop: expected a map, found a list");
 }
 
+TEST_CASE("RecordReader: a field counts as present if only its base64 sibling is") {
+    const Value value = record(R"({"KeyBase64":"Yf8=","Null":null})");
+    const RecordReader reader(value, "record");
+    CHECK(reader.has("Key"));
+    CHECK_FALSE(reader.has("Null"));
+    CHECK_FALSE(reader.has("Other"));
+}
+
 TEST_CASE("RecordReader: a base64 field overrides its text field") {
     const Value value =
         record(R"({"Node":"a\ufffd","NodeBase64":"Yf8=",)"

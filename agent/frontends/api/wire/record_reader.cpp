@@ -56,6 +56,10 @@ const Value::Map& RecordReader::map(std::string_view key, const char* expected) 
     return value != nullptr && value->map() != nullptr ? *value->map() : none;
 }
 
+bool RecordReader::has(std::string_view key) const {
+    return find(key) != nullptr || find(base64_key(key)) != nullptr;
+}
+
 // `convert` returns nullopt for a value of the wrong type.
 template <class T, class Convert>
 void RecordReader::read_scalar(std::string_view key, T& target, const char* expected,

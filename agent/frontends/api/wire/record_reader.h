@@ -33,6 +33,8 @@ public:
 
     // Returns the field's value, or null if it is absent or nil.
     const Value* find(std::string_view key) const;
+    // Returns true if the field or its base64 sibling is present and not nil.
+    bool has(std::string_view key) const;
     // Returns the elements of a list field, or none if it is absent or not a list.
     const Value::List& list(std::string_view key);
     const Value& record() const { return *record_; }

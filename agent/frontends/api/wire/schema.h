@@ -145,7 +145,7 @@ void read_nested(RecordReader& parent, std::string_view key, const Value& value,
 template <class T>
 void read_value(RecordReader& reader, std::string_view key, T& target, unsigned options = 0) {
     if constexpr (Optional<T>) {
-        if (reader.find(key) != nullptr)
+        if (reader.has(key))
             read_value(reader, key, target.emplace(typename T::value_type{}), options);
     } else if constexpr (std::same_as<T, std::vector<Bytes>>) {
         (options & Field::Binary) != 0 ? reader.read_binary(key, target) : reader.read(key, target);
