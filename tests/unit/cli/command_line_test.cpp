@@ -401,8 +401,9 @@ TEST_CASE("help: every command has a usage line, valid examples and no parser in
         CHECK_THAT(help, Contains("\nExamples:\n  muster " + name));
         for (const std::string& example : split_at(spec.examples, '\n')) {
             CHECK_THAT(example + " ", StartsWith(name + " "));
-            const std::string before_pipe = example.substr(0, example.find(" | "));
-            CHECK(accepted(split_at(before_pipe)).command != nullptr);
+            const std::size_t redirection =
+                std::min({example.find(" | "), example.find(" > "), example.find(" < ")});
+            CHECK(accepted(split_at(example.substr(0, redirection))).command != nullptr);
         }
         for (const char* internal : {"TEXT", "UINT", ":INT", "REQUIRED", "Needs:", "Excludes:",
                                      "Env:", "Positionals:", "SUBCOMMAND", "arg0", ":{"}) {
