@@ -97,7 +97,10 @@ struct ClusterFindings {
     }
 };
 
-using api::to_json;  // for Context::show()
+// For Context::show().
+std::string to_json(const ClusterFindings& all) {
+    return api::to_json(all);
+}
 
 std::string cluster_findings_text(const ClusterFindings& all) {
     std::vector<Row> rows{{"MEMBER", "FINDING"}};

@@ -137,7 +137,8 @@ struct ForwardFlag {
     bool is_set = false;
 
     void declare(FlagSet& flags) {
-        flags.toggle("--forward", is_set, "if this host is not the leader, ask the leader to do it");
+        flags.toggle("--forward", is_set,
+                     "if this host is not the leader, ask the leader to do it");
     }
 };
 

@@ -29,6 +29,7 @@ struct Stamp {
     std::uint64_t time_ms = 0;  // since 1970
     std::uint64_t id = 0;       // random
 
+    // NOLINTNEXTLINE(modernize-use-nullptr): the defaulted operator compares with a literal 0
     auto operator<=>(const Stamp&) const = default;
 };
 

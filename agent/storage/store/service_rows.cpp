@@ -1,7 +1,5 @@
 #include "agent/storage/store/service_rows.h"
 
-#include <charconv>
-
 #include <algorithm>
 #include <charconv>
 #include <cstdint>

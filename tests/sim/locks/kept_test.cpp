@@ -79,9 +79,9 @@ TEST_CASE("Kept holds: a keep succeeds whenever the leader dies during it") {
 TEST_CASE("Kept holds: concurrent takeovers each get their own token") {
     LockCluster c(GENERATE(from_range(seeds(2))));
     std::set<locks::Token> tokens{c.hold(3, {.name = "x", .keep = true}).holder().token()};
-    std::vector<locks::Keep> requests;
-    for (int i = 0; i < 5; ++i)
-        requests.push_back({{.name = "x", .id = c.clients.next_id()}});
+    std::vector<locks::Keep> requests(5);
+    for (locks::Keep& request : requests)
+        request = {{.name = "x", .id = c.clients.next_id()}};
     std::map<locks::Id, locks::Token> granted;
     for (const locks::Keep& request : requests) {
         c.agents.call(3, request, {}, [&granted, id = request.hold.id](const auto& reply) {

@@ -73,7 +73,7 @@ TEST_CASE("Spelling: both the first and the released spellings are accepted") {
         {"service", "undrain", "s"}};
     for (const std::vector<std::string>& line : lines) {
         CAPTURE(line);
-        CHECK(spelling_error(line) == "");
+        CHECK(spelling_error(line).empty());
     }
 }
 

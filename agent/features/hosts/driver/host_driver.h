@@ -86,7 +86,7 @@ private:
     void send(TimePoint now, const hosts::RequestQueue::Item& item, Effects& effects);
     Bytes serve(TimePoint now, BytesView payload);
     void receive_response(TimePoint now, const Sent& sent, BytesView payload, Effects& effects);
-    void adopt(TimePoint now, hosts::List list, Effects& effects);
+    void adopt(TimePoint now, hosts::List next, Effects& effects);
     void update_keys(TimePoint now, Effects& effects);
     void hold_or_release(TimePoint now, swim::Output& wire);
     void forget_former_cluster(TimePoint now, Effects& effects);

@@ -41,9 +41,10 @@ struct ForwardRequest {
     Result<void> validate() const;
 
     template <class Request, class Reply>
-    static ForwardRequest of(std::vector<Bytes> members, const Command<Request, Reply>& command,
-                             const Request& request, Duration timeout = {}) {
-        return {.members = std::move(members),
+    static ForwardRequest of(const std::vector<Bytes>& members,
+                             const Command<Request, Reply>& command, const Request& request,
+                             Duration timeout = {}) {
+        return {.members = members,
                 .name = Bytes(command.name),
                 .request = {*parse_msgpack(encode(request),
                                            {.values = std::numeric_limits<std::size_t>::max()})},
