@@ -334,6 +334,21 @@ TEST_CASE("Hosts: a host that missed three key changes is a member again within 
     CHECK(sim.run_until([&] { return admin.all_alive(admin.everyone()); }, 5s));
 }
 
+TEST_CASE("Hosts: a host that starts after a key change sends nothing under the old key") {
+    Sim sim{GENERATE(from_range(seeds(3))), enrolled_options()};
+    Operator admin(sim, 4);
+    sim.kill(3);
+    admin.change_key(0);
+    sim.run_for(2min);
+    sim.boot(3);
+    sim.run_for(10s);
+    CHECK(admin.all_alive(admin.everyone()));
+    for (const HostId host : {0U, 1U, 2U}) {
+        const auto& rejected = sim.node(host).stats().rejected;
+        CHECK(rejected[static_cast<std::size_t>(swim::RejectReason::Decrypt)] == 0);
+    }
+}
+
 TEST_CASE("Hosts: a rebuilt first host, which has no seeds and no list, is found") {
     Sim sim{GENERATE(from_range(seeds(3))), enrolled_options()};
     Operator admin(sim, 3);

@@ -143,6 +143,10 @@ TEST_CASE("Settings: a new host never reports a key as absent, even through anot
     shared.put(0, "key", "value");
     CHECK(shared.agreed("key", 1s) == "value");
     Sim& sim = shared.sim;
+    if (GENERATE(false, true)) {  // A restart removes the writer's tag, which also shows the root.
+        sim.restart(0);
+        sim.run_for(10s);
+    }
     const HostId first = sim.add();
     const HostId second = sim.add();
     sim.set_seeds(first, {0});
