@@ -4,11 +4,14 @@ import subprocess
 import time
 
 from harness.agents import BINARIES, command_in
+from harness.services import call
 from harness.waiting import check, wait_until
 
-from . import consul
+from . import consul, traffic
 from .consul_api import SERVERS, late_probes, receive, responses_per_second, send, start_consul, start_muster
 from .experiments import Row, experiment
+
+CONFIG = 'consul_kv = "write"\n'
 
 
 def spread_ms(writer, agents, value) -> float:
@@ -41,20 +44,42 @@ def flood(agents, seconds) -> dict:
     return {"writes": count / seconds, "late": late_probes(agents) - late_before, "lost": lost}
 
 
+def repair_seconds(agents, seconds) -> float:
+    """Writes one key on both sides of a partition. Returns the time from the repair until all have the later value."""
+    half = len(agents) // 2
+    traffic.cut(range(half), range(half, len(agents)), lambda number: agents[number].ip)
+    time.sleep(seconds)
+    later = f"right-{time.monotonic_ns()}"
+    for agent, value in ((agents[0], "left"), (agents[-1], later)):
+        call(agent, "kv-put", Key="split", Value=value)
+        time.sleep(2)
+    traffic.heal()
+    start = time.monotonic()
+    for agent in agents:
+        wait_until(lambda agent=agent: call(agent, "kv-get", Key="split")["Value"] == later, 120, "the later value", every=0.02)
+    return time.monotonic() - start
+
+
+@experiment(Row("writes", "settings: writes of one client", "writes/s", more=True),
+            Row("late", "settings: late probes during those writes", "probes", most=0),
+            Row("lost", "settings: lost leases during those writes", "leases", most=0),
+            Row("repair", "settings: both sides of a partition write, until all agree", "s", most=5),
+            rounds=1, kinds=("muster",))
+def settings_faults(kind, scale):
+    with contextlib.ExitStack() as stack:
+        agents = start_muster(stack, scale(50, 6), CONFIG, SERVERS)
+        return flood(agents, scale(20, 2)) | {"repair": [repair_seconds(agents, seconds) for seconds in scale((5, 40), (5,))]}
+
+
 if consul.PROGRAM:
     @experiment(Row("spread", "beside Consul: a setting, until all 50 agents return it", "ms", most=250),
                 Row("reads", "beside Consul: reads of one key", "responses/s", 10, more=True),
-                Row("writes", "writes of one client", "writes/s", more=True),
-                Row("late", "late probes during those writes", "probes", most=0),
-                Row("lost", "lost leases during those writes", "leases", most=0),
                 rounds=1, kinds=("muster", "consul"))
     def settings(kind, scale):
         with contextlib.ExitStack() as stack:
             count = scale(50, 6)
-            agents = (start_muster(stack, count, 'consul_kv = "write"\n', SERVERS) if kind == "muster"
-                      else start_consul(stack, count))
+            agents = start_muster(stack, count, CONFIG, SERVERS) if kind == "muster" else start_consul(stack, count)
             receive(send(agents[-1], "kv/key", "first"))
             time.sleep(2)
-            figures = {"spread": [spread_ms(agents[-1], agents, number + 1) for number in range(scale(11, 2))],
-                       "reads": [responses_per_second(agents[-2], "kv/key", scale(2, 1)) for _ in range(scale(3, 1))]}
-            return figures | (flood(agents, scale(20, 2)) if kind == "muster" else {})
+            return {"spread": [spread_ms(agents[-1], agents, number + 1) for number in range(scale(11, 2))],
+                    "reads": [responses_per_second(agents[-2], "kv/key", scale(2, 1)) for _ in range(scale(3, 1))]}
