@@ -42,7 +42,10 @@ Request Holder::next_request(TimePoint now) {
         return Release{hold_.name, hold_.id};
     if (options_.keep && (probing_ || has_lease())) {
         keep_in_doubt_ = has_lease();
-        return Keep{hold_};
+        Keep keep{hold_};
+        if (probing_)
+            keep.hold.token = 0;
+        return keep;
     }
     return hold_;
 }
@@ -126,8 +129,15 @@ void Holder::on_held(TimePoint now, const Reply& reply) {
 }
 
 void Holder::on_lost(TimePoint now) {
-    if (std::exchange(probing_, false)) {
+    const bool was_probe = std::exchange(probing_, false);
+    if (was_probe && !has_lease()) {
         due_ = now;  // this member keeps nothing, so acquire the lock as usual
+        return;
+    }
+    // The lease may have become a kept hold that another client of this member has taken over.
+    if (!was_probe && keep_in_doubt_ && last_reply_.reason != Reason::Revoked) {
+        probing_ = true;
+        due_ = now;
         return;
     }
     if (last_error_.empty())

@@ -76,6 +76,25 @@ TEST_CASE("Kept holds: a keep succeeds whenever the leader dies during it") {
     CHECK(c.extension(c.leader()).kept.size() == 1);
 }
 
+TEST_CASE("Kept holds: a keep succeeds although its hold is taken over before it is confirmed") {
+    LockCluster c(GENERATE(from_range(seeds(2))));
+    const HostId member = 3;
+    c.withhold<locks::Response>([](const auto& response) { return response.state == State::Kept; });
+    const LockClient& first = c.clients.acquire(member, {.name = "x", .keep = true});
+    c.await([&] { return !c.extension(c.leader()).kept.empty(); }, 2s);
+    c.withhold<locks::Keep>([](const locks::Keep& request) { return request.hold.token != 0; });
+    const LockClient& second = c.hold(member, {.name = "x", .keep = true});
+    REQUIRE(first.phase() == LockPhase::Acquiring);
+    if (GENERATE(false, true))
+        c.fail_over();
+    c.pass_all();
+
+    c.await([&] { return first.phase() != LockPhase::Acquiring; }, 5s);
+    CHECK(first.phase() == LockPhase::Kept);
+    CHECK(first.holder().token() > second.holder().token());
+    CHECK(c.extension(c.leader()).kept.size() == 1);
+}
+
 TEST_CASE("Kept holds: concurrent takeovers each get their own token") {
     LockCluster c(GENERATE(from_range(seeds(2))));
     std::set<locks::Token> tokens{c.hold(3, {.name = "x", .keep = true}).holder().token()};

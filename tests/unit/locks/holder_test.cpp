@@ -133,4 +133,17 @@ TEST_CASE("Holder: a keep looks for an existing hold, acquires, and repeats unti
     CHECK(holder.next_request_at(t0 + 1h) == never);
 }
 
+TEST_CASE("Holder: a keep whose lease is lost looks once for a hold, unless it was revoked") {
+    Holder holder({.name = "x", .keep = true}, 1);
+    round_trip(holder, t0, reply(State::Lost));
+    round_trip(holder, t0, reply(State::Held));
+    if (GENERATE(false, true)) {
+        round_trip(holder, t0, reply(State::Lost, Reason::Revoked));
+    } else {
+        round_trip(holder, t0, reply(State::Lost));
+        CHECK(std::get<Keep>(round_trip(holder, t0, reply(State::Lost))).hold.token == 0);
+    }
+    CHECK(holder.phase(t0) == Phase::Lost);
+}
+
 }  // namespace
