@@ -56,7 +56,8 @@ def repair_seconds(agents, seconds) -> float:
     traffic.heal()
     start = time.monotonic()
     for agent in agents:
-        wait_until(lambda agent=agent: call(agent, "kv-get", Key="split")["Value"] == later, 120, "the later value", every=0.02)
+        wait_until(lambda agent=agent: call(agent, "kv-get", Key="split")["Value"] == later, 120, "the later value",
+                   every=0.02)
     return time.monotonic() - start
 
 
