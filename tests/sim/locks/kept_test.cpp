@@ -56,12 +56,17 @@ TEST_CASE("Kept holds: keeping again takes the hold over, and a late unkeep does
 TEST_CASE("Kept holds: a late keep does not bring an ended hold back") {
     LockCluster c(GENERATE(from_range(seeds(1))));
     c.set_mirrors(GENERATE(false, true));
-    const LockClient& a = c.hold(3, {.name = "x", .keep = true});
+    c.withhold<locks::Keep>([](const locks::Keep& request) { return request.hold.token != 0; });
+    const LockClient& a = c.clients.acquire(3, {.name = "x", .keep = true});
+    c.await([&] { return !c.withheld.empty(); }, 2s);
+    c.pass_all();
+    c.await([&] { return a.phase() == LockPhase::Kept; }, 2s);
     REQUIRE(c.unkeep(3, "x", 3).state == State::Released);
     const bool fails_over = GENERATE(false, true);
     if (fails_over)
         c.fail_over();
-    CHECK(c.ask(3, locks::Keep{renewal_of(a)}).state != State::Kept);
+    REQUIRE(c.ask(3, locks::List{}).state == State::Listed);  // the leader serves
+    c.deliver_withheld(c.leader());
     c.sim.run_for(11s);
     CHECK(c.extension(c.leader()).kept.empty());
 }
