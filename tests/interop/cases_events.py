@@ -44,7 +44,7 @@ class Answering(threading.Thread):
             pass
 
     def close(self):
-        self.rpc.close()
+        self.rpc.close_after(self)
 
 
 class Asked(threading.Thread):
@@ -83,7 +83,7 @@ class Asked(threading.Thread):
         return sorted(self.acks), sorted(self.responses)
 
     def close(self):
-        self.rpc.close()
+        self.rpc.close_after(self)
 
 
 @case(budget=90)

@@ -64,7 +64,7 @@ def both_are_one_cluster_and_understand_each_others_events_queries_rings_and_key
         for agent, stream in zip(agents, streams):
             wait_until(lambda: [r for _, r in list(stream.records) if r["Name"] == f"of-{sender.name}"], 20,
                        f"{agent} hearing the event of {sender}")
-            stream.rpc.close()
+            stream.close()
     for agent in agents[:2]:
         # Each is a query, of which an answer may be lost on a busy machine: it is asked again.
         wait_until(lambda: sorted((asked(agent, "ring", "status")[1] or {"agree": []})["agree"]) ==

@@ -3,6 +3,7 @@
 One `Rpc` is one connection used for requests only, from one thread. Streams of events have a connection of their own,
 read by a thread, so that records never stand between a request and its answer.
 """
+import contextlib
 import ipaddress
 import socket
 import threading
@@ -38,6 +39,13 @@ class Rpc:
 
     def close(self):
         self.socket.close()
+
+    def close_after(self, reader: threading.Thread) -> None:
+        """Stops `reader` first. It could otherwise read from the next socket that gets the same descriptor."""
+        with contextlib.suppress(OSError):
+            self.socket.shutdown(socket.SHUT_RDWR)
+        reader.join(5)
+        self.close()
 
     def send(self, command, body=None) -> int:
         self.seq += 1
@@ -125,6 +133,9 @@ class EventStream(threading.Thread):
                 self.records.append((time.monotonic(), self.rpc.receive()))
         except (Closed, OSError):
             pass
+
+    def close(self) -> None:
+        self.rpc.close_after(self)
 
     def seen(self, event, name=None) -> bool:
         return any(record["Event"] == event and (name is None or any(m["Name"] == name for m in record["Members"]))
