@@ -116,8 +116,10 @@ def a_static_an_emulated_and_a_containerised_agent_form_one_cluster(run):
     container = ContainerAgent(bundle, cluster, "container", world.hosts[2], *voter).start(static)
 
     def check_agreement():
+        # `--members` would also count a suspect, which may still fail just after a repair.
+        alive = [f"--member={agent.name}=alive" for agent in cluster.agents]
         for agent in cluster.agents:
-            succeeds(agent, "wait", "--members=3", "--leader", "--timeout=60s")
+            succeeds(agent, "wait", *alive, "--leader", "--timeout=60s")
             wait_until(lambda: len(agent.json("ring", "show")["members"]) == 3, 60, f"the full ring on {agent}")
         answers = {(agent.json("ring", "show")["fingerprint"], succeeds(agent, "ring", "owners", "clé", "-n3"),
                     succeeds(agent, "pick", "web", "--key=clé", "-n3")) for agent in cluster.agents}
