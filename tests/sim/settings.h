@@ -78,11 +78,10 @@ private:
                 if (world_.running(each))
                     store(each);
             const auto host = static_cast<HostId>(random_.below(world_.size()));
+            const Bytes key = std::to_string(random_.below(5));
             const Bytes value = std::to_string(random_.next());
-            if (world_.running(host) && driver(host).is_ready()) {
-                (void)write(host, std::to_string(random_.below(5)),
-                            random_.chance(0.25) ? std::nullopt : std::optional(value));
-            }
+            if (world_.running(host) && driver(host).is_ready())
+                (void)write(host, key, random_.chance(0.25) ? std::nullopt : std::optional(value));
             schedule();
         });
     }
