@@ -69,7 +69,8 @@ def repair_seconds(agents, seconds) -> float:
 def settings_faults(kind, scale):
     with contextlib.ExitStack() as stack:
         agents = start_muster(stack, scale(50, 6), CONFIG, SERVERS)
-        return flood(agents, scale(20, 2)) | {"repair": [repair_seconds(agents, seconds) for seconds in scale((5, 40), (5,))]}
+        flooded = flood(agents, scale(20, 2))
+        return flooded | {"repair": [repair_seconds(agents, seconds) for seconds in scale((5, 40), (5,))]}
 
 
 if consul.PROGRAM:
