@@ -33,7 +33,10 @@ struct BackupFixture {
         journal_id = journal->db->id();
         archive.files = {{"state.db", *state->db->copy()}, {"journal.db", *journal->db->copy()}};
 
-        election::HardState voter{.name = "n1", .id = old_id, .term = 9, .voted_for = old_id};
+        election::HardState voter;
+        voter.name = "n1";
+        voter.id = voter.voted_for = old_id;
+        voter.term = 9;
         voter.record = election::bootstrap_record(election::ClusterId{1}, 1, {});
         voter.record->voters = {{"n1", old_id}};
         const election::AnnexPtr annex = election::Annex::from_rows({"row"});
