@@ -183,11 +183,11 @@ def lock_failover(kind, scale):
             holder.run("hold")
         grants = [grant_after_kill(kind, three) for _ in range(scale(10, 2))]
         after_long = []
-        for _ in range(scale(10, 1)):
+        for request_id in range(1, scale(10, 1) + 1):  # a released ID cannot be used again
             if kind == "muster":
                 with LockApi(three.voters[0]) as api:
-                    api.acquire("kill", 1, ttl=60)
-                    api.release("kill", 1)
+                    api.acquire("kill", request_id, ttl=60)
+                    api.release("kill", request_id)
             after_long.append(grant_after_kill(kind, three))
         time.sleep(TTL)     # a lease that the last kill cut off has run out by then
         return {"interrupted": sum(holder.run("interruptions") for holder in holders), "grant": grants,
