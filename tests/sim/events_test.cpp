@@ -273,6 +273,28 @@ TEST_CASE("User events: a member that rejoins its seeds misses none from the oth
     check_told_once(sim, "there");
 }
 
+TEST_CASE("User events: none is lost when groups that started apart merge through their seeds") {
+    const auto seed = GENERATE(from_range(seeds(3)));
+    Sim sim{seed};
+    while (sim.size() < 4)
+        sim.add();
+    sim.partition({0, 1}, {2, 3});
+    for (HostId host = 0; host < sim.size(); ++host) {
+        sim.set_seeds(host, Hosts{0, 2});
+        sim.boot(host);
+        sim.run_for(100ms);
+    }
+    sim.run_for(30s);
+    REQUIRE(sim.user_event(1, "here", ""));
+    REQUIRE(sim.user_event(3, "there", ""));
+    sim.run_for(5min);
+    sim.heal();
+    sim.settle(10min);
+    sim.run_for(repair);
+    check_told_once(sim, "here");
+    check_told_once(sim, "there");
+}
+
 TEST_CASE("User events: none is lost when a manual join heals a partition") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Sim sim{seed};
