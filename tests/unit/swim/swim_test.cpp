@@ -450,8 +450,8 @@ TEST_CASE("Swim: S6 a stalled agent reads queued refutations before its suspicio
     s.suspect(2, 1, 4);
     s.suspect(2, 1, 5);
     const unsigned before = s.swim().health();
-    // Paused for ten seconds: the suspicion would have run out after four.
-    s.now += 10s;
+    // The suspicion would have run out after four seconds, or later if the agent has slowed down.
+    s.now += GENERATE(10s, 600s);
     s.swim().tick(s.now, s.out);
     CHECK(s.state(2) == State::Suspect);
     CHECK(s.swim().stalls() == 1);
