@@ -4,11 +4,16 @@
 #include <utility>
 
 #include "agent/features/services/published.h"
+#include "swim/base/hash.h"
 #include "swim/base/lookup.h"
 
 namespace muster::history {
 
 namespace {
+
+std::uint64_t hash_of(const cluster::InstanceName& name) {
+    return xxh3_64(name.to_string());
+}
 
 std::vector<Bytes> instance_tags_in(const services::Section& section,
                                     const cluster::InstanceName& name) {
@@ -41,17 +46,23 @@ std::string tag_change_text(const std::vector<Bytes>& before, const std::vector<
 
 std::vector<Change> InstanceTagTracker::update(const services::Host& host) {
     Seen now{{}, host.published != nullptr ? host.published->section : services::Section()};
-    for (services::Instance& instance : services::instances_of(host))
-        now.instances.push_back(std::move(instance.name));
+    const std::vector<services::Instance> instances = services::instances_of(host);
+    now.instances.reserve(instances.size());
+    for (const services::Instance& instance : instances)
+        now.instances.push_back(hash_of(instance.name));
+    std::sort(now.instances.begin(), now.instances.end());
     const auto before = seen_.extract(Bytes(host.name));
     std::vector<Change> changes;
-    for (const cluster::InstanceName& name : now.instances) {
+    for (const services::Instance& instance : instances) {
         if (!before || before.mapped().section.body() == now.section.body())
             break;
         const Seen& old = before.mapped();
+        const cluster::InstanceName& name = instance.name;
+        if (!std::binary_search(old.instances.begin(), old.instances.end(), hash_of(name)))
+            continue;
         std::string text = tag_change_text(instance_tags_in(old.section, name),
                                            instance_tags_in(now.section, name));
-        if (text.empty() || !std::binary_search(old.instances.begin(), old.instances.end(), name))
+        if (text.empty())
             continue;
         Change& change = changes.emplace_back();
         change.kind = Kind::ServiceTags;

@@ -4,6 +4,7 @@
 // agent was down.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <vector>
 
@@ -21,7 +22,8 @@ public:
 
 private:
     struct Seen {
-        std::vector<cluster::InstanceName> instances;  // sorted
+        // Sorted hashes of the names, which would take more memory than the section does.
+        std::vector<std::uint64_t> instances;
         services::Section section;
     };
 

@@ -2,5 +2,6 @@ muster_test(history_tests
     describe_test.cpp
     explain_test.cpp
     history_test.cpp
+    instance_tags_test.cpp
     lock_events_test.cpp
     LIBS muster_history)
