@@ -1,6 +1,7 @@
 #include "agent/agent.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "agent/controllers/backup_controller.h"
@@ -89,7 +90,7 @@ struct Agent::Impl {
 
     Result<void> start();
     void tick();
-    TimePoint next_deadline() const;
+    TimePoint next_deadline();
     void perform(Effects effects);
     void stop(int code);
 
@@ -182,6 +183,13 @@ struct Agent::Impl {
 
     std::optional<api::Server> server;
     HttpFrontend http{config, loop, log, notices, routes};
+
+    // Returns the parts that have tick(now) and next_deadline(), in the order in which they run.
+    auto timed_parts() {
+        return std::tie(heap, data_writer, member_data, kv_writer, settings, host_list, hosts,
+                        backups, lock_relay, journal, dispatcher, checks, routes, registrations,
+                        barrier);
+    }
 };
 
 Agent::Impl::Impl(AgentConfig agent_config, Log& agent_log)
@@ -371,34 +379,15 @@ void Agent::Impl::tick() {
         transport.ping(now, member);
     snapshotter.tick(now, driver.node_for_snapshot());
     health.tick(now);
-    heap.tick(now);
-    data_writer.tick(now);
-    member_data.tick(now);
-    kv_writer.tick(now);
-    settings.tick(now);
-    host_list.tick(now);
-    hosts.tick(now);
-    backups.tick(now);
-    lock_relay.tick(now);
-    journal.tick(now);
-    dispatcher.tick(now);
-    checks.tick(now);
-    routes.tick(now);
-    registrations.tick(now);
-    barrier.tick(now);
+    std::apply([now](auto&... part) { (part.tick(now), ...); }, timed_parts());
     if (!shutdown.exit_if_overdue(now))
         shutdown.maybe_exit(now);
 }
 
-TimePoint Agent::Impl::next_deadline() const {
-    return std::min(
-        {driver.node().next_deadline(), transport.next_deadline(),   discovery.next_deadline(),
-         shutdown.next_deadline(),      heap.next_deadline(),        snapshotter.next_deadline(),
-         journal.next_deadline(),       dispatcher.next_deadline(),  checks.next_deadline(),
-         registrations.next_deadline(), lock_relay.next_deadline(),  barrier.next_deadline(),
-         data_writer.next_deadline(),   member_data.next_deadline(), routes.next_deadline(),
-         host_list.next_deadline(),     hosts.next_deadline(),       backups.next_deadline(),
-         kv_writer.next_deadline(),     settings.next_deadline()});
+TimePoint Agent::Impl::next_deadline() {
+    const auto earliest = [](const auto&... part) { return std::min({part.next_deadline()...}); };
+    return std::min(earliest(driver.node(), transport, discovery, snapshotter, shutdown),
+                    std::apply(earliest, timed_parts()));
 }
 
 // ---- Effects ----
