@@ -109,7 +109,7 @@ Flag& Flag::check(Check rule) {
 
 Flag& Flag::not_empty() {
     return check([](const std::string& text) {
-        return text.empty() ? "the value is empty (is a shell variable unset?)" : "";
+        return text.empty() ? "must not be empty (is a shell variable unset?)" : "";
     });
 }
 

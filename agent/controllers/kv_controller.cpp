@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "agent/features/data/key.h"
 #include "agent/features/diagnostics/kv_findings.h"
 #include "agent/features/kv/driver/kv_driver.h"
 
@@ -18,7 +17,14 @@ const KvDriver& settings_of(const NodeDriver& driver) {
     return driver.node().feature<KvDriver>();
 }
 
-Error settings_not_ready() {
+Error settings_not_ready(const NodeDriver& driver) {
+    if (settings_of(driver).accepts_writes()) {
+        return {
+            "not ready yet: no member has sent settings, but a host that this agent has not "
+            "reached may have them (`muster doctor` lists silent seeds; if the cluster is new, "
+            "write any setting)",
+            ErrorCode::NotJoined};
+    }
     return {
         "not ready yet: this agent has not received the cluster's settings (see `muster doctor`)",
         ErrorCode::NotJoined};
@@ -78,10 +84,8 @@ void KvController::record_change() {
 // ---- requests ----
 
 Result<api::KvGetReply> KvController::get(const api::KvGetRequest& request) const {
-    if (auto result = data::check_key(request.key); !result)
-        return result.error();
     if (!settings_of(driver_).is_ready())
-        return settings_not_ready();
+        return settings_not_ready(driver_);
     const kv::Record* record = settings_of(driver_).map().find(request.key);
     return record != nullptr && record->entry ? api::KvGetReply{record->entry->value}
                                               : api::KvGetReply{};
@@ -91,7 +95,7 @@ Result<api::KvListReply> KvController::list(const api::KvListRequest& request) c
     constexpr std::uint64_t latest_shown_ms = 9'000'000'000'000;  // nanoseconds must not overflow
     const KvDriver& settings = settings_of(driver_);
     if (!settings.is_ready())
-        return settings_not_ready();
+        return settings_not_ready(driver_);
     api::KvListReply reply{driver_.node().index(), settings.version()};
     if (request.unless_version == reply.version)
         return reply;
@@ -121,8 +125,8 @@ void KvController::put(const api::KvPutRequest& request, Done done) {
 void KvController::remove(const api::KvDeleteRequest& request, Done done) {
     std::vector<Bytes> keys;
     if (!request.recurse)
-        return write({request.key}, std::nullopt, std::move(done));
-    for (const kv::Record* record : entries_with_prefix(settings_of(driver_).map(), request.key))
+        return write({*request.key}, std::nullopt, std::move(done));
+    for (const kv::Record* record : entries_with_prefix(settings_of(driver_).map(), *request.key))
         keys.push_back(record->entry->key);
     write(std::move(keys), std::nullopt, std::move(done));
 }
@@ -130,7 +134,7 @@ void KvController::remove(const api::KvDeleteRequest& request, Done done) {
 // A write before the first pull would be stored, and a restart would then serve that partial map.
 void KvController::write(std::vector<Bytes> keys, std::optional<Bytes> value, Done done) {
     if (!settings_of(driver_).accepts_writes())
-        return done(settings_not_ready());
+        return done(settings_not_ready(driver_));
     const auto on_stored = [this, done = std::move(done)](const Result<kv::Stamp>& stamp) {
         if (!stamp)
             return done(stamp.error());
@@ -162,6 +166,7 @@ void KvController::add_findings(diagnostics::Report& report) const {
                                   .pull_error = settings.puller().last_error(),
                                   .store_error = writer_.last_error(),
                                   .is_full = settings.map().is_full(),
+                                  .excess = settings.map().excess(),
                                   .loss = settings.is_lost() ? writer_.loss() : ""},
              report);
 }

@@ -1,6 +1,7 @@
 // The shared settings converge through every schedule of their design (docs/internals/settings.md).
 #include "tests/sim/settings.h"
 
+#include "agent/core/node/join_coordinator.h"
 #include "agent/features/data/tag.h"
 #include "tests/sim/sim.h"
 
@@ -61,6 +62,7 @@ TEST_CASE("Settings: a write reaches 40 members within a second") {
 
 TEST_CASE("Settings: a cluster that never writes has no tag and no push/pull key") {
     Shared shared(3);
+    shared.sim.run_for(JoinCoordinator::max_join_wait);
     CHECK(shared.settings.get(1, "release") == "-");
     CHECK(shared.settings.driver(1).sync_state().empty());
     CHECK(shared.sim.node(0).member(shared.sim.name(1))->tags.find(data::settings_tag_name) ==
@@ -167,6 +169,90 @@ TEST_CASE("Settings: a new host never reports a key as absent, even through anot
     CHECK(shared.agreed("key", 15s) == "value");
 }
 
+TEST_CASE("Settings: new hosts that reach only each other report no key as absent") {
+    Shared shared(2);
+    shared.put(0, "key", "value");
+    CHECK(shared.agreed("key", 1s) == "value");
+    Sim& sim = shared.sim;
+    const HostId first = sim.add();
+    const HostId second = sim.add();
+    sim.partition({0, 1}, {first, second});
+    for (const HostId host : {first, second}) {
+        sim.set_seeds(host, {0, 1, first});
+        sim.boot(host);
+        sim.run_for(GENERATE(1ms, 30000ms));
+    }
+    REQUIRE(sim.run_until([&] { return sim.node(first).has_joined(); }, 1s));
+    const auto is_absent = [&] {
+        return shared.settings.get(first, "key") == "-" ||
+               shared.settings.get(second, "key") == "-";
+    };
+    CHECK_FALSE(sim.run_until(is_absent, 2min));
+    sim.heal();
+    CHECK_FALSE(sim.run_until(is_absent, 3min));
+    CHECK(shared.settings.get(second, "key") == "value");
+}
+
+TEST_CASE("Settings: two rebuilt seeds that meet first report no key as absent") {
+    Shared shared(4);
+    shared.put(3, "key", "value");
+    CHECK(shared.agreed("key", 1s) == "value");
+    Sim& sim = shared.sim;
+    const HostId blank = sim.add();
+    sim.partition({0, 1}, {2, 3});
+    sim.run_for(1min);
+    for (const HostId host : {0U, 1U}) {
+        sim.kill(host);
+        sim.copy_disk(blank, host);
+        sim.config(host).kv.clear();
+        sim.set_seeds(host, {0, 1});
+    }
+    sim.boot(0);
+    sim.boot(1);
+    sim.heal();
+    CHECK_FALSE(sim.run_until([&] { return shared.settings.get(1, "key") == "-"; }, 1min));
+    CHECK(shared.settings.get(1, "key") == "value");
+}
+
+TEST_CASE("Settings: a new cluster with a silent seed starts with that seed or with a write") {
+    Shared shared(1);
+    Sim& sim = shared.sim;
+    const Hosts hosts{sim.add(), sim.add(), sim.add()};
+    for (const HostId host : hosts)
+        sim.set_seeds(host, hosts);
+    sim.boot(hosts[0]);
+    sim.boot(hosts[1]);
+    sim.run_for(1min);
+    CHECK(shared.settings.get(hosts[1], "key") == "?");
+    REQUIRE(shared.settings.driver(hosts[0]).accepts_writes());
+    if (GENERATE(false, true))
+        shared.put(hosts[0], "other", "value");
+    else
+        sim.boot(hosts[2]);
+    sim.run_for(1s);
+    CHECK(shared.settings.get(hosts[1], "key") == "-");
+}
+
+TEST_CASE("Settings: a silent seed delays nobody in an existing cluster without settings") {
+    Shared shared(3);
+    Sim& sim = shared.sim;
+    sim.run_for(JoinCoordinator::max_join_wait);
+    const HostId gone = sim.add();
+    const HostId added = sim.add();
+    sim.set_seeds(added, {gone, 0});
+    sim.boot(added);
+    sim.run_for(1s);
+    CHECK(shared.settings.get(added, "key") == "-");
+
+    sim.run_for(5s);
+    for (const HostId host : {0U, 1U, 2U, added})
+        sim.kill(host);
+    sim.boot(0);
+    sim.boot(added);
+    sim.run_for(1s);
+    CHECK(shared.settings.get(added, "key") == "-");
+}
+
 TEST_CASE("Settings: a first host that is rebuilt without seeds reports no key as absent") {
     Shared shared(3);
     shared.put(1, "key", "value");
@@ -236,9 +322,11 @@ TEST_CASE("Settings map: two full maps merge whole, and then allow deletions but
         merged_write(b, Bytes("b") + digit, value, {1, 1});
     }
     CHECK_THAT(a.prepare("new", "123", "n1", {}).error().text, Contains("6 bytes over"));
+    CHECK(a.excess().empty());
     pull(a, b);
     pull(b, a);
     CHECK(a.key_count() == 16);
+    CHECK(a.excess() == "524288 bytes");
     CHECK_FALSE(a.prepare("new", "", "n1", {}));
     merged_write(a, "b0", std::nullopt, {2, 1});
     pull(b, a);

@@ -208,8 +208,7 @@ void Cluster::merge_user_state(TimePoint now, BytesView bytes, bool fresh_join, 
     const Result<PushPull> state = decode_push_pull(bytes, scratch);
     if (!state)
         return reject(swim::RejectReason::Body, state.error().text, out);
-    if (!state->sync_state.empty())
-        out.sync_states.emplace_back(state->sync_state);
+    out.sync_states.emplace_back(state->sync_state);
     witness_unused(clock_, state->ltime, fresh_join);
     buffers_.witness(state->event_ltime, state->query_ltime, fresh_join);
 

@@ -48,7 +48,8 @@ public:
     virtual bool stream_failed(TimePoint, swim::StreamId, const std::string&) { return false; }
 
     // Returns a few bytes that every push/pull carries to the same feature of the peer. Only one
-    // feature may use this, because the message has one key for it.
+    // feature may use this, because the message has one key for it. A peer without the feature
+    // sends an empty state.
     virtual Bytes sync_state() const { return {}; }
     virtual void receive_sync_state(TimePoint, BytesView) {}
 

@@ -34,8 +34,7 @@ void JoinCoordinator::tick(TimePoint now, Effects& effects) {
 
 TimePoint JoinCoordinator::next_deadline() const {
     return std::min({joins_.next_deadline(), rejoin_.next_deadline(),
-                     waiting_seeds_ ? seeds_wait_until_ : never,
-                     has_waited_ || has_joined() ? never : wait_ends_});
+                     waiting_seeds_ ? seeds_wait_until_ : never, has_waited_ ? never : wait_ends_});
 }
 
 void JoinCoordinator::retire_previous_name(TimePoint now, const Snapshot& snapshot,

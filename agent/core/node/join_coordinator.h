@@ -102,6 +102,10 @@ public:
     // if it is its own only seed and remembers no peer, or after max_join_wait. A new node that
     // still waits for its seeds and offers no service has nothing to serve.
     bool serves_view() const;
+    // Returns true if other members were present when the previous run ended.
+    bool remembers_peers() const;
+    // Returns true if the node has had max_join_wait to be found, and all its seeds have answered.
+    bool has_searched_fully() const { return has_waited_ && joins_.has_reached_all_seeds(); }
     // Returns true if this run did not look for its saved members because of a graceful leave.
     bool rejoin_skipped() const { return rejoin_skipped_; }
     // Returns the members of the cluster that a previous run left. They stay in the snapshot, and
@@ -124,7 +128,6 @@ private:
         bool unresolved = false;
     };
 
-    bool remembers_peers() const;
     void join_waiting_seeds(TimePoint now, Effects& effects);
 
     const bool has_seeds_;

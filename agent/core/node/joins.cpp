@@ -78,6 +78,15 @@ TimePoint Joins::next_deadline() const {
     return next;
 }
 
+bool Joins::has_reached_all_seeds() const {
+    const auto is_requested = [](const auto& each) {
+        return each.second.options.request.has_value();
+    };
+    const auto is_member = [this](const auto& seed) { return is_alive(swim_, seed.peer); };
+    return !has_unresolved_seed_ && std::all_of(running_.begin(), running_.end(), is_requested) &&
+           std::all_of(unreachable_seeds_.begin(), unreachable_seeds_.end(), is_member);
+}
+
 void Joins::on_member_left(TimePoint now, const Endpoint& endpoint) {
     if (is_in(endpoint.plain(), seeds_))
         cluster_.seeds_tried(now, /*any_unreachable=*/true);
@@ -172,7 +181,8 @@ void Joins::finish(TimePoint now, Join join, Effects& effects) {
             {level, "cannot join " + failure.peer.to_string() + ": " + failure.error});
     }
     unreachable_seeds_ = std::move(join.done.failures);
-    cluster_.seeds_tried(now, join.options.unresolved || !unreachable_seeds_.empty());
+    has_unresolved_seed_ = join.options.unresolved;
+    cluster_.seeds_tried(now, has_unresolved_seed_ || !unreachable_seeds_.empty());
 }
 
 }  // namespace muster

@@ -50,6 +50,8 @@ public:
     const std::vector<RequestDone::Failure>& unreachable_seeds() const {
         return unreachable_seeds_;
     }
+    // Returns true if every seed has answered the last attempt, or has become a member since.
+    bool has_reached_all_seeds() const;
     // Reports that a member has left `endpoint`. If that is a seed's address, the seeds are retried
     // until it responds. The next agent there may have only itself as a seed, and then cannot find
     // the cluster.
@@ -93,6 +95,7 @@ private:
     std::map<swim::StreamId, Endpoint> checks_;        // these are also in streams_
     bool has_joined_ = false;
     bool has_ended_ = false;
+    bool has_unresolved_seed_ = false;
     std::vector<Endpoint> seeds_;
     std::vector<RequestDone::Failure> unreachable_seeds_;
 };

@@ -22,6 +22,10 @@ void diagnose(const KvFacts& facts, Report& out) {
         out.add({"this agent lacks some of the shared settings",
                  "they have grown to 4 MiB, probably during a partition",
                  "remove keys with muster kv remove"});
+    } else if (!facts.excess.empty()) {
+        out.add({"the shared settings are over their limit, so writes that add to them fail",
+                 "writes on several hosts have taken them " + facts.excess + " over it",
+                 "remove keys with muster kv remove"});
     }
 }
 

@@ -12,7 +12,8 @@ struct KvFacts {
     std::string pull_error = {};
     std::string store_error = {};
     bool is_full = false;
-    std::string loss = {};  // of the stored settings, until a member has replaced them
+    std::string excess = {};  // see kv::Map::excess()
+    std::string loss = {};    // of the stored settings, until a member has replaced them
 };
 
 void diagnose(const KvFacts& facts, Report& out);

@@ -114,6 +114,12 @@ void Map::account(const Record& record, bool is_added) {
         is_added ? merged_size_ + merged_size_of(record) : merged_size_ - merged_size_of(record);
 }
 
+std::string Map::excess() const {
+    if (size_ > max_total_size)
+        return format::pluralize(size_ - max_total_size, "byte", "bytes");
+    return key_count() > max_keys ? format::pluralize(key_count() - max_keys, "key", "keys") : "";
+}
+
 const Record* Map::find(BytesView key) const {
     const auto found = records_.find(hash_key(key));
     return found != records_.end() ? &found->second : nullptr;

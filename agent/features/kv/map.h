@@ -70,6 +70,8 @@ public:
     std::size_t size() const { return size_; }
     // Returns true if merge() has left out an entry for lack of room, and nothing was freed since.
     bool is_full() const { return is_full_; }
+    // Returns a text such as "3 keys" if merges have taken the map beyond the limits of a write.
+    std::string excess() const;
 
     const BucketHashes& bucket_hashes() const { return buckets_; }
     // Identifies all records. It is 0 only if there are none.

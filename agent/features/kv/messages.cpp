@@ -117,7 +117,7 @@ std::optional<ShownRoot> decode_root(BytesView bytes) {
     swim::MsgpackReader in(bytes, scratch);
     BytesView member;
     std::uint64_t root = 0;
-    if (!in.read_string(member) || !in.read_uint(root, any_number) || root == 0)
+    if (!in.read_string(member) || !in.read_uint(root, any_number))
         return std::nullopt;
     return ShownRoot{Bytes(member), root};
 }

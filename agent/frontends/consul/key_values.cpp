@@ -41,8 +41,10 @@ void write_keys(JsonEncoder& json, std::span<const api::KvEntry> entries, std::s
 }  // namespace
 
 std::optional<http::Response> refuse_kv_feature(const Request& request) {
-    if (request.parameter("cas"))
-        return unsupported("compare-and-swap (use `muster lock`, or a store such as etcd)");
+    if (request.parameter("cas")) {
+        return unsupported(
+            "compare-and-swap (use a store such as etcd, or `muster lock` if it guards a lock)");
+    }
     if (request.parameter("acquire") || request.parameter("release"))
         return unsupported("sessions (use `muster lock`, or a store such as etcd)");
     if (request.parameter("flags").value_or("0") != "0")

@@ -34,7 +34,7 @@ constexpr std::pair<std::string_view, Route> read_routes[] = {
 // By the path's prefix.
 constexpr std::pair<std::string_view, std::string_view> unsupported_paths[] = {
     {"/v1/session", "sessions (use `muster lock`, or a store such as etcd)"},
-    {"/v1/txn", "transactions (use `muster lock`, or a store such as etcd)"},
+    {"/v1/txn", "transactions (use a store such as etcd, or `muster lock` if they guard a lock)"},
     {"/v1/acl", "ACLs"},
     {"/v1/connect", "Connect"},
     {"/v1/agent/connect", "Connect"},

@@ -43,7 +43,7 @@ TEST_CASE("lock: a waiter is told who holds the lock and how many are ahead") {
 
 TEST_CASE("lock: values beyond the limits are usage errors") {
     const auto [arguments, text] = GENERATE(table<std::vector<std::string>, const char*>({
-        {{"lock", "", "--", "x"}, "NAME: the value is empty"},
+        {{"lock", "", "--", "x"}, "NAME: must not be empty"},
         {{"lock", std::string(65, 'a'), "--", "x"}, "1 to 64 bytes, got 65"},
         {{"lock", "--", "x", "y"}, "NAME is required"},
         {{"lock", "a", "x"}, "a command must follow --"},
@@ -56,7 +56,7 @@ TEST_CASE("lock: values beyond the limits are usage errors") {
         {{"lock", "a", "--grace=1m", "--", "x"}, "too long for the longest TTL"},
         {{"lock", "a", "--wait=1s", "--no-wait", "--", "x"}, "cannot be combined"},
         {{"lock", "a", "--keep", "--grace=1s", "--", "x"}, "cannot be combined"},
-        {{"unlock", "a", "--member", ""}, "--member: the value is empty"},
+        {{"unlock", "a", "--member", ""}, "--member: must not be empty"},
         {{"once", "a", "--", "x"}, "--every is required"},
         {{"once", "a", "--every=59s", "--", "x"}, "1m to 366d in whole seconds"},
         {{"once", "a", "--every=367d", "--", "x"}, "1m to 366d in whole seconds"},

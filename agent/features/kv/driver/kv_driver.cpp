@@ -47,6 +47,13 @@ bool KvDriver::accepts_writes() const {
     return is_ready_ || (awaited_root_ == 0 && core_.joins.has_found_cluster());
 }
 
+// Two new nodes learn nothing from each other, because a host that neither has reached may have
+// settings. A node that restarts had none, so its answer is at worst stale.
+bool KvDriver::expects_no_settings() const {
+    return !was_lost_ && (has_met_empty_peer_ || core_.joins.remembers_peers() ||
+                          core_.joins.has_searched_fully());
+}
+
 void KvDriver::merge(const std::vector<kv::Record>& records, Effects& effects) {
     const std::size_t changes_before = effects.kv_changes.size();
     for (kv::Record record : records) {
@@ -87,10 +94,10 @@ bool KvDriver::can_announce() const {
     return !is_users && cluster::encode_tags(tags).has_value();
 }
 
-// A node that is not ready passes the root on, so that its own joiners wait too.
+// A node that is not ready shows the root that it awaits, or else 0, so that its peers wait too.
 Bytes KvDriver::sync_state() const {
     const std::uint64_t root = is_ready_ ? map_.root() : awaited_root_;
-    return root == 0 ? Bytes() : kv::encode_root({core_.name, root});
+    return is_ready_ && root == 0 ? Bytes() : kv::encode_root({core_.name, root});
 }
 
 // ---- pulling ----
@@ -103,7 +110,9 @@ void KvDriver::observe(TimePoint now, const Bytes& member, std::uint64_t root) {
 }
 
 void KvDriver::receive_sync_state(TimePoint now, BytesView state) {
-    if (const auto shown = kv::decode_root(state); shown && shown->member != core_.name)
+    has_met_empty_peer_ = has_met_empty_peer_ || state.empty();
+    const std::optional<kv::ShownRoot> shown = kv::decode_root(state);
+    if (shown && shown->root != 0 && shown->member != core_.name)
         observe(now, shown->member, shown->root);
 }
 
@@ -181,22 +190,14 @@ void KvDriver::poll(TimePoint now, const std::vector<Bytes>& touched, Effects& e
     for (const Bytes& name : touched)
         if (name != core_.name)
             update_member(now, name);
-    // A first host that was rebuilt has no seeds, so it waits for its members to find it.
-    if (wait_ends_ == TimePoint::min())
-        wait_ends_ = now + JoinCoordinator::max_join_wait;
-    else if (now >= wait_ends_)
-        wait_ends_ = never;
-    if (!was_lost_ && (wait_ends_ == never || core_.joins.has_peer_clocks()))
-        is_ready_ = accepts_writes();
+    is_ready_ = is_ready_ || (expects_no_settings() && accepts_writes());
     while (now >= puller_.next_deadline())
         if (std::optional<kv::Pull> pull = puller_.next(now, map_.root()))
             send(now, *std::move(pull), effects);
 }
 
 TimePoint KvDriver::next_deadline() const {
-    const bool is_waiting = !is_ready_ && wait_ends_ != TimePoint::min();
-    return std::min({puller_.next_deadline(), is_waiting ? wait_ends_ : never,
-                     has_unannounced_write_ ? next_announcement_ : never});
+    return std::min(puller_.next_deadline(), has_unannounced_write_ ? next_announcement_ : never);
 }
 
 }  // namespace muster

@@ -44,6 +44,7 @@ public:
     TimePoint next_deadline() const override;
 
 private:
+    bool expects_no_settings() const;
     Bytes serve(BytesView payload);
     void merge(const std::vector<kv::Record>& records, Effects& effects);
     void observe(TimePoint now, const Bytes& member, std::uint64_t root);
@@ -57,7 +58,7 @@ private:
     std::map<Bytes, std::uint64_t> tagged_roots_;  // of the live members that have the tag
     Duration timeout_;
     const bool was_lost_;
-    TimePoint wait_ends_ = TimePoint::min();  // for a node that is alone; set at the start
+    bool has_met_empty_peer_ = false;  // one that does not wait for settings itself
     bool is_ready_ = false;
     std::uint64_t awaited_root_ = 0;  // the last that a peer has shown before the first pull
     std::uint64_t version_ = 0;

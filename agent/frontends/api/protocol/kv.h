@@ -2,6 +2,7 @@
 // with ErrorCode::NotJoined until the agent has the cluster's settings.
 #pragma once
 
+#include "agent/features/data/key.h"
 #include "agent/frontends/api/protocol/command.h"
 #include "swim/base/lookup.h"
 
@@ -27,6 +28,7 @@ struct KvGetRequest {
     Bytes key = {};
 
     Fields fields() { return {{"Key", key}}; }
+    Result<void> validate() const { return data::check_key(key); }
 };
 
 struct KvGetReply {
@@ -58,15 +60,20 @@ struct KvPutRequest {
 
     Fields fields() { return {{"Key", key}, {"Value", value}}; }
     Result<void> validate() const {
-        return value ? Result<void>() : Error{"field Value is missing (it may be empty)"};
+        return value ? data::check_key(key) : Error{"field Value is missing (it may be empty)"};
     }
 };
 
 struct KvDeleteRequest {
-    Bytes key = {};
-    bool recurse = false;  // deletes all keys that start with `key`
+    std::optional<Bytes> key = {};  // required
+    bool recurse = false;           // deletes all keys that start with `key`, which may be empty
 
     Fields fields() { return {{"Key", key}, {"Recurse", recurse, Field::OmitIfEmpty}}; }
+    Result<void> validate() const {
+        if (!key)
+            return Error{"field Key is missing"};
+        return recurse ? Result<void>() : data::check_key(*key);
+    }
 };
 
 // Identifies a write.
@@ -89,6 +96,11 @@ struct KvStatusRequest {
     KvStamp stamp = {};
 
     Fields fields() { return {{"Key", key}, {"Stamp", stamp}}; }
+    Result<void> validate() const {
+        if (stamp.time_ms == 0 && stamp.id == 0)
+            return Error{"field Stamp is missing (pass the one that the write returned)"};
+        return data::check_key(key);
+    }
 };
 
 // What an agent has on its disk, compared with one write.
