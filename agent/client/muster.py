@@ -42,6 +42,7 @@ __all__ += ["Lock", "lock", "locks", "RefusedError", "SocketPermissionError", "U
 __all__ += ["Responder", "query", "remove_tags", "send_event", "set_tags"]
 
 FIRST_PAUSE, LAST_PAUSE = 0.05, 2     # between two tries to connect
+_MAX_REQUEST = 1 << 20                # bytes; the agent closes a connection that sends more
 
 
 class Error(Exception):
@@ -163,9 +164,12 @@ class _Line:
         """
         if not self.asks:
             self.seq += 1
+            request = json.dumps({"Command": command, "Seq": self.seq, **fields}).encode()
+            if len(request) > _MAX_REQUEST:
+                raise RefusedError(f"the request is {len(request) - _MAX_REQUEST} bytes over the limit of {_MAX_REQUEST}")
             self.asks, self.due = True, _end(self.patience)
             self.connection.settimeout(self.patience)
-            self.connection.sendall(json.dumps({"Command": command, "Seq": self.seq, **fields}).encode() + b"\n")
+            self.connection.sendall(request + b"\n")
         while (reply := self.receive(end, self.due)) is not None:
             if reply["Seq"] != self.seq:
                 self.records.append(reply)

@@ -99,8 +99,11 @@ bool Session::await_handshake(Deadline deadline) {
 }
 
 bool Session::is_temporary(const muster::Error& failure, bool from_agent) {
-    if (!from_agent)
-        return failure.code != ErrorCode::UnknownCommand;  // that reply has no body to decode
+    // The reply to an unknown command has no body to decode, so it looks like a local failure.
+    if (!from_agent) {
+        return failure.code != ErrorCode::UnknownCommand &&
+               failure.code != ErrorCode::RequestTooLarge;
+    }
     // The process that is attached to an instance may be a predecessor that is about to exit.
     return failure.code == ErrorCode::NotJoined || failure.code == ErrorCode::AlreadyAttached ||
            failure.code == ErrorCode::NoLeader;

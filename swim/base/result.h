@@ -32,6 +32,7 @@ enum class ErrorCode : std::uint8_t {
     NoLeader,           // no leader responded in time
     LocksUnsupported,   // the leader runs a version without locks
     LockLimit,          // there is no room for another lock entry, kept hold or job
+    RequestTooLarge,    // the request was not sent, because the agent would close the connection
 };
 
 // `text` is for people: it states what went wrong and what was affected. Code branches on `code`,

@@ -57,10 +57,14 @@ def both_sides_of_a_pulled_cable_write_and_agree_afterwards(run):
     succeeds(first, "kv", "put", "other", "kept")
     succeeds(cut, "wait", f"--member={first.name}=failed", f"--member={second.name}=failed", "--timeout=60s")
     succeeds(cut, "kv", "put", "switch", "minority", "--wait")
+    for agent in (first, cut):
+        for number in range(5):
+            succeeds(agent, "kv", "put", f"{agent.name}/{number}", "-", input="x" * 60000)
     world.heal()
     for agent in agents:
         wait_for_value(agent, "switch", "minority", 40)
         wait_for_value(agent, "other", "kept")
+    check("settings are over their limit" in first.cli("doctor").stdout, "the finding")
 
 
 @case(needs="muster")
@@ -70,9 +74,11 @@ def limits_are_refused_with_the_excess_and_the_stored_map_stays(run):
     for arguments, text, excess in ((("key", "-"), "x" * 65540, "4 bytes over"), (("k" * 256, "v"), "", "1 byte over"),
                                     (("key", "-"), "", "is empty"), (("a\nb", "v"), "", "printable")):
         check(excess in succeeds(agent, "kv", "put", *arguments, input=text, code=1).stderr, excess)
-    call(agent, "kv-put", status=400, Key="key")
+    for command, fields in (("kv-put", {"Key": "key"}), ("kv-put", {"Key": "", "Value": "v"}), ("kv-status", {"Key": "key"}),
+                            ("kv-delete", {"Recurse": True}), ("kv-delete", {"Recurse": True, "Key": None})):
+        call(agent, command, status=400, **fields)
     check_equal(call(restart(agent), "kv-get", Key="key")["Value"], "old", "the value")
-    call(agent, "kv-delete", Key="key")
+    call(agent, "kv-delete", Key="", Recurse=True)
     check_equal(call(agent, "kv-list")["Entries"], [], "the entries")
 
 
@@ -141,8 +147,15 @@ def both_client_libraries_read_and_write_binary_settings(run):
     for key in ("app/python", "other"):
         muster.kv_put(key, b"\x00\xff\n", path)
     program = built(run.directory, f"{ROOT}/tests/e2e/settings_client.cpp")
-    check_equal(subprocess.run([program, path], capture_output=True, timeout=60).stdout, b"1 0", "the C++ client")
+    counts, refusal = subprocess.run([program, path], capture_output=True, text=True, timeout=60).stdout.splitlines()
+    check_equal(counts, "1 0", "the C++ client")
+    check("bytes over the limit" in refusal, refusal)
     check_equal(muster.kv_list("app/", path), {"app/cpp": b"\x00\xff\n"}, "the list")
+    try:
+        muster.kv_put("other", "x" * 2_000_000, path)
+        check(False, "a request beyond the API's limit is refused")
+    except muster.RefusedError as error:
+        check("over the limit" in str(error), str(error))
     muster.kv_delete("other", path)
     muster.kv_put("empty", "", path)
     check_equal((muster.kv_get("other", path), muster.kv_get("empty", path)), (None, b""), "the values")

@@ -10,4 +10,9 @@ int main(int argc, char** argv) {
     agent.kv_put("app/cpp", agent.kv_get("app/python").value());
     agent.kv_delete("app/python");
     std::cout << agent.kv_list("app/").size() << ' ' << agent.kv_get("app/python").has_value();
+    try {
+        agent.kv_put("large", std::string(2'000'000, 'x'));
+    } catch (const muster::client::Error& error) {
+        std::cout << '\n' << error.what();
+    }
 }

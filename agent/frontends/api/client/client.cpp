@@ -96,6 +96,11 @@ Result<Client::Message> Client::round_trip(const CommandInfo& command, const std
 
 Result<void> Client::send(const CommandInfo& command, const std::string& body,
                           const CallOptions& options) {
+    if (body.size() > max_request_bytes) {
+        return Error{"the request is " + std::to_string(body.size() - max_request_bytes) +
+                         " bytes over the limit of " + std::to_string(max_request_bytes),
+                     ErrorCode::RequestTooLarge};
+    }
     const RequestHeader header{.command = Bytes(command.name),
                                .seq = ++seq_,
                                .min_index = options.min_index,

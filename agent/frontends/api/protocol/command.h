@@ -14,6 +14,9 @@
 
 namespace muster::api {
 
+// The agent closes a connection that sends a larger request.
+inline constexpr std::size_t max_request_bytes = std::size_t{1} << 20;
+
 // The request of a command that takes no arguments, or the reply of one that returns nothing.
 struct NoBody {
     static Fields fields() { return {}; }

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "agent/frontends/api/protocol/command.h"
 #include "swim/base/endpoint.h"
 #include "swim/base/notice.h"
 #include "swim/base/time.h"
@@ -24,7 +25,7 @@ struct Limits {
     // all.
     std::size_t waiters = 320;
     std::size_t waiters_per_lock = 256;
-    std::size_t request_bytes = std::size_t{1} << 20;
+    std::size_t request_bytes = max_request_bytes;
     // While a client has more unread output than this, its stream records are dropped and counted,
     // and its further requests wait.
     std::size_t queued_bytes = std::size_t{1} << 20;
