@@ -14,22 +14,11 @@ namespace muster::cli {
 
 namespace {
 
-constexpr auto settings_ready_wait = std::chrono::seconds(12);
-constexpr auto settings_poll_interval = std::chrono::milliseconds(50);
-
-// Gives an agent that has just started a moment to fetch the settings.
 template <class Request, class Reply>
 Result<Reply> request_settings(const Context& context, const api::Command<Request, Reply>& command,
                                const std::type_identity_t<Request>& request) {
-    const Clock::time_point deadline = Clock::now() + settings_ready_wait;
-    Result<Reply> reply = context.request(command, request);
-    for (int round = 0;
-         !reply && reply.error().code == ErrorCode::NotJoined && Clock::now() < deadline; ++round) {
-        if (round == 20)
-            context.warn("waiting for the agent to find its cluster's settings");
-        std::this_thread::sleep_for(settings_poll_interval);
-        reply = context.request(command, request);
-    }
+    Result<Reply> reply =
+        retry_until_ready(context, [&] { return context.request(command, request); });
     if (!reply && reply.error().code == ErrorCode::UnknownCommand)
         return Error{"shared settings need a newer musterd"};
     return reply;

@@ -74,8 +74,9 @@ def limits_are_refused_with_the_excess_and_the_stored_map_stays(run):
     for arguments, text, excess in ((("key", "-"), "x" * 65540, "4 bytes over"), (("k" * 256, "v"), "", "1 byte over"),
                                     (("key", "-"), "", "is empty"), (("a\nb", "v"), "", "printable")):
         check(excess in succeeds(agent, "kv", "put", *arguments, input=text, code=1).stderr, excess)
-    for command, fields in (("kv-put", {"Key": "key"}), ("kv-put", {"Key": "", "Value": "v"}), ("kv-status", {"Key": "key"}),
-                            ("kv-delete", {"Recurse": True}), ("kv-delete", {"Recurse": True, "Key": None})):
+    for command, fields in (("kv-put", {"Key": "key"}), ("kv-put", {"Key": "", "Value": "v"}),
+                            ("kv-status", {"Key": "key"}), ("kv-delete", {"Recurse": True}),
+                            ("kv-delete", {"Recurse": True, "Key": None})):
         call(agent, command, status=400, **fields)
     check_equal(call(restart(agent), "kv-get", Key="key")["Value"], "old", "the value")
     call(agent, "kv-delete", Key="", Recurse=True)
@@ -99,6 +100,17 @@ def a_damaged_file_is_set_aside_and_a_lone_agent_does_not_guess(run):
     check(list(data_of(second).glob("kv.damaged*")), "the damaged file")
     first.start(second)
     wait_for_value(second, "key", "value")
+
+
+@case(needs="muster")
+def a_template_waits_for_a_new_cluster_and_for_an_agent_that_restarts_alone(run):
+    first, second = run.cluster().form("muster", "muster", data=True)
+    check_equal(succeeds(second, "render", "-", input="<{{kv.key}}>").stdout, "<>", "a new cluster's template")
+    succeeds(first, "kv", "put", "key", "value", "--wait")
+    for agent in (first, second):
+        agent.kill()
+    second.start()
+    check_equal(succeeds(second, "render", "-", input="<{{kv.key}}>").stdout, "<value>", "a lone agent's template")
 
 
 @case(needs="muster")

@@ -11,6 +11,7 @@
 #include "agent/frontends/api/protocol/kv.h"
 #include "agent/frontends/api/protocol/leader.h"
 #include "cli/commands/data.h"
+#include "cli/commands/kv.h"
 #include "cli/commands/members.h"
 #include "cli/commands/render/published.h"
 #include "cli/commands/render/render_guard.h"
@@ -175,8 +176,12 @@ public:
                                     return result;
                                 });
         }
-        InstanceFeed feed(context.target(), request);
-        const Result<WatchedOutput> result = next(context, feed, {});
+        const auto render = [&] {
+            InstanceFeed feed(context.target(), request);
+            return next(context, feed, {});
+        };
+        const Result<WatchedOutput> result =
+            template_.uses().settings.empty() ? render() : retry_until_ready(context, render);
         return result ? output_.emit(context, result->content)
                       : context.fail(service_error_text(result.error()));
     }

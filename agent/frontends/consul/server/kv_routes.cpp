@@ -10,7 +10,8 @@ namespace muster::consul {
 
 namespace {
 
-constexpr Duration kv_startup_wait = std::chrono::seconds(5);
+// A new cluster takes 10 s to conclude that it has no settings.
+constexpr Duration kv_startup_wait = std::chrono::seconds(12);
 constexpr Duration kv_feed_wait = std::chrono::seconds(30);
 
 }  // namespace
