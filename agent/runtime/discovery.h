@@ -24,6 +24,7 @@
 
 namespace muster {
 
+// NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): an agent has only one
 class Discovery {
 public:
     struct Seeds {
