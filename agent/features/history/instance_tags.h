@@ -22,7 +22,7 @@ public:
 
 private:
     struct Seen {
-        // Sorted hashes of the names, which would take more memory than the section does.
+        // Sorted hashes of the instance names. The names would take more memory than the section.
         std::vector<std::uint64_t> instances;
         services::Section section;
     };

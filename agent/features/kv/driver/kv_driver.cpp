@@ -48,7 +48,7 @@ bool KvDriver::accepts_writes() const {
 }
 
 // Two new nodes learn nothing from each other, because a host that neither has reached may have
-// settings. A node that restarts had none, so its answer is at worst stale.
+// settings. A restarted node without a stored map knew of none, so it is at worst stale.
 bool KvDriver::expects_no_settings() const {
     return !was_lost_ && (has_met_empty_peer_ || core_.joins.remembers_peers() ||
                           core_.joins.has_searched_fully());

@@ -58,7 +58,7 @@ private:
     std::map<Bytes, std::uint64_t> tagged_roots_;  // of the live members that have the tag
     Duration timeout_;
     const bool was_lost_;
-    bool has_met_empty_peer_ = false;  // one that does not wait for settings itself
+    bool has_met_empty_peer_ = false;  // a peer that has no settings and awaits none
     bool is_ready_ = false;
     std::uint64_t awaited_root_ = 0;  // the last that a peer has shown before the first pull
     std::uint64_t version_ = 0;
