@@ -22,12 +22,16 @@ build_release() {
     rm -rf "$source"
     mkdir -p "$programs" "$source"
     git archive "$commit" | tar -x -C "$source"
-    # Unoptimised, because these tests check behaviour and the build then takes half the time.
-    # The prefix map lets ccache reuse the objects in another clone.
-    cmake -S "$source" -B "$source/build" -G Ninja -DCMAKE_BUILD_TYPE=None -DMUSTER_UNITY=ON -DMUSTER_TESTS=OFF \
-        -DMUSTER_WERROR=OFF -DCMAKE_CXX_FLAGS="-fmacro-prefix-map=$source/=" >&2
-    cmake --build "$source/build" --parallel "$(nproc)" --target musterd muster >&2
-    cp "$source/build/daemon/musterd" "$source/build/cli/muster" "$programs/"
+    # These tests check behaviour, so each release gets its fastest build. The prefix map lets ccache
+    # reuse the objects in another clone.
+    local build=$source/build/quick batch_size=8
+    ! grep -q BATCH_SIZE "$source/CMakePresets.json" || batch_size=0  # a whole library
+    local options=(-G Ninja -DCMAKE_BUILD_TYPE=None -DMUSTER_UNITY=ON -DCMAKE_UNITY_BUILD_BATCH_SIZE="$batch_size"
+        -DCMAKE_CXX_FLAGS="-fmacro-prefix-map=$source/=")
+    ! grep -q '"quick"' "$source/CMakePresets.json" || options=(--preset quick)
+    cmake -S "$source" -B "$build" "${options[@]}" -DMUSTER_TESTS=OFF -DMUSTER_WERROR=OFF >&2
+    cmake --build "$build" --parallel "$(nproc)" --target musterd muster >&2
+    cp "$build/daemon/musterd" "$build/cli/muster" "$programs/"
     rm -rf "$source"
 }
 
