@@ -129,3 +129,13 @@ def render_keeps_its_file_through_an_isolation_and_a_restart(run):
 
     dies.kill()
     wait_for_words(loaded, [agent.name, stays.name])
+
+
+@case(needs="muster")
+def one_run_of_render_lists_the_dead_peer_of_two_hosts_as_failed(run):
+    agent, peer = run.cluster().form("muster", "muster")
+    peer.kill()
+    check_equal(agent.cli("wait", f"--member={peer.name}=failed", "--timeout=40s", timeout=50).returncode, 0, "wait")
+    template = write_template(run, "{{#members}}{{name}}={{status}}{{/members}}")
+    for member, status in ((agent, "alive"), (peer, "failed")):
+        check_equal(agent.cli("render", template, f"--status={status}").stdout, f"{member.name}={status}", "the output")

@@ -198,8 +198,10 @@ private:
         uses.leader = uses.leader && state->leader.mode != api::LeaderMode::Off;
 
         const TimePoint now(Clock::now().time_since_epoch());
+        // A watch protects its file from a fault of this agent. One run reports the member list.
         const std::vector<api::MemberInfo> members =
-            with_doubted_alive(state->members.members, state->services);
+            output_.watch ? with_doubted_alive(state->members.members, state->services)
+                          : state->members.members;
         guard_.note_members(now, members);
         published_.update(state->keys);
         const Result<ClusterView> view = view_of(members, *state);
