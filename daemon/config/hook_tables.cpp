@@ -167,6 +167,8 @@ private:
 
     void read_process_options() {
         read_choice("json", spec_.json, {{"stdin", Json::Stdin}, {"fd3", Json::Fd3}});
+        read_choice("share_error_output", spec_.share_error_output,
+                    {{"true", true}, {"false", false}});
         spec_.environment = read_environment();
         const Values* const directory = find("directory");
         if (directory == nullptr)
@@ -313,6 +315,11 @@ const std::vector<Option>& hook_options() {
          "directory",
          {Text},
          "The working directory, as an absolute path. Defaults to the agent's."},
+        {"hook",
+         "share_error_output",
+         {Switch},
+         "If the hook fails on a query, send the end of its output to the member that asked. Any "
+         "member can ask, so the output must not contain secrets. Default: `false`."},
     };
     return options;
 }

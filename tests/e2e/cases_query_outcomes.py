@@ -34,7 +34,8 @@ def a_query_reports_the_outcome_of_each_member(run):
     counts = {each["name"]: (each["done"], each["failed"]) for each in hooks}
     check_equal(counts, {"good": (2, 0), "bad": (0, 4), "large": (0, 2), "quiet": (4, 0)}, "the hooks' counters")
     text = webdb.cli("query", "failed").stdout
-    check(f"no answer from {web.name}: hook bad: exit code 3: oops\n" in text, text)
+    check(f"no answer from {web.name}: hook bad: exit code 3" in text, text)
+    check("oops" not in text and "share_error_output" in text, text)
     check_equal(set(outcomes(webdb, "other", "--tag=role=web", "--no-ack")), {web.name}, "the members for --tag")
     check_equal(len(outcomes(webdb, "other", "--filter-tag=role=web")), 2, "the members for --filter-tag")
 

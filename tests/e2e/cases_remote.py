@@ -148,7 +148,7 @@ def a_slow_query_hook_finishes_and_is_reported_as_running(run):
     here, there = pair(run, hook("slow", "query:slow", shell=f"sleep 5; touch {marker}") +
                        hook("quiet", "query:quiet", shell="true") +
                        hook("bad", "query:bad", shell="seq 1000; echo no space for $KEY >&2; exit 3") +
-                       'environment = { KEY = "a-secret" }\n')
+                       'environment = { KEY = "a-secret" }\nshare_error_output = true\n')
     member = f"--member={there.name}"
     done = succeeds(here, "query", "slow", member, "--timeout=2s", "--require-all", "--json", code=3)
     check_equal(json.loads(done.stdout.splitlines()[-1])["unanswered"][0]["running"], True, "the outcome")

@@ -38,11 +38,14 @@ std::string with_output_end(const std::string& why, BytesView output, std::size_
            Bytes(output.substr(output.size() - std::min(output.size(), room)));
 }
 
-// Returns the output as other members may see it: on one line, and without the hook's secrets.
-Bytes output_for_querier(const std::map<std::string, std::string>& environment, BytesView output) {
+// Returns a failed run's output as other members may see it. If the hook shares it at all, it is on
+// one line and lacks the hook's secrets.
+Bytes output_for_querier(const Spec& spec, BytesView output) {
+    if (!spec.share_error_output)
+        return output.empty() ? "" : "output withheld (see the hook's share_error_output)";
     std::vector<BytesView> secrets;
-    secrets.reserve(environment.size());
-    for (const auto& [name, value] : environment)
+    secrets.reserve(spec.environment.size());
+    for (const auto& [name, value] : spec.environment)
         secrets.emplace_back(value);
     Bytes text = format::hide_secrets(secrets, output);
     std::replace(text.begin(), text.end(), '\n', ' ');
@@ -470,7 +473,7 @@ void Dispatcher::run_query_hook(Hook& hook, const std::shared_ptr<OpenQuery>& op
     }
     const QueryCall call{query.name, query.payload, query.source, query.ltime, time_left};
     const Duration timeout = spec.timeout;
-    const auto on_done = [this, open, name = spec.name, environment = spec.environment,
+    const auto on_done = [this, open, name = spec.name, configured = hook.spec,
                           timeout](const process::ProcessPool::Completion& completion) {
         const auto found = hooks_.find(name);
         if (found != hooks_.end() && found->second.running_queries > 0)
@@ -478,7 +481,7 @@ void Dispatcher::run_query_hook(Hook& hook, const std::shared_ptr<OpenQuery>& op
         --open->running;
         RunResult result = to_run_result(completion, timeout);
         if (!result.ok)
-            result.output = output_for_querier(environment, result.output);
+            result.output = output_for_querier(*configured, result.output);
         on_query_hook_finished(name, *open, std::move(result));
         decline_if_unanswered(*open);
     };
