@@ -217,7 +217,8 @@ hooks::Dispatcher::Dependencies Agent::Impl::hook_dependencies() {
                     driver.input(loop.now(), &Node::decline, handle, outcome);
                 });
             },
-        .log = notices.writer()};
+        .log = notices.writer(),
+        .catalog = [this] { return routes.table()->catalog; }};
 }
 
 // ---- Start ----

@@ -56,6 +56,7 @@ struct DeliveryOutcome {
         Dead,      // make it a dead letter; uses attempts, status, why and output
         Dropped,   // the operator discarded a dead or pending delivery
         Replayed,  // the operator replayed a dead letter; resets attempts and runs immediately
+        Repeated,  // deliver a finished change again, if the history still has it
     };
     std::string hook;
     std::uint64_t seq = 0;

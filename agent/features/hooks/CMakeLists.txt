@@ -3,6 +3,7 @@ add_library(muster_hooks STATIC
     batch.cpp
     circuit_breaker.cpp
     delivery_queue.cpp
+    down_repeats.cpp
     event_set.cpp
     filter.cpp
     invocation.cpp

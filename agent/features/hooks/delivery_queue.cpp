@@ -177,6 +177,10 @@ bool DeliveryQueue::has_event_before(const Bytes& member, std::uint64_t seq) con
     return batched != batch_last_seq_.end() && batched->second < seq;
 }
 
+bool DeliveryQueue::has_service_event(const Bytes& member) const {
+    return by_subject_.contains(subject_of(history::Kind::ServiceDown, member));
+}
+
 DeliveryQueue::GroupId DeliveryQueue::split_off(GroupId id, const std::vector<Bytes>& members) {
     unschedule(id);
     Group rest = std::move(groups_.extract(id).mapped());

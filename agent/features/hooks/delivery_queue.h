@@ -60,6 +60,7 @@ public:
     // Returns whether a Serf handler has a merged event about `member` pending that ends before
     // `seq`.
     bool has_event_before(const Bytes& member, std::uint64_t seq) const;
+    bool has_service_event(const Bytes& member) const;
     // Moves `members` from a runnable group to a new one, and returns the group of the others.
     // REQUIRES: `members` are some, but not all, of the keys of Group::merged.
     GroupId split_off(GroupId id, const std::vector<Bytes>& members);

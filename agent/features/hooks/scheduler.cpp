@@ -113,6 +113,11 @@ bool Scheduler::has_hook(const std::string& hook) const {
     return find(hook) != nullptr;
 }
 
+bool Scheduler::has_service_event(const std::string& hook, const Bytes& member) const {
+    const HookState* const state = find(hook);
+    return state != nullptr && state->queue.has_service_event(member);
+}
+
 void Scheduler::configure(const std::vector<Spec>& specs) {
     std::vector<std::unique_ptr<HookState>> hooks;
     for (const Spec& spec : specs) {

@@ -145,6 +145,8 @@ public:
 
     std::vector<HookStatus> status(TimePoint now) const;
     bool has_hook(const std::string& hook) const;
+    // Returns true if a service event of `member` is waiting or running for the hook.
+    bool has_service_event(const std::string& hook, const Bytes& member) const;
 
 private:
     struct HookState;

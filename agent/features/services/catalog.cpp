@@ -188,8 +188,6 @@ void Catalog::apply_tiers(std::vector<Ref>& refs) const {
     refs = std::move(listed);
 }
 
-// Returns true if the instance has a tag that no healthy instance of its service has.
-// REQUIRES: `all` is sorted by service.
 bool Catalog::has_unique_tag(Ref ref, std::span<const Ref> all) const {
     const auto peers = std::equal_range(all.begin(), all.end(), ref,
                                         [](Ref a, Ref b) { return a.service < b.service; });

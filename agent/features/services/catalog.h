@@ -92,6 +92,9 @@ public:
     std::optional<BytesView> description(Ref ref) const;
     bool is_described(Ref ref) const { return description(ref).has_value(); }
     Match match(Ref ref, const Filter& filter) const;
+    // Returns true if the instance has a tag that no healthy instance of its service has.
+    // REQUIRES: `all` is sorted by service.
+    bool has_unique_tag(Ref ref, std::span<const Ref> all) const;
     // Returns a hash of the member's status and of what instance() returns, except for the member's
     // tags and suspicion.
     std::uint64_t fingerprint(Ref ref) const;
@@ -127,7 +130,6 @@ private:
                      std::vector<Found>& out) const;
     void judge(const Member& member, Health own, const Endpoint& endpoint, Ref& ref) const;
     std::set<std::pair<BytesView, std::uint64_t>> fingerprints_of(BytesView member) const;
-    bool has_unique_tag(Ref ref, std::span<const Ref> all) const;
     SectionEntry entry(Ref ref) const;
     std::optional<BytesView> description(Ref ref, const SectionEntry& own) const;
     Endpoint endpoint(Ref ref, const SectionEntry& own) const;

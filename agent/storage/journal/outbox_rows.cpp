@@ -98,6 +98,8 @@ public:
                        release(outcome.seq);
             case history::DeliveryOutcome::Type::Replayed:
                 return revive(outcome, counts);
+            case history::DeliveryOutcome::Type::Repeated:
+                return repeat(outcome, counts);
         }
         return true;
     }
@@ -167,6 +169,20 @@ private:
         delivery->is_replay = true;
         put_.deliveries.push_back(*std::move(delivery));
         return true;
+    }
+
+    bool repeat(const history::DeliveryOutcome& outcome, HookCounts& counts) {
+        Statement find(db_.get(),
+                       "SELECT seq, ?2, kind, subject, wall, 0 FROM changes WHERE seq = ?1"
+                       " AND NOT EXISTS (SELECT 1 FROM deliveries WHERE seq = ?1 AND hook = ?2)"
+                       " AND NOT EXISTS (SELECT 1 FROM dead WHERE seq = ?1 AND hook = ?2)");
+        const std::optional<history::Delivery> delivery =
+            bind_key(find, outcome).step() ? delivery_from(find) : std::nullopt;
+        if (!delivery)
+            return !find.failed();
+        ++counts.waiting;
+        put_.deliveries.push_back(*delivery);
+        return insert(insert_, *delivery);
     }
 
     bool release(std::uint64_t seq) { return release_.bind(1, to_column(seq)).run(); }

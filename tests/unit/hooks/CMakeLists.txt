@@ -1,4 +1,5 @@
 muster_test(hooks_tests
+    down_repeats_test.cpp
     event_set_test.cpp
     filter_test.cpp
     hostile_test.cpp

@@ -19,6 +19,7 @@ constexpr std::size_t min_query_concurrency = 16;
 // Must stay below the journal's limit on pending reads.
 constexpr std::size_t max_concurrent_reads = 16;
 constexpr Duration max_test_timeout = std::chrono::seconds(60);
+constexpr Duration repeat_check_interval = std::chrono::seconds(1);
 
 std::string failure_reason(const process::ProcessPool::Completion& completion, Duration timeout) {
     if (completion.timed_out)
@@ -187,6 +188,7 @@ void Dispatcher::on_journal_write(const history::AppendResult& written) {
     // The journal was replaced, and its pending deliveries were lost with it.
     if (journal_.journal_id() != journal_id_) {
         starts_.clear();
+        repeats_ = {};
         scheduler_.configure({});
         scheduler_.configure(specs_);
         return load();
@@ -207,6 +209,10 @@ void Dispatcher::tick(TimePoint now) {
         return;
     processes_.tick(now);
     report_progress(now);
+    if (now >= repeats_due_) {
+        queue_repeats(*deps_.catalog());
+        repeats_due_ = repeats_.empty() ? never : now + repeat_check_interval;
+    }
     // Return the queued runs to the scheduler, which checks `only` again once the journal works.
     if (!journal_.last_error().empty())
         for (const Scheduler::Start& start : std::exchange(starts_, {}))
@@ -220,7 +226,7 @@ TimePoint Dispatcher::next_deadline() const {
     if (finished_)
         return never;
     const bool paused = loading_ != Loading::Done || !journal_.last_error().empty();
-    return std::min({processes_.next_deadline(),
+    return std::min({processes_.next_deadline(), repeats_due_,
                      progress_reports_.empty() ? never : progress_reports_.begin()->first,
                      paused ? never : scheduler_.next_deadline(clock_.now())});
 }
@@ -244,6 +250,14 @@ void Dispatcher::apply(Scheduler::Actions actions) {
     starts_.insert(starts_.end(), std::make_move_iterator(actions.starts.begin()),
                    std::make_move_iterator(actions.starts.end()));
     start_pending();
+}
+
+void Dispatcher::queue_repeats(const services::Catalog& catalog) {
+    const auto is_pending = std::bind_front(&Scheduler::has_service_event, &scheduler_);
+    for (history::DeliveryOutcome& repeat : repeats_.take_due(catalog, is_pending))
+        if (hooks_.contains(repeat.hook))
+            journal_.record_outcome(std::move(repeat));
+    journal_.flush(clock_.now());
 }
 
 // An attempt is counted when it starts, so a hook that ends the agent does not run forever.
@@ -345,6 +359,10 @@ void Dispatcher::prepare_call(const Scheduler::Start& start, std::vector<history
 }
 
 void Dispatcher::invoke(const Scheduler::Start& start, Call call) {
+    if (start.kind == history::Kind::ServiceDown) {
+        repeats_.on_run(start.spec->name, call.changes.back(), *deps_.catalog());
+        repeats_due_ = std::min(repeats_due_, clock_.now() + repeat_check_interval);
+    }
     call.attempt = start.attempt;
     call.journal_id = journal_.journal_id();
     const Duration timeout = start.spec->timeout;
@@ -403,6 +421,11 @@ bool Dispatcher::is_busy() const {
 
 void Dispatcher::finish() {
     finished_ = true;
+    // An instance that is still kept may lose its traffic before the next start.
+    if (!repeats_.empty()) {
+        queue_repeats(*deps_.catalog());
+        queue_repeats(services::Catalog());
+    }
 }
 
 // ---- queries ----

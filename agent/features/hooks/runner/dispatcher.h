@@ -17,6 +17,7 @@
 
 #include "agent/features/history/member_snapshot.h"
 #include "agent/features/history/outbox.h"
+#include "agent/features/hooks/down_repeats.h"
 #include "agent/features/hooks/filter.h"
 #include "agent/features/hooks/invocation.h"
 #include "agent/features/hooks/scheduler.h"
@@ -39,6 +40,10 @@ public:
         std::function<Result<void>(cluster::QueryHandle, const Bytes&)> respond;
         std::function<void(cluster::QueryHandle, const cluster::QueryOutcome&)> decline;
         LogFn log;
+        // Returns the instances as a hook would list them.
+        std::function<std::shared_ptr<const services::Catalog>()> catalog = [] {
+            return std::make_shared<const services::Catalog>();
+        };
     };
     Dispatcher(os::Clock& clock, journal::Journal& journal, Dependencies deps, std::uint64_t seed);
     ~Dispatcher();
@@ -98,6 +103,7 @@ private:
     void on_journal_write(const history::AppendResult& written);
     void apply(Scheduler::Actions actions);
     void start_pending();
+    void queue_repeats(const services::Catalog& catalog);
     std::vector<history::Change> filter_changes(const Scheduler::Start& start,
                                                 std::vector<history::Change> changes);
     void record_attempts(const Scheduler::Start& start, unsigned attempts);
@@ -115,6 +121,8 @@ private:
     journal::Journal& journal_;
     const Dependencies deps_;
     Scheduler scheduler_;
+    DownRepeats repeats_;
+    TimePoint repeats_due_ = never;
     process::ProcessPool processes_;
     std::deque<Scheduler::Start> starts_;  // runs whose changes are not yet read
     std::size_t pending_reads_ = 0;
