@@ -2,6 +2,7 @@
 # Installs missing packages, builds muster and runs tests. docs/contributing.md describes the suites.
 #
 #   bash tests/run.sh                    the quick suites
+#   bash tests/run.sh --style            the formatter and the linters that need no build
 #   bash tests/run.sh --full             every suite once, with sanitizers
 #   bash tests/run.sh --deep             also long fuzzing, planted faults, the soak test and many seeds
 #   bash tests/run.sh SUITE [PATTERN]    one suite, or its cases that match PATTERN

@@ -28,10 +28,11 @@ def parse(arguments: Sequence[str]) -> argparse.Namespace:
         prog="tests/run.sh", description="Builds muster and runs its tests. Without arguments, runs the quick suites.",
         epilog="On a slow machine, MUSTER_PATIENCE=3 triples each suite's time limit. See docs/contributing.md.")
     mode = parser.add_mutually_exclusive_group()
+    mode.add_argument("--style", action="store_true", help="run the formatter and the linters that need no build")
     mode.add_argument("--full", action="store_true", help="run every suite once, with sanitizers")
     mode.add_argument("--deep", action="store_true", help="also run fuzzers, planted faults, soak and many seeds")
     mode.add_argument("--changed", action="store_true",
-                      help="run the linters, the remaining seeds, and the other suites that recent changes affect")
+                      help="run clang-tidy, the remaining seeds, and the other suites that recent changes affect")
     mode.add_argument("--list", action="store_true", help="list the suites")
     mode.add_argument("suite", nargs="?", metavar="SUITE", help="run only this suite")
     parser.add_argument("pattern", nargs="?", metavar="PATTERN", help="run only the cases that match")
@@ -43,7 +44,7 @@ def print_suites() -> None:
     print(f"{'SUITE':16}{'RUNS IN':20}WHAT IT TESTS")
     for step in suites.STEPS:
         if not step.is_setup:
-            in_ci = bool(step.paths) or step.name in suites.EVERY_CHANGE
+            in_ci = bool(step.paths) or step.name in (*suites.STYLE, *suites.EVERY_CHANGE)
             runs_in = [mode for mode, names in modes.items() if step.name in names] + ["CI"] * in_ci
             print(f"{step.name:16}{' '.join(runs_in):20}{step.summary}"
                   + (f" (PATTERN: {step.pattern})" if step.pattern else ""))
@@ -74,6 +75,8 @@ def affected_suites() -> list[str]:
 def choose_steps(options: argparse.Namespace) -> list[Step]:
     if options.suite:
         return one_suite(options.suite, options.pattern)
+    if options.style:
+        return selection.with_needs(suites.STYLE, suites.STEPS)
     if options.changed:
         return selection.with_needs(affected_suites(), suites.STEPS)
     names = suites.DEEP if options.deep else suites.FULL if options.full else suites.QUICK

@@ -47,6 +47,13 @@ def catch2(name: str, summary: str, command: str, needs: str, *, paths: tuple[st
 
 
 STEPS = (
+    # These need no build, so they come first.
+    Step("format", "clang-format", bash(".ci/format"), Load.BATCH, 5, packages=("format",)),
+    Step("python", "flake8 and mypy on Python files", bash("tests/lint/scripts.sh python"), Load.BATCH, 5,
+         packages=("git", "python")),
+    Step("javascript", "ESLint on JavaScript files", bash("tests/lint/scripts.sh javascript"), Load.BATCH, 10,
+         packages=("git",), online=True),
+
     download("serf", "serf"),
     build("quick", "build musterd, muster and the client library", "quick", "musterd muster muster_client_shared", ()),
     build("quick-tests", "build the tests", "quick", "all", ("unit",), needs=("quick",)),
@@ -147,12 +154,6 @@ STEPS = (
          10, needs=("release-storms",), counts_cases=True, builds="release",
          paths=("swim/*", "agent/sim/*", "tests/experiments/*")),
 
-    # Formatter and linters.
-    Step("format", "clang-format", bash(".ci/format"), Load.BATCH, 5, packages=("format",)),
-    Step("python", "flake8 and mypy on Python files", bash("tests/lint/scripts.sh python"), Load.BATCH, 5,
-         packages=("git", "python")),
-    Step("javascript", "ESLint on JavaScript files", bash("tests/lint/scripts.sh javascript"), Load.BATCH, 10,
-         packages=("git",), online=True),
     Step("tidy", "clang-tidy on changed sources; each header compiled alone", bash(".ci/tidy"), Load.BATCH, 75,
          packages=("build", "unit", "clang", "tidy", "git"), counts_cases=True),
 
@@ -184,11 +185,12 @@ STEPS = (
 )
 
 QUICK = ("compat", "e2e-main", "interop-main", "unit", "lint", "storms")
+STYLE = ("format", "python", "javascript")
 # --changed runs these after any change.
-EVERY_CHANGE = ("storms-rest", "format", "python", "javascript", "tidy")
+EVERY_CHANGE = ("storms-rest", "tidy")
 # `compat-release`, `e2e`, `interop`, `asan` and `storms-full` include all cases of their quick counterparts.
 FULL = ("compat-release", "e2e", "interop", "systemd", "package", "upgrade", "page", "monitoring", "services", "docs",
-        "install", "pip", "lint", "storms-full", "asan", "tsan", "determinism", "gate", "format", "python",
-        "javascript", "portable", "consul", "bench")
+        "install", "pip", "lint", "storms-full", "asan", "tsan", "determinism", "gate", "portable", "consul", "bench",
+        *STYLE)
 DEEP = (*FULL, "unprivileged", "e2e-long", "interop-long", "e2e-asan", "soak", "storms-deep", "tsan-all", "mutants",
         "fuzz", "tidy-all")
