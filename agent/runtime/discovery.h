@@ -24,7 +24,6 @@
 
 namespace muster {
 
-// NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): an agent has only one
 class Discovery {
 public:
     struct Seeds {

@@ -19,7 +19,6 @@
 
 namespace muster::diagnostics {
 
-// NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): the fields are grouped by topic
 struct Facts {
     bool is_dual_stack() const { return bind.is_wildcard() && !bind.is_ipv4(); }
     // Returns true if the agent is bound to IPv4, or is dual-stack and advertises IPv4.
