@@ -64,6 +64,7 @@ STEPS = (
     build("release-tests", "build the tests in the release build", "release", "all", ("unit",), needs=("release",)),
     build("release-storms", "build the simulator in the release build", "release", "storms", ("unit",)),
     build("dev", "build everything with ASan and UBSan", "dev", "all", ("unit", "clang")),
+    build("dev-agent", "build musterd with ASan and UBSan", "dev", "musterd", ("unit", "clang")),
     Step("dev-changed", "build the changed libraries' tests with ASan and UBSan",
          bash("tests/support/asan_changed.sh build"), Load.BATCH, 30, packages=("build", "unit", "clang", "git"),
          is_setup=True),
@@ -81,6 +82,9 @@ STEPS = (
          Load.WAITING, 10, needs=("quick", "serf"), programs="quick", packages=("harness",), counts_cases=True),
     agents("e2e", "musterd end to end, with failing links and disks", "tests/e2e/run.sh", 30,
            packages=("faults", "e2e"), paths=(*PROGRAMS, *HARNESS, "tests/e2e/*", "docs/examples/*")),
+    agents("e2e-main-asan", "the main end-to-end cases with ASan and UBSan",
+           "tests/support/main_cases.sh e2e --sanitized", 15, needs=("dev-agent",), packages=("faults",),
+           paths=("agent/controllers/*", "agent/runtime/*")),
     agents("interop", "clusters that include real Serf agents", "tests/interop/run.sh", 30, packages=("faults",),
            paths=(*PROTOCOL, "agent/frontends/api/*", "agent/controllers/*", "agent/platform/net/*",
                   "agent/runtime/*", "daemon/*serf*",
@@ -130,9 +134,9 @@ STEPS = (
 
     # Unit tests and the simulator.
     catch2("unit", "unit tests, simulator scenarios and the fuzz corpus", "quick -LE lint", "quick-tests"),
-    Step("unprivileged", "the unit suite as the user nobody", bash("tests/support/unprivileged.sh"), Load.BUSY, 30,
+    Step("unprivileged", "the unit tests as the user nobody", bash("tests/support/unprivileged.sh"), Load.BUSY, 30,
          needs=("quick-tests",), packages=("harness",), counts_cases=True, needs_root=True,
-         pattern="a program, or part of a case's name", paths=(*UNIT_TESTED, "tests/support/*")),
+         pattern="a program, or part of a case's name", paths=("tests/unit/*", "tests/support/*")),
     Step("lint", "the project's own rules: layers, purity, docs, scripts",
          bash("tests/support/ctest.sh quick -L lint"), Load.BUSY, 10, needs=("quick",),
          packages=("unit", "lint"), counts_cases=True, pattern="a lint's name"),
@@ -191,6 +195,6 @@ EVERY_CHANGE = ("storms-rest", "tidy")
 # `compat-release`, `e2e`, `interop`, `asan` and `storms-full` include all cases of their quick counterparts.
 FULL = ("compat-release", "e2e", "interop", "systemd", "package", "upgrade", "page", "monitoring", "services", "docs",
         "install", "pip", "lint", "storms-full", "asan", "tsan", "determinism", "gate", "portable", "consul", "bench",
-        *STYLE)
-DEEP = (*FULL, "unprivileged", "e2e-long", "interop-long", "e2e-asan", "soak", "storms-deep", "tsan-all", "mutants",
+        "e2e-main-asan", "unprivileged", *STYLE)
+DEEP = (*FULL, "e2e-long", "interop-long", "e2e-asan", "soak", "storms-deep", "tsan-all", "mutants",
         "fuzz", "tidy-all")

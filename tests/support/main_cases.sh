@@ -1,5 +1,5 @@
 #!/bin/bash
-# main_cases.sh FOLDER: runs the cases of tests/FOLDER that its file main_cases.txt lists.
+# main_cases.sh FOLDER [OPTION...]: runs the cases of tests/FOLDER that its file main_cases.txt lists.
 set -euo pipefail
 folder=$(dirname "$0")/../$1
 mapfile -t names < <(grep -v '^\(#\|$\)' "$folder/main_cases.txt")
@@ -9,4 +9,4 @@ if [ -n "$unknown" ]; then
     printf 'tests/%s/main_cases.txt lists cases that do not exist:\n%s\n' "$1" "$unknown" >&2
     exit 1
 fi
-exec bash "$folder/run.sh" "${names[@]}"
+exec bash "$folder/run.sh" "${names[@]}" "${@:2}"

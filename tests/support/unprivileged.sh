@@ -1,5 +1,5 @@
 #!/bin/bash
-# unprivileged.sh [PATTERN]: runs the unit suite of the quick build as the user nobody. Needs root.
+# unprivileged.sh [PATTERN]: runs the tests in tests/unit as the user nobody. Needs root.
 # The mounts that give that user access are private, so nothing changes for other processes.
 set -euo pipefail
 cd -P "$(dirname "$0")/../.."
@@ -22,7 +22,7 @@ run() {
     fi
     mkdir -p build/quick/Testing
     mount -t tmpfs tmpfs build/quick/Testing  # for ctest's logs
-    exec "${as_nobody[@]}" env HOME=/nonexistent bash tests/support/ctest.sh quick -LE lint "$@"
+    exec "${as_nobody[@]}" env HOME=/nonexistent bash tests/support/ctest.sh quick -L ^unit- "$@"
 }
 
 exec unshare --mount --propagation private bash -euc "$(declare -f run); run \"\$@\"" bash "$@"
