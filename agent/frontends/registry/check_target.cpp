@@ -57,7 +57,10 @@ bool is_dns_name(BytesView text) {
 Result<void> set_host_and_port(BytesView text, std::uint16_t default_port,
                                services::CheckSpec& check) {
     const std::size_t colon = text.ends_with(']') ? BytesView::npos : text.rfind(':');
-    const BytesView host = text.substr(0, colon);
+    BytesView host = text.substr(0, colon);
+    // Some clients put every host in brackets, as only IPv6 needs. Consul accepts that.
+    if (host.starts_with('[') && host.ends_with(']') && host.find(':') == BytesView::npos)
+        host = host.substr(1, host.size() - 2);
     const std::uint64_t port = colon == BytesView::npos || text.ends_with(':')
                                    ? default_port
                                    : format::parse_uint(text.substr(colon + 1)).value_or(0);

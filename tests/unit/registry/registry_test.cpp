@@ -78,6 +78,15 @@ TEST_CASE("Definition: an error names the key or the feature") {
     CHECK(spec.error().text.find(phrase) != std::string::npos);
 }
 
+TEST_CASE("Definition: a check's host may be in brackets, whatever its kind") {
+    const std::string host = GENERATE("127.0.0.1", "localhost", "::1");
+    const std::string target = GENERATE(R"("HTTP":"http://[)", R"("TCP":"[)");
+    const auto spec = web_with(R"("Check":{"Interval":"1s",)" + target + host + R"(]:9998"})");
+    REQUIRE(spec);
+    CHECK(spec->checks.at(0).host == host);
+    CHECK(spec->checks.at(0).port == 9998);
+}
+
 TEST_CASE("Definition: a URL gives the check's target, path and credentials") {
     const auto spec = web_with(
         R"("Check":{"HTTP":"HTTPS://u:p%40@[::1]?a b#c","Interval":"1s","Method":"head"})");
