@@ -247,9 +247,12 @@ private:
         if (option.value.kind == ValueKind::Command && node.as_string() != nullptr &&
             format::trim(node.as_string()->get()).find_first_of(" \t\n") !=
                 std::string_view::npos) {
+            const char* const with_shell =
+                option.section == "hook" ? "use shell" : R"(["sh", "-c", "COMMAND"])";
             return fail(line, option.full_key() +
                                   ": one string is not split into arguments (write a list such as "
-                                  "[\"PROGRAM\", \"ARGUMENT\"], or use shell)");
+                                  "[\"PROGRAM\", \"ARGUMENT\"], or " +
+                                  with_shell + ")");
         }
         std::optional<std::vector<std::string>> values = as_text(node, option.value, source_);
         if (!values && fail_element(option, node))

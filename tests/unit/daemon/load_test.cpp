@@ -263,6 +263,9 @@ TEST_CASE("load: a conflict is reported at the option that was set") {
          "m.toml:2: swim.probe_timeout: must be greater than 0"},
         {"[cluster]\nbroadcast_timeout = \"999ms\"\n",
          "m.toml:2: cluster.broadcast_timeout: broadcast_timeout (999ms) must be at least 1s"},
+        {"join_command = \"cat hosts\"\n",
+         "m.toml:1: join_command: one string is not split into arguments (write a list such as "
+         R"(["PROGRAM", "ARGUMENT"], or ["sh", "-c", "COMMAND"]))"},
         {"[cluster]\nretry_max = \"1s\"\n",
          "m.toml:2: cluster.retry_max: retry_first (2s) must not be longer than retry_max (1s)"},
         {"data_dir = \"/d\"\nephemeral = true\n",
