@@ -12,6 +12,7 @@
 #include <catch2/catch.hpp>
 #include <cstring>
 #include <filesystem>
+#include <thread>
 
 #include "agent/storage/journal/journal_db.h"
 #include "swim/wire/codec.h"
@@ -183,6 +184,59 @@ TEST_CASE("Agent: a failed join reports each seed as given, with its error") {
     REQUIRE(outcome->failed.size() == 2);
     CHECK(outcome->failed[0].error == "connection refused (is musterd or serf running there?)");
     CHECK(outcome->failed[1].seed == "h 1");
+}
+
+TEST_CASE("Agent: a backup has a setting that was just written") {
+    Fixture f;
+    f.config.data_dir = f.directory / "data";
+    std::filesystem::create_directory(f.config.data_dir);
+    f.start();
+    std::vector<std::string> files;
+    const auto on_backup = [&](const Result<api::BackupReply>& reply) {
+        files = reply ? reply->files : std::vector{reply.error().text};
+        f.agent->stop(0);
+    };
+    f.run([&] {
+        f.agent->backend().settings.put({"key", "value"}, [&](const auto& written) {
+            CHECK(written);
+            f.agent->backend().backups.backup({}, on_backup);
+        });
+    });
+    CAPTURE(files);
+    CHECK(std::count(files.begin(), files.end(), "kv") == 1);
+
+    f.start();
+    const Result<api::KvGetReply> stored = f.agent->backend().settings.get({"key"});
+    CHECK((stored && stored->value == "value"));
+    f.run([&] { f.agent->stop(0); });
+}
+
+TEST_CASE("Agent: a forwarded command is answered by another agent") {
+    Fixture here;
+    Fixture there;
+    there.config.node.swim.name = "n2";
+    here.start();
+    there.start();
+    const std::string address = there.agent->bound().to_string();
+    const int stop = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
+    there.agent->watch(stop, [&] { there.agent->stop(0); });
+    std::thread peer([&] { there.run([] {}); });
+    api::ForwardReply forwarded;
+    const auto on_reply = [&](const api::ForwardReply& reply) {
+        forwarded = reply;
+        here.agent->stop(0);
+    };
+    here.run([&] {
+        here.agent->backend().members.join({address}, /*replay=*/false, [&](const auto&) {
+            here.agent->backend().remote.forward({.members = {"n2"}, .name = "doctor"}, on_reply);
+        });
+    });
+    eventfd_write(stop, 1);
+    peer.join();
+    close(stop);
+    REQUIRE(forwarded.replies.size() == 1);
+    CHECK(forwarded.replies[0].error.empty());
+    CHECK(forwarded.replies[0].answered);
 }
 
 TEST_CASE("Agent: the journal gets a new ID when the node name changes") {
