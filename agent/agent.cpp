@@ -42,14 +42,12 @@
 #include "agent/runtime/saved_checks.h"
 #include "agent/runtime/service_monitor.h"
 #include "agent/runtime/shutdown.h"
+#include "swim/base/startup.h"
 #include "swim/wire/digest.h"
 
 namespace muster {
 
 namespace {
-
-// A member that was known before a restart and has not returned within this time counts as gone.
-constexpr Duration settling_time = std::chrono::seconds(10);
 
 // An enrolled agent without a keyring must not fall back to plaintext while it waits for the host
 // list. It gets a key that no other host has.
@@ -243,10 +241,10 @@ Result<void> Agent::Impl::start() {
     const TimePoint now = loop.now();
     discovery.start(now, config.discover);
     recorder.record_start(config.version);
-    journal.reconcile_at(now + settling_time);
+    journal.reconcile_at(now + startup_period);  // a member that is not back by then counts as gone
     losses.start();
     heap.start(now);
-    health.start(now, now + settling_time);
+    health.start(now, now + startup_period);
     settings.start();
     driver.input(now, &Node::start);
     transport.start();

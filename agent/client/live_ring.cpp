@@ -8,6 +8,7 @@
 #include "agent/client/ring_copy.h"
 #include "agent/client/session.h"
 #include "agent/platform/os/signals.h"
+#include "swim/base/startup.h"
 
 namespace muster::client {
 
@@ -22,8 +23,6 @@ constexpr auto fast_poll_interval = std::chrono::seconds(1);
 
 // A restarted agent does not know the other members yet. Alone, it would own every key.
 constexpr auto restart_grace = std::chrono::seconds(3);
-// An agent waits at most 10 s for its initial join.
-constexpr auto join_grace = std::chrono::seconds(11);
 
 }  // namespace
 
@@ -111,7 +110,7 @@ void LiveRing::Parts::follow(api::Client& agent) {
         return connection.record_failure(watch.error());
     if (trusted_from == api::Clock::time_point::max()) {
         trusted_from = api::Clock::now() + restart_grace;
-        joined_by = api::Clock::now() + join_grace;
+        joined_by = api::Clock::now() + client_startup_wait;
     }
     // refresh() picks up changes from before the watch started. The watch reports later ones.
     while (refresh(agent)) {

@@ -4,6 +4,7 @@
 #include <thread>
 
 #include "cli/command.h"
+#include "swim/base/startup.h"
 
 namespace muster::cli {
 
@@ -13,7 +14,7 @@ inline constexpr auto settings_poll_interval = std::chrono::milliseconds(50);
 // new cluster takes 10 s to conclude that it has no settings.
 template <class Attempt>
 auto retry_until_ready(const Context& context, const Attempt& attempt) {
-    const Clock::time_point deadline = Clock::now() + std::chrono::seconds(12);
+    const Clock::time_point deadline = Clock::now() + client_startup_wait;
     for (int round = 0;; ++round) {
         auto result = attempt();
         if (result || result.error().code != ErrorCode::NotJoined || Clock::now() >= deadline)

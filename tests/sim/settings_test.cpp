@@ -62,7 +62,7 @@ TEST_CASE("Settings: a write reaches 40 members within a second") {
 
 TEST_CASE("Settings: a cluster that never writes has no tag and no push/pull key") {
     Shared shared(3);
-    shared.sim.run_for(JoinCoordinator::max_join_wait);
+    shared.sim.run_for(startup_period);
     CHECK(shared.settings.get(1, "release") == "-");
     CHECK(shared.settings.driver(1).sync_state().empty());
     CHECK(shared.sim.node(0).member(shared.sim.name(1))->tags.find(data::settings_tag_name) ==
@@ -236,7 +236,7 @@ TEST_CASE("Settings: a new cluster with a silent seed starts with that seed or w
 TEST_CASE("Settings: a silent seed delays nobody in an existing cluster without settings") {
     Shared shared(3);
     Sim& sim = shared.sim;
-    sim.run_for(JoinCoordinator::max_join_wait);
+    sim.run_for(startup_period);
     const HostId gone = sim.add();
     const HostId added = sim.add();
     sim.set_seeds(added, {gone, 0});

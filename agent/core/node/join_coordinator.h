@@ -25,19 +25,17 @@
 #include "agent/core/node/snapshot.h"
 #include "agent/core/node/snapshot_tracker.h"
 #include "swim/base/random.h"
+#include "swim/base/startup.h"
 #include "swim/swim.h"
 
 namespace muster {
 
 class JoinCoordinator {
 public:
-    // How long a node that finds no peer withholds its view.
-    static constexpr Duration max_join_wait = std::chrono::seconds(10);
-
     JoinCoordinator(const NodeConfig& config, swim::Swim& swim, cluster::Cluster& cluster,
                     SnapshotTracker& snapshot_tracker);
 
-    void start(TimePoint now) { wait_ends_ = now + max_join_wait; }
+    void start(TimePoint now) { wait_ends_ = now + startup_period; }
     void tick(TimePoint now, Effects& effects);
     TimePoint next_deadline() const;
 

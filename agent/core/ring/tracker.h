@@ -26,6 +26,7 @@
 #include "agent/core/ring/change.h"
 #include "agent/core/ring/member_set.h"
 #include "agent/core/ring/settings.h"
+#include "swim/base/startup.h"
 #include "swim/base/time.h"
 
 namespace muster::ring {
@@ -40,7 +41,7 @@ enum class Eligibility : std::uint8_t {
 
 // For this long after starting, an agent is still discovering members and applies changes
 // immediately.
-inline constexpr Duration startup_period = std::chrono::seconds(10);
+using muster::startup_period;
 // Continuous churn delays a change by at most this many times `settle`.
 inline constexpr int max_settle_factor = 5;
 // The minimum interval between immediate changes. It batches members that arrive one by one, so

@@ -18,6 +18,7 @@
 #include "agent/features/services/routing_config.h"
 #include "agent/features/services/routing_table.h"
 #include "swim/base/connectivity.h"
+#include "swim/base/startup.h"
 
 namespace muster::services {
 
@@ -42,7 +43,7 @@ public:
     // The time after a start in which checks run and processes attach again.
     static constexpr Duration settle_time = std::chrono::seconds(3);
     // The longest wait for unknown peers to make contact after a start.
-    static constexpr Duration peer_time = std::chrono::seconds(10);
+    static constexpr Duration peer_time = startup_period;
     static constexpr std::size_t max_tested = 1024;  // endpoints
 
     // Returns all members. Their views must stay valid during the current call of this class.

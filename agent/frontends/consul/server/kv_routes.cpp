@@ -5,13 +5,12 @@
 
 #include "agent/frontends/consul/key_values.h"
 #include "agent/frontends/consul/server/writes.h"
+#include "swim/base/startup.h"
 
 namespace muster::consul {
 
 namespace {
 
-// A new cluster takes 10 s to conclude that it has no settings.
-constexpr Duration kv_startup_wait = std::chrono::seconds(12);
 constexpr Duration kv_feed_wait = std::chrono::seconds(30);
 
 }  // namespace
@@ -71,7 +70,7 @@ void KvRoutes::serve(const Request& request, const http::SharedExchange& exchang
 bool KvRoutes::answer_if_due(const Waiting& waiting) {
     const Duration waited = clock_.now() - waiting.since;
     if (copy_ ? waiting.query.index == copy_->version && waited < waiting.query.wait
-              : waited < std::min(waiting.query.wait, kv_startup_wait)) {
+              : waited < std::min<Duration>(waiting.query.wait, client_startup_wait)) {
         return false;
     }
     http::Response response = copy_ ? read_key_values(waiting.request, copy_->entries)
