@@ -144,7 +144,7 @@ struct Agent::Impl {
     LockController lock_relay{loop, driver, recorder, log};
     HistoryController history{loop.clock(), driver, journal, transport.decrypt_failures(),
                               config.node.cluster.forget_after};
-    HookController hooks{dispatcher, journal, driver, discovery};
+    HookController hooks{dispatcher, journal, driver};
     ServiceController instances{loop, driver, checks, routes, barrier, os::random_number()};
     RegistrationController registrations{
         {loop, driver, checks, instances, snapshotter, barrier, notices.writer()},

@@ -7,7 +7,7 @@
 #include "agent/features/diagnostics/hook_findings.h"
 #include "agent/features/hooks/runner/dispatcher.h"
 #include "agent/frontends/api/backend/hooks.h"
-#include "agent/runtime/discovery.h"
+#include "agent/runtime/node_driver.h"
 #include "agent/storage/journal/journal.h"
 
 namespace muster {
@@ -15,8 +15,8 @@ namespace muster {
 class HookController final : public api::HookBackend, public StatusSource {
 public:
     HookController(hooks::Dispatcher& dispatcher, journal::Journal& journal,
-                   const NodeDriver& driver, const Discovery& discovery)
-        : dispatcher_(dispatcher), journal_(journal), driver_(driver), discovery_(discovery) {}
+                   const NodeDriver& driver)
+        : dispatcher_(dispatcher), journal_(journal), driver_(driver) {}
 
     const std::vector<hooks::Spec>& hook_specs() const override { return dispatcher_.specs(); }
     std::vector<hooks::HookStatus> hook_status() const override { return dispatcher_.status(); }
@@ -46,10 +46,9 @@ public:
     }
     void add_findings(diagnostics::Report& report) const override {
         const election::Mode mode = driver_.leader().mode;
-        // An agent that has not joined cannot tell whether there are voters.
-        const bool has_joined = driver_.reachability().alive > 1 || discovery_.has_no_peers();
         diagnose(diagnostics::HookFacts{hook_status(), hook_specs(),
-                                        mode == election::Mode::View && has_joined,
+                                        mode == election::Mode::View &&
+                                            knows_cluster(driver_.node().start_phase()),
                                         mode == election::Mode::Off},
                  report);
     }
@@ -58,7 +57,6 @@ private:
     hooks::Dispatcher& dispatcher_;
     journal::Journal& journal_;
     const NodeDriver& driver_;
-    const Discovery& discovery_;
 };
 
 }  // namespace muster

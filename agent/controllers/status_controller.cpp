@@ -107,7 +107,7 @@ AgentStatus StatusController::summary() const {
     AgentStatus status;
     status.alive = reachability.alive;
     status.known = std::max(reachability.known, status.alive + agent_.driver.node().stats().failed);
-    status.joined = reachability.alive > 1 || agent_.discovery.has_no_peers();
+    status.joined = agent_.driver.node().start_phase() != StartPhase::Searching;
     status.shutting_down = agent_.shutdown.in_progress() || agent_.loop.stopped();
     status.overdue = agent_.loop.overdue();
     status.mode = election.mode;

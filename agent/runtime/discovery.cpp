@@ -268,7 +268,6 @@ void Discovery::join_seeds() {
         peers.insert(peers.end(), others.begin(), others.end());
     }
     const bool is_complete = all_resolved && !awaits_mdns_;
-    all_seeds_are_self_ = is_complete && peers.empty();
     driver_.input(loop_.now(), &Node::seeds_resolved, peers, !is_complete);
 }
 

@@ -69,11 +69,6 @@ public:
     void on_joined_by(const Endpoint& peer, const Endpoint& local);
 
     const net::AdvertiseAddress& address() const { return *address_; }
-    // Returns whether there is no peer to join: there are no seeds, or all of them are this agent.
-    bool has_no_peers() const {
-        return (seeds_.empty() && identity_seeds_.empty() && !command_ && !mdns_) ||
-               all_seeds_are_self_;
-    }
     // Returns "SEED: ERROR" for each seed whose last lookup failed.
     const std::vector<std::string>& unresolved_seeds() const { return unresolved_seeds_; }
     // Returns "ADDRESS: ERROR" for each seed that did not respond. Unless this agent is `alone`,
@@ -118,7 +113,6 @@ private:
     std::set<std::size_t> resolving_;  // the positions of the seeds that are being looked up
     bool join_due_ = false;            // the node is waiting for the seeds, or some are new to it
     TimePoint partial_join_at_ = never;
-    bool all_seeds_are_self_ = false;
     std::vector<net::Resolved> resolved_seeds_;  // the latest result for each seed
     std::vector<std::string> unresolved_seeds_;
     std::optional<MdnsDiscovery> mdns_;

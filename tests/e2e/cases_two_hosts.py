@@ -3,12 +3,13 @@ import pathlib
 import signal
 import socket
 
+from cases_http import get
 from harness.agents import BINARIES
 from harness.cases import case
 from harness.enrolment import form_enrolled, succeeds
 from harness.recorder import hook
 from harness.services import provide
-from harness.waiting import wait_until
+from harness.waiting import check_equal, wait_until
 
 
 @case(budget=120, needs="muster")
@@ -40,3 +41,23 @@ def a_hook_that_lists_a_service_ends_with_the_final_list(run):
     wait_for_file(True)
     server.close()
     wait_for_file(False)
+
+
+@case(budget=120, needs="muster")
+def the_last_host_stays_ready_and_serves_what_it_knew_after_a_restart(run):
+    cluster = run.cluster()
+    peer, last = (cluster.add("muster", data=True) for _ in range(2))
+    last.extra.append(f"--http-addr={last.ip}")
+    last.start(peer)
+    check_equal(get(last, "/healthz/ready").status, 503, "a new host that has met nobody")
+    for stop, status in ((peer.terminate, "left"), (peer.kill, "failed")):
+        peer.start(last)
+        succeeds(last, "wait", "--members=2", "--timeout=20s")
+        succeeds(last, "kv", "get", "key", "--default=none")
+        stop()
+        succeeds(last, "wait", f"--member={peer.name}={status}", "--timeout=40s")
+        check_equal(get(last, "/healthz/ready").status, 200, f"readiness after the peer has {status}")
+    last.terminate()
+    last.start(peer)
+    check_equal(succeeds(last, "render", "-", input="<{{kv.key}}>").stdout, "<>", "a template")
+    check_equal(get(last, "/healthz/ready").status, 200, "readiness after a restart")

@@ -53,7 +53,8 @@ muster_test(leader_sim_tests leader_test.cpp leader_lost_test.cpp LIBS muster_si
 # Whole nodes that publish member data.
 muster_test(data_sim_tests member_data_test.cpp LIBS muster_sim_vocabulary)
 # Who belongs: invitations, evictions, and clusters that must stay apart.
-muster_test(hosts_sim_tests host_list_test.cpp hosts_test.cpp remote_calls_test.cpp separation_test.cpp settings_test.cpp LIBS muster_sim_vocabulary)
+muster_test(hosts_sim_tests host_list_test.cpp hosts_test.cpp remote_calls_test.cpp separation_test.cpp settings_test.cpp
+    start_phase_test.cpp LIBS muster_sim_vocabulary)
 foreach(name sim_tests leader_sim_tests data_sim_tests hosts_sim_tests)
     muster_link_first(${name} muster_swim muster_cluster muster_election muster_node muster_sim)
 endforeach()

@@ -22,6 +22,7 @@ struct Output;
 class ElectionDriver;
 class JoinCoordinator;
 class LocalMetadata;
+class SnapshotTracker;
 struct MemberView;
 
 // The parts of the node that a feature may use. They outlive it.
@@ -33,6 +34,7 @@ struct Core {
     ElectionDriver& election;
     LocalMetadata& metadata;
     const JoinCoordinator& joins;
+    SnapshotTracker& snapshot;
 };
 
 class Feature {
@@ -55,6 +57,8 @@ public:
 
     // Returns true if no member may have this name.
     virtual bool excludes(BytesView) const { return false; }
+    // Returns true if the node belongs to a cluster that it knows nothing of yet.
+    virtual bool awaits_cluster() const { return false; }
 
     // ---- its part of the tags ----
 

@@ -36,7 +36,7 @@ Features::Features(NodeConfig& config, const Core& core) {
         core, config.data.max_cluster_size, own.publisher(), Random(config.seed ^ 0x64617461U));
     add<ServiceDirectory>(core, documents);
     add<RemoteDriver>(core, Random(config.seed ^ 0x63616C6CU));
-    add<KvDriver>(core, std::exchange(config.kv, {}), config.kv_was_lost,
+    add<KvDriver>(core, std::exchange(config.kv, {}), config.kv_was_lost, config.snapshot,
                   Random(config.seed ^ 0x6B76U));
     // This is last, because it holds back what the others send at the start.
     add<HostDriver>(core, config, Random(config.seed ^ 0x686F7374U));

@@ -43,8 +43,9 @@ struct FeatureSnapshot {
     // The node's owner runs the checks, so it sets and reads this. It is nullopt if an older
     // version wrote the snapshot.
     std::optional<services::SavedState> checks = {};
-    Bytes inherited_data = {};  // see data::Inheritance::save(); set by the node's owner
-    Bytes roster = {};          // see services::Roster::save()
+    Bytes inherited_data = {};    // see data::Inheritance::save(); set by the node's owner
+    Bytes roster = {};            // see services::Roster::save()
+    Bytes awaited_settings = {};  // not empty if KvDriver was still waiting for them
 };
 
 struct FeatureView {

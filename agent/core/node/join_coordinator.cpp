@@ -25,6 +25,11 @@ JoinCoordinator::JoinCoordinator(const NodeConfig& config, swim::Swim& swim,
       rejoin_(swim),
       rename_(swim, cluster) {}
 
+void JoinCoordinator::start(TimePoint now, bool is_invited) {
+    wait_ends_ = now + startup_period;
+    is_invited_ = is_invited;
+}
+
 void JoinCoordinator::tick(TimePoint now, Effects& effects) {
     joins_.tick(now, effects);
     rejoin_.tick(now, effects.wire);
@@ -51,6 +56,7 @@ void JoinCoordinator::rejoin(TimePoint now, const std::vector<cluster::SavedMemb
         if (was_present(member.status))
             targets.push_back({member.name, member.endpoint});
     random.shuffle(targets);
+    remembers_peers_ = !targets.empty();
     if (!targets.empty())
         seeds_wait_until_ = now + max_seed_delay;
     rejoin_.start(now, std::move(targets), wire);
@@ -59,6 +65,8 @@ void JoinCoordinator::rejoin(TimePoint now, const std::vector<cluster::SavedMemb
 void JoinCoordinator::skip_rejoin(std::vector<cluster::SavedMember> members, Effects& effects) {
     left_behind_ = std::move(members);
     rejoin_skipped_ = !left_behind_.empty();
+    remembers_peers_ = std::any_of(left_behind_.begin(), left_behind_.end(),
+                                   [](const auto& member) { return was_present(member.status); });
     if (rejoin_skipped_ && has_seeds_) {
         guard_.note_move();
         effects.notices.push_back({Notice::Level::Info,
@@ -172,26 +180,19 @@ void JoinCoordinator::on_push_pull_result(TimePoint now, const swim::PushPullRes
     }
 }
 
-bool JoinCoordinator::remembers_peers() const {
-    const auto is_peer = [](const cluster::SavedMember& member) {
-        return was_present(member.status);
-    };
-    return rejoin_.had_targets() || std::any_of(left_behind_.begin(), left_behind_.end(), is_peer);
-}
-
-bool JoinCoordinator::has_joined() const {
-    return has_peer_clocks() || (!has_seeds_ && !remembers_peers());
-}
-
-bool JoinCoordinator::has_found_cluster() const {
-    return has_joined() || (joins_.has_ended() && !state_follows_ && !remembers_peers());
+StartPhase JoinCoordinator::phase() const {
+    if (has_peer_clocks())
+        return StartPhase::Joined;
+    const bool awaits_seed = is_invited_ || state_follows_ || (has_seeds_ && !joins_.has_ended());
+    if (!awaits_seed && !remembers_peers_)
+        return StartPhase::NewCluster;
+    if (has_waited_ && (has_met_peer_ || rejoin_skipped_))
+        return StartPhase::AloneAfterRestart;
+    return awaits_seed ? StartPhase::Searching : StartPhase::Returning;
 }
 
 bool JoinCoordinator::serves_view() const {
-    if (has_found_cluster())
-        return true;
-    return has_waited_ && (has_met_peer_ || remembers_peers() ||
-                           cluster::may_have_service_tags(swim_.self().meta));
+    return has_view(phase()) || (has_waited_ && cluster::may_have_service_tags(swim_.self().meta));
 }
 
 void JoinCoordinator::on_ping_result(TimePoint now, const swim::PingResult& ping,

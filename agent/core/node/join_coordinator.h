@@ -35,7 +35,8 @@ public:
     JoinCoordinator(const NodeConfig& config, swim::Swim& swim, cluster::Cluster& cluster,
                     SnapshotTracker& snapshot_tracker);
 
-    void start(TimePoint now) { wait_ends_ = now + startup_period; }
+    // `is_invited` is true if the node belongs to a cluster that it knows nothing of yet.
+    void start(TimePoint now, bool is_invited);
     void tick(TimePoint now, Effects& effects);
     TimePoint next_deadline() const;
 
@@ -83,7 +84,7 @@ public:
 
     // Returns true if there are seeds or saved members to join. It stays true if none of them
     // responds at first, because they are retried.
-    bool has_join_targets() const { return has_seeds_ || rejoin_.had_targets(); }
+    bool has_join_targets() const { return has_seeds_ || is_invited_ || rejoin_.had_targets(); }
     // Returns true once the node has met another member, or a join had no address to contact.
     bool first_join_done() const { return first_join_done_; }
     // Like first_join_done(), but stays false until the peer's Lamport clocks have been merged. In
@@ -91,19 +92,11 @@ public:
     bool has_peer_clocks() const {
         return has_merged_state_ || (first_join_done_ && !state_follows_);
     }
-    // Returns true once the node has a peer's member list, or if it knows of no cluster. A node
-    // that left and has no seeds still knows of one, because its peers may have it as their seed.
-    bool has_joined() const;
-    // Like has_joined(), and also true if the node is its own only seed and remembers no peer.
-    bool has_found_cluster() const;
-    // Returns true if clients may use the node's view of services. That is so once it has joined,
-    // if it is its own only seed and remembers no peer, or after max_join_wait. A new node that
-    // still waits for its seeds and offers no service has nothing to serve.
+    StartPhase phase() const;
+    // Like has_view(phase()). After startup_period, a new node also serves its own instances.
     bool serves_view() const;
-    // Returns true if other members were present when the previous run ended.
-    bool remembers_peers() const;
-    // Returns true if the node has had max_join_wait to be found, and all its seeds have answered.
-    bool has_searched_fully() const { return has_waited_ && joins_.has_reached_all_seeds(); }
+    // Returns true if the node has had startup_period to be found, and all its seeds have answered.
+    bool has_reached_all_seeds() const { return has_waited_ && joins_.has_reached_all_seeds(); }
     // Returns true if this run did not look for its saved members because of a graceful leave.
     bool rejoin_skipped() const { return rejoin_skipped_; }
     // Returns the members of the cluster that a previous run left. They stay in the snapshot, and
@@ -144,6 +137,8 @@ private:
     TimePoint seeds_wait_until_{};
     TimePoint wait_ends_ = never;
     bool has_waited_ = false;
+    bool is_invited_ = false;
+    bool remembers_peers_ = false;  // other members were present when the previous run ended
     bool rejoin_skipped_ = false;
     bool has_met_peer_ = false;  // has exchanged state with another member, whichever side began
     bool first_join_done_ = false;

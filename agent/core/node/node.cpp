@@ -163,7 +163,8 @@ struct Node::Impl final : swim::Delegate {
     ChurnCounters churn;
     cluster::Output cluster_out;  // empty between inputs
     Features features{config,
-                      {config.swim.name, swim, cluster, cluster_out, election, metadata, joins}};
+                      {config.swim.name, swim, cluster, cluster_out, election, metadata, joins,
+                       snapshot_tracker}};
 
     std::vector<Effects> spare_effects;
     TimePoint last_input;
@@ -627,7 +628,8 @@ Effects Node::start(TimePoint now) {
     return impl_->run(now, [&](Effects& effects) {
         const Bytes meta = impl_->metadata.start(now, impl_->election.muster_tag());
         impl_->swim.start(now, meta, effects.wire);
-        impl_->joins.start(now);
+        const bool is_invited = impl_->offer(&Feature::awaits_cluster);
+        impl_->joins.start(now, is_invited);
         impl_->restore_snapshot(now, effects);
         impl_->rings.start(now, impl_->config.rings, impl_->joins.has_join_targets());
         impl_->cluster.start(now, impl_->cluster_out);
@@ -635,7 +637,7 @@ Effects Node::start(TimePoint now) {
             impl_->deferred_events.start(now);
         impl_->election.start(now, effects);
         impl_->election.set_draining(now, impl_->metadata.draining(), effects);
-        if (!impl_->config.has_seeds)
+        if (!impl_->config.has_seeds && !is_invited)
             impl_->election.on_joined(now, effects);
     });
 }
@@ -684,7 +686,7 @@ Effects Node::seeds_resolved(TimePoint now, std::span<const Endpoint> seeds, boo
     return impl_->run(now, [&](Effects& effects) {
         impl_->joins.join_seeds(now, seeds, unresolved, effects);
         // The seeds resolved to no address, so there is no join to wait for.
-        if (seeds.empty() && !unresolved)
+        if (seeds.empty() && !unresolved && !impl_->offer(&Feature::awaits_cluster))
             impl_->election.on_joined(now, effects);
     });
 }
@@ -907,6 +909,10 @@ swim::Connectivity Node::connectivity() const {
 
 std::optional<TimePoint> Node::failures_settled_before() const {
     return impl_->missing.settled_before();
+}
+
+StartPhase Node::start_phase() const {
+    return impl_->joins.phase();
 }
 
 bool Node::has_joined() const {

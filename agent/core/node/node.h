@@ -33,6 +33,7 @@
 #include "agent/core/node/effects.h"
 #include "agent/core/node/node_stats.h"
 #include "agent/core/node/snapshot.h"
+#include "agent/core/node/start_phase.h"
 #include "agent/core/ring/settings.h"
 #include "swim/base/result.h"
 #include "swim/config.h"
@@ -235,7 +236,8 @@ public:
     const cluster::Tags& tags() const;
     swim::Connectivity connectivity() const;
     std::optional<TimePoint> failures_settled_before() const;  // see MissingMembers
-    // Returns false while this node waits for its cluster (see JoinCoordinator::serves_view()).
+    StartPhase start_phase() const;
+    // Returns true if clients may use this node's view (see JoinCoordinator::serves_view()).
     bool has_joined() const;
     // Returns the rings that this node uses. REQUIRES: started.
     const ring::Rings& rings() const;

@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+
 namespace muster::store {
 
 namespace {
@@ -10,6 +12,7 @@ namespace {
 struct BlobTable {
     const char* name;
     const char* column;
+    Bytes Snapshot::* value;
 
     // Returns `text` with the table's name for {0} and the column's for {1}.
     std::string sql(const char* text) const {
@@ -17,9 +20,12 @@ struct BlobTable {
     }
 };
 
-constexpr BlobTable roster_table{"service_roster", "roster"};
-constexpr BlobTable seeds_table{"seeds", "seeds"};
-constexpr BlobTable inherited_table{"inherited_data", "keys"};
+constexpr BlobTable blob_tables[] = {
+    {"service_roster", "roster", &Snapshot::roster},
+    {"inherited_data", "keys", &Snapshot::inherited_data},
+    {"seeds", "seeds", &Snapshot::seeds},
+    {"awaited_settings", "state", &Snapshot::awaited_settings},
+};
 constexpr char find_blob_table[] = "SELECT 1 FROM sqlite_schema WHERE name = '{0}'";
 
 bool read_blob(Database& db, const BlobTable& table, std::uint32_t incarnation, Bytes& value) {
@@ -52,15 +58,15 @@ bool write_blob(Database& db, const BlobTable& table, std::uint32_t incarnation,
 }  // namespace
 
 bool read_blobs(Database& db, Snapshot& snapshot) {
-    return read_blob(db, roster_table, snapshot.incarnation, snapshot.roster) &&
-           read_blob(db, inherited_table, snapshot.incarnation, snapshot.inherited_data) &&
-           read_blob(db, seeds_table, snapshot.incarnation, snapshot.seeds);
+    return std::all_of(std::begin(blob_tables), std::end(blob_tables), [&](const BlobTable& table) {
+        return read_blob(db, table, snapshot.incarnation, snapshot.*table.value);
+    });
 }
 
 bool write_blobs(Database& db, const Snapshot& snapshot) {
-    return write_blob(db, roster_table, snapshot.incarnation, snapshot.roster) &&
-           write_blob(db, inherited_table, snapshot.incarnation, snapshot.inherited_data) &&
-           write_blob(db, seeds_table, snapshot.incarnation, snapshot.seeds);
+    return std::all_of(std::begin(blob_tables), std::end(blob_tables), [&](const BlobTable& table) {
+        return write_blob(db, table, snapshot.incarnation, snapshot.*table.value);
+    });
 }
 
 }  // namespace muster::store

@@ -59,6 +59,7 @@ public:
                         Effects& effects) override;
     bool stream_failed(TimePoint now, swim::StreamId id, const std::string& error) override;
     bool excludes(BytesView name) const override { return current_.excludes(last_poll_, name); }
+    bool awaits_cluster() const override { return identity_ && !list(); }
     void tick(TimePoint now, Effects& effects) override;
     void poll(TimePoint now, const std::vector<Bytes>& touched, Effects& effects) override;
     TimePoint next_deadline() const override;

@@ -24,11 +24,13 @@ std::uint64_t latest_accepted_time(Duration wall) {
 
 }  // namespace
 
-KvDriver::KvDriver(const Core& core, BytesView saved, bool was_lost, Random random)
+KvDriver::KvDriver(const Core& core, BytesView saved, bool was_lost, const Snapshot& snapshot,
+                   Random random)
     : core_(core),
       puller_(random),
       timeout_(data::min_fetch_timeout),
       was_lost_(was_lost),
+      knows_of_none_(!snapshot.empty() && snapshot.awaited_settings.empty()),
       version_(core.cluster.members().index()) {
     if (std::optional<kv::Stored> stored =
             saved.empty() ? std::nullopt : kv::decode_stored(saved)) {
@@ -44,14 +46,16 @@ void KvDriver::commit(TimePoint /*now*/, const std::vector<kv::Record>& records,
 }
 
 bool KvDriver::accepts_writes() const {
-    return is_ready_ || (awaited_root_ == 0 && core_.joins.has_found_cluster());
+    const StartPhase phase = core_.joins.phase();
+    const bool has_looked = was_lost_ ? knows_cluster(phase) : has_view(phase);
+    return is_ready_ || (awaited_root_ == 0 && has_looked);
 }
 
 // Two new nodes learn nothing from each other, because a host that neither has reached may have
-// settings. A restarted node without a stored map knew of none, so it is at worst stale.
+// settings.
 bool KvDriver::expects_no_settings() const {
-    return !was_lost_ && (has_met_empty_peer_ || core_.joins.remembers_peers() ||
-                          core_.joins.has_searched_fully());
+    return !was_lost_ && (knows_of_none_ || (knows_cluster(core_.joins.phase()) &&
+                                             core_.joins.has_reached_all_seeds()));
 }
 
 void KvDriver::merge(const std::vector<kv::Record>& records, Effects& effects) {
@@ -110,7 +114,7 @@ void KvDriver::observe(TimePoint now, const Bytes& member, std::uint64_t root) {
 }
 
 void KvDriver::receive_sync_state(TimePoint now, BytesView state) {
-    has_met_empty_peer_ = has_met_empty_peer_ || state.empty();
+    knows_of_none_ = knows_of_none_ || state.empty();
     const std::optional<kv::ShownRoot> shown = kv::decode_root(state);
     if (shown && shown->root != 0 && shown->member != core_.name)
         observe(now, shown->member, shown->root);
@@ -191,9 +195,16 @@ void KvDriver::poll(TimePoint now, const std::vector<Bytes>& touched, Effects& e
         if (name != core_.name)
             update_member(now, name);
     is_ready_ = is_ready_ || (expects_no_settings() && accepts_writes());
+    if (std::exchange(is_saved_as_waiting_, is_waiting()) != is_waiting())
+        core_.snapshot.mark_self_dirty();
     while (now >= puller_.next_deadline())
         if (std::optional<kv::Pull> pull = puller_.next(now, map_.root()))
             send(now, *std::move(pull), effects);
+}
+
+// An empty map has no file, so the snapshot tells "there are none" from "they have not arrived".
+void KvDriver::save(Snapshot& snapshot) const {
+    snapshot.awaited_settings = is_waiting() ? "waiting" : "";
 }
 
 TimePoint KvDriver::next_deadline() const {

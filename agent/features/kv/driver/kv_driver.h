@@ -14,7 +14,8 @@ class KvDriver final : public Feature {
 public:
     // `saved` is empty, or a result of kv::encode_stored().
     // `was_lost` is set if the stored settings have been set aside.
-    KvDriver(const Core& core, BytesView saved, bool was_lost, Random random);
+    KvDriver(const Core& core, BytesView saved, bool was_lost, const Snapshot& snapshot,
+             Random random);
 
     // Applies and announces local writes. REQUIRES: they are stored.
     void commit(TimePoint now, const std::vector<kv::Record>& records, Effects& effects);
@@ -42,9 +43,13 @@ public:
     void add_tags(cluster::Tags& tags, const Fits& fits) const override;
     void poll(TimePoint now, const std::vector<Bytes>& touched, Effects& effects) override;
     TimePoint next_deadline() const override;
+    void save(Snapshot& snapshot) const override;
 
 private:
     bool expects_no_settings() const;
+    bool is_waiting() const {
+        return !is_ready_ && (was_lost_ || !knows_of_none_ || awaited_root_ != 0);
+    }
     Bytes serve(BytesView payload);
     void merge(const std::vector<kv::Record>& records, Effects& effects);
     void observe(TimePoint now, const Bytes& member, std::uint64_t root);
@@ -58,7 +63,9 @@ private:
     std::map<Bytes, std::uint64_t> tagged_roots_;  // of the live members that have the tag
     Duration timeout_;
     const bool was_lost_;
-    bool has_met_empty_peer_ = false;  // a peer that has no settings and awaits none
+    // The previous run, or a peer, had no settings and awaited none.
+    bool knows_of_none_;
+    bool is_saved_as_waiting_ = false;
     bool is_ready_ = false;
     std::uint64_t awaited_root_ = 0;  // the last that a peer has shown before the first pull
     std::uint64_t version_ = 0;

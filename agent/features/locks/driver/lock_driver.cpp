@@ -100,9 +100,11 @@ bool LockDriver::receive(TimePoint now, const swim::UserMessage& message) {
 void LockDriver::submit(TimePoint now, RequestId id, const locks::Request& request, Effects&) {
     const bool is_valid =
         std::visit([](const auto& each) { return locks::validate(each).empty(); }, request);
-    // A node that has not joined cannot tell whether there are voters.
+    // A node that is its own only seed may be a rebuilt one, whose cluster has voters.
+    const bool knows_voters =
+        joins_.has_seeds() ? joins_.phase() == StartPhase::Joined : knows_cluster(joins_.phase());
     if (is_valid && !has_quorum_mode() && !std::holds_alternative<locks::Cancel>(request) &&
-        (joins_.has_joined() || !election_.may_use_voters())) {
+        (knows_voters || !election_.may_use_voters())) {
         locks::Reply& reply = replies_.emplace_back();
         reply.request = id;
         reply.reason = locks::Reason::NoVoters;

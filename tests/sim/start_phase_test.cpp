@@ -1,0 +1,88 @@
+// What a node serves after its start (docs/addresses.md, "When an agent is ready").
+#include "agent/features/kv/driver/kv_driver.h"
+#include "swim/base/startup.h"
+#include "tests/sim/voters.h"
+#include "tests/support/keys.h"
+
+namespace muster::sim {
+namespace {
+
+// Lists what host 0 serves.
+std::string served_by_first(Sim& sim) {
+    const Node& node = sim.node(0);
+    std::string served;
+    served += node.start_phase() != StartPhase::Searching ? " ready" : "";
+    served += node.has_joined() ? " view" : "";
+    served += node.feature<KvDriver>().accepts_writes() ? " writes" : "";
+    served += node.feature<KvDriver>().is_ready() ? " reads" : "";
+    return served.empty() ? "" : served.substr(1);
+}
+
+TEST_CASE("StartPhase: each situation serves what the manual says") {
+    const std::string all = "ready view writes reads";
+    Options options = musterds();
+    options.disks = true;
+    Sim sim{GENERATE(from_range(seeds(2))), options};
+    const Hosts hosts{sim.add(), sim.add(), sim.add()};
+    const auto start = [&](const Hosts& started, const Hosts& join) {
+        for (const HostId host : started) {
+            sim.set_seeds(host, join);
+            sim.boot(host);
+        }
+    };
+    const auto check = [&](const std::string& at_first, const std::string& later,
+                           StartPhase phase) {
+        sim.run_for(2s);
+        CHECK(served_by_first(sim) == at_first);
+        sim.run_for(startup_period);
+        CHECK(served_by_first(sim) == later);
+        sim.run_for(1min);
+        CHECK(served_by_first(sim) == later);
+        CHECK(sim.node(0).start_phase() == phase);
+    };
+    const auto reboot_alone = [&] {
+        sim.run_for(1min);
+        sim.kill(1);
+        sim.restart(0);
+    };
+    SECTION("new, without other seeds") {
+        start({0}, GENERATE(Hosts{}, Hosts{0}));
+        check("ready view writes", all, StartPhase::NewCluster);
+    }
+    SECTION("new, with its seed down, also after a restart") {
+        start({0}, {1});
+        check("", "", StartPhase::Searching);
+        sim.restart(0);
+        check("", "", StartPhase::Searching);
+    }
+    SECTION("invited, without seeds and without a host list") {
+        sim.config(0).identity = hosts::Identity{"n0", test::key_of('h', swim::max_key_size)};
+        start({0}, {});
+        check("", "", StartPhase::Searching);
+    }
+    SECTION("new, with two of three seeds up, and then rebooted alone") {
+        start({0, 1}, hosts);
+        check("ready view writes", "ready view writes", StartPhase::Joined);
+        reboot_alone();
+        check("", "ready view writes", StartPhase::AloneAfterRestart);
+    }
+    SECTION("rebooted alone, with seeds") {
+        start({0, 1}, {0, 1});
+        reboot_alone();
+        check("", all, StartPhase::AloneAfterRestart);
+    }
+    SECTION("rebooted alone, without other seeds") {
+        start({0, 1}, {0});
+        reboot_alone();
+        check("ready", all, StartPhase::AloneAfterRestart);
+    }
+    SECTION("the survivor of two") {
+        start({0, 1}, {0, 1});
+        sim.run_for(1min);
+        GENERATE(false, true) ? sim.kill(1) : static_cast<void>(sim.leave(1));
+        check(all, all, StartPhase::Joined);
+    }
+}
+
+}  // namespace
+}  // namespace muster::sim
