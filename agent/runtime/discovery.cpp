@@ -204,29 +204,34 @@ void Discovery::on_seed_resolved(std::size_t position, net::Resolved seed, bool 
 }
 
 // After a failure, the seeds of the previous run are still tried.
-void Discovery::on_command_done(const Result<std::vector<std::string>>& seeds) {
+void Discovery::on_command_done(const Result<JoinCommand::Output>& output) {
     const auto on_resolved = [this](const std::vector<net::Resolved>& results) {
         std::vector<Endpoint> found;
         for (const net::Resolved& seed : results) {
             found.insert(found.end(), seed.endpoints.begin(), seed.endpoints.end());
-            if (!seed.error.empty())
+            if (!seed.error.empty()) {
+                has_command_failed_ = true;
                 command_error_ = seed.seed + ": " + seed.error;
+            }
         }
         command_seeds_ = std::move(found);
         join_seeds();
     };
-    command_error_ = seeds ? "" : seeds.error().text;
-    if (seeds && seeds->empty())
+    has_command_failed_ = !output || output->seeds.empty();
+    command_error_ = output ? output->skipped : output.error().text;
+    if (has_command_failed_ && command_error_.empty())
         command_error_ = "the command printed no seeds";
-    if (!command_error_.empty()) {
-        awaits_command_ = false;
+    if (!command_error_.empty())
         notices_.write({Notice::Level::Warning, "join_command: " + command_error_});
+    if (has_command_failed_) {
+        awaits_command_ = false;
         return join_seeds();
     }
-    resolver_->resolve(*seeds, [this, on_resolved](const std::vector<net::Resolved>& results) {
-        awaits_command_ = false;
-        on_resolved(results);
-    });
+    resolver_->resolve(output->seeds,
+                       [this, on_resolved](const std::vector<net::Resolved>& results) {
+                           awaits_command_ = false;
+                           on_resolved(results);
+                       });
 }
 
 // mDNS is not authenticated, so unlike a seed it never changes the address of a cluster's member.
@@ -254,8 +259,8 @@ void Discovery::join_seeds() {
     std::vector<Endpoint> endpoints = listed;
     for (const net::Resolved& seed : resolved_seeds_)
         endpoints.insert(endpoints.end(), seed.endpoints.begin(), seed.endpoints.end());
-    const bool all_resolved = unresolved_seeds_.empty() && resolving_.empty() && !awaits_command_ &&
-                              command_error_.empty();
+    const bool all_resolved =
+        unresolved_seeds_.empty() && resolving_.empty() && !awaits_command_ && !has_command_failed_;
     address_->set_seeds(endpoints);
     if (all_resolved)
         address_->on_seeds_resolved();

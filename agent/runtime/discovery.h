@@ -83,7 +83,7 @@ public:
 
 private:
     void on_seed_resolved(std::size_t position, net::Resolved seed, bool finished);
-    void on_command_done(const Result<std::vector<std::string>>& seeds);
+    void on_command_done(const Result<JoinCommand::Output>& output);
     void on_discovered(std::vector<Endpoint> peers);
     void join_seeds();
     // Returns true if this agent knows no other member that has not left, so that a change of its
@@ -102,6 +102,7 @@ private:
     std::string command_error_;
     std::vector<Endpoint> command_seeds_;  // from its last successful run
     bool awaits_command_ = false;
+    bool has_command_failed_ = false;  // a skipped word is only reported
 
     std::optional<net::Resolver> resolver_;
     std::optional<net::AdvertiseAddress> address_;

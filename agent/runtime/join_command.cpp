@@ -37,8 +37,7 @@ bool JoinCommand::start(TimePoint now) {
     return true;
 }
 
-Result<std::vector<std::string>> JoinCommand::read_seeds(
-    const process::ProcessPool::Completion& run) {
+Result<JoinCommand::Output> JoinCommand::read_seeds(const process::ProcessPool::Completion& run) {
     if (run.timed_out)
         return Error{"the command did not finish within 30 s"};
     if (run.end.status != 0) {
@@ -47,7 +46,7 @@ Result<std::vector<std::string>> JoinCommand::read_seeds(
     }
     if (run.end.written > max_output)
         return Error{"the command printed more than 64 KiB: make it list fewer hosts"};
-    std::vector<std::string> seeds;
+    Output output;
     for (std::string_view rest = run.end.output; !rest.empty();) {
         const std::string_view line = rest.substr(0, rest.find('\n'));
         rest.remove_prefix(std::min(rest.size(), line.size() + 1));
@@ -56,15 +55,14 @@ Result<std::vector<std::string>> JoinCommand::read_seeds(
         std::replace_if(
             words.begin(), words.end(), [](char c) { return c == ' ' || c == '\t'; }, ',');
         for (std::string& seed : format::split_list(words)) {
-            if (const Result<net::Seed> parsed = net::parse_seed(seed, 1); !parsed) {
-                return Error{"the command must print one seed per line: " +
-                             format::printable(parsed.error().text)};
-            }
-            if (seeds.size() < max_seeds)
-                seeds.push_back(std::move(seed));
+            const Result<net::Seed> parsed = net::parse_seed(seed, 1);
+            if (!parsed && output.skipped.empty())
+                output.skipped = "a word was skipped: " + format::printable(parsed.error().text);
+            else if (parsed && output.seeds.size() < max_seeds)
+                output.seeds.push_back(std::move(seed));
         }
     }
-    return seeds;
+    return output;
 }
 
 }  // namespace muster

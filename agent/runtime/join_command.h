@@ -21,7 +21,11 @@ public:
     static constexpr std::size_t max_output = std::size_t{64} * 1024;
     static constexpr std::size_t max_seeds = 256;
 
-    using Done = std::function<void(const Result<std::vector<std::string>>& seeds)>;
+    struct Output {
+        std::vector<std::string> seeds;
+        std::string skipped;  // why the first word that is no seed was skipped, or empty
+    };
+    using Done = std::function<void(const Result<Output>&)>;
 
     JoinCommand(EventLoop& loop, std::vector<std::string> arguments, Done done);
 
@@ -33,7 +37,7 @@ public:
     TimePoint next_deadline() const { return pool_.next_deadline(); }
 
     // Returns the seeds in the program's output. Skips blank lines and comments.
-    static Result<std::vector<std::string>> read_seeds(const process::ProcessPool::Completion& run);
+    static Result<Output> read_seeds(const process::ProcessPool::Completion& run);
 
 private:
     EventLoop& loop_;

@@ -95,3 +95,12 @@ def a_join_command_that_hangs_or_floods_does_not_delay_other_seeds(run):
     succeeds(hanging, "wait", "--members=3", "--timeout=20s")
     wait_for_finding(flooding, "more than 64 KiB")
     check_equal(hanging.terminate(), 0, "the exit code while the command runs")
+
+
+@case(needs="muster")
+def join_command_reports_a_bad_word_and_keeps_the_other_seeds(run):
+    cluster = run.cluster()
+    seed = cluster.add("muster").start()
+    agent = with_join_command(cluster, f"echo '<none>' {seed.ip}").start()
+    succeeds(agent, "wait", "--members=2", "--timeout=20s")
+    wait_for_finding(agent, "skipped", "<none>")
