@@ -55,6 +55,21 @@ def public_surface_consul_api_and_registrations(run):
     check_area(run, "consul")
 
 
+@case(budget=120)
+def public_surface_invitations_eviction_and_backups(run):
+    check_area(run, "hosts")
+
+
+@case(budget=120)
+def public_surface_commands_on_other_members(run):
+    check_area(run, "remote")
+
+
+@case(budget=120)
+def public_surface_shared_settings(run):
+    check_area(run, "settings")
+
+
 @case()
 def public_surface_commands_and_flags(run):
     check_area(run, "flags")

@@ -10,7 +10,7 @@ from .items import Surface
 from .programs import DEADLINE, FOREIGN_CURSOR, KEY, OTHER_KEY, Background, json_lines, write_file
 from .scenario import NOT_UTF8, Scenario
 
-GROUPS = ("data", "drain", "hooks", "jobs", "keys", "leader", "ring", "service", "tags", "voters")
+GROUPS = ("data", "drain", "hooks", "jobs", "keys", "kv", "leader", "ring", "service", "tags", "voters")
 # Commands that run in every stage after the first.
 READS = ("leader", "voters list", "info", "doctor", "ring show", "ring show --ring=slow", "hooks list",
          "hooks status")

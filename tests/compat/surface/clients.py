@@ -1,4 +1,5 @@
 """The client libraries: symbols of libmuster-client.so, types in muster/client.h, muster.py and muster.sh."""
+import concurrent.futures
 import importlib.util
 import inspect
 import os
@@ -24,6 +25,8 @@ CPP_TYPES = {
     "LockInfo": "name limit holders waiters", "LockInfo::Holder": "member slot token ttl kept",
     "LockOptions": "limit ttl", "Lock": "", "Attachment": "", "Description": "tags meta",
     "DescribedInstance": "description", "MemberData": "member status stale values",
+    "QueryOptions": "members tags timeout", "QueryResult": "responses unanswered lost", "Responder": "",
+    "QueryResult::Unanswered": "member outcome detail", "IncomingQuery": "id name payload source deadline",
     "Error": "", "News": "", "Duration": "", "Agent": "", "Ring": "", "LiveRing": "", "Watch": "", "Leadership": ""}
 # Symbol names do not cover return types, default arguments or inline functions, so these expressions do.
 CPP_EXPRESSIONS = """forever; Duration(); News(); as<Error>().what(); as<Member>().is_up(); Agent(); Agent().members();
@@ -35,7 +38,9 @@ CPP_EXPRESSIONS = """forever; Duration(); News(); as<Error>().what(); as<Member>
     Attachment(""); Attachment("").trouble(); Lock::wait(""); as<Lock>().token(); as<Lock>().slot();
     as<Lock>().cluster(); as<Lock>().left(); as<Lock>().wait_lost(); as<Lock>().trouble();
     Agent().services_with(""); Agent().pick_with("", {}); Agent().set_data("", ""); Agent().delete_data("");
-    Agent().get_data(""); Agent().list_data()"""
+    Agent().get_data(""); Agent().list_data(); Agent().kv_put("", ""); Agent().kv_delete(""); Agent().kv_get("");
+    Agent().kv_list(); Agent().set_tags({}); Agent().remove_tags({}); Agent().send_event(""); Agent().query("");
+    Responder(""); Responder("").next(); Responder("").respond({}, ""); Responder("").stop(); Responder("").trouble()"""
 CPP_PROLOGUE = r"""
 #include <muster/client.h>
 #include <cstdio>
@@ -123,6 +128,15 @@ def add_class(surface: Surface, name: str, cls: type) -> None:
             add_signature(surface, f"{name}.{attribute}", member)
 
 
+def collect_python_query(surface: Surface, module: Any, agent: MusterAgent) -> None:
+    with module.Responder("load", path=agent.socket) as responder, concurrent.futures.ThreadPoolExecutor() as pool:
+        result = pool.submit(module.query, "load", "payload", path=agent.socket, timeout=DEADLINE)
+        query = responder.next(DEADLINE)
+        surface.add_value("python Responder.next(): ", query)
+        surface.add_value("python Responder.respond(): ", responder.respond(query, "response"))
+        surface.add_value("python query(): ", result.result())
+
+
 def collect_python(surface: Surface, agent: MusterAgent) -> None:
     spec = importlib.util.spec_from_file_location("muster", find(ROOT, "muster.py"))
     assert spec and spec.loader
@@ -134,20 +148,22 @@ def collect_python(surface: Surface, agent: MusterAgent) -> None:
             add_class(surface, f"python {name}", value)
         elif value is not None:
             add_signature(surface, f"python {name}", value)
-    for cls in (module.Watch, module.LiveRing, module.Attachment):
+    for cls in (module.Watch, module.LiveRing, module.Attachment, module.Responder):
         add_signature(surface, f"python {cls.__name__}.__init__", cls)
     watch = module.Watch(after="0", path=agent.socket)
     with (module.LiveRing(path=agent.socket) as ring, module.lead("job", DEADLINE, agent.socket) as leadership,
           module.lock("name", path=agent.socket) as lock, module.Attachment("api", 82, path=agent.socket) as attached):
         module.set_data("key", "value", path=agent.socket)
+        module.kv_put("key", "value", path=agent.socket)
         for function, argument in (("locks", "name"), ("services", "web"), ("pick", "web"), ("get_data", "key"),
-                                   ("list_data", "k")):
+                                   ("list_data", "k"), ("kv_get", "key"), ("kv_list", "k"), ("query", "unknown")):
             surface.add_value(f"python {function}(): ", getattr(module, function)(argument, path=agent.socket))
         for instance in (watch, ring, ring.now(), leadership, lock, attached):
             for name, value in inspect.getmembers(instance, lambda value: not callable(value)):
                 if not name.startswith("_"):
                     surface.add(f"python {type(instance).__name__}.{name}", type(value).__name__)
     watch.stop()
+    collect_python_query(surface, module, agent)
 
 
 def collect_shell(run: Run, surface: Surface, agent: MusterAgent) -> None:

@@ -16,12 +16,13 @@ Settings = dict[str, Any]
 EVENTS = """member-join member-leave member-failed member-update member-reap member-suspect member-cleared conflict user
     user:name query query:name leader-acquired leader-lost new-leader quorum-lost quorum-regained members-missing
     members-back ring-changed start gap * all service-up service-down lock-acquired lock-released lock-lost lock-kept
-    job-claimed job-skipped"""
+    job-claimed job-skipped service-tags kv-changed"""
 # Keys that accept the same sample value.
 GROUPS: list[tuple[str, Any, str]] = [
     ("", 3, "event_rate event_burst"),
-    ("", "text", "node label rpc_auth http_files data_dir dns_domain datacenter discover"),
+    ("", "text", "node label rpc_auth http_files data_dir dns_domain datacenter discover prefer_tag"),
     ("", True, "serf_stats allow_unencrypted dns_single_address extra_instances consul_writes_without_token"),
+    ("", True, "http_check_output connection_tests"),
     ("", "1s", "dns_ttl"),
     ("election.", "1h", "replace_after"),
     ("election.", 3, "priority"),
@@ -36,7 +37,7 @@ GROUPS: list[tuple[str, Any, str]] = [
     ("swim.", 1024, "packet_budget max_members"),
     ("swim.", True, """stream_pings compression buddy_system confirm_suspicions broadcast_at_once exchange_floods
         accuse_first second_opinion notice_own_stall correct_stale probe_slots measured_timeout verify_incoming
-        verify_outgoing repair"""),
+        verify_outgoing repair slow_down sweep"""),
     ("cluster.", "10s", """broadcast_timeout leave_propagate_delay reap_interval reconnect_timeout tombstone_timeout
         leaving_timeout forget_after retry_first retry_max seed_retry_max recent_intent_timeout user_coalesce_period
         user_quiescent_period beacon_interval hold_time"""),
@@ -50,7 +51,8 @@ GROUPS: list[tuple[str, Any, str]] = [
     ("hook.", "text", "name shell member"),
     ("hook.", 3, "retries concurrency queue"),
     ("hook.", "1s", "timeout batch debounce"),
-    ("provide.", "text", "name id tls_server_name"),
+    ("provide.", "text", "name id tls_server_name consul_name consul_id"),
+    ("provide.", True, "follow_redirects"),
     ("provide.", 3, "port weight rise fall check_port"),
     ("provide.", "1s", "interval timeout ttl"),
 ]
@@ -60,6 +62,7 @@ ENUMERATIONS = {
     "ring.algorithm": "vnodes rendezvous", "hook.whose": "anybody self others",
     "hook.only": "always leader quorum majority", "hook.json": "stdin fd3", "hook.on": EVENTS,
     "journal.keep": "1h 1000000000ns 1000000us 1000ms 1s 1m 1d", "provide.check": "tcp http https attached none",
+    "remote_access": "change read none", "consul_kv": "off read write",
 }
 TOKEN = "a-token-for-the-tests-only"
 VOTER = {"voter": True, "data_dir": "text"}
@@ -68,6 +71,7 @@ REQUIRES: dict[str, Settings] = {"voter": VOTER, "expect": VOTER, "election.vote
                                  "hook.run": {"hook.shell": None}, "provide.path": {"provide.check": "http"},
                                  "provide.run": {"provide.check": "command"}, "provide.ttl": {"provide.check": "ttl"},
                                  "provide.user": {"provide.check": "attached"},
+                                 "provide.follow_redirects": {"provide.check": "http"},
                                  **{f"provide.{key}": {"provide.check": "https"}
                                     for key in ("method", "headers", "ca_file", "tls_verify", "tls_server_name")},
                                  "provide.environment": {"provide.check": "command", "provide.run": ["true"]}}
@@ -95,7 +99,8 @@ def samples(ip: str) -> Settings:
         "consul_check_networks": ["127.0.0.0/8"],
         "provide.tags": ["a"], "provide.meta": {"a": "b"}, "provide.check_address": ip, "provide.method": "HEAD",
         "provide.headers": {"A": "b"}, "provide.ca_file": "/etc/passwd", "provide.tls_verify": False,
-        "provide.environment": {"A": "b"}}
+        "provide.environment": {"A": "b"}, "join_command": ["true"], "http_origins": ["https://ops.invalid"],
+        "untested_ports": ["3306"]}
     return values | {alias: values[key] for alias, key in ALIASES.items()}
 
 

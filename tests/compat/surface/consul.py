@@ -18,8 +18,9 @@ DEFINITION = {"Name": "Web_App", "ID": "web:1", "Address": "10.0.0.1", "Port": 8
 READS = """health/service/Web_App health/service/Web_App?passing&tag=blue&node-meta=role:web&near=_agent&stale
     catalog/service/Web_App catalog/services health/checks/Web_App health/node/a health/state/any catalog/nodes
     catalog/node/a agent/self agent/services catalog/datacenters status/leader status/peers kv/key
-    catalog/nodes?filter=a"""
-WRITES = """check/fail/pulse?note=a check/warn/pulse check/pass/pulse check/pass/unknown
+    catalog/nodes?filter=a agent/members agent/checks agent/health/service/name/Web_App agent/health/service/id/web:1
+    agent/health/service/id/unknown"""
+WRITES = """check/fail/pulse?note=a check/warn/pulse check/pass/pulse check/pass/unknown check/deregister/disk
     service/maintenance/web:1?enable=true service/maintenance/web:1?enable=false service/deregister/web:1
     service/deregister/unknown"""
 
@@ -45,9 +46,11 @@ def add_request(voter: SingleVoter, method: str, target: str, body: Any = None) 
 def collect_rpc(voter: SingleVoter) -> None:
     for api in voter.apis:
         api.call("service-register", {"Name": "Db_Main", "ID": "db:1", "Address": "10.0.0.2", "Port": 81, "Weight": 2,
-                                      "InstanceTags": ["blue"], "Meta": {"version": "2"},
+                                      "InstanceTags": ["blue"], "Meta": {"version": "2"}, "KeepChecks": True,
                                       "Checks": [{"ID": name, "TTL": 3600 * SECOND} for name in ("one", "two")]})
         api.call("check-update", {"ID": "one", "Up": True, "Note": "note"})
+        api.call("check-register", {"ID": "db:1", "Check": {"ID": "three", "TTL": 3600 * SECOND}})
+        api.call("check-deregister", {"ID": "three"})
         api.call("service-maintenance", {"ID": "db:1", "Enable": True})
         api.call("service-sync")
         api.call("services", {"Name": "db-main", "Local": True})
@@ -61,6 +64,8 @@ def collect(run: Run, surface: Surface) -> None:
     for target in READS.split():
         add_request(voter, "GET", target)
     add_request(voter, "PUT", "agent/check/update/pulse", {"Status": "passing", "Output": "note"})
+    add_request(voter, "PUT", "agent/service/register?replace-existing-checks", DEFINITION)
+    add_request(voter, "PUT", "agent/check/register", {"Name": "disk", "ServiceID": "web:1", "TTL": "1h"})
     for target in WRITES.split():
         add_request(voter, "PUT", f"agent/{target}")
     collect_rpc(voter)

@@ -18,7 +18,8 @@ TABLES = (provide("web", 80, address="10.0.0.1", check="none", tags=["blue"], **
 FILTER = {"Name": "web", "InstanceTags": ["blue"], "Meta": {"version": "2"}}
 TEMPLATES = ("{{leader.name}}", "{{#members}}{{name}} {{status}} {{port}} {{tags.role}}{{^last}},{{/last}}{{/members}}",
              "{{#members}}{{data.key}}{{/members}}", "{{#services.web}}{{addr}} {{port}} {{weight}}{{/services.web}}",
-             "{{unknown}}", "{{#members}}")
+             "{{unknown}}", "{{#members}}", "{{#services.web}}{{^backup}}preferred{{/backup}}{{/services.web}}",
+             "{{self.ipv4_tags.role}}{{self.ipv6_tags.role}}")
 
 
 def collect_data(voter: SingleVoter) -> None:

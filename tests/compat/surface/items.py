@@ -5,7 +5,7 @@ from typing import Any
 
 RELEASED = pathlib.Path(__file__).resolve().parent.parent / "released"
 # Oldest first. The folder of each has the items that it added, or whose type it showed for the first time.
-RELEASES = ("8f1928d", "fb553bee", "b63fd831")
+RELEASES = ("8f1928d", "fb553bee", "b63fd831", "14c4a109")
 
 # The type of a field that was present but always null. Any type is compatible with it.
 ANY = "any"
@@ -20,6 +20,8 @@ MAPS = {"tags", "tags_base64", "tags_before", "tags_before_base64", "keys", "pri
 VARIANTS = ("event", "Event", "type", "Type", "step")
 # Fields that are present only if gossip happens to pass through the member whose name is not UTF-8.
 BY_CHANCE = ("from_base64", "by_base64", "FromBase64", "ByBase64")
+# The endings of items that are null or absent unless the programs were built from a git checkout.
+BY_BUILD = ("version: .commit", ".agent.commit")
 
 
 class Surface:
@@ -65,6 +67,9 @@ def read_released(release: str, area: str) -> dict[str, str]:
 def write_released(area: str, items: dict[str, str]) -> None:
     """Records those items of the newest release that no earlier one has."""
     earlier = {item for release in RELEASES[:-1] for item in read_released(release, area).items()}
+    items = {name: kind for name, kind in items.items() if not name.endswith(BY_BUILD)}
+    if items.items() <= earlier:
+        return
     lines = ["# Recorded from the release by record_surface.py. Each line is NAME, a tab, and TYPE."]
     lines += [f"{name}\t{kind}" for name, kind in sorted(items.items() - earlier)]
     (RELEASED / RELEASES[-1]).mkdir(exist_ok=True)

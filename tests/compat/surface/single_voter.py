@@ -1,4 +1,7 @@
 """One voter with default settings, for the features that need no second member."""
+from collections.abc import Callable
+
+from harness.agents import MusterAgent
 from harness.cases import Run
 from harness.recorder import hook
 
@@ -16,8 +19,12 @@ DNS_PORT = 8600
 class SingleVoter(Scenario):
     """A scenario with only agent `a` and no stages. Its clients add what they see to `surface`."""
 
-    def __init__(self, run: Run, surface: Surface, events: tuple[str, ...], tables: str = "") -> None:
-        """Hooks record `events`. `tables` is more configuration, which may use {recorder} and the agent's {ip}."""
+    def __init__(self, run: Run, surface: Surface, events: tuple[str, ...], tables: str = "",
+                 prepare: Callable[[MusterAgent], None] = lambda agent: None) -> None:
+        """Hooks record `events`. `tables` is more configuration, which may use {recorder} and the agent's {ip}.
+
+        `prepare` is called before the agent starts.
+        """
         self.run, self.cluster, self.surface, self.events = run, run.cluster(), surface, events
         self.recorder, self.calls = make_recorder(run)
         ip = self.cluster.address()
@@ -26,7 +33,9 @@ class SingleVoter(Scenario):
                   + hook("hook", ",".join(events), run=[self.recorder, "hook"])
                   + hook("hook-json", ",".join(events), run=[self.recorder, "hook-json"], json="stdin"))
         self.a = self.cluster.add("muster", "a", ip=ip, config=config, data=True, profile="lan", tags={"role": "web"},
-                                  extra=["--voter", "--expect=1"]).start()
+                                  extra=["--voter", "--expect=1"])
+        prepare(self.a)
+        self.a.start()
         self.retry("leader", "--am-i")
         self.cli, self.site = Cli(self, surface), Site(self, surface)
         self.apis = [Connection(self, surface, encoding, self.a) for encoding in ENCODINGS]
