@@ -26,6 +26,7 @@ ADDRESSES = {
     "failed-peer": "127.19.0.3",
     "left-peer": "127.19.0.4",
     "second-failed-peer": "127.19.0.5",
+    "evicted-peer": "127.19.0.6",
 }
 
 WAITING_HOOK = "deploy"
