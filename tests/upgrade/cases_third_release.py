@@ -1,26 +1,26 @@
-"""The annex, member data and registrations in clusters that include the third release."""
+"""The annex, member data and registrations in clusters that include the third release or a later one."""
 import time
 
 from cases_data_upgrade import healthy, value_on
 from cases_upgrade import TODAY, asked, leader_of, use
-from harness.cases import Run, case
+from harness.cases import Run
 from harness.lock_api import SECOND as ONE_SECOND, LockApi
 from harness.services import call, provide
 from harness.waiting import check, check_equal, wait_until
-from releases import THIRD
+from releases import FOURTH, THIRD, Programs, case_for_each_release
 
 
-@case(budget=240)
-def the_annex_stays_enabled_through_a_rolling_upgrade_and_downgrade(run: Run) -> None:
+@case_for_each_release((THIRD, FOURTH), budget=240)
+def the_annex_stays_enabled_through_a_rolling_upgrade_and_downgrade(run: Run, previous: Programs) -> None:
     cluster = run.cluster()
-    voters = [use(cluster.add("muster", data=True, profile="lan", extra=["--voter", "--expect=3"]), THIRD)
+    voters = [use(cluster.add("muster", data=True, profile="lan", extra=["--voter", "--expect=3"]), previous)
               for _ in range(3)]
     for index, voter in enumerate(voters):
         voter.start(*voters[:index])
     wait_until(lambda: asked(leader_of(voters), "voters", "enable-annex")[0] == 0, 30, "the annex")
     period = {"Start": int(time.time()), "Every": 86400 * ONE_SECOND}
     names: list[str] = []
-    for programs in (TODAY, THIRD):
+    for programs in (TODAY, previous):
         for voter in voters:
             with LockApi(leader_of(voters)) as client:
                 # The total exceeds the 8 kept holds that fit without the annex.
@@ -37,17 +37,17 @@ def the_annex_stays_enabled_through_a_rolling_upgrade_and_downgrade(run: Run) ->
                     check(asked(leader, "locks", name)[1]["locks"][0]["holders"][0]["kept"], f"the kept hold {name}")
 
 
-@case(budget=180)
-def member_data_and_registrations_survive_an_upgrade_and_a_downgrade(run: Run) -> None:
+@case_for_each_release((THIRD, FOURTH), budget=180)
+def member_data_and_registrations_survive_an_upgrade_and_a_downgrade(run: Run, previous: Programs) -> None:
     cluster = run.cluster()
-    readers = [use(cluster.add("muster"), programs) for programs in (THIRD, TODAY)]
+    readers = [use(cluster.add("muster"), programs) for programs in (previous, TODAY)]
     readers[1].start(readers[0].start())
     services = {f"web-{number}" for number in range(30)}
     owner = cluster.add("muster", data=True, config="extra_instances = true\nconsul_writes_without_token = true\n"
                         + "".join(provide(name, 80, check="none") for name in sorted(services)))
     owner.extra.append(f"--consul-addr={owner.ip}")
     value = ""
-    for step, programs in enumerate((THIRD, TODAY, THIRD)):
+    for step, programs in enumerate((previous, TODAY, previous)):
         use(owner, programs).start(*readers)
         check_equal(value_on(owner, owner), value, "the stored value")
         value, name = str(step) * 2000, f"registered-{step}"

@@ -1,0 +1,115 @@
+"""Invited clusters with settings that mix the fourth release with the current build."""
+import signal
+
+from cases_upgrade import TODAY, leader_of, use
+from harness.agents import MusterAgent
+from harness.cases import Run, case
+from harness.enrolment import data_of, form_enrolled, succeeds
+from harness.waiting import check, check_equal, wait_until
+from releases import FOURTH, Programs
+
+TIMEOUT = 60
+
+
+class InvitedCluster:
+    """Running hosts, and the settings that they should have. The first host creates the cluster."""
+
+    def __init__(self, run: Run, *versions: Programs, flags: tuple[str, ...] = ()) -> None:
+        cluster = run.cluster()
+        self.agents = [use(cluster.add("muster", data=True, profile="lan", extra=flags), each) for each in versions]
+        self.admin = form_enrolled(self.agents)
+        self.settings: dict[str, str] = {}
+        for agent in self.agents:
+            self.write(agent, f"from/{agent.name}", "first")
+
+    def write(self, agent: MusterAgent, key: str, value: str) -> None:
+        succeeds(agent, "kv", "put", key, value, "--wait", f"--timeout={TIMEOUT}s")
+        self.settings[key] = value
+
+    def remove(self, agent: MusterAgent, key: str) -> None:
+        succeeds(agent, "kv", "remove", key, "--wait", f"--timeout={TIMEOUT}s")
+        del self.settings[key]
+
+    def wait_for_agreement(self, key_changes: int) -> None:
+        """Waits until every host lists exactly these hosts as alive and current, and has the settings."""
+        names = {agent.name for agent in self.agents}
+        wanted = {"alive": names, "current": names, "key_changes": key_changes, "settings": self.settings}
+        for agent in self.agents:
+            wait_until(lambda: view(agent) == wanted, TIMEOUT, lambda: f"{wanted} on {agent}, but {view(agent)}",
+                       every=0.25)
+
+
+def view(agent: MusterAgent) -> dict[str, object]:
+    hosts = agent.json("hosts")
+    return {"alive": {name for name, member in agent.table().items() if member[2] == "alive"},
+            "current": {host["name"] for host in hosts["hosts"] if host["state"] == "current"},
+            "key_changes": hosts["key_changes"],
+            "settings": {entry["key"]: entry["value"] for entry in agent.json("kv", "list")["entries"]}}
+
+
+@case(budget=240)
+def invited_voters_keep_their_settings_through_a_rolling_upgrade_and_downgrade(run: Run) -> None:
+    cluster = InvitedCluster(run, FOURTH, FOURTH, FOURTH, flags=("--voter", "--expect=3"))
+    leader_of(cluster.agents)
+    for step, programs in (("upgraded", TODAY), ("downgraded", FOURTH)):
+        for agent in cluster.agents:
+            check_equal(agent.terminate(signal.SIGUSR1), 0, f"the exit code of {agent}")
+            use(agent, programs).start()
+            cluster.wait_for_agreement(key_changes=0)
+            cluster.write(agent, f"from/{agent.name}", step)
+            leader_of(cluster.agents)
+    cluster.wait_for_agreement(key_changes=0)
+
+
+@case(budget=240)
+def either_version_rotates_the_key_and_evicts_in_an_invited_cluster(run: Run) -> None:
+    cluster = InvitedCluster(run, TODAY, FOURTH, FOURTH, TODAY)
+    new, old, other_old, other_new = cluster.agents
+    for step, (via, evicted) in enumerate(((new, other_old), (old, other_new))):
+        cluster.admin.run(via, "keys", "rotate")
+        cluster.wait_for_agreement(key_changes=2 * step + 1)
+        cluster.admin.run(via, "evict", evicted.name)
+        cluster.agents.remove(evicted)
+        cluster.write(via, "evicted", evicted.name)
+        for agent in (new, old):
+            succeeds(evicted, "join", agent.ip, code=1)
+        cluster.wait_for_agreement(key_changes=2 * step + 2)
+        check(evicted.cli("kv", "get", "evicted").stdout != evicted.name, f"{evicted} received a later write")
+
+
+@case(budget=240)
+def an_invited_host_of_either_version_catches_up_after_a_shutdown(run: Run) -> None:
+    cluster = InvitedCluster(run, FOURTH, TODAY)
+    old, new = cluster.agents
+    for key_changes, (absent, present) in enumerate(((new, old), (old, new)), 1):
+        check_equal(absent.terminate(), 0, f"the exit code of {absent}")
+        succeeds(present, "wait", f"--member={absent.name}=left", f"--timeout={TIMEOUT}s")
+        cluster.admin.run(present, "keys", "rotate", code=3)  # The absent host cannot confirm the new key.
+        cluster.write(present, "absent", absent.name)
+        cluster.remove(present, f"from/{absent.name}")
+        absent.start()
+        cluster.wait_for_agreement(key_changes)
+
+
+@case(budget=120)
+def an_invited_host_is_downgraded_with_only_its_own_data_directory(run: Run) -> None:
+    cluster = InvitedCluster(run, TODAY, FOURTH)
+    agent, evicted = cluster.agents
+    cluster.admin.run(agent, "evict", evicted.name)
+    cluster.agents.remove(evicted)
+    for step, programs in (("downgraded", FOURTH), ("upgraded", TODAY)):
+        agent.kill()
+        use(agent, programs).start()
+        succeeds(evicted, "join", agent.ip, code=1)
+        cluster.wait_for_agreement(key_changes=1)
+        check(not (data_of(agent) / "data-loss").exists(), f"the {step} host reports lost data")
+        cluster.write(agent, step, "yes")
+
+
+@case(budget=90)
+def invited_hosts_of_both_versions_run_each_others_commands(run: Run) -> None:
+    old, new = InvitedCluster(run, FOURTH, TODAY).agents
+    for via, target in ((old, new), (new, old)):
+        for action, status in (("on", 0), ("off", 4)):
+            succeeds(via, "drain", action, f"--member={target.name}")
+            succeeds(target, "drain", "status", code=status)
