@@ -276,6 +276,7 @@ Result<void> Agent::Impl::create_node() {
     node.swim.advertise = discovery.address().choice().endpoint;
     node.swim.bind_port = transport.bound().port();
     node.swim.packet_overhead = seal.packet_overhead();
+    node.has_credentials = !config.label.empty() || seal.requires_encryption();
     node.seed_sources = seed_sources_of(config);
     node.has_seeds = !node.seed_sources.empty() || !seeds_of(config).of_identity.empty();
     if (auto result = host_list.open(snapshotter.directory(), config.keyring_file, node); !result)

@@ -74,7 +74,9 @@ void World::boot(HostId id) {
         reseal(host);
     }
     host.config.swim.packet_overhead = host.seal.packet_overhead();
-    host.config.has_seeds = !host.seeds.empty();
+    host.config.has_credentials = !options_.label.empty() || host.seal.requires_encryption();
+    host.config.has_seeds =
+        !host.seeds.empty() || (host.config.identity && !host.config.identity->seeds.empty());
     host.config.seed_sources.clear();
     for (const Endpoint& seed : host.seeds)
         host.config.seed_sources.push_back(seed.to_string());
@@ -373,7 +375,11 @@ void World::dispatch(const Event& event) {
             Host& host = at(event.host);
             if (host.process == ProcessState::Running && host.run_id == event.item) {
                 input(host, [&](Node& node, TimePoint now) {
-                    return node.seeds_resolved(now, host.seeds);
+                    std::vector<Endpoint> seeds = host.seeds;
+                    const auto& identity = host.config.identity;
+                    if (identity && !node.feature<HostDriver>().knows_all_hosts())
+                        seeds.insert(seeds.end(), identity->seeds.begin(), identity->seeds.end());
+                    return node.seeds_resolved(now, seeds);
                 });
             }
             return;

@@ -1089,13 +1089,14 @@ std::vector<Option> all_options() {
         {"cluster", "leaving_timeout", duration_field<&ClusterConfig::leaving_timeout>(),
          "How long a member can stay in the status leaving before it counts as alive again."},
         {"cluster", "forget_after", duration_field<&ClusterConfig::forget_after>(),
-         "How long to keep reconnecting to a failed member."},
+         "How long to keep reconnecting to a failed member, unless it is a seed or an invited "
+         "host."},
         {"cluster", "rejoin_after_leave", bool_field<&ClusterConfig::rejoin_after_leave>(),
          "Reconnect to the saved members at startup, even after a graceful leave."},
         {"cluster", "retry_first", duration_field<&ClusterConfig::retry_first>(),
-         "Initial interval between reconnect attempts. With up to 16 live members, it stays the "
-         "same for ten minutes. Otherwise it doubles with each attempt and is scaled by the number "
-         "of live members."},
+         "Interval between reconnect attempts in the first ten minutes. With over 16 live members, "
+         "it is scaled by their number. Afterwards the agent tries one absent host in one and a "
+         "half intervals."},
         {"cluster", "retry_max", duration_field<&ClusterConfig::retry_max>(),
          "Maximum interval between reconnect attempts."},
         {"cluster", "seed_retry_max", duration_field<&ClusterConfig::seed_retry_max>(),

@@ -10,14 +10,13 @@ TEST_CASE("Healing: a partition heals both before and after its members are reap
     const auto [length, bound] = GENERATE(table<Duration, Duration>({
         {3s, 30s},
         {20s, 90s},
-        {2min, 5min},
-        {20min, 7min},
+        {2min, 15s},
+        {20min, 15s},
     }));
     const auto seed = GENERATE(from_range(seeds(2)));
     CAPTURE(length.count());
     Options options = lan();
     options.node.cluster.reconnect_timeout = 10min;
-    options.node.cluster.retry_max = 5min;
     Sim sim{seed, options};
     Invariants invariants(sim);
     sim.start(5);
@@ -65,7 +64,7 @@ TEST_CASE("Healing: a partition of a two-member cluster heals") {
     REQUIRE(sim.sees(0, 1, Status::Failed));
     REQUIRE(sim.sees(1, 0, Status::Failed));
     sim.heal();
-    sim.settle(15min);
+    sim.settle(15s);
 }
 
 TEST_CASE("Healing: a retained dead entry casts no suspicion on the restarted member (S2)") {

@@ -199,7 +199,7 @@ TEST_CASE("Joins: halves that start partitioned, each with its own seed, merge")
     sim.settle(10min);
 }
 
-TEST_CASE("Joins: seeds are resolved again only while known members are missing") {
+TEST_CASE("Joins: seeds are resolved for as long as the node runs, but rarely") {
     const auto seed = GENERATE(from_range(seeds(1)));
     Options options = lan();
     options.node.cluster.retry_max = 10min;
@@ -214,7 +214,8 @@ TEST_CASE("Joins: seeds are resolved again only while known members are missing"
     sim.run_for(2min);
     std::uint64_t resolved = sim.host(0).resolve_count;
     sim.run_for(25min);
-    CHECK(sim.host(0).resolve_count == resolved);
+    CHECK(sim.host(0).resolve_count - resolved >= 16);  // every 45 to 90 s
+    CHECK(sim.host(0).resolve_count - resolved <= 34);
 
     // All but one move to new addresses, which only the resolver knows.
     for (const HostId host : {1U, 2U}) {
@@ -233,7 +234,7 @@ TEST_CASE("Joins: seeds are resolved again only while known members are missing"
     sim.run_for(25min);
     resolved = sim.host(0).resolve_count;
     sim.run_for(25min);
-    CHECK(sim.host(0).resolve_count == resolved);
+    CHECK(sim.host(0).resolve_count - resolved <= 34);
 }
 
 TEST_CASE("Joins: silent seeds do not delay a live one") {

@@ -186,14 +186,12 @@ TEST_CASE("Leave: a live member refutes a force-leave") {
 }
 
 TEST_CASE("Leave: left members are never retried, and failed members always are") {
-    Options options = lan();
-    options.node.cluster.retry_max = 10min;
-    Sim sim{1, options};
+    Sim sim{1};
     sim.start(4);
     sim.leave(2);
     sim.run_for(15s);
     sim.kill(3);
-    sim.run_for(15min);  // the backoff starts after ten minutes
+    sim.run_for(15min);  // the search takes over after ten minutes
     std::vector<std::size_t> tries(4, 0);
     sim.tap([&](const SentDatagram& passage) {
         for (HostId host = 2; host < 4; ++host) {
@@ -204,9 +202,9 @@ TEST_CASE("Leave: left members are never retried, and failed members always are"
     });
     sim.run_for(40min);
     CHECK(tries[2] == 0);
-    // Each of the two remaining members retries at least every retry_max.
-    CHECK(tries[3] >= 6);
-    CHECK(tries[3] < 30);
+    // Each of the two remaining members pings it every 3 s, and about twice an hour besides.
+    CHECK(tries[3] >= 1590);
+    CHECK(tries[3] < 1620);
 
     // Pruning stops the retries.
     sim.force_leave(0, sim.name(3), /*prune=*/true);

@@ -56,10 +56,12 @@ TEST_CASE("JoinGuard: a host that leaves and gets another cluster's seed does no
     sim.run_for(1min);
     sim.heal();
     sim.run_for(5min);
-    CHECK(sim.sees(new_cluster[1], mover, Status::Alive));
-    CHECK(sim.sees(stayer, mover, Status::Left));
+    // Until it has joined elsewhere, it accepts the former members that have it as their seed.
+    const bool has_moved = !(was_seed && is_new_seed_down);
+    CHECK(sim.sees(new_cluster[1], mover, has_moved ? Status::Alive : Status::None));
+    CHECK(sim.sees(stayer, mover, has_moved ? Status::Left : Status::Alive));
     check_apart(sim, stayer, new_cluster[1]);
-    CHECK(has_declined_seed(sim, stayer) == was_seed);
+    CHECK(has_declined_seed(sim, has_moved ? stayer : mover) == was_seed);
 }
 
 TEST_CASE("JoinGuard: a host that leaves and keeps a seed finds its members without that seed") {
@@ -71,6 +73,53 @@ TEST_CASE("JoinGuard: a host that leaves and keeps a seed finds its members with
     sim.set_seeds(group[2], {unused, group[0]});
     sim.boot(group[2]);
     CHECK(sim.run_until([&] { return sim.sees(group[1], group[2], Status::Alive); }, 5s));
+}
+
+TEST_CASE("JoinGuard: a host that leaves and gets another seed of its cluster forgets no member") {
+    Sim sim{GENERATE(from_range(seeds(3))), remembering()};
+    const Hosts group = start_group(sim, 3);
+    sim.kill(group[0]);
+    sim.run_for(2min);
+    leave_and_exit(sim, group[1]);
+    sim.set_seeds(group[1], {group[2]});
+    sim.boot(group[1]);
+    sim.run_for(5s);
+    CHECK(sim.sees(group[1], group[2], Status::Alive));
+    CHECK(sim.sees(group[1], group[0], Status::Failed));
+}
+
+TEST_CASE("JoinGuard: two hosts that move together do not merge the clusters") {
+    Sim sim{GENERATE(from_range(seeds(3))), remembering()};
+    const Hosts own = start_group(sim, 4);
+    const Hosts other = start_group(sim, 2);
+    for (const HostId mover : {own[0], own[1]})
+        leave_and_exit(sim, mover);
+    sim.run_for(1min);
+    for (const HostId mover : {own[1], own[0]}) {
+        sim.set_seeds(mover, {other[0]});
+        sim.boot(mover);
+        sim.run_for(5s);
+    }
+    sim.run_for(5min);
+    CHECK(sim.sees(other[1], own[0], Status::Alive));
+    check_apart(sim, own[2], other[1]);
+}
+
+TEST_CASE("JoinGuard: seeds that were rebuilt under new names are joined if they have the label") {
+    Options options = remembering();
+    options.label = GENERATE("", "prod");
+    Sim sim{GENERATE(from_range(seeds(3))), options};
+    const Hosts own = start_group(sim, 3);
+    sim.kill(own[0]);
+    sim.run_for(2min);
+    const HostId rebuilt = sim.add();
+    sim.move_to_address_of(rebuilt, own[0]);
+    sim.partition(own, {rebuilt});
+    sim.boot(rebuilt);
+    start_group(sim, 1, rebuilt);
+    sim.heal();
+    sim.run_for(15s);
+    CHECK(sim.sees(own[1], rebuilt, options.label.empty() ? Status::None : Status::Alive));
 }
 
 TEST_CASE("JoinGuard: a member whose seeds are replaced without a leave stays in its cluster") {
@@ -101,7 +150,7 @@ TEST_CASE("JoinGuard: a dead seed's address that another cluster reuses is not j
         sim.run_for(1min);
         sim.restart(own[1]);
     }
-    const bool knows_others = sim.node(own[1]).member_count() > 1;
+    const bool knows_others = own.size() > 2;
     const HostId foreign = sim.add();
     sim.move_to_address_of(foreign, own[0]);
     sim.partition(own, {foreign});
@@ -110,7 +159,7 @@ TEST_CASE("JoinGuard: a dead seed's address that another cluster reuses is not j
     sim.run_for(1s);
     sim.heal();
     sim.run_for(20min);
-    // A host that knows no other has no cluster to protect.
+    // A lone agent always follows its seeds.
     CHECK(sim.sees(own[1], other[0], knows_others ? Status::None : Status::Alive));
     CHECK(has_declined_seed(sim, own[1]) == knows_others);
 }

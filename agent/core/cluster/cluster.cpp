@@ -602,19 +602,23 @@ void Cluster::resolve_name_conflict(TimePoint now, const swim::WireEvent& confli
 
 // ---- snapshot and changes of identity ----
 
-void Cluster::restore(TimePoint now, const Clocks& clocks, const std::optional<SavedEvents>& events,
-                      const std::vector<IncomingEvent>& delivered,
-                      const std::vector<SavedMember>& members, bool reconnect) {
+void Cluster::restore(const Clocks& clocks, const std::optional<SavedEvents>& events,
+                      const std::vector<IncomingEvent>& delivered) {
     clock_.witness(clocks.member);
     buffers_.restore(clocks, events, delivered);
-    for (const SavedMember& member : members) {
-        const bool left = member.status == Status::Left;
-        // A failed member that is too old to be reported still goes on the reconnect list.
-        if (left || now - member.since <= config_.reconnect_timeout)
+}
+
+void Cluster::restore_members(TimePoint now, const std::vector<SavedMember>& members) {
+    for (const SavedMember& member : members)
+        if (member.status == Status::Left || now - member.since <= config_.reconnect_timeout)
             members_.restore(member);
-        if (reconnect && !left)
-            reconnect_list_.restore(now, member.name, member.endpoint, member.since);
-    }
+}
+
+// A failed member that is too old to be listed is still sought.
+void Cluster::seek_restored(TimePoint now, const SavedMember& saved) {
+    const Member* member = members_.find(saved.name);
+    if (saved.status != Status::Left && (member == nullptr || member->status == Status::Failed))
+        reconnect_list_.restore(now, saved.name, saved.endpoint, saved.since);
     count_members(now);
 }
 

@@ -76,11 +76,16 @@ public:
     // ---- time ----
 
     // Restores the state saved by the previous run. `delivered` lists the events newer than
-    // `clocks` that were already delivered. If `reconnect` is true, schedules reconnects to the
-    // saved members that had not left. Call before start().
-    void restore(TimePoint now, const Clocks& clocks, const std::optional<SavedEvents>& events,
-                 const std::vector<IncomingEvent>& delivered,
-                 const std::vector<SavedMember>& members, bool reconnect);
+    // `clocks` that were already delivered. Call before start().
+    void restore(const Clocks& clocks, const std::optional<SavedEvents>& events,
+                 const std::vector<IncomingEvent>& delivered);
+    // Lists the saved members as failed or left. Call before start().
+    void restore_members(TimePoint now, const std::vector<SavedMember>& members);
+    // Starts to reconnect to a saved member, unless it had left or is back.
+    void seek_restored(TimePoint now, const SavedMember& saved);
+    void forget_restored(BytesView name, Output& out) {
+        members_.forget_restored(name, out.events);
+    }
     // Starts the timers. Call once, before any input other than restore().
     void start(TimePoint now, Output& out);
     void tick(TimePoint now, Output& out);
@@ -124,6 +129,9 @@ public:
     // Returns true if the member was pruned while SWIM still had it alive, and so may be reported
     // again.
     bool is_pruned(BytesView pruned) const { return pruned_.find(pruned) != pruned_.end(); }
+
+    // Returns true if the member was pruned and has not joined since.
+    bool has_prune(BytesView name) const { return prunes_.find(name) != nullptr; }
 
     const Members& members() const { return members_; }
     // Returns the names of the members that changed since the last call. This includes members that

@@ -18,8 +18,10 @@ add_library(muster_node STATIC
     node_rename.cpp
     node_stats.cpp
     rejoin.cpp
+    remote_members.cpp
     repaired_events.cpp
     ring_updater.cpp
+    search.cpp
     snapshot.cpp
     snapshot_builder.cpp
     snapshot_tracker.cpp)

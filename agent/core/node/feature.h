@@ -3,10 +3,12 @@
 #pragma once
 
 #include <functional>
+#include <span>
 #include <string>
 #include <vector>
 
 #include "agent/core/node/effects.h"
+#include "agent/core/node/search.h"
 #include "agent/core/node/snapshot.h"
 #include "swim/wire/stream.h"
 
@@ -55,10 +57,16 @@ public:
     virtual Bytes sync_state() const { return {}; }
     virtual void receive_sync_state(TimePoint, BytesView) {}
 
+    // ---- who belongs ----
+
     // Returns true if no member may have this name.
     virtual bool excludes(BytesView) const { return false; }
     // Returns true if the node belongs to a cluster that it knows nothing of yet.
     virtual bool awaits_cluster() const { return false; }
+    // Appends the hosts that belong to the cluster, but are neither live nor being reconnected.
+    virtual void add_absent_hosts(Search::Targets&) const {}
+    // Called before the node opens the streams of a client's join.
+    virtual void on_join_requested(TimePoint, std::span<const Endpoint>) {}
 
     // ---- its part of the tags ----
 

@@ -45,6 +45,7 @@ struct FeatureSnapshot {
     std::optional<services::SavedState> checks = {};
     Bytes inherited_data = {};    // see data::Inheritance::save(); set by the node's owner
     Bytes roster = {};            // see services::Roster::save()
+    Bytes host_addresses = {};    // see hosts::encode_addresses()
     Bytes awaited_settings = {};  // not empty if KvDriver was still waiting for them
 };
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "agent/core/cluster/tags/service_tag.h"
+#include "agent/core/node/feature.h"
 #include "swim/wire/codec.h"
 
 namespace muster {
@@ -15,14 +16,19 @@ constexpr Duration max_seed_delay = std::chrono::milliseconds(250);
 }  // namespace
 
 JoinCoordinator::JoinCoordinator(const NodeConfig& config, swim::Swim& swim,
-                                 cluster::Cluster& cluster, SnapshotTracker& snapshot_tracker)
-    : has_seeds_(config.has_seeds),
+                                 cluster::Cluster& cluster, SnapshotTracker& snapshot_tracker,
+                                 const Features& features, Random& random)
+    : config_(config),
+      has_seeds_(config.has_seeds),
       swim_(swim),
       cluster_(cluster),
       snapshot_tracker_(snapshot_tracker),
-      guard_(config.swim.name, cluster, config.seed_sources, config.snapshot.seeds),
+      features_(features),
+      random_(random),
+      guard_(config, cluster),
       joins_(swim, cluster, guard_, snapshot_tracker, config.swim.tcp_timeout),
       rejoin_(swim),
+      search_(config.cluster, config.seed),
       rename_(swim, cluster) {}
 
 void JoinCoordinator::start(TimePoint now, bool is_invited) {
@@ -35,10 +41,39 @@ void JoinCoordinator::tick(TimePoint now, Effects& effects) {
     rejoin_.tick(now, effects.wire);
     join_waiting_seeds(now, effects);
     has_waited_ = has_waited_ || now >= wait_ends_;
+    if (!search_.is_due(now))
+        return;
+    if (const auto target = search_.next(now, absent_hosts(now), swim_.table().live()))
+        swim_.ping_by_name(now, target->name, target->endpoint, effects.wire);
+}
+
+// Recent failures are left to the reconnect list. A seed stands for any member at its address.
+Search::Targets JoinCoordinator::absent_hosts(TimePoint now) const {
+    Search::Targets targets;
+    if (!cluster_.check_join())
+        return targets;
+    for (const Endpoint& seed : joins_.seeds())
+        targets.push_back({{}, seed});
+    for (const auto& feature : features_.all())
+        feature->add_absent_hosts(targets);
+    cluster_.reconnect_list().for_each(
+        [&](const Bytes& name, const Endpoint& address, TimePoint failed) {
+            if (now - failed >= cluster::eager_retry_period)
+                targets.push_back({name, address.plain()});
+        });
+    std::set<Endpoint> seeds;
+    std::erase_if(targets, [&](const auto& each) {
+        return each.name.empty() &&
+               !(joins_.is_absent(each.endpoint) && seeds.insert(each.endpoint).second);
+    });
+    std::erase_if(targets, [&](const auto& each) {
+        return !each.name.empty() && seeds.contains(each.endpoint);
+    });
+    return targets;
 }
 
 TimePoint JoinCoordinator::next_deadline() const {
-    return std::min({joins_.next_deadline(), rejoin_.next_deadline(),
+    return std::min({joins_.next_deadline(), rejoin_.next_deadline(), search_.next_deadline(),
                      waiting_seeds_ ? seeds_wait_until_ : never, has_waited_ ? never : wait_ends_});
 }
 
@@ -47,31 +82,33 @@ void JoinCoordinator::retire_previous_name(TimePoint now, const Snapshot& snapsh
     rename_.start(now, snapshot.name, snapshot.advertise, snapshot.incarnation, wire);
 }
 
-void JoinCoordinator::rejoin(TimePoint now, const std::vector<cluster::SavedMember>& members,
-                             bool had_peers, Random& random, swim::Output& wire) {
-    // A node that was in a cluster before its restart wants the user events that it has missed.
-    has_met_peer_ = had_peers;
-    std::vector<cluster::ReconnectAttempt> targets;
-    for (const cluster::SavedMember& member : members)
+void JoinCoordinator::restore(TimePoint now, const Snapshot& snapshot, Effects& effects) {
+    RestoredMembers restored = restore_members(now, snapshot, config_.swim.name, config_.cluster);
+    for (const Bytes& name : restored.forgotten)
+        snapshot_tracker_.mark_member_dirty(name);
+    for (const cluster::SavedMember& member : snapshot.members)
         if (was_present(member.status))
-            targets.push_back({member.name, member.endpoint});
-    random.shuffle(targets);
-    remembers_peers_ = !targets.empty();
-    if (!targets.empty())
-        seeds_wait_until_ = now + max_seed_delay;
-    rejoin_.start(now, std::move(targets), wire);
-}
-
-void JoinCoordinator::skip_rejoin(std::vector<cluster::SavedMember> members, Effects& effects) {
-    left_behind_ = std::move(members);
+            remembers_peers_ = remembers_peers_ || member.name != config_.swim.name;
+        else
+            guard_.note_reaped(member.name, member.endpoint);
+    const bool rejoins = should_rejoin(snapshot, has_seeds_ && !guard_.has_new_seeds(),
+                                       config_.cluster.rejoin_after_leave);
+    if (rejoins || has_seeds_) {  // new seeds may well lead to the same cluster
+        cluster_.restore_members(now, restored.members);
+        for (const auto& feature : features_.all())
+            feature->restore(now, restored.members);
+    }
+    if (rejoins) {
+        // A node that was in a cluster before its restart wants the user events that it has missed.
+        has_met_peer_ = !snapshot.members.empty();
+        return rejoin(now, restored.members, effects.wire);
+    }
+    left_behind_ = std::move(restored.members);
     rejoin_skipped_ = !left_behind_.empty();
-    remembers_peers_ = std::any_of(left_behind_.begin(), left_behind_.end(),
-                                   [](const auto& member) { return was_present(member.status); });
     if (rejoin_skipped_ && has_seeds_) {
-        guard_.note_move();
         effects.notices.push_back({Notice::Level::Info,
-                                   "this agent does not look for its former members: it left its "
-                                   "cluster gracefully, and its seeds have been replaced"});
+                                   "this agent left its cluster gracefully and its seeds have "
+                                   "changed, so it follows them instead of its former members"});
     } else if (rejoin_skipped_) {
         effects.notices.push_back(
             {Notice::Level::Warning,
@@ -80,13 +117,57 @@ void JoinCoordinator::skip_rejoin(std::vector<cluster::SavedMember> members, Eff
     }
 }
 
+void JoinCoordinator::rejoin(TimePoint now, const std::vector<cluster::SavedMember>& members,
+                             swim::Output& wire) {
+    for (const cluster::SavedMember& member : members)
+        cluster_.seek_restored(now, member);
+    std::vector<cluster::ReconnectAttempt> targets;
+    for (const cluster::SavedMember& member : members)
+        if (was_present(member.status))
+            targets.push_back({member.name, member.endpoint});
+    random_.shuffle(targets);
+    if (!targets.empty())
+        seeds_wait_until_ = now + max_seed_delay;
+    rejoin_.start(now, std::move(targets), wire);
+}
+
+// The first peers after a leave decide which former members belong: those that they list too.
+void JoinCoordinator::end_leave(TimePoint now, const RemoteMembers& peers,
+                                cluster::Output& cluster_out) {
+    if (left_behind_.empty() || peers.live.empty())
+        return;
+    bool has_moved = !peers.lists_self;
+    for (const cluster::SavedMember& member : std::exchange(left_behind_, {})) {
+        snapshot_tracker_.mark_member_dirty(member.name);
+        has_moved = has_moved && !peers.lists(member.name);
+        if (!peers.lists(member.name)) {
+            cluster_.forget_restored(member.name, cluster_out);
+            forgotten_.insert(member.name);
+        } else if (cluster_.members().find(member.name) != nullptr) {
+            cluster_.seek_restored(now, member);
+        }
+    }
+    if (has_moved)
+        guard_.note_move();
+}
+
 void JoinCoordinator::join(TimePoint now, RequestId request, std::span<const Endpoint> peers,
                            bool replay, Effects& effects) {
+    for (const auto& feature : features_.all())
+        feature->on_join_requested(now, peers);
     joins_.start(now, {request, replay || has_met_peer_}, peers, effects);
 }
 
 void JoinCoordinator::join_seeds(TimePoint now, std::span<const Endpoint> seeds, bool unresolved,
                                  Effects& effects) {
+    // The seeds were only spelled in another way.
+    if (!left_behind_.empty() &&
+        std::any_of(seeds.begin(), seeds.end(),
+                    [this](const Endpoint& seed) { return guard_.has_reached(seed); })) {
+        rejoin_skipped_ = false;
+        has_met_peer_ = true;
+        rejoin(now, std::exchange(left_behind_, {}), effects.wire);
+    }
     waiting_seeds_ = Seeds{{seeds.begin(), seeds.end()}, unresolved};
     join_waiting_seeds(now, effects);
 }
@@ -99,15 +180,32 @@ void JoinCoordinator::join_waiting_seeds(TimePoint now, Effects& effects) {
                  effects);
 }
 
+void JoinCoordinator::check_seed(TimePoint now, swim::StreamId id, const RemoteMembers& members,
+                                 Effects& effects) {
+    const bool is_alone = swim_.table().live() <= 1 && (has_waited_ || !rejoin_.is_running());
+    const JoinGuard::Verdict verdict = guard_.check_seed(members, is_alone);
+    if (verdict == JoinGuard::Verdict::Decline) {
+        const Error error{"the agent there " + std::string(another_cluster_text) +
+                          ": none of its " + std::to_string(members.live.size()) +
+                          " members is known here"};
+        return joins_.on_check_result(now, id, error, effects);
+    }
+    joins_.on_check_result(now, id, verdict, effects);
+}
+
 bool JoinCoordinator::receive_stream(TimePoint now, swim::StreamId id, const Endpoint& from,
-                                     const swim::StreamMessage& message, Effects& effects) {
+                                     const swim::StreamMessage& message,
+                                     cluster::Output& cluster_out, Effects& effects) {
     const auto* const state = std::get_if<swim::PushPullMessage>(&message);
+    const bool ends_leave = state != nullptr && !left_behind_.empty();
+    if (ends_leave)
+        end_leave(now, {*state, config_.swim.name}, cluster_out);
     if (joins_.is_checking(id)) {
         if (const auto* error = std::get_if<swim::RemoteError>(&message))
             return stream_failed(now, id, "remote error: " + std::string(error->text), effects);
         if (state == nullptr)
             return stream_failed(now, id, "the peer did not respond with its members", effects);
-        joins_.on_check_result(now, id, state, effects);
+        check_seed(now, id, {*state, config_.swim.name}, effects);
         return true;
     }
     if (const auto* ping = std::get_if<swim::Ping>(&message);
@@ -115,16 +213,14 @@ bool JoinCoordinator::receive_stream(TimePoint now, swim::StreamId id, const End
         effects.wire.replies.push_back({id, {}});
         return true;
     }
-    if (!id.inbound || state == nullptr)
+    if (state == nullptr || !id.inbound || ends_leave || guard_.admits(now, *state, joins_.seeds()))
         return false;
-    const Result<void> allowed = guard_.check_request(*state, joins_.seeds());
-    if (allowed)
-        return false;
+    const std::string refusal = config_.swim.name + " now " + another_cluster_text +
+                                " (to merge the two, run `muster join` on that host)";
     swim::StreamReply& reply = effects.wire.replies.emplace_back();
     reply.id = id;
     reply.kind = swim::MessageType::Error;
-    swim::encode(swim::RemoteError{allowed.error().text}, reply.bytes);
-    guard_.note_refused(now, *state);
+    swim::encode(swim::RemoteError{refusal}, reply.bytes);
     last_refusal_ = {now, from};
     return true;
 }
@@ -152,8 +248,6 @@ void JoinCoordinator::merge_user_states(TimePoint now, const std::vector<swim::U
     has_met_peer_ = true;
     has_merged_state_ = true;
     first_join_done_ = true;
-    for (const cluster::SavedMember& member : std::exchange(left_behind_, {}))
-        snapshot_tracker_.mark_member_dirty(member.name);
 }
 
 void JoinCoordinator::on_push_pull_result(TimePoint now, const swim::PushPullResult& result,
@@ -197,11 +291,34 @@ bool JoinCoordinator::serves_view() const {
 
 void JoinCoordinator::on_ping_result(TimePoint now, const swim::PingResult& ping,
                                      Effects& effects) {
-    if (!rename_.on_ping_result(now, ping, effects) &&
-        !rejoin_.on_ping_result(now, ping, effects.wire) && ping.answered &&
-        cluster_.ping_acked(ping.name)) {
-        swim_.reconnect(now, ping.name, ping.peer, /*join=*/false, effects.wire);
+    if (ping.name.empty()) {
+        if (ping.answered && joins_.is_absent(ping.peer.plain())) {
+            joins_.start(now, {.request = {}, .replay = has_met_peer_, .is_search = true},
+                         {&ping.peer, 1}, effects);
+        }
+        return;
     }
+    if (rename_.on_ping_result(now, ping, effects) ||
+        rejoin_.on_ping_result(now, ping, effects.wire) || !ping.answered) {
+        return;
+    }
+    const auto is_sought = [&] {
+        const Search::Targets absent = absent_hosts(now);
+        return std::any_of(absent.begin(), absent.end(),
+                           [&](const auto& each) { return each.name == ping.name; });
+    };
+    if (cluster_.ping_acked(ping.name) || is_sought())
+        swim_.reconnect(now, ping.name, ping.peer, /*join=*/false, effects.wire);
+}
+
+void JoinCoordinator::on_member_event(TimePoint now, const MemberEvent& event) {
+    using Kind = MemberEvent::Kind;
+    if (event.name == config_.swim.name)
+        return;
+    if (event.kind == Kind::Reap && forgotten_.erase(event.name) == 0)
+        guard_.note_reaped(event.name, event.endpoint);
+    else if (event.kind == Kind::Leave || event.kind == Kind::Failed)
+        joins_.on_member_gone(now, event.endpoint);
 }
 
 }  // namespace muster

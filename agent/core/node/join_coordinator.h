@@ -3,6 +3,7 @@
 //
 //     Joins         joins of the configured seeds, or of addresses that a client specified
 //     Rejoin        finding the members of the previous run after a restart
+//     Search        pinging the hosts that belong to the cluster and are absent
 //     JoinGuard     the rules that keep two clusters apart
 //     NodeRename    the leave of the previous name after a rename
 //
@@ -12,6 +13,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <span>
 #include <vector>
 
@@ -22,6 +24,7 @@
 #include "agent/core/node/node.h"
 #include "agent/core/node/node_rename.h"
 #include "agent/core/node/rejoin.h"
+#include "agent/core/node/search.h"
 #include "agent/core/node/snapshot.h"
 #include "agent/core/node/snapshot_tracker.h"
 #include "swim/base/random.h"
@@ -33,7 +36,7 @@ namespace muster {
 class JoinCoordinator {
 public:
     JoinCoordinator(const NodeConfig& config, swim::Swim& swim, cluster::Cluster& cluster,
-                    SnapshotTracker& snapshot_tracker);
+                    SnapshotTracker& snapshot_tracker, const Features& features, Random& random);
 
     // `is_invited` is true if the node belongs to a cluster that it knows nothing of yet.
     void start(TimePoint now, bool is_invited);
@@ -44,12 +47,11 @@ public:
 
     // Starts to announce that the name saved in `snapshot` has left.
     void retire_previous_name(TimePoint now, const Snapshot& snapshot, swim::Output& wire);
-    // Starts to look, in random order, for the `members` that were present when the previous run
-    // ended. `had_peers` is true if that run knew any other member.
-    void rejoin(TimePoint now, const std::vector<cluster::SavedMember>& members, bool had_peers,
-                Random& random, swim::Output& wire);
-    // Replaces rejoin() after a graceful leave. Keeps `members` for the snapshot only.
-    void skip_rejoin(std::vector<cluster::SavedMember> members, Effects& effects);
+    // Restores the snapshot's members, and starts to look for those that were present. After a
+    // graceful leave it may instead keep them aside (see left_behind()).
+    void restore(TimePoint now, const Snapshot& snapshot, Effects& effects);
+    // See Search::hurry().
+    void hurry_search(TimePoint now) { search_.hurry(now); }
 
     // ---- joins ----
 
@@ -63,7 +65,8 @@ public:
 
     // These return false unless the stream is a check of a seed, or a request that is refused.
     bool receive_stream(TimePoint now, swim::StreamId id, const Endpoint& from,
-                        const swim::StreamMessage& message, Effects& effects);
+                        const swim::StreamMessage& message, cluster::Output& cluster_out,
+                        Effects& effects);
     bool stream_failed(TimePoint now, swim::StreamId id, const std::string& error,
                        Effects& effects);
     // Merges the user states that push/pulls have received into the cluster layer.
@@ -72,9 +75,7 @@ public:
     void on_push_pull_result(TimePoint now, const swim::PushPullResult& result,
                              cluster::Output& cluster_out, Effects& effects);
     void on_ping_result(TimePoint now, const swim::PingResult& ping, Effects& effects);
-    void on_member_left(TimePoint now, const Endpoint& endpoint) {
-        joins_.on_member_left(now, endpoint);
-    }
+    void on_member_event(TimePoint now, const MemberEvent& event);
     // Broadcasts the leave of the previous name if it is due.
     void maybe_announce_rename(TimePoint now, cluster::Output& cluster_out, swim::Output& wire) {
         rename_.maybe_announce_leave(now, cluster_out, wire);
@@ -99,12 +100,14 @@ public:
     bool has_reached_all_seeds() const { return has_waited_ && joins_.has_reached_all_seeds(); }
     // Returns true if this run did not look for its saved members because of a graceful leave.
     bool rejoin_skipped() const { return rejoin_skipped_; }
-    // Returns the members of the cluster that a previous run left. They stay in the snapshot, and
+    // Returns the members of the cluster that a previous run left. They are not sought, and
     // the leave stays in force across restarts, until this node meets another member.
     const std::vector<cluster::SavedMember>& left_behind() const { return left_behind_; }
     const std::vector<RequestDone::Failure>& unreachable_seeds() const {
         return joins_.unreachable_seeds();
     }
+    // Returns true while a member is being reaped because this node has moved away from it.
+    bool is_of_former_cluster(const Bytes& name) const { return forgotten_.contains(name); }
     bool has_seeds() const { return has_seeds_; }
     const std::vector<Endpoint>& seeds() const { return joins_.seeds(); }
     const JoinGuard& guard() const { return guard_; }
@@ -119,18 +122,29 @@ private:
         bool unresolved = false;
     };
 
+    void rejoin(TimePoint now, const std::vector<cluster::SavedMember>& members,
+                swim::Output& wire);
+    void end_leave(TimePoint now, const RemoteMembers& peers, cluster::Output& cluster_out);
+    void check_seed(TimePoint now, swim::StreamId id, const RemoteMembers& members,
+                    Effects& effects);
+    Search::Targets absent_hosts(TimePoint now) const;
     void join_waiting_seeds(TimePoint now, Effects& effects);
 
+    const NodeConfig& config_;
     const bool has_seeds_;
     swim::Swim& swim_;
     cluster::Cluster& cluster_;
     SnapshotTracker& snapshot_tracker_;
+    const Features& features_;
+    Random& random_;
     JoinGuard guard_;
     std::optional<RefusedJoin> last_refusal_;
     Joins joins_;
     Rejoin rejoin_;
+    Search search_;
     NodeRename rename_;
     std::vector<cluster::SavedMember> left_behind_;
+    std::set<Bytes> forgotten_;  // former members that must not stay known when they are reaped
     // After a restart the seeds wait briefly for the rejoin, which usually makes them unnecessary.
     // Otherwise every restart in the cluster would load the same few hosts.
     std::optional<Seeds> waiting_seeds_;

@@ -1,24 +1,22 @@
-// JoinGuard keeps automatic joins from merging two clusters (docs/addresses.md, "Joins that the
-// agent declines"). It has three rules:
+// JoinGuard keeps automatic joins from merging two clusters that have no credentials
+// (docs/addresses.md, "Who joins whom"). A peer with this cluster's key or label is never declined.
 //
-// 1. After a leave, the node looks for its former members only if it has kept one of its seeds.
-// 2. A seed may bring in unknown members only the first time that it is reached, so that groups
-//    which start in isolation can merge. Later, or after all seeds were replaced, the node first
-//    reads the seed's members. It joins only if it knows one of them, or if the seed is alone.
-// 3. A node whose seeds lead elsewhere refuses the push/pull of a cluster that remembers it. It
-// then
-//    ignores that cluster's probes, because its acks would keep it alive there.
+// 1. A node declines a seed if both have other live members, and it has never known any of the
+//    seed's. A seed that it has never reached is trusted, so that groups which start apart merge,
+//    unless it has replaced all earlier seeds.
+// 2. A node that has joined through its seeds refuses strangers that take it for their member: it
+//    has moved. It also ignores their probes, because its acks would keep it alive there.
 //
 // Pure.
 #pragma once
 
-#include <optional>
 #include <span>
 #include <string>
 #include <vector>
 
 #include "agent/core/cluster/cluster.h"
-#include "swim/wire/message.h"
+#include "agent/core/node/node.h"
+#include "agent/core/node/remote_members.h"
 
 namespace muster {
 
@@ -27,29 +25,32 @@ inline constexpr char another_cluster_text[] = "belongs to another cluster";
 
 class JoinGuard {
 public:
-    // `sources` are the seeds as they are configured. `saved` is empty or a result of save().
-    JoinGuard(const Bytes& self, const cluster::Cluster& cluster, std::vector<Bytes> sources,
-              BytesView saved);
+    JoinGuard(const NodeConfig& config, const cluster::Cluster& cluster);
 
-    // Returns true if none of the previous run's seeds is still configured.
+    // Returns true if the seeds have been replaced, and none of the new ones has been reached yet.
     bool has_new_seeds() const { return has_new_seeds_; }
-    // Records that the node has left its cluster and does not look for it, because of new seeds.
-    void note_move() { has_moved_ = true; }
+    bool has_reached(const Endpoint& seed) const;
     // Records that a member of this cluster is at the seed's address. Returns true if save()
     // changes.
     bool note_reached(const Endpoint& seed);
+    // Records a member that the cluster layer no longer lists, so that it stays known.
+    void note_reaped(BytesView name, const Endpoint& address);
+    // Records that the node has joined a cluster that did not know it.
+    void note_move() { reaped_.clear(); }
 
     // Returns true if the seed's members must be read before it is joined.
     bool must_check(const Endpoint& seed) const;
-    // Returns an error if a seed with these members must not be joined.
-    Result<void> check_seed(const swim::PushPullMessage& members) const;
-    // Returns an error if an incoming push/pull must not be merged.
-    Result<void> check_request(const swim::PushPullMessage& request,
-                               std::span<const Endpoint> seeds) const;
+    enum class Verdict : std::uint8_t {
+        Join,
+        Reconnect,  // only the seed knows whether it has moved, and it refuses a reconnect if so
+        Decline,
+    };
+    Verdict check_seed(const RemoteMembers& members, bool is_alone) const;
+    // Returns false if an incoming push/pull must not be merged.
+    bool admits(TimePoint now, const swim::PushPullMessage& request,
+                std::span<const Endpoint> seeds);
 
-    // Records that a request has been refused.
-    void note_refused(TimePoint now, const swim::PushPullMessage& request);
-    // These return true for a member of that request that has not since become a member here.
+    // These return true for a member of a refused request that has not since become a member here.
     bool is_former_member(TimePoint now, const Endpoint& address) const;
     bool is_former_member(TimePoint now, BytesView name) const;
 
@@ -57,19 +58,18 @@ public:
 
 private:
     bool knows(BytesView name) const;
-    bool is_same_member(const swim::NodeState& node) const;
+    bool has_known(BytesView name, const Endpoint& address) const;
+    bool has_member_at(const Endpoint& address) const;
 
-    const Bytes& self_;
+    const NodeConfig& config_;
     const cluster::Cluster& cluster_;
-    const std::vector<Bytes> sources_;
     // The old seeds stay on record until a new one is reached, so that a restart changes nothing.
     std::vector<Bytes> old_sources_;
-    std::vector<Endpoint> reached_;  // oldest first
+    std::vector<Bytes> reached_;  // the addresses of seeds, oldest first
+    std::vector<Bytes> reaped_;   // "NAME ADDRESS", oldest first
     std::vector<std::pair<Bytes, Endpoint>> former_members_;
     TimePoint former_until_ = TimePoint::min();
     bool has_new_seeds_ = false;
-    bool has_moved_ = false;
-    bool has_reached_seed_ = false;  // in this run
 };
 
 }  // namespace muster

@@ -16,10 +16,14 @@ constexpr Duration join_batch_interval = std::chrono::milliseconds(100);
 // No batch is added beyond this many streams in all joins, because each needs a descriptor.
 constexpr std::size_t max_join_streams = 256;
 
-bool is_alive(const swim::Swim& swim, const Endpoint& address) {
+const swim::Member* member_at(const swim::Swim& swim, const Endpoint& address) {
     const swim::Member* member = swim.table().find_by_address(address, swim.self().name);
-    return member != nullptr && member->state == swim::State::Alive &&
-           member->endpoint.plain() == address.plain();
+    return member != nullptr && member->endpoint.plain() == address.plain() ? member : nullptr;
+}
+
+bool is_alive(const swim::Swim& swim, const Endpoint& address) {
+    const swim::Member* member = member_at(swim, address);
+    return member != nullptr && member->state == swim::State::Alive;
 }
 
 }  // namespace
@@ -27,6 +31,11 @@ bool is_alive(const swim::Swim& swim, const Endpoint& address) {
 void Joins::start(TimePoint now, Options options, std::span<const Endpoint> peers,
                   Effects& effects) {
     Join join;
+    if (options.is_search) {
+        join.searched = peers.front().plain();
+        if (!searched_.insert(join.searched).second)
+            return;
+    }
     join.options = options;
     join.announce = options.request.has_value() || !has_joined_;
     join.done.request = options.request.value_or(0);
@@ -41,7 +50,7 @@ void Joins::start(TimePoint now, Options options, std::span<const Endpoint> peer
         if (peer.plain() != self && !is_in(peer, known))
             join.waiting.push_back(peer);
     }
-    if (!options.request) {
+    if (!options.request && !options.is_search) {
         seeds_.clear();
         for (const Endpoint& seed : join.waiting) {
             seeds_.push_back(seed.plain());
@@ -49,8 +58,11 @@ void Joins::start(TimePoint now, Options options, std::span<const Endpoint> peer
                 note_reached(seed);
         }
     }
-    if (!options.request && has_joined_)
-        std::erase_if(join.waiting, [&](const Endpoint& seed) { return is_alive(swim_, seed); });
+    if (!options.request && has_joined_) {
+        std::erase_if(join.waiting, [&](const Endpoint& seed) {
+            return is_alive(swim_, seed) || aliases_.contains(seed.plain());
+        });
+    }
     join.next_batch = now + join_batch_interval;
     advance(now, running_.emplace(++last_key_, std::move(join)).first, join_batch_size, effects);
 }
@@ -87,7 +99,17 @@ bool Joins::has_reached_all_seeds() const {
            std::all_of(unreachable_seeds_.begin(), unreachable_seeds_.end(), is_member);
 }
 
-void Joins::on_member_left(TimePoint now, const Endpoint& endpoint) {
+bool Joins::is_absent(const Endpoint& seed) const {
+    const swim::Member* member = member_at(swim_, seed);
+    const auto is_declined = [&](const RequestDone::Failure& each) {
+        return each.peer.plain() == seed && each.error.find(another_cluster_text) != Bytes::npos;
+    };
+    return (member == nullptr || member->is_gone()) && !aliases_.contains(seed) &&
+           std::none_of(unreachable_seeds_.begin(), unreachable_seeds_.end(), is_declined);
+}
+
+void Joins::on_member_gone(TimePoint now, const Endpoint& endpoint) {
+    aliases_.clear();
     if (is_in(endpoint.plain(), seeds_))
         cluster_.seeds_tried(now, /*any_unreachable=*/true);
 }
@@ -126,6 +148,10 @@ bool Joins::on_push_pull_result(TimePoint now, const swim::PushPullResult& resul
     --join.in_flight;
     if (result.error.empty() && is_in(result.peer.plain(), seeds_))
         note_reached(result.peer);
+    if (result.error.empty() && !join.options.request && swim_.table().live() > 1 &&
+        member_at(swim_, result.peer) == nullptr) {
+        aliases_.insert(result.peer.plain());
+    }
     if (!result.error.empty()) {
         join.done.failures.push_back({result.peer, result.error});
     } else if (join.done.succeeded++ == 0) {
@@ -148,16 +174,18 @@ swim::StreamId Joins::open_check(TimePoint now, const Endpoint& seed, Effects& e
 }
 
 void Joins::on_check_result(TimePoint now, swim::StreamId id,
-                            const Result<const swim::PushPullMessage*>& members, Effects& effects) {
+                            const Result<JoinGuard::Verdict>& verdict, Effects& effects) {
     const Endpoint seed = checks_.extract(id).mapped();
     const auto position = running_.find(streams_.extract(id).mapped());
-    const Result<void> allowed = members ? guard_.check_seed(**members) : members.error();
-    if (allowed) {
-        streams_.emplace(swim_.push_pull(now, seed, /*join=*/true, effects.wire), position->first);
+    if (verdict) {
+        const bool is_join = *verdict == JoinGuard::Verdict::Join;
+        if (is_join)  // a former cluster that connects meanwhile must already be refused
+            note_reached(seed);
+        streams_.emplace(swim_.push_pull(now, seed, is_join, effects.wire), position->first);
         return;
     }
     --position->second.in_flight;
-    position->second.done.failures.push_back({seed, allowed.error().text});
+    position->second.done.failures.push_back({seed, verdict.error().text});
     advance(now, position, join_batch_size, effects);
 }
 
@@ -173,6 +201,14 @@ void Joins::finish(TimePoint now, Join join, Effects& effects) {
         if (join.done.error.empty() && join.done.succeeded == 0 && !join.done.failures.empty())
             join.done.error = "no member was reached";
         effects.done.push_back(std::move(join.done));
+        return;
+    }
+    if (join.options.is_search) {
+        searched_.erase(join.searched);
+        std::erase_if(unreachable_seeds_,
+                      [&](const auto& each) { return each.peer.plain() == join.searched; });
+        unreachable_seeds_.insert(unreachable_seeds_.end(), join.done.failures.begin(),
+                                  join.done.failures.end());
         return;
     }
     const auto level = join.done.succeeded > 0 ? Notice::Level::Info : Notice::Level::Warning;

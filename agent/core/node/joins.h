@@ -10,6 +10,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 
 #include "agent/core/cluster/cluster.h"
@@ -33,6 +34,7 @@ public:
         // wants them, because it has missed them.
         bool replay = false;
         bool unresolved = false;  // some seed did not resolve
+        bool is_search = false;   // one seed has answered a ping, and the others are not tried
     };
     // Starts a join. Skips this node's own address and duplicates. Once the node has joined, it
     // also skips the seeds that are live members.
@@ -52,16 +54,19 @@ public:
     }
     // Returns true if every seed has answered the last attempt, or has become a member since.
     bool has_reached_all_seeds() const;
-    // Reports that a member has left `endpoint`. If that is a seed's address, the seeds are retried
-    // until it responds. The next agent there may have only itself as a seed, and then cannot find
-    // the cluster.
-    void on_member_left(TimePoint now, const Endpoint& endpoint);
+    // Reports that a member has failed or left. If it was at a seed's address, the seeds are looked
+    // up soon. The next agent there may have only itself as a seed, and then cannot find the
+    // cluster.
+    void on_member_gone(TimePoint now, const Endpoint& endpoint);
+    // Returns true if a join of this seed might find members that are not live here.
+    bool is_absent(const Endpoint& seed) const;
     // Handles the result of a push/pull. Returns false if it does not belong to a join.
     bool on_push_pull_result(TimePoint now, const swim::PushPullResult& result,
                              cluster::Output& cluster_out, Effects& effects);
-    // Handles the outcome of reading a seed's members (see JoinGuard). REQUIRES: is_checking(id)
+    // Joins a seed whose members have been read (see JoinGuard), unless that has ended in an error.
+    // REQUIRES: is_checking(id)
     void on_check_result(TimePoint now, swim::StreamId id,
-                         const Result<const swim::PushPullMessage*>& members, Effects& effects);
+                         const Result<JoinGuard::Verdict>& verdict, Effects& effects);
     bool is_checking(swim::StreamId id) const { return checks_.contains(id); }
     // Returns the addresses of the seeds, other than this node's, as of the last attempt.
     const std::vector<Endpoint>& seeds() const { return seeds_; }
@@ -74,6 +79,7 @@ private:
         std::size_t in_flight = 0;
         TimePoint next_batch;
         RequestDone done;
+        Endpoint searched;  // only with Options::is_search
     };
     using Running = std::map<std::uint64_t, Join>;
 
@@ -97,6 +103,9 @@ private:
     bool has_ended_ = false;
     bool has_unresolved_seed_ = false;
     std::vector<Endpoint> seeds_;
+    // Seeds that lead to a live member which advertises another address, as behind NAT.
+    std::set<Endpoint> aliases_;
+    std::set<Endpoint> searched_;  // the seeds of the running joins with Options::is_search
     std::vector<RequestDone::Failure> unreachable_seeds_;
 };
 

@@ -191,7 +191,7 @@ Node::Impl::Impl(NodeConfig initial)
       election(config.election, config.swim.name, swim, cluster,
                config.election ? random.split() : Random(config.seed)),
       snapshot_tracker(config.saves_snapshots),
-      joins(config, swim, cluster, snapshot_tracker),
+      joins(config, swim, cluster, snapshot_tracker, features, random),
       rings(cluster.members()),
       responder(config.cluster.query_response_size_limit, swim, cluster,
                 Random(config.seed ^ responder_salt)) {}
@@ -246,11 +246,14 @@ void Node::Impl::run_to_quiescence(TimePoint now, Effects& effects) {
             snapshot_tracker.mark_member_dirty(name);
         rings.update_member(now, name, name == config.swim.name && cluster.own_hold());
         failure_peak.reset();
-        missing.invalidate();
     }
+    if (!touched.empty())
+        missing.invalidate();
     cluster.set_cut_off(swim::is_cut_off(connectivity()));
     for (const auto& feature : features.all())
         feature->poll(now, touched, effects);
+    if (effects.keys)
+        joins.hurry_search(now);
     rings.tick(now, joins.first_join_done(), joins.has_join_targets(), effects.ring_changes);
     last_input = now;
     swim.set_user_population(cluster.members().table().size());
@@ -458,17 +461,19 @@ void Node::Impl::send_cluster_messages(TimePoint now, swim::Output& wire) {
 
 // Passes the cluster layer's events and queries to the parts of the node that react to them.
 void Node::Impl::observe_events(TimePoint now, Effects& effects) {
-    for (const MemberEvent& event : cluster_out.events)
+    for (const MemberEvent& event : cluster_out.events) {
+        if (joins.is_of_former_cluster(event.name))
+            election.note_removed(event.name);
         election.on_member_event(now, event, effects);
+    }
     for (const cluster::IncomingEvent& event : cluster_out.user_events)
         election.on_user_event(now, event, effects);
     responder.intercept(now, cluster_out.queries);
     for (const MemberEvent& event : cluster_out.events) {
         churn.count(last_input, event);
+        joins.on_member_event(now, event);
         if (event.kind == MemberEvent::Kind::Reap)
             coordinates.forget(event.name);
-        else if (event.kind == MemberEvent::Kind::Leave && event.name != config.swim.name)
-            joins.on_member_left(now, event.endpoint);
         else if (event.kind == MemberEvent::Kind::Join && event.name != config.swim.name)
             metadata.quiet_period().on_peer_joined(now, event);
     }
@@ -509,24 +514,10 @@ void Node::Impl::restore_snapshot(TimePoint now, Effects& effects) {
     if (snapshot.coordinate)
         coordinates.restore(*snapshot.coordinate);
     missing.restore(now, snapshot.failures_settled_before);
-    RestoredMembers restored = restore_members(now, snapshot, config.swim.name, config.cluster);
-    for (const Bytes& name : restored.forgotten)
-        snapshot_tracker.mark_member_dirty(name);
-    const bool has_kept_seeds = config.has_seeds && !joins.guard().has_new_seeds();
-    if (should_rejoin(snapshot, has_kept_seeds, config.cluster.rejoin_after_leave)) {
-        cluster.restore(now, snapshot.clocks, snapshot.events, snapshot.delivered_events,
-                        restored.members,
-                        /*reconnect=*/true);
-        for (const auto& feature : features.all())
-            feature->restore(now, restored.members);
-        if (snapshot.name == config.swim.name && cluster.reconnect_list().size() > 0)
-            address_at_peers = snapshot.advertise;
-        joins.rejoin(now, restored.members, !snapshot.members.empty(), random, effects.wire);
-    } else {
-        cluster.restore(now, snapshot.clocks, snapshot.events, snapshot.delivered_events, {},
-                        /*reconnect=*/false);
-        joins.skip_rejoin(std::move(restored.members), effects);
-    }
+    cluster.restore(snapshot.clocks, snapshot.events, snapshot.delivered_events);
+    joins.restore(now, snapshot, effects);
+    if (snapshot.name == config.swim.name && cluster.reconnect_list().size() > 0)
+        address_at_peers = snapshot.advertise;
 }
 
 SnapshotTracker::Counters Node::Impl::snapshot_counters() const {
@@ -601,7 +592,7 @@ Effects Node::receive_stream(TimePoint now, swim::StreamId id, const Endpoint& f
                              const swim::StreamMessage& message) {
     return impl_->run(now, [&](Effects& effects) {
         if (!impl_->offer(&Feature::receive_stream, now, id, message, effects) &&
-            !impl_->joins.receive_stream(now, id, from, message, effects)) {
+            !impl_->joins.receive_stream(now, id, from, message, impl_->cluster_out, effects)) {
             impl_->swim.receive_stream(now, id, from, message, effects.wire);
         }
     });
@@ -800,6 +791,7 @@ Effects Node::set_advertise(TimePoint now, const Endpoint& advertise) {
         impl_->swim.move(now, advertise, impl_->cluster.reconnect_list().size() > 0, effects.wire);
         // Failed members may only have been unreachable from the old address.
         impl_->cluster.expedite_reconnects(now);
+        impl_->joins.hurry_search(now);
         impl_->snapshot_tracker.mark_self_dirty();
     });
 }

@@ -61,6 +61,7 @@ struct NodeConfig : FeatureConfig {
     std::optional<election::Setup> election;  // nullopt turns the election off
     bool has_seeds = false;           // the owner has seeds to resolve for Effects::resolve_seeds
     std::vector<Bytes> seed_sources;  // the seeds as configured, to notice when they are replaced
+    bool has_credentials = false;     // only peers with this node's key or label can talk to it
     std::uint64_t seed = 1;           // for the node's RNG
 };
 

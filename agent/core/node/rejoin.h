@@ -32,6 +32,7 @@ public:
 
     // Returns true once a push/pull has succeeded.
     bool has_succeeded() const { return has_succeeded_; }
+    bool is_running() const { return !waiting_.empty() || !pings_.empty() || !answered_.empty(); }
     // Returns true if start() was given any target.
     bool had_targets() const { return had_targets_; }
 

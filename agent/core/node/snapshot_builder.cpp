@@ -34,7 +34,9 @@ SnapshotDelta build_snapshot(const SnapshotSources& node,
                         {name, endpoint, {}, {}, cluster::Status::Failed, 0, 0, failed});
                 }
             });
-        saved.members.insert(saved.members.end(), node.left_behind.begin(), node.left_behind.end());
+        for (const cluster::SavedMember& member : node.left_behind)
+            if (!table.contains(member.name))
+                saved.members.push_back(member);
         return delta;
     }
     for (const Bytes& name : changed) {

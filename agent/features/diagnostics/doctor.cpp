@@ -85,9 +85,15 @@ void check_seeds(const Facts& facts, Report& out) {
                  "and that both agents have the same keys and label; the join is retried"});
     }
     for (const std::string& seed : facts.declined_seeds) {
-        out.add({prefix + "a seed was not joined, because it is in another cluster", seed,
-                 "remove it from `join` on every host; to move this host there, run muster leave "
-                 "and start it again; to merge the two clusters, run muster join ADDRESS"});
+        const bool has_refused = seed.find("remote error") != std::string::npos;
+        out.add(
+            {prefix + "a seed was not joined, because it is in another cluster", seed,
+             std::string(
+                 "remove it from `join` and restart this agent; to move this host there, "
+                 "stop the agent, empty its data directory and start it with only that seed; to "
+                 "merge the two clusters, run muster join ") +
+                 (has_refused ? "on that host, with this host's address"
+                              : "here, with that address")});
     }
     if (!facts.refused_cluster.empty()) {
         out.add({"this host's former cluster is trying to reconnect",

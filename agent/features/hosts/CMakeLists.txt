@@ -2,8 +2,10 @@
 add_library(muster_hosts STATIC
     box.cpp
     current_list.cpp
+    delayed_joins.cpp
     host_list.cpp
     identity.cpp
+    last_addresses.cpp
     messages.cpp
     reports.cpp
     request_queue.cpp)

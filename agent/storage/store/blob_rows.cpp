@@ -24,6 +24,7 @@ constexpr BlobTable blob_tables[] = {
     {"service_roster", "roster", &Snapshot::roster},
     {"inherited_data", "keys", &Snapshot::inherited_data},
     {"seeds", "seeds", &Snapshot::seeds},
+    {"host_addresses", "addresses", &Snapshot::host_addresses},
     {"awaited_settings", "state", &Snapshot::awaited_settings},
 };
 constexpr char find_blob_table[] = "SELECT 1 FROM sqlite_schema WHERE name = '{0}'";

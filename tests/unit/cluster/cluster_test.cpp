@@ -376,7 +376,7 @@ TEST_CASE("Cluster: a leave intent stops reconnects to a failed member") {
 
 // ---- seeds ----
 
-TEST_CASE("Cluster: resolves seeds at startup, while alone and while a member is missing") {
+TEST_CASE("Cluster: resolves seeds at startup, and sooner while a member is missing") {
     Agent agent({}, /*has_seeds=*/true);
     Output started;
     Cluster fresh(Config{}, "self", /*has_seeds=*/true, Random(1));
@@ -387,14 +387,16 @@ TEST_CASE("Cluster: resolves seeds at startup, while alone and while a member is
     CHECK(agent.out.resolve_seeds);
     agent.see(Kind::Join, "n");
     agent.cluster.joined(agent.now, /*announce=*/true, agent.out);
-    agent.pass(1h);
+    agent.pass(20s);
     CHECK_FALSE(agent.out.resolve_seeds);
     agent.see(Kind::Leave, "n");
     agent.pass(10s);
     CHECK(agent.out.resolve_seeds);
     agent.see(Kind::Join, "n");
-    agent.pass(1h);
+    agent.pass(20s);
     CHECK_FALSE(agent.out.resolve_seeds);
+    agent.pass(1min);
+    CHECK(agent.out.resolve_seeds);
 }
 
 TEST_CASE("Cluster: does not resolve seeds if none are configured") {

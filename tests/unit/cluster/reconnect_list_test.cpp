@@ -34,7 +34,7 @@ struct ReconnectFixture {
 
 }  // namespace
 
-TEST_CASE("ReconnectList: backs off, but retries at least hourly") {
+TEST_CASE("ReconnectList: retries often for ten minutes, and then at least hourly") {
     ReconnectFixture fixture;
     fixture.list.set_alive_count(at(0s), 30);
     fixture.list.add(at(0s), "n", endpoint(9));
@@ -44,8 +44,7 @@ TEST_CASE("ReconnectList: backs off, but retries at least hourly") {
     CHECK(tries.size() < 200);
     TimePoint before = at(0s);
     for (std::size_t i = 0; i < tries.size(); ++i) {
-        const Duration interval =
-            std::min<Duration>(60s * (std::int64_t{1} << std::min<std::size_t>(i, 20)), 1h);
+        const Duration interval = before < at(10min) ? 1min : 60min;
         INFO("attempt " << i);
         CHECK(tries[i] - before <= interval);
         before = tries[i];

@@ -58,20 +58,20 @@ TEST_CASE("SeedSchedule: an agent that has lost a large cluster backs off at onc
     }
 }
 
-TEST_CASE("SeedSchedule: missing members trigger lookups only after the first join") {
+TEST_CASE("SeedSchedule: missing members bring a lookup forward only after the first join") {
     SeedSchedule seeds = started(at(0s));
     REQUIRE(seeds.tick(at(0s)));
     seeds.set_counts(at(1s), /*alive=*/2, /*missing=*/0);
-    CHECK(seeds.next_deadline() == never);
+    CHECK(seeds.next_deadline() > at(15s));
     seeds.set_counts(at(2s), /*alive=*/2, /*missing=*/3);
-    CHECK(seeds.next_deadline() == never);
+    CHECK(seeds.next_deadline() > at(15s));
     seeds.joined(at(3s));
     CHECK(seeds.next_deadline() < at(8s));
     seeds.set_counts(at(4s), /*alive=*/5, /*missing=*/0);
-    CHECK(seeds.next_deadline() == never);
+    CHECK(seeds.next_deadline() > at(15s));
     // All peers left gracefully, so none is missing.
     seeds.set_counts(at(5s), /*alive=*/1, /*missing=*/0);
-    CHECK(seeds.next_deadline() == never);
+    CHECK(seeds.next_deadline() > at(15s));
 }
 
 TEST_CASE("SeedSchedule: retries an unreachable seed even if no member is missing") {
@@ -85,7 +85,7 @@ TEST_CASE("SeedSchedule: retries an unreachable seed even if no member is missin
     seeds.tried(at(1h), /*any_unreachable=*/true);
     CHECK(seeds.next_deadline() > at(1h) + 30s);  // the backoff is not reset
     seeds.tried(at(1h), /*any_unreachable=*/false);
-    CHECK(seeds.next_deadline() == never);
+    CHECK(lookups(seeds, at(1h), 1h).size() >= 39);  // the seeds may change
 }
 
 TEST_CASE("SeedSchedule: one failure in a large cluster causes no thundering herd") {

@@ -218,6 +218,11 @@ void Members::restore(const SavedMember& saved) {
     ++index_;
 }
 
+void Members::forget_restored(BytesView name, Events& events) {
+    if (const auto position = locate(name); position != table_.end() && position->second.restored)
+        erase(position, events);
+}
+
 // ---- time ----
 
 void Members::prune(TimePoint now, Events& events) {

@@ -59,20 +59,18 @@ void ReconnectList::evict(Entries::iterator position) {
     drop(position);
 }
 
-bool ReconnectList::is_eager(const Entry& entry) const {
-    return (alive_ <= max_eager_members || is_cut_off_) &&
-           entry.last - entry.failed < eager_retry_period;
+Duration ReconnectList::interval(const Entry& entry) const {
+    if (entry.last - entry.failed >= eager_retry_period)
+        return config_.retry_max;
+    return retry_interval({.first = config_.retry_first, .max = config_.retry_max}, /*tries=*/0,
+                          alive_ <= max_eager_members || is_cut_off_ ? 1 : alive_);
 }
 
 void ReconnectList::schedule(Entries::value_type& item) {
     auto& [name, entry] = item;
-    const Duration interval =
-        is_eager(entry) ? config_.retry_first
-                        : retry_interval({.first = config_.retry_first, .max = config_.retry_max},
-                                         entry.tries, alive_);
     queue_.erase({entry.due, name});
-    entry.due = std::min({entry.last + apply_jitter(interval, entry.jitter), entry.expedited_due,
-                          entry.failed + config_.forget_after});
+    entry.due = std::min({entry.last + apply_jitter(interval(entry), entry.jitter),
+                          entry.expedited_due, entry.failed + config_.forget_after});
     queue_.emplace(entry.due, name);
 }
 
@@ -119,7 +117,6 @@ std::optional<ReconnectAttempt> ReconnectList::next(TimePoint now) {
         }
         entry.last = now;
         entry.expedited_due = never;
-        entry.tries += is_eager(entry) ? 0U : 1U;
         entry.jitter = draw_full_jitter(random_);
         schedule(*position);
         not_before_ = now + reconnect_spacing;

@@ -1,7 +1,6 @@
-// ReconnectList schedules reconnect attempts to members that failed without leaving. A small
-// cluster, or a node that is cut off, tries every retry_first for ten minutes. Otherwise attempts
-// back off, but they continue until forget_after, so that even a long partition heals by itself
-// (docs/internals/detection.md, "Reconnecting").
+// ReconnectList schedules reconnect attempts to members that failed without leaving. It tries
+// each often for ten minutes, and then every retry_max until forget_after. By then the node's
+// Search looks for it too (docs/internals/detection.md, "Reconnecting").
 //
 // The list is separate from the wire table, which forgets a dead member within seconds. A dead
 // entry kept there would make peers suspect the member after it restarts. An attempt is a ping that
@@ -28,7 +27,8 @@
 
 namespace muster::cluster {
 
-// Up to this many live members, a failed member is retried without backoff for eager_retry_period.
+// Up to this many live members, a failed member is retried every retry_first for
+// eager_retry_period.
 inline constexpr std::size_t max_eager_members = 16;
 inline constexpr Duration eager_retry_period = std::chrono::minutes(10);
 // The shortest time between two attempts.
@@ -46,7 +46,7 @@ public:
     ReconnectList(ReconnectList&&) = default;
     ReconnectList& operator=(ReconnectList&&) = default;
 
-    // Adds a member that has just failed. If it is already listed, resets its address and backoff.
+    // Adds a member that has just failed. If it is already listed, resets its address and schedule.
     void add(TimePoint now, BytesView name, const Endpoint& endpoint);
     // Adds a member from the snapshot that failed, or was last seen, at time `failed`.
     void restore(TimePoint now, BytesView name, const Endpoint& endpoint, TimePoint failed);
@@ -86,14 +86,13 @@ private:
         Endpoint endpoint;
         TimePoint failed;                 // the entry is evicted forget_after later
         TimePoint last;                   // when it was added or last tried
-        unsigned tries = 0;               // attempts with backoff so far
         std::uint16_t jitter = 0;         // see apply_jitter()
         TimePoint expedited_due = never;  // upper bound for `due`, set by expedite()
         TimePoint due;
     };
     using Entries = std::map<Bytes, Entry, std::less<>>;
 
-    bool is_eager(const Entry& entry) const;
+    Duration interval(const Entry& entry) const;
     Entries::iterator choose(TimePoint now);
     void schedule(Entries::value_type& item);
     void drop(Entries::iterator position);

@@ -46,8 +46,12 @@ void SeedSchedule::set_counts(TimePoint now, std::size_t alive, std::size_t miss
 }
 
 TimePoint SeedSchedule::next_deadline() const {
-    if (!started_ || !needs_lookup())
+    if (!started_)
         return never;
+    if (!needs_lookup()) {
+        const RetryRange longest{.first = config_.seed_retry_max, .max = config_.retry_max};
+        return last_ + apply_jitter(retry_interval(longest, /*tries=*/0, alive_), jitter_);
+    }
     if (!joined_ && tries_ == 0)
         return last_;
     // A lone agent that has not begun to back off uses the shortest interval.

@@ -1,5 +1,6 @@
-// SeedSchedule decides when to resolve and join the configured seeds. It retries with backoff while
-// any of these conditions holds:
+// SeedSchedule decides when to resolve and join the configured seeds. It never stops, because
+// a name or a command may list other hosts later. It starts again from its shortest interval when
+// one of these conditions arises:
 // - No join has succeeded yet, and fewer than two members are alive.
 // - A join has succeeded, and some members have failed without leaving.
 // - A seed was unreachable at the last attempt or has left since. It may lead to a separate

@@ -40,7 +40,16 @@ HostDriver::HostDriver(const Core& core, const NodeConfig& config, Random random
       run_id_(std::to_string(config.seed) + " "),
       random_(random),
       current_(identity_ ? hosts::open_list(config.host_list, identity_->host_key) : std::nullopt),
-      has_foreign_list_(!config.host_list.empty() && !current_.list()) {}
+      has_foreign_list_(!config.host_list.empty() && !current_.list()) {
+    if (!list())
+        return;
+    addresses_ = hosts::decode_addresses(config.snapshot.host_addresses);
+    for (const cluster::SavedMember& member : config.snapshot.members)
+        addresses_[member.name] = member.endpoint.plain();
+    std::erase_if(addresses_, [this](const auto& each) {
+        return each.first == core_.name || !list()->contents.is_listed(each.first);
+    });
+}
 
 // ---- inputs ----
 
@@ -86,11 +95,70 @@ hosts::HostState HostDriver::state(TimePoint now, BytesView name) const {
 
 bool HostDriver::knows_all_hosts() const {
     const auto is_known_or_evicted = [this](const auto& host) {
-        return !list()->contents.is_listed(host.first) ||
-               core_.cluster.members().find(host.first) != nullptr;
+        return !list()->contents.is_listed(host.first) || host.first == core_.name ||
+               addresses_.contains(host.first);
     };
     return list() && std::all_of(list()->contents.counters.begin(), list()->contents.counters.end(),
                                  is_known_or_evicted);
+}
+
+// ---- absent hosts ----
+
+bool HostDriver::is_live(BytesView name) const {
+    const cluster::Member* member = core_.cluster.members().find(name);
+    return member != nullptr && is_present(member->status);
+}
+
+bool HostDriver::misses_host() const {
+    const auto is_absent = [this](const auto& host) {
+        return list()->contents.is_listed(host.first) && !is_live(host.first);
+    };
+    return !list() || std::any_of(list()->contents.counters.begin(),
+                                  list()->contents.counters.end(), is_absent);
+}
+
+// A member's invitation may arrive after the member. A prune says that the host is gone for good.
+void HostDriver::note_address(const Bytes& name) {
+    if (name == core_.name)
+        return;
+    if (const cluster::Member* member = core_.cluster.members().find(name))
+        addresses_[name] = member->endpoint.plain();
+    else if (!list() || !list()->contents.is_listed(name) || core_.cluster.has_prune(name))
+        addresses_.erase(name);
+}
+
+// Returns the listed hosts that members() lacks, because they have left or were forgotten.
+std::vector<HostDriver::Peer> HostDriver::departed() const {
+    std::vector<Peer> peers;
+    for (const auto& [name, address] : addresses_) {
+        if (is_listed({name, address}) && !is_live(name) &&
+            !core_.cluster.reconnect_list().contains(name)) {
+            peers.push_back({name, address});
+        }
+    }
+    return peers;
+}
+
+// A host that has missed a key change cannot decrypt the ping, and so asks for the list.
+void HostDriver::add_absent_hosts(Search::Targets& targets) const {
+    if (!list() || !misses_host())
+        return;
+    for (const std::vector<Peer>& peers : {departed(), seeds()})
+        for (const Peer& peer : peers)
+            targets.push_back({peer.name, peer.address.plain()});
+}
+
+void HostDriver::on_join_requested(TimePoint now, std::span<const Endpoint> peers) {
+    if (!identity_ || !misses_host())
+        return;
+    for (const Endpoint& peer : peers) {
+        delayed_joins_.delay(now, peer);
+        queue_.add({peer});
+    }
+}
+
+void HostDriver::save(Snapshot& snapshot) const {
+    snapshot.host_addresses = hosts::encode_addresses(addresses_);
 }
 
 // ---- whom to ask ----
@@ -123,17 +191,20 @@ bool HostDriver::is_listed(const Peer& peer) const {
     return peer.name.empty() || !list() || list()->contents.is_listed(peer.name);
 }
 
-// Anyone can name an address, so an unknown one is asked only by a node that knows no member, such
-// as a rebuilt first host.
-void HostDriver::ask_if_known(TimePoint now, const hosts::RequestQueue::Item& item) {
+bool HostDriver::is_known(const Endpoint& address) const {
     const auto has_address = [&](const std::vector<Peer>& peers) {
         return std::any_of(peers.begin(), peers.end(),
-                           [&](const Peer& peer) { return peer.address == item.to.plain(); });
+                           [&](const Peer& peer) { return peer.address == address.plain(); });
     };
-    const std::vector<Peer> known = members();
-    if (has_address(known) || has_address(seeds())) {
+    return has_address(members()) || has_address(departed()) || has_address(seeds());
+}
+
+// Anyone can name an address, so an unknown one is asked only while a listed host might be there.
+void HostDriver::ask_if_known(TimePoint now, const hosts::RequestQueue::Item& item) {
+    if (is_known(item.to)) {
         queue_.add(item);
-    } else if (known.empty() && item.to.port() != 0 && now >= next_stranger_) {
+    } else if ((misses_host() || members().empty()) && item.to.port() != 0 &&
+               now >= next_stranger_) {
         next_stranger_ = now + list_interval_changing;
         queue_.add(item);
     }
@@ -180,7 +251,7 @@ void HostDriver::send(TimePoint now, const hosts::RequestQueue::Item& item, Effe
     open.bytes = swim::encode_unsealed(
         hosts::encode_request({challenge, list() ? BytesView(list()->digest) : BytesView(),
                                item.is_ask_back ? Endpoint() : core_.swim.local_endpoint()}));
-    streams_.emplace(open.id, Sent{now, item.to.plain(), challenge});
+    streams_.emplace(open.id, Sent{now, item.to.plain(), challenge, item.is_ask_back});
 }
 
 bool HostDriver::receive_stream(TimePoint now, swim::StreamId id,
@@ -192,13 +263,23 @@ bool HostDriver::receive_stream(TimePoint now, swim::StreamId id,
         return true;
     }
     const auto sent = streams_.extract(id);
-    if (sent && unsealed != nullptr)
-        receive_response(now, sent.mapped(), unsealed->payload, effects);
-    return !sent.empty();
+    if (!sent)
+        return false;
+    const Endpoint& peer = sent.mapped().to;
+    const bool has_other_key =
+        unsealed != nullptr && receive_response(now, sent.mapped(), unsealed->payload, effects);
+    if (has_other_key && delayed_joins_.is_delayed(peer))
+        queue_.add({peer});  // the peer is fetching this node's list
+    else
+        delayed_joins_.release(peer);
+    return true;
 }
 
 bool HostDriver::stream_failed(TimePoint /*now*/, swim::StreamId id, const std::string& /*error*/) {
-    return streams_.erase(id) > 0;
+    const auto sent = streams_.extract(id);
+    if (sent)
+        delayed_joins_.release(sent.mapped().to);
+    return !sent.empty();
 }
 
 Bytes HostDriver::serve(TimePoint now, BytesView payload) {
@@ -219,21 +300,25 @@ Bytes HostDriver::serve(TimePoint now, BytesView payload) {
 }
 
 // A list is public, so only its status shows that a listed host has sent it, and has done so now.
-void HostDriver::receive_response(TimePoint now, const Sent& sent, BytesView payload,
+// Returns true if the peer has a list of this cluster with another key.
+bool HostDriver::receive_response(TimePoint now, const Sent& sent, BytesView payload,
                                   Effects& effects) {
     const std::optional<hosts::Response> response = hosts::decode_response(payload);
-    if (!response)
-        return core_.swim.count_rejected(swim::RejectReason::Body);
+    if (!response) {
+        core_.swim.count_rejected(swim::RejectReason::Body);
+        return false;
+    }
     const std::optional<hosts::List> theirs =
         response->list.empty() ? list() : hosts::open_list(response->list, identity_->host_key);
     if (!theirs) {
-        unlisted_at_ = sent.to;
-        return;
+        if (!list() || (!sent.is_ask_back && is_known(sent.to)))
+            unlisted_at_ = sent.to;
+        return false;
     }
     const std::optional<hosts::PeerStatus> status =
         hosts::open_status(response->status, theirs->contents.list_key, sent.challenge);
     if (!status)
-        return;
+        return false;
     unlisted_at_.reset();
     hold_ends_ = held_ ? std::min(hold_ends_, now + start_hold_after_answer) : never;
     if (current_.would_adopt(*theirs))
@@ -246,6 +331,7 @@ void HostDriver::receive_response(TimePoint now, const Sent& sent, BytesView pay
         (member != nullptr && member->endpoint.plain() == sent.to)) {
         reports_.record(now, *status, *theirs, *list());
     }
+    return theirs->contents.key != list()->contents.key;
 }
 
 // ---- keys ----
@@ -355,6 +441,8 @@ void HostDriver::poll(TimePoint now, const std::vector<Bytes>& touched, Effects&
     if (!identity_)
         return;
     last_poll_ = now;
+    for (const Bytes& name : touched)
+        note_address(name);
     if (!std::exchange(has_started_, true)) {
         last_periodic_ = now;
         held_.emplace();
@@ -371,6 +459,7 @@ void HostDriver::poll(TimePoint now, const std::vector<Bytes>& touched, Effects&
         may_list_evicted_ || std::any_of(touched.begin(), touched.end(),
                                          [this](const Bytes& name) { return excludes(name); });
     update_keys(now, effects);
+    delayed_joins_.filter(now, effects.wire.opens);
     if (held_)
         hold_or_release(now, effects.wire);
     while (streams_.size() < max_list_requests) {
@@ -387,6 +476,7 @@ TimePoint HostDriver::next_deadline() const {
     if (may_list_evicted_ || !refused_queries_.empty())
         return last_poll_;
     return std::min({next_periodic(), current_.next_change(last_poll_), hold_ends_,
+                     delayed_joins_.next_deadline(),
                      streams_.size() < max_list_requests ? queue_.next_deadline() : never});
 }
 

@@ -11,6 +11,8 @@
 #include "agent/core/node/feature.h"
 #include "agent/core/node/node.h"
 #include "agent/features/hosts/current_list.h"
+#include "agent/features/hosts/delayed_joins.h"
+#include "agent/features/hosts/last_addresses.h"
 #include "agent/features/hosts/reports.h"
 #include "agent/features/hosts/request_queue.h"
 #include "swim/swim.h"
@@ -49,7 +51,8 @@ public:
     const std::optional<TimePoint>& key_changed_at() const { return key_changed_at_; }
     // Returns the last peer whose list had no envelope for this host, unless a later one had.
     const std::optional<Endpoint>& unlisted_at() const { return unlisted_at_; }
-    // Returns true if every listed host is a known member, so that seeds have nothing to add.
+    // Returns true if every listed host's address is known, so that a start need not wait for the
+    // identity's seeds. The search still tries them while a host is absent.
     bool knows_all_hosts() const;
 
     // ---- Feature ----
@@ -60,6 +63,9 @@ public:
     bool stream_failed(TimePoint now, swim::StreamId id, const std::string& error) override;
     bool excludes(BytesView name) const override { return current_.excludes(last_poll_, name); }
     bool awaits_cluster() const override { return identity_ && !list(); }
+    void add_absent_hosts(Search::Targets& targets) const override;
+    void on_join_requested(TimePoint now, std::span<const Endpoint> peers) override;
+    void save(Snapshot& snapshot) const override;
     void tick(TimePoint now, Effects& effects) override;
     void poll(TimePoint now, const std::vector<Bytes>& touched, Effects& effects) override;
     TimePoint next_deadline() const override;
@@ -70,6 +76,7 @@ private:
         TimePoint at;
         Endpoint to;
         Bytes challenge;
+        bool is_ask_back = false;
     };
     struct Peer {
         Bytes name;  // empty for a seed
@@ -78,7 +85,12 @@ private:
     };
 
     std::vector<Peer> members() const;
+    std::vector<Peer> departed() const;
     std::vector<Peer> seeds() const;
+    bool is_live(BytesView name) const;
+    bool misses_host() const;
+    bool is_known(const Endpoint& address) const;
+    void note_address(const Bytes& name);
     bool is_listed(const Peer& peer) const;
     void ask_if_known(TimePoint now, const hosts::RequestQueue::Item& item);
     void ask_some(std::vector<Peer> peers, std::size_t count);
@@ -86,7 +98,7 @@ private:
     TimePoint next_periodic() const;
     void send(TimePoint now, const hosts::RequestQueue::Item& item, Effects& effects);
     Bytes serve(TimePoint now, BytesView payload);
-    void receive_response(TimePoint now, const Sent& sent, BytesView payload, Effects& effects);
+    bool receive_response(TimePoint now, const Sent& sent, BytesView payload, Effects& effects);
     void adopt(TimePoint now, hosts::List next, Effects& effects);
     void update_keys(TimePoint now, Effects& effects);
     void hold_or_release(TimePoint now, swim::Output& wire);
@@ -100,6 +112,8 @@ private:
     hosts::CurrentList current_;
     hosts::Reports reports_;
     hosts::RequestQueue queue_;
+    hosts::LastAddresses addresses_;
+    hosts::DelayedJoins delayed_joins_;
     std::map<swim::StreamId, Sent> streams_;
     swim::Keyring keys_;             // as last reported in Effects::keys
     bool has_foreign_list_ = false;  // the stored list does not open with this identity
