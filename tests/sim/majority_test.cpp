@@ -39,6 +39,31 @@ TEST_CASE("MissingMembers: workers that are killed one at a time leave a majorit
     CHECK(has_majority(sim, 1));
 }
 
+TEST_CASE(
+    "MissingMembers: hosts that are replaced quickly leave a majority, also after a restart") {
+    Options options = lan();
+    options.disks = true;
+    Sim sim{GENERATE(from_range(seeds(5))), options};
+    const Duration pause = GENERATE(as<Duration>(), 2s, 4s);
+    CAPTURE(pause.count());
+    sim.start(3);
+    sim.run_for(11s);
+    for (HostId old = 1; old <= 6; ++old) {
+        const HostId added = sim.add();
+        sim.set_seeds(added, {0});
+        sim.boot(added);
+        sim.run_for(100ms);
+        sim.kill(old);
+        sim.run_for(pause);
+    }
+    sim.run_for(1min);
+    for (const HostId host : {0U, 7U, 8U})
+        CHECK(has_majority(sim, host));
+    sim.restart(0);
+    sim.run_for(20s);
+    CHECK(has_majority(sim, 0));
+}
+
 TEST_CASE("MissingMembers: the small side of a partition stays a minority, also after a restart") {
     Options options = lan();
     options.disks = true;
@@ -55,6 +80,18 @@ TEST_CASE("MissingMembers: the small side of a partition stays a minority, also 
     for (const HostId host : sides[0])
         CHECK(sim.node(host).stats().absent == 9 - small);
     CHECK(has_majority(sim, 8));
+}
+
+TEST_CASE("MissingMembers: a host that joins the small side later replaces nobody") {
+    Sim sim{GENERATE(from_range(seeds(3)))};
+    sim.start(5);
+    const HostId added = sim.add();
+    sim.partition({0, added}, {1, 2, 3, 4});
+    sim.run_for(1min);
+    sim.set_seeds(added, {0});
+    sim.boot(added);
+    sim.run_for(1min);
+    CHECK(sim.node(0).stats().absent == 4);
 }
 
 TEST_CASE("MissingMembers: after a failure, neither half of the other members has a majority") {

@@ -12,6 +12,43 @@ void MissingMembers::restore(TimePoint now, std::optional<TimePoint> settled_bef
         settled_before_ = std::min(*settled_before, now);
 }
 
+void MissingMembers::observe(TimePoint now, const std::vector<MemberEvent>& events) {
+    using Kind = MemberEvent::Kind;
+    constexpr std::size_t max_arrivals = 64;
+    const auto is_join = [](const MemberEvent& each) { return each.kind == Kind::Join; };
+    // Members that appear together are no new hosts, but a cluster that this node has just found.
+    const bool has_one_join = std::count_if(events.begin(), events.end(), is_join) == 1;
+    for (const MemberEvent& event : events) {
+        if (event.kind == Kind::Suspect) {
+            suspected_at_[event.name] = now;
+        } else if (const auto suspected = suspected_at_.extract(event.name);
+                   suspected && event.kind == Kind::Failed) {
+            match_replacement(event.name, suspected.mapped() - probe_interval_);
+        } else if (is_join(event) && has_one_join && event.from == cluster::Status::None) {
+            arrivals_.emplace_back(now, event.name);
+            if (arrivals_.size() > max_arrivals)
+                arrivals_.pop_front();
+        }
+    }
+}
+
+void MissingMembers::match_replacement(const Bytes& failed, TimePoint silent_since) {
+    const auto arrival = std::find_if(arrivals_.begin(), arrivals_.end(), [&](const auto& each) {
+        return each.first > silent_since && each.second != failed &&
+               each.second != swim_.self().name;
+    });
+    if (arrival != arrivals_.end()) {
+        arrivals_.erase(arrival);
+        replaced_.insert(failed);
+    }
+}
+
+void MissingMembers::invalidate() {
+    settled_.reset();
+    std::erase_if(replaced_,
+                  [this](const Bytes& name) { return !cluster_.reconnect_list().contains(name); });
+}
+
 bool MissingMembers::tick(TimePoint now) {
     if (now < next_check_)
         return false;
@@ -35,8 +72,10 @@ bool MissingMembers::tick(TimePoint now) {
 
 std::size_t MissingMembers::count_failed() const {
     const std::size_t listed = cluster_.reconnect_list().size();
-    if (!settled_)
-        settled_ = settled_before_ ? listed - failures_since(settled_before_) : 0;
+    if (!settled_) {
+        settled_ =
+            settled_before_ || !replaced_.empty() ? listed - failures_since(settled_before_) : 0;
+    }
     const std::size_t settled = std::min(*settled_, listed);
     const cluster::Members& members = cluster_.members();
     // The member table and the reconnect list each keep failed members for a time of their own.
@@ -47,8 +86,8 @@ std::size_t MissingMembers::count_failed() const {
 std::size_t MissingMembers::failures_since(std::optional<TimePoint> time) const {
     std::size_t failures = 0;
     cluster_.reconnect_list().for_each(
-        [&](const Bytes& /*name*/, const Endpoint& /*endpoint*/, TimePoint failed) {
-            failures += !time || failed >= *time ? 1U : 0U;
+        [&](const Bytes& name, const Endpoint& /*endpoint*/, TimePoint failed) {
+            failures += (!time || failed >= *time) && !replaced_.contains(name) ? 1U : 0U;
         });
     return failures;
 }

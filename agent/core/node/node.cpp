@@ -468,6 +468,7 @@ void Node::Impl::observe_events(TimePoint now, Effects& effects) {
     }
     for (const cluster::IncomingEvent& event : cluster_out.user_events)
         election.on_user_event(now, event, effects);
+    missing.observe(now, cluster_out.events);
     responder.intercept(now, cluster_out.queries);
     for (const MemberEvent& event : cluster_out.events) {
         churn.count(last_input, event);
