@@ -55,7 +55,9 @@ muster_test(data_sim_tests member_data_test.cpp LIBS muster_sim_vocabulary)
 # Who belongs: invitations, evictions, and clusters that must stay apart.
 muster_test(hosts_sim_tests host_list_test.cpp hosts_test.cpp remote_calls_test.cpp separation_test.cpp settings_test.cpp
     start_phase_test.cpp LIBS muster_sim_vocabulary)
-foreach(name sim_tests leader_sim_tests data_sim_tests hosts_sim_tests)
+# A cluster's life: months of shutdowns, cuts, rebuilds and edits.
+muster_test(life_sim_tests life/fleet.cpp life/life_storm_test.cpp life/search_test.cpp LIBS muster_sim_vocabulary)
+foreach(name sim_tests leader_sim_tests data_sim_tests hosts_sim_tests life_sim_tests)
     muster_link_first(${name} muster_swim muster_cluster muster_election muster_node muster_sim)
 endforeach()
 

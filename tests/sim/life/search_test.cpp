@@ -1,0 +1,150 @@
+// How fast absent hosts are found, and what the search costs (agent/core/node/search.h).
+#include <iostream>
+
+#include "tests/sim/life/fleet.h"
+#include "tests/sim/voters.h"
+
+namespace muster::sim {
+namespace {
+
+constexpr std::array all_credentials = {Credentials::Invitations, Credentials::SharedKey,
+                                        Credentials::None};
+
+// Returns the bytes that the running hosts send in ten minutes, with IP and transport headers. A
+// stream counts as four packets besides its data, which is what a silent host causes.
+double idle_bytes(Sim& sim) {
+    const auto sent = [&] {
+        const TrafficCounters all = sim.total_traffic();
+        return all.bytes_sent + all.stream_bytes_sent + 28 * all.datagrams_sent +
+               4 * 60 * all.streams_opened;
+    };
+    const std::uint64_t before = sent();
+    sim.run_for(10min);
+    return static_cast<double>(sent() - before);
+}
+
+// Returns the idle traffic of `live` hosts after `gone` others have died, including the seed.
+double traffic_with(Credentials credentials, std::size_t live, std::size_t gone) {
+    Sim sim{1, life_options()};
+    Fleet fleet(sim, credentials, live + gone);
+    for (std::size_t i = 0; i < gone; ++i)
+        fleet.stop(fleet.hosts()[i], /*is_clean=*/false);
+    pass_time(sim, 60h);
+    return idle_bytes(sim);
+}
+
+TEST_CASE("Search: hosts that are gone for good add at most a quarter to the idle traffic") {
+    const Credentials credentials = GENERATE(from_range(all_credentials));
+    const auto [live, gone] = GENERATE(table<std::size_t, std::size_t>({{2, 1}, {2, 8}, {5, 5}}));
+    CHECK(traffic_with(credentials, live, gone) <= 1.25 * traffic_with(credentials, live, 0));
+}
+
+TEST_CASE("Search: nothing is sent for it while every host is present") {
+    Sim sim{1, life_options()};
+    Fleet fleet(sim, GENERATE(from_range(all_credentials)), 3);
+    sim.run_for(1min);
+    std::size_t pings = 0;
+    sim.tap([&](const SentDatagram& sent) { pings += one_if(carries<swim::Ping>(sent.packet)); });
+    const std::uint64_t streams = sim.total_traffic().streams_opened;
+    sim.run_for(10min);
+    // Each host probes once a second. It has a push/pull, and compares its host list, every 30 s.
+    CHECK(pings <= 3 * 601);
+    CHECK(sim.total_traffic().streams_opened - streams <=
+          (fleet.seeds().empty() ? 2U : 1U) * 3 * 21);
+}
+
+TEST_CASE("Search: a listed host that has left is sought until it is evicted or pruned") {
+    Sim sim{1, life_options()};
+    Fleet fleet(sim, Credentials::Invitations, 3);
+    const Hosts hosts = fleet.hosts();
+    fleet.stop(hosts[2], /*is_clean=*/true);
+    sim.run_for(1min);
+    const std::string action = GENERATE("none", "evict", "prune");
+    if (action == "evict")
+        fleet.remove(hosts[2]);
+    if (action == "prune")
+        sim.force_leave(hosts[0], sim.name(hosts[2]), /*prune=*/true);
+    pass_time(sim, 24h * 60);
+    sim.restart(hosts[0]);
+    sim.restart(hosts[1]);
+    std::size_t pings = 0;
+    sim.tap([&](const SentDatagram& sent) { pings += one_if(sent.to == hosts[2]); });
+    sim.run_for(1min);
+    CHECK((pings > 0) == (action == "none"));
+}
+
+TEST_CASE("Search: a join succeeds on either side of a missed key change") {
+    Sim sim{GENERATE(from_range(seeds(3))), life_options()};
+    Fleet fleet(sim, Credentials::Invitations, 2);
+    const Hosts hosts = fleet.hosts();
+    fleet.stop(hosts[1], /*is_clean=*/true);
+    fleet.change_key(hosts[0]);
+    fleet.stop(hosts[0], /*is_clean=*/true);
+    for (const HostId host : hosts) {  // neither has the other's new address
+        sim.move(host);
+        sim.boot(host);
+    }
+    sim.run_for(1min);
+    REQUIRE_FALSE(fleet.split().empty());
+    const HostId joiner = hosts[GENERATE(0U, 1U)];
+    const RequestId request = sim.join(joiner, but(hosts, joiner));
+    fleet.reunite(5s);
+    CHECK(sim.outcome(request)->succeeded == 1);
+}
+
+TEST_CASE("Search: two invited hosts on a slow link find each other after a weekend") {
+    Options options = life_options();
+    options.link.delay_min = options.link.delay_mean = 300ms;
+    Sim sim{GENERATE(from_range(seeds(3))), options};
+    Fleet fleet(sim, Credentials::Invitations, 2);
+    const HostId first = fleet.hosts().front();
+    fleet.stop(first, /*is_clean=*/true);
+    fleet.change_key(fleet.hosts().back());
+    if (GENERATE(false, true))
+        fleet.wipe(first);
+    pass_time(sim, 60h);
+    sim.boot(first);
+    fleet.reunite(15s);
+}
+
+// Prints the rows of docs/benchmarks.md, "Finding absent hosts".
+TEST_CASE("Search: figures", "[.figures]") {
+    std::vector<Duration> starts;
+    std::vector<Duration> repairs;
+    double traffic = 0;
+    for (const Credentials credentials : all_credentials) {
+        for (const std::size_t size : {2U, 3U, 5U, 10U}) {
+            Sim sim{size, life_options()};
+            Fleet fleet(sim, credentials, size);
+            const Hosts& hosts = fleet.hosts();
+            for (const Duration absence : {1min, 20min, 60min * 60, 60min * 24 * 60}) {
+                for (const HostId host : {hosts.front(), hosts.back()}) {
+                    fleet.stop(host, /*is_clean=*/true);
+                    pass_time(sim, absence);
+                    sim.boot(host);
+                    starts.push_back(fleet.reunite(1h));
+                    sim.run_for(1min);
+                }
+                const auto middle = hosts.begin() + std::ssize(hosts) / 2;
+                sim.partition({hosts.begin(), middle}, {middle, hosts.end()});
+                pass_time(sim, absence);
+                sim.heal();
+                repairs.push_back(fleet.reunite(1h));
+                sim.run_for(1min);
+            }
+            if (size < 10) {
+                traffic = std::max(traffic, traffic_with(credentials, size, 10 - size) /
+                                                traffic_with(credentials, size, 0));
+            }
+        }
+    }
+    for (auto [name, times] : {std::pair("start", starts), std::pair("repair", repairs)}) {
+        std::sort(times.begin(), times.end());
+        std::cout << name << ": median " << times[times.size() / 2] / 1ms << " ms, worst "
+                  << times.back() / 1ms << " ms, " << times.size() << " cases\n";
+    }
+    std::cout << "idle traffic with hosts gone: at worst " << traffic << " times\n";
+}
+
+}  // namespace
+}  // namespace muster::sim
