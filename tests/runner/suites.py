@@ -80,6 +80,8 @@ STEPS = (
          needs=("quick", "serf"), programs="quick", packages=("harness", "faults"), counts_cases=True),
     Step("interop-main", "the main cases with real Serf agents", bash("tests/support/main_cases.sh interop"),
          Load.WAITING, 10, needs=("quick", "serf"), programs="quick", packages=("harness",), counts_cases=True),
+    agents("released", "the releases' own end-to-end tests, unedited", "tests/released/run.sh", 60,
+           packages=("faults", "e2e", "git")),
     agents("e2e", "musterd end to end, with failing links and disks", "tests/e2e/run.sh", 30,
            packages=("faults", "e2e"), paths=(*PROGRAMS, *HARNESS, "tests/e2e/*", "docs/examples/*")),
     agents("e2e-main-asan", "the main end-to-end cases with ASan and UBSan",
@@ -195,6 +197,6 @@ EVERY_CHANGE = ("storms-rest", "tidy")
 # `compat-release`, `e2e`, `interop`, `asan` and `storms-full` include all cases of their quick counterparts.
 FULL = ("compat-release", "e2e", "interop", "systemd", "package", "upgrade", "page", "monitoring", "services", "docs",
         "install", "pip", "lint", "storms-full", "asan", "tsan", "determinism", "gate", "portable", "consul", "bench",
-        "e2e-main-asan", "unprivileged", *STYLE)
+        "released", "e2e-main-asan", "unprivileged", *STYLE)
 DEEP = (*FULL, "e2e-long", "interop-long", "e2e-asan", "soak", "storms-deep", "tsan-all", "mutants",
         "fuzz", "tidy-all")
