@@ -18,6 +18,7 @@ target_link_libraries(muster_http_responses PUBLIC muster_api_protocol muster_dn
 add_library(muster_http STATIC
     command_handler.cpp
     exchange.cpp
+    inlet.cpp
     libevent.cpp
     listener.cpp
     read_handler.cpp

@@ -13,6 +13,7 @@
 #include <mutex>
 #include <utility>
 
+#include "agent/frontends/http/inlet.h"
 #include "agent/frontends/http/query_params.h"
 #include "swim/base/errno_text.h"
 #include "swim/base/lookup.h"
@@ -168,9 +169,18 @@ void Listener::track_accepted() {
         if (auto* const connection = static_cast<evhttp_connection*>(argument)) {
             connections_.try_emplace(connection);
             evhttp_connection_set_closecb(connection, closed, this);
+            if (options_.inlet && !take_from_inlet(socket))
+                evhttp_connection_free(connection);
         }
         bufferevent_decref(socket);
     }
+}
+
+// The event loop must watch the descriptor anew. Nothing has been read from it yet.
+bool Listener::take_from_inlet(bufferevent* socket) const {
+    bufferevent_disable(socket, EV_READ | EV_WRITE);
+    return options_.inlet->substitute(bufferevent_getfd(socket)) &&
+           bufferevent_enable(socket, EV_READ) == 0;
 }
 
 void Listener::on_close(evhttp_connection* connection) {

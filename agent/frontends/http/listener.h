@@ -11,6 +11,7 @@
 #include <cstddef>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -23,6 +24,8 @@ struct evconnlistener;
 struct evhttp_connection;
 
 namespace muster::http {
+
+class Inlet;
 
 class Handler {
 public:
@@ -45,6 +48,7 @@ struct ListenerOptions {
     // The allowed Host names, besides addresses and localhost. Any other gets 403. nullopt allows
     // all names, which is safe only if no browser can connect.
     std::optional<std::vector<std::string>> names = std::vector<std::string>();
+    std::shared_ptr<Inlet> inlet = {};  // if set, the only source of clients
 };
 
 class Listener {
@@ -64,6 +68,7 @@ private:
     void configure();
     bufferevent* on_accept(event_base* base);
     void track_accepted();
+    bool take_from_inlet(bufferevent* socket) const;
     void on_close(evhttp_connection* connection);
     void on_accept_error(const std::string& reason);
     void set_accepting(bool accepting);

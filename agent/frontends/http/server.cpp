@@ -9,6 +9,7 @@
 #include <condition_variable>
 #include <cstdint>
 #include <mutex>
+#include <system_error>
 #include <thread>
 
 #include "agent/frontends/dns/server/server.h"
@@ -203,8 +204,12 @@ Result<void> Server::start(const Config& config, const Descriptors& descriptors,
     for (Site& site : std::exchange(sites_, {}))
         if (auto result = impl->open_site(std::move(site)); !result)
             return result;
+    try {
+        std::thread([impl] { impl->run(); }).detach();
+    } catch (const std::system_error& error) {
+        return Error{std::string("cannot start the thread for HTTP and DNS: ") + error.what()};
+    }
     impl_ = impl;
-    std::thread([impl] { impl->run(); }).detach();
     return {};
 }
 

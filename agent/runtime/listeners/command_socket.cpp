@@ -55,12 +55,17 @@ Result<http::Site> CommandSocket::open(const std::string& path, unsigned mode,
         return listener.error();
     path_ = path;
     listener_ = *listener;
+    return command_site(os::Descriptor(listener->descriptor), api_server, origins);
+}
+
+http::Site command_site(os::Descriptor socket, api::Server& api_server,
+                        const std::vector<std::string>& origins) {
     const auto make_handler = [&api_server, origins](const http::SiteContext& context) {
         return std::make_unique<http::CommandHandler>(context.base, *context.reads,
                                                       api_server.command_specs(),
                                                       PeerConnector(api_server, context), origins);
     };
-    return http::Site{.socket = os::Descriptor(listener->descriptor),
+    return http::Site{.socket = std::move(socket),
                       .options = http::CommandHandler::listener_options(),
                       .make_handler = make_handler,
                       .descriptors_per_client = 2};

@@ -11,6 +11,10 @@
 
 namespace muster {
 
+// Returns a site that serves commands and the read-only routes on a listening Unix socket.
+http::Site command_site(os::Descriptor socket, api::Server& api_server,
+                        const std::vector<std::string>& origins);
+
 class CommandSocket {
 public:
     CommandSocket() = default;

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <span>
 #include <utility>
 
 #include "agent/frontends/consul/server/api.h"
+#include "agent/frontends/http/inlet.h"
 #include "agent/frontends/http/site.h"
 #include "agent/platform/os/descriptor_limit.h"
 #include "agent/platform/os/random.h"
@@ -26,6 +26,14 @@ api::Access read_only_access(bool may_ask_members = false) {
 }  // namespace
 
 Result<void> HttpFrontend::start(api::Server& api_server) {
+    api_server.on_http([this, &api_server](os::Descriptor client) {
+        if (const Result<void> opened = inlet_ ? Result<void>() : open_inlet(api_server)) {
+            inlet_->push(std::move(client));
+        } else {
+            notices_.write({Notice::Level::Warning,
+                            "cannot serve HTTP on the API's socket: " + opened.error().text});
+        }
+    });
     if (!config_.http_socket.empty()) {
         Result<http::Site> site = command_socket_.open(config_.http_socket, config_.api.mode,
                                                        api_server, config_.http_origins);
@@ -34,30 +42,65 @@ Result<void> HttpFrontend::start(api::Server& api_server) {
         add(*std::move(site));
     }
     const bool has_reads = config_.http || !config_.http_socket.empty();
-    const http::Config http_config = settings();
+    http::Config http_config = settings();
+    if (config_.http)
+        http_config.max_connections = reserve_clients(http_config.max_connections);
     if (auto result = add_consul(api_server); !result)
         return result;
 
     if (!has_reads && !has_sites_ && !config_.dns.enabled())
         return {};
-    http::Server::Descriptors descriptors{};
-    descriptors.fill(-1);
-    for (int& descriptor : std::span(descriptors).first(has_reads ? descriptors.size() : 0)) {
-        Result<os::Descriptor> connection =
-            api_server.connect(read_only_access(config_.http_check_output));
-        if (!connection)
-            return connection.error();
-        descriptor = connection->release();
-    }
+    http::Server::Descriptors none{};
+    none.fill(-1);
+    const Result<http::Server::Descriptors> descriptors =
+        has_reads ? connect_reads(api_server) : none;
+    if (!descriptors)
+        return descriptors.error();
     dns::Config dns_config = config_.dns;
     dns_config.seed = os::random_number();
-    if (auto result = server_.start(http_config, descriptors, dns_config); !result)
+    if (auto result = server_.start(http_config, *descriptors, dns_config); !result)
         return result;
     log_addresses();
     return {};
 }
 
+Result<http::Server::Descriptors> HttpFrontend::connect_reads(api::Server& api_server) const {
+    http::Server::Descriptors descriptors{};
+    std::vector<os::Descriptor> connections;
+    while (connections.size() < descriptors.size()) {
+        Result<os::Descriptor> connection =
+            api_server.connect(read_only_access(config_.http_check_output));
+        if (!connection)
+            return connection.error();
+        connections.push_back(*std::move(connection));
+    }
+    std::transform(connections.begin(), connections.end(), descriptors.begin(),
+                   std::mem_fn(&os::Descriptor::release));
+    return descriptors;
+}
+
+Result<void> HttpFrontend::open_inlet(api::Server& api_server) {
+    const auto inlet = std::make_shared<http::Inlet>();
+    Result<os::Descriptor> socket = inlet->open();
+    const Result<http::Server::Descriptors> descriptors =
+        socket ? connect_reads(api_server) : socket.error();
+    if (!descriptors)
+        return descriptors.error();
+    http::Site site = command_site(*std::move(socket), api_server, config_.http_origins);
+    site.options.inlet = inlet;
+    site.options.max_connections =
+        reserve_clients(site.options.max_connections, site.descriptors_per_client);
+    inlet_server_.add(std::move(site));
+    http::Config http_config = settings();
+    http_config.listen = {};
+    Result<void> result = inlet_server_.start(http_config, *descriptors);
+    if (result)
+        inlet_ = inlet;
+    return result;
+}
+
 void HttpFrontend::stop() {
+    inlet_server_.stop();
     command_socket_.remove();
     server_.stop();
 }
@@ -119,8 +162,6 @@ Result<void> HttpFrontend::add_consul(api::Server& api_server) {
 
 http::Config HttpFrontend::settings() {
     http::Config result = config_.http.value_or(http::Config{});
-    if (config_.http)
-        result.max_connections = reserve_clients(result.max_connections);
     result.post = loop_.poster();
     result.routing_table = [this] { return routes_.table(); };
     result.warn = [this](const std::string& text) {

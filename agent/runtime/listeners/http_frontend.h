@@ -1,5 +1,6 @@
 // HttpFrontend opens the configured HTTP and DNS listeners, which share a thread. That thread is a
-// client of the local API, connected through socket pairs, and shares the routing table.
+// client of the local API, connected through socket pairs, and shares the routing table. HTTP on
+// the API's own socket gets a second such thread, with its first request.
 //
 // Thread safety: call all methods on the event loop's thread.
 #pragma once
@@ -23,7 +24,7 @@ public:
                  RouteMonitor& routes)
         : config_(config), loop_(loop), log_(log), notices_(notices), routes_(routes) {}
 
-    // Does nothing if no listener is configured. REQUIRES: `api_server` outlives this object.
+    // Starts no thread if no listener is configured. REQUIRES: `api_server` outlives this object.
     Result<void> start(api::Server& api_server);
     void stop();
 
@@ -32,6 +33,8 @@ private:
     std::size_t reserve_clients(std::size_t requested, std::size_t descriptors_each = 1);
     void add(http::Site site);
     Result<void> add_consul(api::Server& api_server);
+    Result<http::Server::Descriptors> connect_reads(api::Server& api_server) const;
+    Result<void> open_inlet(api::Server& api_server);
     http::Config settings();
     void log_addresses();
 
@@ -44,6 +47,8 @@ private:
     bool has_sites_ = false;
     CommandSocket command_socket_;
     http::Server server_;
+    std::shared_ptr<http::Inlet> inlet_;  // null until the API socket gets an HTTP request
+    http::Server inlet_server_;
 };
 
 }  // namespace muster

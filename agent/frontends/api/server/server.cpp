@@ -1,5 +1,6 @@
 #include "agent/frontends/api/server/server.h"
 
+#include <fcntl.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -60,6 +61,7 @@ struct Server::Impl final : ConnectionOwner, events::Subscriber {
     // ConnectionOwner
     std::span<char> read_buffer() override { return {buffer.get(), buffer_size}; }
     void enforce_output_limit() override;
+    bool divert_http(int socket) override;
     void ended(const std::shared_ptr<SocketConnection>& connection, const char* reason) override;
 
     // Subscriber. Sessions only queue output in these calls, so no connection ends during them.
@@ -87,6 +89,7 @@ struct Server::Impl final : ConnectionOwner, events::Subscriber {
     // older one, not the one that has only just been sent its reply.
     std::list<std::shared_ptr<SocketConnection>> connections;
     std::list<InternalRequest> internal_requests;
+    std::function<void(os::Descriptor)> serve_http;
     bool subscribed = false;
     // Completion handlers hold a weak pointer to this, which expires in stop().
     std::shared_ptr<Impl*> self = std::make_shared<Impl*>(this);
@@ -177,6 +180,22 @@ void Server::admit(os::Descriptor socket, const PeerCredentials& peer) {
         return;
     socket.release();
     impl_->admit(std::move(client), &peer);
+}
+
+void Server::on_http(std::function<void(os::Descriptor)> serve) {
+    impl_->serve_http = std::move(serve);
+}
+
+// A method starts with a capital letter, which no request in JSON or msgpack does.
+bool Server::Impl::divert_http(int socket) {
+    char first = 0;
+    if (!serve_http || ::recv(socket, &first, 1, MSG_PEEK | MSG_DONTWAIT) != 1 || first < 'A' ||
+        first > 'Z') {
+        return false;
+    }
+    if (os::Descriptor copy(::fcntl(socket, F_DUPFD_CLOEXEC, 0)); copy)
+        serve_http(std::move(copy));
+    return true;
 }
 
 void Server::flush() {

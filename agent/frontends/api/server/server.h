@@ -46,6 +46,8 @@ public:
     // Serves a connected socket as if `peer` had connected to the Unix socket, with the same
     // permissions and limits.
     void admit(os::Descriptor socket, const PeerCredentials& peer);
+    // Passes `serve` each client of the Unix socket that speaks HTTP, with its request unread.
+    void on_http(std::function<void(os::Descriptor)> serve);
     // Runs one line of the JSON-lines API (see InternalRequest). `done` gets the reply in a later
     // iteration of the event loop, unless the server stops first.
     void run(const Bytes& line, Access access, std::function<void(Bytes)> done);

@@ -1,4 +1,5 @@
 #include "agent/frontends/api/server/socket_connection.h"
+#include "agent/platform/os/descriptor.h"
 
 #include <linux/sockios.h>
 #include <sys/ioctl.h>
@@ -79,6 +80,14 @@ void SocketConnection::wait_readable() {
 void SocketConnection::read() {
     if (closed_)
         return;
+    if (!has_input_ && static_cast<const Caller&>(*session_).access().uid &&
+        owner_->divert_http(socket_.native_handle())) {
+        // The copy keeps the connection open, so closing alone would not stop Asio from watching
+        // it.
+        asio::error_code ignored;
+        const os::Descriptor released(socket_.release(ignored));
+        return end(nullptr);
+    }
     const std::span<char> buffer = owner_->read_buffer();
     asio::error_code error;
     const std::size_t size = socket_.read_some(asio::buffer(buffer.data(), buffer.size()), error);
@@ -86,6 +95,7 @@ void SocketConnection::read() {
         return wait_readable();
     if (error)
         return error == asio::error::eof && !shut_down_ ? input_ended() : end(nullptr);
+    has_input_ = true;
     if (!shut_down_) {
         in_read_ = true;
         session_->receive({buffer.data(), size});

@@ -31,6 +31,8 @@ public:
     virtual std::span<char> read_buffer() = 0;
     // Called when a client has unread output. See SocketConnection::held().
     virtual void enforce_output_limit() = 0;
+    // Returns true if it has taken a copy of a new Unix connection, whose client speaks HTTP.
+    virtual bool divert_http(int socket) = 0;
     // Called once, after the connection has closed. `reason` is null if the client closed it.
     virtual void ended(const std::shared_ptr<SocketConnection>& connection, const char* reason) = 0;
 };
@@ -106,6 +108,7 @@ private:
     std::size_t written_ = 0;                     // of queue_.front()
     std::uint64_t watched_request_ = UINT64_MAX;  // the request that input_deadline_ applies to
 
+    bool has_input_ = false;
     bool reading_ = false;  // a wait for input is pending
     bool writing_ = false;  // a wait for room is pending
     bool flush_posted_ = false;

@@ -1,0 +1,46 @@
+"""The socket, hooks, the leader and rings, as a new user meets them with default settings."""
+import concurrent.futures
+import json
+import os
+import pathlib
+import socket
+
+from cases_member_data import wait_for_finding
+from harness.agents import run_in
+from harness.cases import case
+from harness.enrolment import Admin, form_enrolled, succeeds
+from harness.recorder import hook
+from harness.services import call
+from harness.waiting import check, check_equal, holds_for, wait_until
+
+NOBODY = ("setpriv", "--reuid=65534", "--regid=65534", "--clear-groups")
+
+
+def curl(agent, path, *options, user=()):
+    """Returns the status and the body of an HTTP request on the agent's default socket."""
+    done = run_in(None, *user, "curl", "-sS", "-m20", "-w\n%{http_code}", "--noproxy", "*", "--unix-socket",
+                  agent.socket, *options, f"http://localhost{path}")
+    body, _, status = done.stdout.rpartition("\n")
+    return int(status), body + done.stderr
+
+
+@case(needs="muster")
+def the_default_socket_serves_http_to_its_own_clients_only(run):
+    agent = run.cluster().add("muster").start()
+    with concurrent.futures.ThreadPoolExecutor(8) as pool:
+        for status, body in pool.map(lambda _: curl(agent, "/v1/members"), range(24)):
+            check_equal((status, json.loads(body)["members"][0]["name"]), (200, agent.name), "a response")
+    check_equal(curl(agent, "/v1/commands/tags", '-d{"Tags":{"a":"b"}}')[0], 200, "a command")
+    check_equal(curl(agent, "/v1/commands/tags", "-d{}", "-HOrigin: http://page.example")[0], 403, "a web page")
+    check_equal(call(agent, "members")["Members"][0]["Tags"]["a"], "b", "JSON lines afterwards")
+
+    # The agent passes these clients to its HTTP thread through a socket that has no file permissions.
+    links = {os.path.realpath(each) for each in pathlib.Path(f"/proc/{agent.process.pid}/fd").iterdir()}
+    rows = [line.split() for line in pathlib.Path("/proc/net/unix").read_text().splitlines()]
+    names = {row[7] for row in rows if row[-1].startswith("@") and any(f"[{row[6]}]" in link for link in links)}
+    check_equal(len(names), 1, "the agent's abstract sockets")
+    with socket.socket(socket.AF_UNIX) as direct:
+        direct.settimeout(20)
+        direct.connect("\0" + names.pop()[1:])
+        check_equal(direct.recv(1), b"", "what a direct client reads")
+    check_equal(agent.terminate(), 0, "the exit code")
