@@ -379,6 +379,7 @@ void Agent::Impl::tick() {
         transport.ping(now, member);
     snapshotter.tick(now, driver.node_for_snapshot());
     health.tick(now);
+    server->restore_socket(now);
     std::apply([now](auto&... part) { (part.tick(now), ...); }, timed_parts());
     if (!shutdown.exit_if_overdue(now))
         shutdown.maybe_exit(now);

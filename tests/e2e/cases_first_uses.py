@@ -44,3 +44,18 @@ def the_default_socket_serves_http_to_its_own_clients_only(run):
         direct.connect("\0" + names.pop()[1:])
         check_equal(direct.recv(1), b"", "what a direct client reads")
     check_equal(agent.terminate(), 0, "the exit code")
+
+
+@case(needs="muster")
+def a_removed_socket_is_created_again_unless_another_daemon_has_its_path(run):
+    agent = run.cluster().add("muster").start()
+    os.remove(agent.socket)
+    wait_until(lambda: agent.cli("members").returncode == 0, 20, "the new socket")
+    with socket.socket(socket.AF_UNIX) as other:
+        other.bind(f"{run.directory}/other")
+        other.listen()
+        inode = os.stat(f"{run.directory}/other").st_ino
+        os.replace(f"{run.directory}/other", agent.socket)
+        agent.wait_for_log("another musterd is listening")
+        check_equal(os.stat(agent.socket).st_ino, inode, "the other daemon's socket")
+    wait_until(lambda: agent.cli("members").returncode == 0, 20, "the socket after the other daemon's exit")

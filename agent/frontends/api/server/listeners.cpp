@@ -80,12 +80,15 @@ Result<UnixListener> listen_unix(const std::string& path, unsigned mode,
         .descriptor = socket.release(), .device = created.st_dev, .inode = created.st_ino};
 }
 
-void remove_socket_file(const std::string& path, const UnixListener& listener) {
+bool has_socket_file(const std::string& path, const UnixListener& listener) {
     struct stat found{};
-    if (::lstat(path.c_str(), &found) == 0 && found.st_dev == listener.device &&
-        found.st_ino == listener.inode) {
+    return ::lstat(path.c_str(), &found) == 0 && found.st_dev == listener.device &&
+           found.st_ino == listener.inode;
+}
+
+void remove_socket_file(const std::string& path, const UnixListener& listener) {
+    if (has_socket_file(path, listener))
         ::unlink(path.c_str());
-    }
 }
 
 Result<int> listen_tcp(const Endpoint& endpoint, bool clients_authenticate) {

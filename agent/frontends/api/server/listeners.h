@@ -25,6 +25,7 @@ struct UnixListener {
 // still accepts connections there. The file has `mode` before any client can connect. An error
 // refers the operator to `option`.
 Result<UnixListener> listen_unix(const std::string& path, unsigned mode, const std::string& option);
+bool has_socket_file(const std::string& path, const UnixListener& listener);
 void remove_socket_file(const std::string& path, const UnixListener& listener);
 
 // Returns the descriptor of a listening TCP socket. Rejects an address other than loopback unless

@@ -85,6 +85,8 @@ struct Server::Impl final : ConnectionOwner, events::Subscriber {
     asio::steady_timer unix_pause{loop};
     asio::steady_timer tcp_pause{loop};
     UnixListener unix_listener;
+    TimePoint next_socket_check = TimePoint::min();
+    std::string socket_error;  // as last logged
     // Oldest first. Of two clients with equally much unread, enforce_output_limit() then drops the
     // older one, not the one that has only just been sent its reply.
     std::list<std::shared_ptr<SocketConnection>> connections;
@@ -144,6 +146,30 @@ void Server::stop() {
     for (const auto& connection : std::exchange(impl.connections, {}))
         connection->close();
     impl.internal_requests.clear();
+}
+
+void Server::restore_socket(TimePoint now) {
+    Impl& impl = *impl_;
+    const std::string& path = impl.config.path;
+    if (now < impl.next_socket_check || !impl.unix_acceptor.is_open())
+        return;
+    impl.next_socket_check = now + std::chrono::seconds(2);
+    if (has_socket_file(path, impl.unix_listener))
+        return;
+    const Result<UnixListener> listener = listen_unix(path, impl.config.mode, "--api");
+    if (!listener) {
+        if (std::exchange(impl.socket_error, listener.error().text) != listener.error().text)
+            impl.log({Notice::Level::Error, "the API's socket was removed: " + impl.socket_error});
+        return;
+    }
+    impl.socket_error.clear();
+    impl.log({Notice::Level::Warning, path + " was removed, and has been created again"});
+    asio::error_code ignored;
+    impl.unix_acceptor.close(ignored);
+    impl.unix_pause.cancel();
+    impl.unix_listener = *listener;
+    impl.unix_acceptor.assign(UnixProtocol(), listener->descriptor);
+    impl.accept(impl.unix_acceptor, impl.unix_pause);
 }
 
 void Server::run(const Bytes& line, Access access, std::function<void(Bytes)> done) {
@@ -229,7 +255,7 @@ template <class Acceptor>
 void Server::Impl::accept(Acceptor& acceptor, asio::steady_timer& pause) {
     acceptor.async_accept([this, alive = std::weak_ptr(self), &acceptor, &pause](
                               asio::error_code error, auto socket) {
-        if (alive.expired())
+        if (alive.expired() || error == asio::error::operation_aborted)
             return;
         if (error && error != asio::error::connection_aborted) {
             log({Notice::Level::Warning, "cannot accept an API client: " + error.message() +

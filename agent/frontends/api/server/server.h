@@ -38,6 +38,10 @@ public:
     // file.
     void stop();
 
+    // Creates the socket's file again if it has been removed, unless another daemon listens there.
+    // It checks only every few seconds, however often it is called.
+    void restore_socket(TimePoint now);
+
     // Serves a client within this process, over a connected stream socket. Takes ownership of
     // `descriptor`. REQUIRES: start() has succeeded.
     void adopt(int descriptor, Access access);
