@@ -59,3 +59,12 @@ def a_removed_socket_is_created_again_unless_another_daemon_has_its_path(run):
         agent.wait_for_log("another musterd is listening")
         check_equal(os.stat(agent.socket).st_ino, inode, "the other daemon's socket")
     wait_until(lambda: agent.cli("members").returncode == 0, 20, "the socket after the other daemon's exit")
+
+
+@case(needs="muster")
+def a_json_reply_names_the_fields_that_were_ignored(run):
+    agent = run.cluster().add("muster").start()
+    warning = call(agent, "members", Tags={"role": "db"}, Status="alive")["Warning"]
+    check(all(word in warning for word in ("'Tags'", "'Status'", "members-filtered")), warning)
+    check("did you mean 'Tags'" in call(agent, "tags", Tag={"a": "b"})["Warning"], "the hint")
+    check("Warning" not in call(agent, "members"), "a correct request got a warning")

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "agent/frontends/api/protocol/errors.h"
+#include "agent/platform/format/escape.h"
 #include "agent/platform/format/suggest.h"
 #include "swim/base/lookup.h"
 
@@ -32,30 +33,31 @@ private:
     RpcSession* session_;
 };
 
-// Logs the first unknown field of a request. It is not an error, because the client may be newer
-// than the agent.
-void log_unknown_field(const Value::Map& request, const Route& route, const ServerConfig& config) {
+// Describes the unknown fields of a request, or returns an empty string. They are no error, because
+// the client may be newer than the agent.
+std::string ignored_fields_warning(const Value::Map& request, const Route& route) {
     constexpr std::string_view suffix = "Base64";
     constexpr std::size_t max_quoted = 64;
+    constexpr std::size_t max_named = 8;
     std::vector<std::string_view> known;
     for (const FieldType& type : {route.spec.request(), type_of<RequestHeader>()})
         for (const FieldType::Member& member : type.members())
             known.push_back(member.key);
-    const auto unknown =
-        std::find_if(request.begin(), request.end(), [&](const Value::Field& field) {
-            std::string_view key = field.key;
-            if (key.ends_with(suffix))
-                key.remove_suffix(suffix.size());
-            return !is_in(key, known);
-        });
-    if (unknown == request.end() || !config.notice)
-        return;
-    const std::string command(route.command->name);
-    const std::string closest = format::closest_match(unknown->key, {known.begin(), known.end()});
-    config.notice({Notice::Level::Warning,
-                   "API request " + command + ": the unknown field '" +
-                       unknown->key.substr(0, max_quoted) + "' is ignored" +
-                       (closest.empty() ? "" : " (did you mean '" + closest + "'?)")});
+    std::vector<std::string> warnings;
+    for (const Value::Field& field : request) {
+        std::string_view key = field.key;
+        if (key.ends_with(suffix))
+            key.remove_suffix(suffix.size());
+        if (is_in(key, known) || warnings.size() == max_named)
+            continue;
+        const std::string closest = format::closest_match(field.key, {known.begin(), known.end()});
+        warnings.push_back("the unknown field '" + field.key.substr(0, max_quoted) +
+                           "' is ignored" +
+                           (closest.empty() ? "" : " (did you mean '" + closest + "'?)"));
+    }
+    if (!warnings.empty() && route.command->name == "members")
+        warnings.emplace_back("to select members, use the command members-filtered");
+    return format::join(warnings, "; ");
 }
 
 void log_short_duration(const Value& request, const Route& route, const ServerConfig& config) {
@@ -337,6 +339,7 @@ void RpcSession::take_header(Result<RequestHeader> header, Value record) {
 }
 
 void RpcSession::take_request(const Value& body) {
+    warning_.clear();
     ++requests_;
     ++context_.stats.requests;
     busy_ = true;
@@ -353,7 +356,11 @@ void RpcSession::take_request(const Value& body) {
         return answer({"permission denied: " + access_.denial + hint}, nullptr);
     }
     if (encoding_ == format::Encoding::Json && body.map() != nullptr) {
-        log_unknown_field(*body.map(), *route_, context_.config);
+        warning_ = ignored_fields_warning(*body.map(), *route_);
+        if (!warning_.empty() && context_.config.notice) {
+            context_.config.notice({Notice::Level::Warning,
+                                    "API request " + std::string(command.name) + ": " + warning_});
+        }
         log_short_duration(body, *route_, context_.config);
     }
     if (!command.is(CommandInfo::WaitsForIndex) ||
@@ -405,7 +412,13 @@ std::string RpcSession::encode_header(std::uint64_t seq, const Error& error,
 void RpcSession::answer(const Error& error, const SharedBytes& body) {
     busy_ = false;
     const bool has_body = route_->command->has_reply_body(extended());
-    const std::string header = encode_header(header_.seq, error, has_body);
+    std::string header = encode_header(header_.seq, error, has_body);
+    // A reply's own Warning takes precedence, because a key must not appear twice.
+    if (!warning_.empty() && !(body && body->find(R"(,"Warning":)") != Bytes::npos)) {
+        std::string field = R"(,"Warning":)";
+        format::append_json_string(std::exchange(warning_, {}), field);
+        header.insert(has_body ? header.size() : header.rfind('}'), field);
+    }
     if (has_body && body)
         sink_->send(header, body);
     else

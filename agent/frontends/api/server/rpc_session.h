@@ -119,6 +119,7 @@ private:
     std::size_t consumed_ = 0;  // of received_
     std::optional<Framer> framer_;
     format::Encoding encoding_ = format::Encoding::Serf;
+    std::string warning_;  // for the reply to the current JSON request
     bool shook_hands_ = false;
     bool sends_error_codes_ = false;
     bool ended_ = false;
