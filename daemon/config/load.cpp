@@ -105,7 +105,7 @@ public:
         warn_about_subnets();
         add_hooks();
         add_services();
-        resolve_lock_access();
+        resolve_users();
         resolve_storage();
         if (out_.action == LoadedConfig::Action::Restore) {  // the keys may be in the backup
             if (out_.settings.agent.data_dir.empty() || out_.settings.ephemeral)
@@ -337,7 +337,7 @@ private:
 
     // An unknown name is only a warning, so that the agent starts while a directory service is
     // down.
-    void resolve_lock_access() {
+    void resolve_users() {
         const auto ids_of = [this](const std::vector<std::string>& names, const auto& find,
                                    const char* problem) {
             std::vector<std::uint32_t> ids;
@@ -357,6 +357,14 @@ private:
             return ids;
         };
         Settings& s = out_.settings;
+        std::vector<std::string> users;
+        std::vector<std::string> groups;
+        for (const std::string& name : s.app_users)
+            name.starts_with('@') ? groups.push_back(name.substr(1)) : users.push_back(name);
+        s.agent.api.app_users =
+            ids_of(users, environment_.find_user, "app_users: this host has no user named '");
+        s.agent.api.app_groups =
+            ids_of(groups, environment_.find_group, "app_users: this host has no group named '");
         s.agent.api.lock_users = ids_of(s.lock_users, environment_.find_user,
                                         "lock_users: this host has no user named '");
         s.agent.api.lock_groups = ids_of(s.lock_groups, environment_.find_group,

@@ -779,6 +779,12 @@ std::vector<Option> all_options() {
          "The path of the Unix socket for clients, at most 107 bytes. A user other than root "
          "defaults to `$XDG_RUNTIME_DIR/muster.sock` if that variable is set.",
          with_flag(FlagGroup::Clients, "PATH", "Unix socket for muster and the client libraries")},
+        {"", "app_users", list_field<&Settings::app_users>(),
+         "Users, and groups written as `@NAME`, who may set this member's tags, send user events, "
+         "lead, take locks, claim jobs and offer services on this host. They cannot read keys, "
+         "evict, leave or change other hosts. Add them to the group `muster` too, so that they can "
+         "open the socket. Names and numeric ids are looked up at startup, and an unknown name "
+         "gives a warning."},
         {"", "lock_users", list_field<&Settings::lock_users>(),
          "Users, by name or uid, who may take locks and claim jobs through `api`, but make no "
          "other change. They must be able to open the socket, so add them to the group `muster`. "

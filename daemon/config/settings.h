@@ -54,6 +54,7 @@ struct Settings {
     bool serves_consul = false;  // likewise for agent.consul.listen
     AddressNames names;
     // Names or numbers, as configured. agent.api has their IDs.
+    std::vector<std::string> app_users;
     std::vector<std::string> lock_users;
     std::vector<std::string> lock_groups;
     LogConfig log;

@@ -68,3 +68,20 @@ def a_json_reply_names_the_fields_that_were_ignored(run):
     check(all(word in warning for word in ("'Tags'", "'Status'", "members-filtered")), warning)
     check("did you mean 'Tags'" in call(agent, "tags", Tag={"a": "b"})["Warning"], "the hint")
     check("Warning" not in call(agent, "members"), "a correct request got a warning")
+
+
+@case(needs=("muster", "root"))
+def app_users_may_act_on_their_own_host_and_nothing_more(run):
+    allowed = {"tags": '{"Tags":{"a":"b"}}', "event": '{"Name":"deploy"}'}
+    refused = {"leave": "{}", "list-keys": "{}", "force-leave": '{"Node":"x"}', "kv-put": '{"Key":"a","Value":""}',
+               "forward": '{"Members":["x"],"Name":"drain"}', "leader-resign": "{}", "reload": "{}"}
+    cluster = run.cluster()
+    for config in ('app_users = ["nobody"]', 'app_users = ["@65534"]', 'lock_users = ["nobody"]'):
+        agent = cluster.add("muster", config=config + "\n").start()
+        for path, mode in ((run.directory, 0o755), (os.path.dirname(agent.socket), 0o755), (agent.socket, 0o666)):
+            os.chmod(path, mode)
+        for command, fields in (allowed | refused).items():
+            status, body = curl(agent, f"/v1/commands/{command}", f"-d{fields}", user=NOBODY)
+            is_allowed = command in allowed and "app_users" in config
+            check_equal(status, 200 if is_allowed else 403, f"{command} with {config}: {body}")
+            check_equal("app_users" in body, command in allowed and not is_allowed, f"the hint in {body}")

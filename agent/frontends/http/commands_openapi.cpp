@@ -85,6 +85,8 @@ std::string json_content(const std::string& schema) {
 const char* permission_text(api::Permission permission) {
     if (permission == api::Permission::Read)
         return "all";
+    if (permission == api::Permission::App)
+        return "change, or a user in app_users";
     return permission == api::Permission::TakeLocks ? "change, or a lock user" : "change";
 }
 

@@ -78,14 +78,15 @@ private:
     // Fails the call and returns false unless the client may change the instance's health.
     bool authorize(const services::InstanceName& name, const UntypedCall& call) const {
         const Access& access = call.caller().access();
-        if (access.may_change ||
+        if (access.may_change || access.is_app ||
             (access.uid && access.uid == backend_.services.instance_user(name))) {
             return true;
         }
         ++call.caller().stats().refused["permission"];
-        call.fail(
-            "permission denied: " + access.denial +
-            (access.uid ? "; `user` in the service's [[provide]] table allows one more" : ""));
+        call.fail("permission denied: " + access.denial +
+                  (access.uid ? "; `user` in the service's [[provide]] table allows one more, and "
+                                "so does app_users"
+                              : ""));
         return false;
     }
 

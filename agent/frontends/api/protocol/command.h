@@ -22,9 +22,10 @@ struct NoBody {
     static Fields fields() { return {}; }
 };
 
-// TakeLocks covers leases and claims of jobs, and Register covers registered instances. Write
-// includes both, and covers everything else that acts on the cluster or reveals its keys.
-enum class Permission : std::uint8_t { Read, TakeLocks, Register, Write };
+// TakeLocks covers leases and claims of jobs, Register covers registered instances, and App
+// covers this member's tags, user events and leading. Write includes them all, and covers
+// everything else that acts on the cluster or reveals its keys.
+enum class Permission : std::uint8_t { Read, TakeLocks, Register, App, Write };
 
 // What is known about a command regardless of its types.
 struct CommandInfo {

@@ -221,13 +221,13 @@ template <class Request>
 using ElectionCommand = Command<Request, ElectionReply>;
 
 inline constexpr Command<NoBody, LeaderReply> leader{"leader", Read};
-inline constexpr ElectionCommand<HoldRequest> leader_hold{"leader-hold", Write, PerConnection};
-inline constexpr ElectionCommand<ReleaseRequest> leader_release{"leader-release", Write,
+inline constexpr ElectionCommand<HoldRequest> leader_hold{"leader-hold", App, PerConnection};
+inline constexpr ElectionCommand<ReleaseRequest> leader_release{"leader-release", App,
                                                                 PerConnection};
 inline constexpr ElectionCommand<ResignRequest> leader_resign{"leader-resign", Write};
 inline constexpr ElectionCommand<TransferRequest> leader_transfer{"leader-transfer", Write};
 inline constexpr ElectionCommand<CheckTokenRequest> leader_check_token{"leader-check-token", Read};
-inline constexpr ElectionCommand<OnceRequest> leader_once{"leader-once", Write};
+inline constexpr ElectionCommand<OnceRequest> leader_once{"leader-once", App};
 inline constexpr ElectionCommand<ResetRequest> leader_reset{"leader-reset", Write};
 inline constexpr ElectionCommand<ChangeVotersRequest> voters_change{"voters-change", Write};
 inline constexpr ElectionCommand<RecoverRequest> voters_recover{"voters-recover", Write};

@@ -152,7 +152,7 @@ inline constexpr Command<JoinRequest, JoinReply> join{"join", Write, Serf};
 inline constexpr Command<NoBody, NoBody> leave{"leave", Write, Serf};
 inline constexpr Command<ForceLeaveRequest, NoBody> force_leave{"force-leave", Write, Serf};
 inline constexpr Command<ReleaseHoldRequest, NoBody> release_hold{"release-hold", Write};
-inline constexpr Command<TagsRequest, TagsReply> tags{"tags", Write, Serf | ExtendedReply};
+inline constexpr Command<TagsRequest, TagsReply> tags{"tags", App, Serf | ExtendedReply};
 inline constexpr Command<CoordinateRequest, CoordinateReply> get_coordinate{"get-coordinate", Read,
                                                                             Serf};
 inline constexpr Command<NoBody, CoordinatesReply> coordinates{"coordinates", Read};

@@ -137,7 +137,7 @@ struct KeysReply {
 };
 
 namespace commands {
-inline constexpr Command<EventRequest, LtimeReply> event{"event", Write, Serf | ExtendedReply};
+inline constexpr Command<EventRequest, LtimeReply> event{"event", App, Serf | ExtendedReply};
 inline constexpr Command<QueryRequest, LtimeReply> query{"query", Write,
                                                          Serf | ExtendedReply | PerConnection};
 inline constexpr Command<RespondRequest, NoBody> respond{"respond", Write, Serf | PerConnection};

@@ -19,6 +19,7 @@ struct Access {
     bool json = false;              // the client may use JSON lines
     std::optional<uid_t> uid = {};  // known only on the Unix socket
     bool may_lock = false;          // may take locks and claim jobs even without `may_change`
+    bool is_app = false;            // has Permission::App, and controls local instances
     bool may_register = false;      // may change registered instances even without `may_change`
     bool may_ask_members = true;    // may read what only another member knows
     pid_t pid = 0;                  // of the client; 0 if unknown

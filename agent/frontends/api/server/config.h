@@ -46,6 +46,9 @@ struct ServerConfig {
     // Users and groups who may take locks and claim jobs through the Unix socket.
     std::vector<uid_t> lock_users;
     std::vector<gid_t> lock_groups;
+    // Those who may also do what an application needs on its own host. See Access::is_app.
+    std::vector<uid_t> app_users;
+    std::vector<gid_t> app_groups;
     // Serf's RPC over TCP. An address other than loopback requires an auth_key.
     std::optional<Endpoint> rpc;
     std::string auth_key;    // the token of TCP clients; empty if none is required

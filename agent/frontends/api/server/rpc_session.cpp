@@ -347,12 +347,16 @@ void RpcSession::take_request(const Value& body) {
     if (access_.needs_auth && !command.is(CommandInfo::BeforeAuth))
         return reject("authentication-required", errors::auth_required);
     const bool is_lock = command.permission == Permission::TakeLocks;
+    const bool is_for_apps = command.permission == Permission::App;
     if (command.permission != Permission::Read && !access_.may_change &&
-        !(is_lock && access_.may_lock) &&
+        !(is_lock && access_.may_lock) && !(is_for_apps && access_.is_app) &&
         !(command.permission == Permission::Register && access_.may_register)) {
         count("permission");
         const char* hint =
-            is_lock ? "; to let other users take locks, set lock_users or lock_groups" : "";
+            is_lock ? "; to let other users take locks, set lock_users or lock_groups, or app_users"
+            : is_for_apps && access_.uid
+                ? "; to allow an application's user, add it to app_users and restart musterd"
+                : "";
         return answer({"permission denied: " + access_.denial + hint}, nullptr);
     }
     if (encoding_ == format::Encoding::Json && body.map() != nullptr) {

@@ -33,12 +33,11 @@ using Tcp = asio::ip::tcp;
 // How long to stop accepting after an error, such as running out of descriptors.
 constexpr auto accept_pause = std::chrono::milliseconds(100);
 
-bool is_lock_user(const ServerConfig& config, const PeerCredentials& peer) {
-    if (std::count(config.lock_users.begin(), config.lock_users.end(), peer.uid) > 0)
-        return true;
-    const std::vector<gid_t>& groups = peer.groups;
-    return std::find_first_of(groups.begin(), groups.end(), config.lock_groups.begin(),
-                              config.lock_groups.end()) != groups.end();
+bool is_among(const PeerCredentials& peer, const std::vector<uid_t>& users,
+              const std::vector<gid_t>& groups) {
+    return std::count(users.begin(), users.end(), peer.uid) > 0 ||
+           std::find_first_of(groups.begin(), groups.end(), peer.groups.begin(),
+                              peer.groups.end()) != groups.end();
 }
 
 }  // namespace
@@ -298,7 +297,8 @@ void Server::Impl::admit(SocketConnection::Socket socket, const PeerCredentials*
     Access access;
     if (peer != nullptr) {
         access = unix_access(peer->uid, ::geteuid(), config.writers);
-        access.may_lock = !access.may_change && is_lock_user(config, *peer);
+        access.is_app = is_among(*peer, config.app_users, config.app_groups);
+        access.may_lock = access.is_app || is_among(*peer, config.lock_users, config.lock_groups);
         access.pid = peer->pid;
     } else {
         access.may_change = true;
