@@ -4,6 +4,7 @@
 #include <chrono>
 #include <sstream>
 
+#include "agent/features/hooks/scheduler.h"
 #include "agent/platform/format/duration.h"
 #include "agent/platform/format/suggest.h"
 #include "agent/platform/format/timestamp.h"
@@ -212,7 +213,9 @@ std::string hooks_status_text(const std::vector<api::HookInfo>& hooks) {
                         std::to_string(hook.running), std::to_string(hook.done),
                         std::to_string(hook.failed), std::to_string(hook.dead),
                         std::to_string(hook.skipped), std::to_string(hook.lost),
-                        hook.last_why.empty() ? "none" : printable(hook.last_why)});
+                        hook.last_why.empty()
+                            ? "none"
+                            : printable(hooks::describe_failure(hook.last_why, hook.last_output))});
     }
     return render_table(rows);
 }
@@ -245,6 +248,8 @@ std::string hooks_json(const std::vector<api::HookInfo>& hooks) {
             json_field(json, "oldest_ms", only_if(hook.waiting != 0, hook.oldest_ms));
             json_field(json, "last_status", only_if(!hook.last_why.empty(), hook.last_status));
             json_field(json, "last_why", hook.last_why, api::Field::JsonNullIfEmpty);
+            if (!hook.last_output.empty())
+                json_field(json, "last_output", hook.last_output);
         });
     }
     return lines;

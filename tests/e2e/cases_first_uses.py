@@ -85,3 +85,12 @@ def app_users_may_act_on_their_own_host_and_nothing_more(run):
             is_allowed = command in allowed and "app_users" in config
             check_equal(status, 200 if is_allowed else 403, f"{command} with {config}: {body}")
             check_equal("app_users" in body, command in allowed and not is_allowed, f"the hint in {body}")
+
+
+@case(needs="muster")
+def a_failed_hook_shows_its_error_and_what_to_do_about_the_sandbox(run):
+    config = hook("record", "start", shell='echo "$KEY: /var/log/x: Read-only file system" >&2; exit 2')
+    agent = run.cluster().add("muster", config=config + 'environment = { KEY = "a-secret" }\n').start()
+    agent.wait_for_log("Read-only file system")
+    for text in (agent.log(), agent.cli("hooks", "status").stdout):
+        check("/var/log/x" in text and "ReadWritePaths" in text and "a-secret" not in text, text)

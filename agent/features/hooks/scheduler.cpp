@@ -77,6 +77,22 @@ bool may_run(Spec::Only only, const Conditions& conditions) {
     return evaluate(only, conditions, /*wait_expired=*/true) == Verdict::Run;
 }
 
+std::string describe_failure(const std::string& why, BytesView excerpt) {
+    if (excerpt.empty())
+        return why;
+    std::string text = why + "; its output ends with: " + Bytes(excerpt);
+    for (const char* symptom : {"Read-only file system", "ermission denied", "not permitted",
+                                "no new privileges", "Access denied", "authentication required"}) {
+        if (excerpt.find(symptom) != BytesView::npos) {
+            return text +
+                   " (under musterd.service, hooks run as the user muster and can write only to "
+                   "/var/lib/muster: add ReadWritePaths= with `systemctl edit musterd`, or run the "
+                   "hook as root with musterd-hook@NAME)";
+        }
+    }
+    return text;
+}
+
 Duration retry_delay(unsigned attempts, Random& random) {
     constexpr Duration max_delay = std::chrono::seconds(300);
     Duration delay = std::chrono::seconds(1);
@@ -323,6 +339,7 @@ void Scheduler::handle_failure(Timestamp timestamp, HookState& hook, std::uint64
     hook.stats.failed += result.ran ? 1 : 0;
     hook.stats.last_status = result.status;
     hook.stats.last_why = result.why;
+    hook.stats.last_output = result.excerpt;
     std::string warning = "hook " + spec.name + ": " + result.why;
     const bool stopped = hook.breaker.state(timestamp.monotonic) == CircuitBreaker::State::Open;
     const unsigned attempts = group.attempts + (counts_as_attempt ? 1 : 0);
@@ -352,7 +369,7 @@ void Scheduler::handle_failure(Timestamp timestamp, HookState& hook, std::uint64
     if (should_log) {  // log only the first of several failures to start
         // The log's limit on retries must not suppress a dead letter.
         const bool is_dead = outcome.type == history::DeliveryOutcome::Type::Dead;
-        out.warnings.push_back({Notice::Level::Warning, std::move(warning),
+        out.warnings.push_back({Notice::Level::Warning, describe_failure(warning, result.excerpt),
                                 is_dead ? spec.name + ":dead" : spec.name});
     }
     if (stopped && counts_as_attempt) {
@@ -393,8 +410,11 @@ Scheduler::Actions Scheduler::on_run_finished(Timestamp timestamp, RunId run,
         ++hook->stats.failed;
         hook->stats.last_status = result.status;
         hook->stats.last_why = result.why;
+        hook->stats.last_output = result.excerpt;
         out.warnings.push_back(
-            {Notice::Level::Warning, "hook " + entry.hook + ": " + result.why, entry.hook});
+            {Notice::Level::Warning,
+             "hook " + entry.hook + ": " + describe_failure(result.why, result.excerpt),
+             entry.hook});
     } else if (result.ran) {
         if (hook->breaker.state(timestamp.monotonic) != CircuitBreaker::State::Closed) {
             out.warnings.push_back(
@@ -426,6 +446,7 @@ void Scheduler::count_query(const std::string& name, const std::optional<RunResu
         ++hook->stats.failed;
         hook->stats.last_status = result->status;
         hook->stats.last_why = result->why;
+        hook->stats.last_output.clear();
     }
 }
 

@@ -61,7 +61,11 @@ struct RunResult {
     int status = 0;
     std::string why = {};  // human-readable; empty if ok
     Bytes output = {};
+    Bytes excerpt = {};  // of a failed run's output: its end, on one line and without secrets
 };
+
+// Returns why a run has failed, with its excerpt and any advice, for this host's log.
+std::string describe_failure(const std::string& why, BytesView excerpt);
 
 struct HookStatus {
     std::string name;
@@ -78,10 +82,11 @@ struct HookStatus {
     std::uint64_t lost = 0;        // events dropped because the queue was full
     std::uint64_t unreported = 0;  // lost events not yet reported to the hook
     CircuitBreaker::State breaker = CircuitBreaker::State::Closed;
-    Duration opens_in{};   // time until an open breaker allows a trial
-    Duration oldest{};     // age of the oldest pending delivery
-    int last_status = 0;   // exit status of the last failed run
-    std::string last_why;  // empty if no run has failed
+    Duration opens_in{};     // time until an open breaker allows a trial
+    Duration oldest{};       // age of the oldest pending delivery
+    int last_status = 0;     // exit status of the last failed run
+    std::string last_why;    // empty if no run has failed
+    Bytes last_output = {};  // see RunResult::excerpt; never that of a query
 };
 
 class Scheduler {

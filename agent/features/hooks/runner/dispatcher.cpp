@@ -39,26 +39,27 @@ std::string with_output_end(const std::string& why, BytesView output, std::size_
            Bytes(output.substr(output.size() - std::min(output.size(), room)));
 }
 
-// Returns a failed run's output as other members may see it. If the hook shares it at all, it is on
-// one line and lacks the hook's secrets.
-Bytes output_for_querier(const Spec& spec, BytesView output) {
-    if (!spec.share_error_output)
-        return output.empty() ? "" : "output withheld (see the hook's share_error_output)";
+// Returns the end of the output on one line, without the hook's secrets.
+Bytes excerpt_of(const Spec& spec, BytesView output) {
+    constexpr std::size_t max_size = 200;
     std::vector<BytesView> secrets;
     secrets.reserve(spec.environment.size());
     for (const auto& [name, value] : spec.environment)
         secrets.emplace_back(value);
     Bytes text = format::hide_secrets(secrets, output);
     std::replace(text.begin(), text.end(), '\n', ' ');
-    return text;
+    text.erase(text.find_last_not_of(" \t\r") + 1);
+    return text.size() > max_size ? "..." + text.substr(text.size() - max_size) : text;
 }
 
-RunResult to_run_result(const process::ProcessPool::Completion& completion, Duration timeout) {
+RunResult to_run_result(const process::ProcessPool::Completion& completion, const Spec& spec) {
     RunResult result;
-    result.why = failure_reason(completion, timeout);
+    result.why = failure_reason(completion, spec.timeout);
     result.ok = result.why.empty();
     result.status = completion.end.status;
     result.output = completion.end.output;
+    if (!result.ok)
+        result.excerpt = excerpt_of(spec, result.output);
     return result;
 }
 
@@ -366,11 +367,11 @@ void Dispatcher::invoke(const Scheduler::Start& start, Call call) {
     call.attempt = start.attempt;
     call.journal_id = journal_.journal_id();
     const Duration timeout = start.spec->timeout;
-    const Result<void> outcome =
-        run(*start.spec, make_invocation(call, *start.spec, deps_.caller()), timeout,
-            [this, run = start.run, timeout](const process::ProcessPool::Completion& result) {
-                on_run_finished(run, to_run_result(result, timeout));
-            });
+    const Result<void> outcome = run(
+        *start.spec, make_invocation(call, *start.spec, deps_.caller()), timeout,
+        [this, run = start.run, spec = start.spec](const process::ProcessPool::Completion& result) {
+            on_run_finished(run, to_run_result(result, *spec));
+        });
     if (!outcome)
         on_start_failed(start, "cannot be started: " + outcome.error().text);
 }
@@ -496,15 +497,18 @@ void Dispatcher::run_query_hook(Hook& hook, const std::shared_ptr<OpenQuery>& op
     }
     const QueryCall call{query.name, query.payload, query.source, query.ltime, time_left};
     const Duration timeout = spec.timeout;
-    const auto on_done = [this, open, name = spec.name, configured = hook.spec,
-                          timeout](const process::ProcessPool::Completion& completion) {
+    const auto on_done = [this, open, name = spec.name, configured = hook.spec](
+                             const process::ProcessPool::Completion& completion) {
         const auto found = hooks_.find(name);
         if (found != hooks_.end() && found->second.running_queries > 0)
             --found->second.running_queries;
         --open->running;
-        RunResult result = to_run_result(completion, timeout);
-        if (!result.ok)
-            result.output = output_for_querier(*configured, result.output);
+        RunResult result = to_run_result(completion, *configured);
+        if (!result.ok) {
+            result.output = configured->share_error_output || result.excerpt.empty()
+                                ? result.excerpt
+                                : "output withheld (see the hook's share_error_output)";
+        }
         on_query_hook_finished(name, *open, std::move(result));
         decline_if_unanswered(*open);
     };

@@ -39,7 +39,8 @@ HookInfo hook_info(const hooks::Spec& spec, const hooks::HookStatus& status) {
             .opens_in_ms = is_open ? whole_ms(status.opens_in) : 0,
             .oldest_ms = whole_ms(status.oldest),
             .last_status = status.last_status,
-            .last_why = status.last_why};
+            .last_why = status.last_why,
+            .last_output = status.last_output};
 }
 
 void list_hooks(HookBackend& backend, NoBody, const Call<HooksReply>& call) {

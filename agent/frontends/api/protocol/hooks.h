@@ -28,7 +28,8 @@ struct HookInfo {
     std::uint64_t opens_in_ms = 0;
     std::uint64_t oldest_ms = 0;
     std::int64_t last_status = 0;
-    Bytes last_why = {};  // empty if no run has failed
+    Bytes last_why = {};     // empty if no run has failed
+    Bytes last_output = {};  // the end of that run's output
 
     Fields fields() {
         return {{"Name", name},
@@ -52,6 +53,7 @@ struct HookInfo {
                 {"OpensInMs", opens_in_ms},
                 {"OldestMs", oldest_ms},
                 {"LastStatus", last_status},
+                {"LastOutput", last_output, Field::OmitIfEmpty},
                 {"LastWhy", last_why}};
     }
 };
