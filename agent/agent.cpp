@@ -42,6 +42,7 @@
 #include "agent/runtime/saved_checks.h"
 #include "agent/runtime/service_monitor.h"
 #include "agent/runtime/shutdown.h"
+#include "agent/runtime/standby_calls.h"
 #include "swim/base/startup.h"
 #include "swim/wire/digest.h"
 
@@ -124,6 +125,7 @@ struct Agent::Impl {
                              [this] { on_journal_written(); }};
     ReplyBarrier barrier{loop, snapshotter, journal};
     hooks::Dispatcher dispatcher{loop.clock(), journal, hook_dependencies(), os::random_number()};
+    StandbyCalls standby_calls{loop, driver, dispatcher};
     LossReporter losses{loop.clock(), log, journal, dispatcher};
     EventRecorder recorder{driver, log, notices, journal, bus};
     DataWriter data_writer{loop, driver};
@@ -201,7 +203,8 @@ Agent::Impl::~Impl() {
 hooks::Dispatcher::Dependencies Agent::Impl::hook_dependencies() {
     return {
         .caller = [this] { return hook_caller(driver, config.node.swim.name, config.api.path); },
-        .conditions = [this] { return hook_conditions(driver, leader.is_candidate()); },
+        .conditions =
+            [this] { return hook_conditions(driver, leader.is_candidate(), dispatcher.specs()); },
         .members = [this] { return driver.member_snapshot(); },
         .respond =
             [this](cluster::QueryHandle handle, const Bytes& payload) {
@@ -216,7 +219,8 @@ hooks::Dispatcher::Dependencies Agent::Impl::hook_dependencies() {
                 });
             },
         .log = notices.writer(),
-        .catalog = [this] { return routes.table()->catalog; }};
+        .catalog = [this] { return routes.table()->catalog; },
+        .ask_progress = std::bind_front(&StandbyCalls::ask, &standby_calls)};
 }
 
 // ---- Start ----
@@ -429,7 +433,8 @@ void Agent::Impl::perform(Effects effects) {
         recorder.record(event);
     }
     for (const remote::Incoming& call : effects.remote_calls)
-        forwarder.serve(call);
+        if (!standby_calls.serve(call))
+            forwarder.serve(call);
     for (const Notice& notice : effects.notices)
         notices.write(notice);
     for (const std::string& loss : effects.losses)

@@ -3,12 +3,30 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "agent/core/cluster/tags/muster_tag.h"
+
 namespace muster {
 
 namespace {
 
 bool has_quorum(const election::LeaderStatus& status) {
     return status.needed > 0 && status.reachable >= status.needed;
+}
+
+// Returns the voters or, without any, the live members that run musterd.
+std::vector<Bytes> standbys(const NodeDriver& driver, const election::LeaderStatus& status) {
+    std::vector<Bytes> names;
+    for (const election::LeaderStatus::VoterStatus& voter : status.voters)
+        names.emplace_back(voter.name);
+    if (status.mode == election::Mode::View) {
+        for (const MemberView& member : driver.members()) {
+            if (member.status == cluster::Status::Alive &&
+                cluster::decode_tags(member.tags).contains(cluster::muster_tag_name)) {
+                names.emplace_back(member.name);
+            }
+        }
+    }
+    return names;
 }
 
 }  // namespace
@@ -34,7 +52,11 @@ hooks::Caller hook_caller(const NodeDriver& driver, const Bytes& name,
     return caller;
 }
 
-hooks::Conditions hook_conditions(const NodeDriver& driver, bool is_candidate) {
+hooks::Conditions hook_conditions(const NodeDriver& driver, bool is_candidate,
+                                  const std::vector<hooks::Spec>& specs) {
+    const bool has_leader_hook =
+        std::any_of(specs.begin(), specs.end(),
+                    [](const hooks::Spec& spec) { return spec.only == hooks::Spec::Only::Leader; });
     const election::LeaderStatus status = driver.leader();
     const bool by_quorum = status.mode == election::Mode::Quorum;
     hooks::Conditions conditions;
@@ -47,6 +69,14 @@ hooks::Conditions hook_conditions(const NodeDriver& driver, bool is_candidate) {
                                       });
     conditions.leader_known =
         status.leader.has_value() || (by_quorum && !is_candidate && !is_voter);
+    if (status.mode != election::Mode::Off && (!by_quorum || is_voter) && has_leader_hook) {
+        constexpr std::size_t max_standbys = 16;  // each asks the leader about every event
+        if (const auto leader = status.leader) {
+            conditions.ahead =
+                hooks::members_ahead(driver.node().name(), *leader, standbys(driver, status));
+        }
+        conditions.is_standby = conditions.ahead.size() <= max_standbys;
+    }
     conditions.quorum = by_quorum && has_quorum(status);
     // Suspects count as unreachable, because after a partition members fail only one by one.
     const NodeStats stats = driver.node().stats();

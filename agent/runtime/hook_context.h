@@ -14,6 +14,7 @@ hooks::Caller hook_caller(const NodeDriver& driver, const Bytes& name, const std
 
 // Evaluates the conditions that a hook can require. `is_candidate` is whether this agent is
 // configured to vote.
-hooks::Conditions hook_conditions(const NodeDriver& driver, bool is_candidate);
+hooks::Conditions hook_conditions(const NodeDriver& driver, bool is_candidate,
+                                  const std::vector<hooks::Spec>& specs);
 
 }  // namespace muster

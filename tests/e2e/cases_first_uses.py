@@ -3,6 +3,7 @@ import concurrent.futures
 import json
 import os
 import pathlib
+import signal
 import socket
 
 from cases_member_data import wait_for_finding
@@ -94,3 +95,32 @@ def a_failed_hook_shows_its_error_and_what_to_do_about_the_sandbox(run):
     agent.wait_for_log("Read-only file system")
     for text in (agent.log(), agent.cli("hooks", "status").stdout):
         check("/var/log/x" in text and "ReadWritePaths" in text and "a-secret" not in text, text)
+
+
+def logging_hook(run, name, on, text, **keys):
+    """Returns a hook that appends `text` to a file, and a function that reads the file's lines."""
+    file = pathlib.Path(run.directory, name)
+    file.touch()
+    return hook(name, on, shell=f"echo {text} >>{file}", **keys), lambda: file.read_text().splitlines()
+
+
+@case(budget=120, needs="muster")
+def a_leader_hook_runs_once_and_a_standby_covers_for_a_frozen_leader(run):
+    config, lines = logging_hook(run, "page", "user", "$SERF_USER_EVENT $SERF_SELF_NAME", only="leader")
+    cluster = run.cluster()
+    agents = [cluster.add("muster", name, data=True, profile="lan", config='remote_access = "none"\n' + config)
+              for name in "abc"]
+    form_enrolled(agents)
+
+    def send_and_settle(event, hosts):
+        check_equal(call(agents[2], "event", Name=event)["Error"], "", "the event")
+        wait_until(lambda: any(event in line for line in lines()), 40, "the hook")
+        for agent in hosts:
+            wait_until(lambda: agent.json("hooks", "status")["waiting"] == 0, 40, f"an empty queue on {agent}")
+
+    send_and_settle("first", agents)
+    holds_for(lambda: lines() == ["first a"], 5, "a single run on the leader")
+    agents[0].process.send_signal(signal.SIGSTOP)
+    send_and_settle("second", agents[1:])
+    check_equal(lines(), ["first a", "second b"], "the runs")
+    agents[0].kill()

@@ -49,7 +49,7 @@ muster_test(sim_tests
         snapshot_test gossip_test scenarios_test events_test join_test leave_test hold_test)
 
 # Whole nodes that elect a leader.
-muster_test(leader_sim_tests leader_test.cpp leader_lost_test.cpp LIBS muster_sim_vocabulary)
+muster_test(leader_sim_tests leader_test.cpp leader_hook_storm_test.cpp leader_lost_test.cpp LIBS muster_sim_vocabulary muster_hooks)
 # Whole nodes that publish member data.
 muster_test(data_sim_tests member_data_test.cpp LIBS muster_sim_vocabulary)
 # Who belongs: invitations, evictions, and clusters that must stay apart.

@@ -8,7 +8,8 @@ add_library(muster_hooks STATIC
     filter.cpp
     invocation.cpp
     net_change.cpp
-    scheduler.cpp)
+    scheduler.cpp
+    standby.cpp)
 target_link_libraries(muster_hooks PUBLIC muster_format muster_history muster_ring)
 
 add_subdirectory(runner)

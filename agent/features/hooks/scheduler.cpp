@@ -11,7 +11,15 @@ namespace muster::hooks {
 
 namespace {
 
-enum class Verdict : std::uint8_t { Run, Wait, Skip };
+using Verdict = Standby::Verdict;
+
+// Returns true for the events that the leader gets too. The others describe only this agent.
+bool is_cluster_event(history::Kind kind) {
+    using history::Kind;
+    return history::is_member_event(kind) || history::is_service_event(kind) ||
+           kind == Kind::UserEvent || kind == Kind::Ring || kind == Kind::ServiceTags ||
+           kind == Kind::KvChanged;
+}
 
 Verdict evaluate(Spec::Only only, const Conditions& conditions, bool wait_expired) {
     switch (only) {
@@ -107,6 +115,7 @@ struct Scheduler::HookState {
 
     DeliveryQueue queue;
     CircuitBreaker breaker;
+    Standby standby;
     HookStatus stats;
     DeliveryQueue::GroupId last_trial = 0;
     DeliveryQueue::GroupId on_trial = 0;         // the running trial, or 0
@@ -281,10 +290,20 @@ void Scheduler::tick_hook(Timestamp timestamp, const Conditions& conditions, Hoo
         if (!id)
             break;
         const DeliveryQueue::Group& group = hook.queue.group(*id);
-        const TimePoint deadline = group.added + max_wait_for_leader;
-        const Verdict verdict = group.is_replay ? Verdict::Run
-                                                : evaluate(hook.queue.spec().only, conditions,
-                                                           timestamp.monotonic >= deadline);
+        const Spec& spec = hook.queue.spec();
+        TimePoint deadline = group.added + max_wait_for_leader;
+        Verdict verdict = group.is_replay
+                              ? Verdict::Run
+                              : evaluate(spec.only, conditions, timestamp.monotonic >= deadline);
+        if (verdict != Verdict::Run && spec.only == Spec::Only::Leader && conditions.is_standby &&
+            !is_stopping_ && spec.whose != Spec::Whose::Self && is_cluster_event(group.kind)) {
+            const Standby::Decision decision =
+                hook.standby.decide(timestamp.monotonic, group.added, conditions.ahead);
+            if (decision.ask)
+                out.questions.emplace_back(spec.name, *decision.ask);
+            verdict = decision.verdict;
+            deadline = timestamp.monotonic + Standby::ask_interval;
+        }
         if (verdict == Verdict::Wait) {
             hook.wait_deadline = deadline;
             break;
@@ -434,6 +453,23 @@ Scheduler::Actions Scheduler::on_run_finished(Timestamp timestamp, RunId run,
     return out;
 }
 
+Progress Scheduler::progress(TimePoint now, const std::string& name, Duration watching_for) const {
+    const HookState* const hook = find(name);
+    if (hook == nullptr)
+        return presumed_progress;
+    if (is_stopping_ || hook->stats.unreported > 0 || now < hook->backoff_until ||
+        hook->breaker.state(now) != CircuitBreaker::State::Closed) {
+        return {};
+    }
+    return {watching_for, now - hook->queue.oldest().value_or(now)};
+}
+
+void Scheduler::on_progress(TimePoint now, const std::string& name, const Bytes& member,
+                            const Progress& progress) {
+    if (HookState* const hook = find(name))
+        hook->standby.on_report(now, member, progress);
+}
+
 void Scheduler::count_query(const std::string& name, const std::optional<RunResult>& result) {
     HookState* const hook = find(name);
     if (hook == nullptr)
@@ -480,6 +516,7 @@ TimePoint Scheduler::next_deadline(TimePoint now) const {
 }
 
 void Scheduler::stop_batching() {
+    is_stopping_ = true;
     for (const auto& hook : hooks_)
         hook->queue.stop_batching();
 }

@@ -24,6 +24,7 @@
 #include "agent/features/history/outbox.h"
 #include "agent/features/hooks/circuit_breaker.h"
 #include "agent/features/hooks/spec.h"
+#include "agent/features/hooks/standby.h"
 #include "swim/base/notice.h"
 #include "swim/base/random.h"
 #include "swim/base/time.h"
@@ -45,6 +46,8 @@ struct Conditions {
     bool majority = false;  // at least half of the known members are alive
     // No member has responded recently, so `majority` may be stale. It will soon be clear.
     bool isolated = false;
+    bool is_standby = false;        // this agent backs the leader up (see Standby)
+    std::vector<Bytes> ahead = {};  // see members_ahead()
 
     bool operator==(const Conditions&) const = default;
 };
@@ -112,6 +115,8 @@ public:
         std::vector<history::DeliveryOutcome> outcomes;  // to be written to the journal
         std::vector<std::string> resync;                 // hooks to notify of lost events
         std::vector<Notice> warnings;                    // to be logged
+        // Pairs of a hook and a member. Ask for that progress(), and call on_progress().
+        std::vector<std::pair<std::string, Bytes>> questions;
     };
 
     // `seed` seeds the retry jitter.
@@ -138,12 +143,17 @@ public:
 
     [[nodiscard]] Actions tick(Timestamp timestamp, const Conditions& conditions);
     [[nodiscard]] Actions on_run_finished(Timestamp timestamp, RunId run, const RunResult& result);
+    // Returns what to tell a standby. `watching_for` is how long this agent has been a member.
+    Progress progress(TimePoint now, const std::string& name, Duration watching_for) const;
+    void on_progress(TimePoint now, const std::string& name, const Bytes& member,
+                     const Progress& progress);
     // Counts a run for a query, or a skip if `result` is nullopt. It does not affect the breaker.
     void count_query(const std::string& name, const std::optional<RunResult>& result);
     // Takes back a run that was not started. It keeps its place in the order and its attempt count.
     void requeue(TimePoint now, RunId run);
     TimePoint next_deadline(TimePoint now) const;
-    // Stops waiting for batches to fill. Call when the agent is shutting down.
+    // Stops waiting for batches to fill, and for the leader's reports. Call when the agent is
+    // shutting down.
     void stop_batching();
     bool is_busy() const;   // a hook is running or could start now
     bool has_work() const;  // a delivery or a resync is pending
@@ -171,6 +181,7 @@ private:
     };
     std::map<RunId, Running> running_;
     RunId last_run_ = 0;
+    bool is_stopping_ = false;
     Random random_;
 };
 

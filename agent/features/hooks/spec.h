@@ -27,7 +27,8 @@ struct Spec {
     std::map<std::string, std::string> tags;  // regex per tag; a missing tag counts as ""
     enum class Whose : std::uint8_t { Anybody, Self, Others } whose = Whose::Anybody;
     // Checked just before the hook runs. With Leader, a delivery waits up to max_wait_for_leader
-    // while no leader is known. It is skipped after that, or if another member leads.
+    // while no leader is known. It is skipped after that, or if another member leads, unless this
+    // agent is a Standby.
     enum class Only : std::uint8_t { Always, Leader, Quorum, Majority } only = Only::Always;
 
     Duration timeout = std::chrono::seconds(60);

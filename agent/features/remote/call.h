@@ -18,6 +18,9 @@ struct Call {
     Duration timeout{};
 };
 
+inline constexpr char older_peer_error[] =
+    "it cannot answer, probably because its musterd is older";
+
 // The end of a Call.
 struct Reply {
     std::uint64_t request = 0;

@@ -242,6 +242,13 @@ void Dispatcher::apply(Scheduler::Actions actions) {
         deps_.log.write(warning);
     for (history::DeliveryOutcome& outcome : actions.outcomes)
         journal_.record_outcome(std::move(outcome));
+    for (const auto& question : actions.questions) {
+        deps_.ask_progress(
+            question.first, question.second, [this, question](const Progress& report) {
+                scheduler_.on_progress(clock_.now(), question.first, question.second, report);
+                tick(clock_.now());
+            });
+    }
     for (const std::string& hook : actions.resync)
         journal_.resync(hook);
     for (const Scheduler::Start& start : actions.starts)
@@ -418,6 +425,15 @@ bool Dispatcher::awaits(const history::Change& change) const {
 bool Dispatcher::is_busy() const {
     return !hooks_.empty() && (!journal_.is_idle() || processes_.count() > 0 ||
                                (journal_.last_error().empty() && scheduler_.is_busy()));
+}
+
+Progress Dispatcher::progress(const std::string& hook, Duration watching_for) const {
+    if (!journal_.last_error().empty() && hooks_.contains(hook))
+        return {};
+    Progress report = scheduler_.progress(clock_.now(), hook, watching_for);
+    if (loading_ != Loading::Done || !journal_.is_idle())  // the scheduler may still lack an event
+        report.backlog = report.watching_for;
+    return report;
 }
 
 void Dispatcher::finish() {

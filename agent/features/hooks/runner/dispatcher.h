@@ -44,6 +44,10 @@ public:
         std::function<std::shared_ptr<const services::Catalog>()> catalog = [] {
             return std::make_shared<const services::Catalog>();
         };
+        // Asks a member for its progress(). `done` must be called once, and not during this call.
+        std::function<void(const std::string& hook, const Bytes& member,
+                           std::function<void(const Progress&)> done)>
+            ask_progress = {};
     };
     Dispatcher(os::Clock& clock, journal::Journal& journal, Dependencies deps, std::uint64_t seed);
     ~Dispatcher();
@@ -76,6 +80,9 @@ public:
     // Runs the hooks that match `query` and sends their output as the response. If none responds,
     // declines the query. `has_client` is true if an API client may respond too.
     void handle_query(const cluster::IncomingQuery& query, bool has_client = false);
+
+    // See Scheduler::progress().
+    Progress progress(const std::string& hook, Duration watching_for) const;
 
     // ---- operator commands ----
     std::vector<HookStatus> status() const;

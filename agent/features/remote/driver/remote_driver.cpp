@@ -109,7 +109,7 @@ bool RemoteDriver::stream_failed(TimePoint now, swim::StreamId id, const std::st
         return false;
     Outgoing& outgoing = outgoing_.at(stream.mapped());
     if (outgoing.ticket == 0 && error.find("closed") != std::string::npos)
-        outgoing.fail("it cannot answer, probably because its musterd is older");
+        outgoing.fail(remote::older_peer_error);
     else if (outgoing.ticket == 0 || ++outgoing.failures >= max_remote_failures)
         outgoing.fail("it cannot be reached: " + error);
     else
