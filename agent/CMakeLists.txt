@@ -38,6 +38,7 @@ add_library(muster_agent STATIC
     controllers/host_controller.cpp
     controllers/kv_controller.cpp
     controllers/leader_controller.cpp
+    controllers/leader_hooks.cpp
     controllers/lock_controller.cpp
     controllers/member_controller.cpp
     controllers/messaging_controller.cpp

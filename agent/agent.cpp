@@ -12,6 +12,7 @@
 #include "agent/controllers/host_controller.h"
 #include "agent/controllers/kv_controller.h"
 #include "agent/controllers/leader_controller.h"
+#include "agent/controllers/leader_hooks.h"
 #include "agent/controllers/lock_controller.h"
 #include "agent/controllers/member_controller.h"
 #include "agent/controllers/messaging_controller.h"
@@ -147,6 +148,7 @@ struct Agent::Impl {
     HistoryController history{loop.clock(), driver, journal, transport.decrypt_failures(),
                               config.node.cluster.forget_after};
     HookController hooks{dispatcher, journal, driver};
+    LeaderHooks leader_hooks{driver, hooks, journal, log};
     ServiceController instances{loop, driver, checks, routes, barrier, os::random_number()};
     RegistrationController registrations{
         {loop, driver, checks, instances, snapshotter, barrier, notices.writer()},
@@ -383,6 +385,7 @@ void Agent::Impl::tick() {
         transport.ping(now, member);
     snapshotter.tick(now, driver.node_for_snapshot());
     health.tick(now);
+    leader_hooks.tick(now);
     server->restore_socket(now);
     std::apply([now](auto&... part) { (part.tick(now), ...); }, timed_parts());
     if (!shutdown.exit_if_overdue(now))

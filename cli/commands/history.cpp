@@ -119,6 +119,8 @@ std::string raw_description(const ChangeRecord& change) {
         return "this agent acquired the leader's lease" + term;
     if (event == "new-leader")
         return subject + " became leader" + term;
+    if (event == "unfenced-leader")
+        return subject + " became leader in this agent's view";
     if (event == "leader-lost")
         return subject + " is no longer leader" + term;
     if (event == "quorum-lost")

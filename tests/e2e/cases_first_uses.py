@@ -124,3 +124,19 @@ def a_leader_hook_runs_once_and_a_standby_covers_for_a_frozen_leader(run):
     send_and_settle("second", agents[1:])
     check_equal(lines(), ["first a", "second b"], "the runs")
     agents[0].kill()
+
+
+@case(needs="muster")
+def only_a_hook_that_asks_gets_the_leader_of_a_cluster_without_voters(run):
+    asks, leaders = logging_hook(run, "asks", "unfenced-leader", "$MUSTER_LEADER")
+    everything, events = logging_hook(run, "everything", "all", "$MUSTER_EVENT")
+    cluster = run.cluster()
+    first = cluster.add("muster", "a", data=True)
+    second = cluster.add("muster", "b", data=True, config=asks + everything + hook("promote", "new-leader", shell=":"))
+    form_enrolled([first, second])
+    wait_until(lambda: leaders() == ["a"], 20, leaders)
+    first.kill()
+    wait_until(lambda: leaders() == ["a", "b"], 40, leaders)
+    check("leader" not in " ".join(events()), f"an existing hook got {events()}")
+    second.wait_for_log("hook promote gets no leader events")
+    check("hook everything gets no" not in second.log(), second.log())

@@ -1,5 +1,7 @@
 #include "agent/features/diagnostics/hook_findings.h"
 
+#include <algorithm>
+
 #include "agent/platform/format/escape.h"
 
 namespace muster::diagnostics {
@@ -37,6 +39,17 @@ void check_hooks(const HookFacts& facts, Report& out) {
     }
 }
 
+// A hook for `all` has not asked for these events.
+bool awaits_elected_leader(const hooks::Spec& spec) {
+    const std::vector<std::string> filters = hooks::EventSet::split(spec.on_text);
+    const auto is_leader_filter = [](const std::string& filter) {
+        return filter.find(':') == std::string::npos &&
+               (filter.find("leader") != std::string::npos || filter.starts_with("quorum"));
+    };
+    return !spec.on.contains(history::Kind::UnfencedLeader, {}) &&
+           std::any_of(filters.begin(), filters.end(), is_leader_filter);
+}
+
 void check_hook_conditions(const HookFacts& facts, Report& out) {
     using Only = hooks::Spec::Only;
     for (const hooks::Spec& spec : facts.hook_specs) {
@@ -46,7 +59,12 @@ void check_hook_conditions(const HookFacts& facts, Report& out) {
                      "change `only` or `election.mode`"});
         } else if (facts.lacks_voters && spec.only == Only::Quorum) {
             out.add({problem, "it needs a quorum, but this agent uses no voters",
-                     R"(add voters (musterd --voter), or set only = "majority")"});
+                     R"(add voters (set `voter` and `expect`), or set only = "majority")"});
+        }
+        if (facts.lacks_voters && awaits_elected_leader(spec)) {
+            out.notes.push_back("hook " + spec.name +
+                                " gets no leader events, because the cluster has no voters: add "
+                                "voters, or use the event unfenced-leader");
         }
     }
 }

@@ -22,6 +22,7 @@ struct Report {
     }
 
     std::vector<api::Finding> findings;
+    std::vector<std::string> notes = {};  // worth knowing, but no reason for doctor's exit code 4
     std::multimap<Rank, std::string> warnings;  // equal ranks keep their order
 };
 

@@ -88,6 +88,8 @@ constexpr KindInfo kind_table[] = {
     {Kind::JobSkipped, "job-skipped", Category::Job, Streams::None, job_fields},
     {Kind::ServiceTags, "service-tags", Category::Other, Streams::None, service_tags_fields},
     {Kind::KvChanged, "kv-changed", Category::Other, Streams::None, kv_fields},
+    {Kind::UnfencedLeader, "unfenced-leader", Category::Other, Streams::None,
+     std::span(leader_fields).first(1)},
 };
 
 constexpr bool has_each_kind_in_order() {

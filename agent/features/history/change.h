@@ -57,8 +57,10 @@ enum class Kind : std::uint8_t {
     // Shared settings changed. `others` has some of their keys, `number` counts the rest, and
     // `number_before` identifies the resulting values.
     KvChanged,
+    // Without voters, this agent takes `subject` for the leader. Recorded only for a hook.
+    UnfencedLeader,
 };
-inline constexpr Kind last_kind = Kind::KvChanged;
+inline constexpr Kind last_kind = Kind::UnfencedLeader;
 inline constexpr char settings_subject[] = "muster:kv";
 
 // A set of kinds, with one bit for each.

@@ -90,7 +90,7 @@ bool EventSet::add(std::string_view filter) {
     if (type == "*" || type == "all") {
         for (const KindInfo& info : history::all_kinds()) {
             const bool selected = type == "all" || info.streams == history::Streams::Serf;
-            if (selected && info.kind != Kind::UserEvent)
+            if (selected && info.kind != Kind::UserEvent && info.kind != Kind::UnfencedLeader)
                 kinds_ |= history::bit_of(info.kind);
         }
         user_events_.add({});
