@@ -228,6 +228,27 @@ std::vector<api::Finding> StatusController::findings() const {
     return report.findings;
 }
 
+std::vector<std::string> StatusController::notes() const {
+    constexpr std::size_t max_named = 10;
+    diagnostics::Report report;
+    std::vector<std::string> failed;
+    for (const MemberView& member : agent_.driver.members())
+        if (member.status == cluster::Status::Failed && failed.size() <= max_named)
+            failed.push_back(failed.size() < max_named ? events::quote_name(member.name) : "...");
+    if (!failed.empty()) {
+        report.notes.push_back("failed members: " + format::join(failed) +
+                               " (see `muster explain NAME`)");
+    }
+    if (agent_.driver.leader().voters.size() == 2) {
+        report.notes.emplace_back(
+            "there are two voters, so the loss of either stops the leader and the locks: add a "
+            "third");
+    }
+    for (const StatusSource* feature : agent_.features)
+        feature->add_findings(report);
+    return report.notes;
+}
+
 void StatusController::add_network_facts(diagnostics::Facts& facts) const {
     const Node& node = agent_.driver.node();
     const net::AdvertiseAddress& address = agent_.discovery.address();

@@ -59,6 +59,7 @@ public:
     api::Stats stats() const override;
     std::vector<std::string> warnings() const override;
     std::vector<api::Finding> findings() const override;
+    std::vector<std::string> notes() const override;
     void replay_log(events::Subscriber& subscriber) const override;
 
 private:

@@ -65,7 +65,11 @@ std::string doctor_text(const api::DoctorReply& reply, const Bytes& member) {
         text += printable(each.finding) + "\n  evidence: " + printable(each.evidence) + "\n" +
                 remedy_label(printable(member)) + printable(each.remedy) + "\n";
     }
-    return text.empty() ? "no problems found\n" : text;
+    if (text.empty())
+        text = reply.notes.empty() ? "no problems found\n" : "no problems found with this agent\n";
+    for (const std::string& note : reply.notes)
+        text += "note: " + printable(note) + "\n";
+    return text;
 }
 
 struct MemberFindings {
@@ -174,7 +178,7 @@ void add_doctor_command(CommandTable& table) {
          "doctor\ndoctor --all",
          "Checks the last few minutes, and exits with code 4 if it finds a problem. With --all, a "
          "member that does not answer is a problem too. A remedy is meant for the host that "
-         "reports it.\n\n"
+         "reports it. Notes, such as a list of failed members, do not change the exit code.\n\n"
          "On the host, it looks for stalls, a poor health score, clock steps, service instances "
          "that are down or damped, hooks that fail or cannot run, an incomplete reload, member "
          "data from a cloned disk, and state, history or logs that cannot be written. It reports "

@@ -140,3 +140,16 @@ def only_a_hook_that_asks_gets_the_leader_of_a_cluster_without_voters(run):
     check("leader" not in " ".join(events()), f"an existing hook got {events()}")
     second.wait_for_log("hook promote gets no leader events")
     check("hook everything gets no" not in second.log(), second.log())
+
+
+@case(needs="muster")
+def doctor_notes_failed_members_and_two_voters_without_failing(run):
+    cluster = run.cluster()
+    voters = [cluster.add("muster", data=True, extra=["--voter", "--expect=2"]) for _ in range(2)]
+    worker = cluster.add("muster", data=True)
+    form_enrolled([*voters, worker])
+    worker.kill()
+    succeeds(voters[0], "wait", "--leader", f"--member={worker.name}=failed", "--timeout=40s")
+    notes = " ".join(call(voters[0], "doctor")["Notes"])
+    check(f"failed members: {worker.name}" in notes and "two voters" in notes, notes)
+    wait_until(lambda: voters[0].cli("doctor").returncode == 0, 30, lambda: voters[0].cli("doctor").stdout)

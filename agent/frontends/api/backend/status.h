@@ -31,6 +31,7 @@ public:
     virtual std::vector<std::string> warnings() const = 0;
     // Returns the findings of `muster doctor`.
     virtual std::vector<Finding> findings() const = 0;
+    virtual std::vector<std::string> notes() const { return {}; }
     // Passes the log records that are still buffered to the subscriber, oldest first.
     virtual void replay_log(events::Subscriber& subscriber) const = 0;
 };

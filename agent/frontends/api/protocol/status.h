@@ -37,8 +37,11 @@ struct Finding {
 
 struct DoctorReply {
     std::vector<Finding> findings = {};
+    std::vector<std::string> notes = {};  // worth knowing, but no problem of this agent
 
-    Fields fields() { return {{"Findings", "findings", findings}}; }
+    Fields fields() {
+        return {{"Findings", "findings", findings}, {"Notes", notes, Field::OmitIfEmpty}};
+    }
 };
 
 // The effective value of one option and its origin, as text for the operator.
