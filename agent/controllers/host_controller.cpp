@@ -117,6 +117,8 @@ void HostController::add_findings(diagnostics::Report& report) const {
                                         .unlisted_at = hosts_of(driver_).unlisted_at(),
                                         .store_error = writer_.last_error()},
                  report);
+    } else if (writer_.has_file()) {
+        report.add(api::unused_identity_finding());
     }
 }
 

@@ -1,11 +1,17 @@
 #include "agent/runtime/host_list_writer.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 
 #include "agent/features/hosts/driver/host_driver.h"
 #include "agent/storage/store/host_list_file.h"
 
 namespace muster {
+
+bool HostListWriter::has_file() const {
+    return !directory_.empty() && ::access((directory_ + store::host_list_name).c_str(), F_OK) == 0;
+}
 
 Result<void> HostListWriter::open(const std::string& directory, const std::string& keyring_file,
                                   NodeConfig& node) {

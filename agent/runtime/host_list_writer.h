@@ -28,6 +28,7 @@ public:
     void finish();
 
     // Returns why writes are failing, or an empty string if they succeed.
+    bool has_file() const;
     const std::string& last_error() const { return last_error_; }
 
 private:

@@ -1,13 +1,18 @@
 #include "cli/commands/doctor.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <set>
 #include <thread>
 
 #include "agent/frontends/api/protocol/ring.h"
+#include "agent/frontends/api/protocol/socket_path.h"
 #include "agent/frontends/api/protocol/status.h"
+#include "cli/commands/hosts/admin.h"
 #include "cli/member_option.h"
 #include "cli/table.h"
+#include "swim/base/lookup.h"
 
 namespace muster::cli {
 
@@ -148,6 +153,24 @@ Result<ClusterFindings> collect_findings(const Context& context) {
     return all;
 }
 
+// The default identity is meant for the unit's agent, which has the default socket.
+void add_identity_finding(const Context& context, std::vector<api::Finding>& findings) {
+    const api::Finding unused = api::unused_identity_finding();
+    const auto is_reported = [&](const api::Finding& each) {
+        return each.finding == unused.finding;
+    };
+    if (!is_in(std::string(api::system_socket), context.target().sockets) ||
+        ::access(default_identity, F_OK) != 0 ||
+        std::any_of(findings.begin(), findings.end(), is_reported)) {
+        return;
+    }
+    Result<Client> client = context.connect_to_musterd();
+    if (!client)
+        return;
+    if (const auto enrolled = is_enrolled(*client); enrolled && !*enrolled)
+        findings.push_back(unused);
+}
+
 struct RunDoctor final : Command {
     bool all = false;
     MemberOption member;
@@ -162,8 +185,10 @@ struct RunDoctor final : Command {
                                 &ClusterFindings::is_healthy);
         }
         Result<api::DoctorReply> reply = member.request(context, commands::doctor);
-        if (reply && member.name.empty())
+        if (reply && member.name.empty()) {
+            add_identity_finding(context, reply->findings);
             add_ring_findings(context, reply->findings);
+        }
         return context.show(
             reply, [this](const auto& each) { return doctor_text(each, member.name); },
             [](const api::DoctorReply& each) { return each.findings.empty(); });

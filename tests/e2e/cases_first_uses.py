@@ -92,8 +92,9 @@ def app_users_may_act_on_their_own_host_and_nothing_more(run):
 def a_failed_hook_shows_its_error_and_what_to_do_about_the_sandbox(run):
     config = hook("record", "start", shell='echo "$KEY: /var/log/x: Read-only file system" >&2; exit 2')
     agent = run.cluster().add("muster", config=config + 'environment = { KEY = "a-secret" }\n').start()
-    agent.wait_for_log("Read-only file system")
-    for text in (agent.log(), agent.cli("hooks", "status").stdout):
+    agent.wait_for_log("exit code 2")
+    warning = next(line for line in agent.log().splitlines() if "exit code 2" in line)
+    for text in (warning, agent.cli("hooks", "status").stdout):
         check("/var/log/x" in text and "ReadWritePaths" in text and "a-secret" not in text, text)
 
 
@@ -147,9 +148,21 @@ def doctor_notes_failed_members_and_two_voters_without_failing(run):
     cluster = run.cluster()
     voters = [cluster.add("muster", data=True, extra=["--voter", "--expect=2"]) for _ in range(2)]
     worker = cluster.add("muster", data=True)
-    form_enrolled([*voters, worker])
+    voters[0].start()
+    for agent in (voters[1], worker):
+        agent.start(voters[0])
+    succeeds(voters[0], "wait", "--members=3", "--timeout=20s")
     worker.kill()
     succeeds(voters[0], "wait", "--leader", f"--member={worker.name}=failed", "--timeout=40s")
     notes = " ".join(call(voters[0], "doctor")["Notes"])
     check(f"failed members: {worker.name}" in notes and "two voters" in notes, notes)
     wait_until(lambda: voters[0].cli("doctor").returncode == 0, 30, lambda: voters[0].cli("doctor").stdout)
+
+
+@case(needs="muster")
+def doctor_reports_an_identity_until_the_agent_uses_it(run):
+    agent = run.cluster().add("muster", data=True).start()
+    Admin(agent)
+    wait_for_finding(agent, "identity that its agent does not use", "restart")
+    agent.terminate()
+    check("identity" not in agent.start().cli("doctor").stdout, "the finding after a restart")

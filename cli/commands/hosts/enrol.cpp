@@ -20,7 +20,6 @@ namespace muster::cli {
 
 namespace {
 
-constexpr char default_identity[] = "/etc/credstore/musterd.identity";
 constexpr char default_config[] = "/etc/muster/musterd.toml";
 
 bool path_exists(const std::string& path) {
@@ -118,7 +117,7 @@ public:
             return context.print(*report);
         return context.print(*report + "Next: " +
                              (!is_for_unit ? "start musterd with --identity " + identity_path_
-                              : agent_     ? "systemctl restart musterd"
+                              : agent_     ? "systemctl enable musterd && systemctl restart musterd"
                                            : "systemctl enable --now musterd") +
                              "\n");
     }

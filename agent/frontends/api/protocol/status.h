@@ -35,6 +35,14 @@ struct Finding {
     }
 };
 
+// The agent finds this after `muster init`. Only the CLI can see the file of `muster enrol`.
+inline Finding unused_identity_finding() {
+    return {"this host has an identity that its agent does not use",
+            "the agent was started before `muster init` or `muster enrol`, so it lacks the "
+            "cluster's key and seeds",
+            "restart it: systemctl restart musterd"};
+}
+
 struct DoctorReply {
     std::vector<Finding> findings = {};
     std::vector<std::string> notes = {};  // worth knowing, but no problem of this agent
