@@ -655,6 +655,16 @@ def _hold(line, name, wants):
     return reply, asked + reply["LeaseMs"] / 1000 - margin
 
 
+def _with_python_remedy(error: str) -> str:
+    problem = error.partition(" (")[0]
+    if "not a voter" in problem:
+        return f"{problem} (use muster.lock(), which works on every member)"
+    if "no voters" in problem:
+        return (f"{problem} (set `voter = true` and `expect = 3` for three agents; if two leaders are acceptable, "
+                'check muster.leader()["Self"] instead)')
+    return error
+
+
 def lead(name, timeout=None, path=None, patience=10.0):
     """Waits until this host leads, and gives a Leadership. name: what for; one program at a time has it.
 
@@ -672,6 +682,9 @@ def lead(name, timeout=None, path=None, patience=10.0):
                     line.patience = patience
                     return Leadership(name, line, reply, until)
                 time.sleep(0.1)
+        except RefusedError as error:
+            error.args = (_with_python_remedy(str(error)),)
+            raise
         except OSError as error:
             line.broke(error)
         if _left(end) == 0:

@@ -36,7 +36,10 @@ std::string current_leader_text(const api::LeaderReply& reply) {
         text += "  address  " + printable(reply.address) + "\n";
     if (!reply.fenced) {
         return text + "  mode     " + printable(reply.mode.text) +
-               ", not fenced: other agents may name a different leader\n";
+               ", not fenced\n"
+               "Each agent picks this leader from the members that it sees, so a split network\n"
+               "has one on each side. For an exclusive leader, set `voter = true` and\n"
+               "`expect = 3` in the configuration of three hosts, and restart their agents.\n";
     }
     text += "  mode     quorum, term " + std::to_string(reply.term.value_or(0)) + "\n";
     text += reply.self ? "  lease    " + std::to_string(reply.lease_ms) + " ms left\n"
@@ -82,7 +85,8 @@ struct LeaderShow final : MusterdCommand {
             if (am_i && reply->self && !reply->fenced && !unfenced) {
                 return context.fail(
                     "this host is the leader only in its own view, so another host may be too: "
-                    "configure voters (musterd --voter --expect N), or accept the risk with "
+                    "configure voters (`voter` and `expect`, or musterd --voter --expect N), or "
+                    "accept the risk with "
                     "--unfenced");
             }
             const bool yes = am_i ? reply->self : reply->leader.has_value();

@@ -33,8 +33,9 @@ constexpr char write_failed_error[] =
     "the election state could not be written, and the change takes effect if a retry "
     "succeeds (see `muster doctor` on this host)";
 constexpr char not_fenced_error[] =
-    "leadership is not fenced: no voters are configured (start musterd with --voter and --expect "
-    "on some hosts, or use --unfenced to accept that two leaders are possible)";
+    "leadership is not fenced: no voters are configured (set `voter = true` and `expect = 3` for "
+    "three agents, or start them with --voter and --expect; the command `muster run` can also "
+    "accept two leaders, with --unfenced)";
 constexpr char no_voters_error[] =
     "no voters are configured, so the leader is chosen by priority and name only (start musterd "
     "with --voter and --expect on some hosts)";
@@ -344,7 +345,9 @@ void LeaderRequests::handle(const Context& context, const election::LeaseClaim& 
     Election& election = *context.election;
     const TimePoint now = context.now;
     if (!context.is_candidate && !election.is_voter()) {
-        reply.error = "this agent is not a voter and cannot lead (start musterd with --voter)";
+        reply.error =
+            "this agent is not a voter and cannot lead (take a lock instead, which works on every "
+            "member, or set `voter = true`, which is musterd --voter)";
         return;
     }
     // A follower still reports its waiting client, so that an idle leader hands over to it.
