@@ -231,8 +231,11 @@ public:
         bind_flags(root);
         app_.add_flag("-v,--version", version_);
         app_.fallthrough()->require_subcommand(0, 1);  // subcommands inherit both
-        if (is_mentioned("help"))
-            app_.add_subcommand("help")->add_option("command", help_words_);
+        if (is_mentioned("help")) {
+            CLI::App* const help = app_.add_subcommand("help");
+            help->add_option("command", help_words_);
+            help->add_flag("--all", helps_all_);
+        }
         // Declaring every command would take longer than the request to the agent.
         for (const CommandSpec& spec : table.all())
             if (is_mentioned(spec.word()) || (!spec.alias.empty() && is_mentioned(spec.alias)))
@@ -258,6 +261,7 @@ private:
     GlobalOptions options_;
     bool version_ = false;
     std::vector<std::string> help_words_;
+    bool helps_all_ = false;
 };
 
 void Parser::declare(const CommandSpec& spec) {
@@ -303,10 +307,14 @@ std::string Parser::unexpected(const Level& level, const std::string& argument) 
 }
 
 Usage Parser::help(ExitStatus status, std::string_view command) const {
+    if (status == ExitStatus::Usage && command.empty())
+        return {status, short_help(table_, levels_.front().flags)};
     return {status, help_text(table_, levels_.front().flags, command)};
 }
 
 Usage Parser::help_command() const {
+    if (help_words_.empty() && !helps_all_)
+        return {ExitStatus::Done, short_help(table_, levels_.front().flags)};
     if (help_words_.size() == 1 && help_words_.front() == "help")
         return help(ExitStatus::Done, "help");
     std::string name;

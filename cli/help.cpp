@@ -117,11 +117,29 @@ std::string help_about_help() {
     return "Usage: muster help [COMMAND...]\n\n" + std::string(help_summary) + ".\n" +
            help_section("Arguments",
                         help_entry("COMMAND...",
-                                   "a command and its subcommand (default: list all commands)")) +
+                                   "a command and its subcommand (default: the common commands)")) +
+           help_section("Options", help_entry("--all", "list all commands")) +
            help_section("Examples", example_entries("help members\nhelp ring owners"));
 }
 
 }  // namespace
+
+std::string short_help(const CommandTable& table, const FlagSet& global_flags) {
+    std::string entries;
+    for (const char* name : {"members", "leader", "doctor", "tags", "hooks", "event", "ring",
+                             "services", "lock", "init", "invite", "enrol"}) {
+        for (const CommandSpec& spec : table.all())
+            if (spec.name == name)
+                entries += help_entry(spec.name, spec.summary);
+    }
+    std::string options = "Options:";
+    for (const Flag& flag : global_flags.all())
+        options += flag.is_hidden ? "" : " " + std::string(flag.name);
+    return "Usage: muster [OPTIONS] COMMAND [ARG...]\n" + help_section("Common commands", entries) +
+           "\n" + wrapped(options + " --version --help") +
+           "The agent reads /etc/muster/musterd.toml. Its socket is /run/muster/muster.sock.\n"
+           "Run 'muster help --all' for all commands, or 'muster help COMMAND' for one.\n";
+}
 
 std::string help_text(const CommandTable& table, const FlagSet& global_flags,
                       std::string_view command) {
@@ -151,7 +169,7 @@ std::string help_text(const CommandTable& table, const FlagSet& global_flags,
            help_section("Arguments", flag_entries(flags, /*arguments=*/true)) +
            help_section("Options", flag_entries(flags, /*arguments=*/false)) +
            help_section("Examples", example_entries(spec->examples)) +
-           "\nRun 'muster help' for the options that all commands accept.\n";
+           "\nRun 'muster --help' for the options that all commands accept.\n";
 }
 
 }  // namespace muster::cli

@@ -416,7 +416,9 @@ TEST_CASE("help: `help COMMAND` prints the same as `COMMAND --help`") {
     const Agent agent;
     const Outcome overview = muster_at(agent, {"help"});
     CHECK(overview.status == ExitStatus::Done);
-    CHECK(overview.output == usage_of({"-h"}).text);
+    CHECK(std::count(overview.output.begin(), overview.output.end(), '\n') < 24);
+    CHECK_THAT(overview.output, Contains("\n  leader ") && Contains("\n  enrol "));
+    CHECK(usage_of({"help", "--all"}).text == usage_of({"-h"}).text);
     const CommandTable table = all_commands();
     for (const CommandSpec& spec : table.all()) {
         const Usage help = usage_of(split_at("help " + std::string(spec.name)));
