@@ -154,9 +154,15 @@ struct Agent::Impl {
         {loop, driver, checks, instances, snapshotter, barrier, notices.writer()},
         config.registration};
     BackupController backups{loop, driver, snapshotter, journal};
-    ConfigReloader reloader{
-        checks,          dispatcher, log, std::move(config.reload), std::move(config.entries),
-        config.node.tags};
+    ConfigReloader reloader{checks,
+                            dispatcher,
+                            log,
+                            std::move(config.reload),
+                            std::move(config.entries),
+                            config.node.tags,
+                            {config.node.rings, [this](const std::vector<ring::RingSettings>& all) {
+                                 driver.input(loop.now(), &Node::set_rings, all);
+                             }}};
     StatusController status{
         {loop,
          driver,

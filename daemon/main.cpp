@@ -106,9 +106,10 @@ Result<ReloadedConfig> reload_config(const std::vector<std::string>& arguments,
     for (const std::string& warning : loaded.warnings)
         log.warn(warning);
     const Settings& settings = loaded.settings;
-    return ReloadedConfig{settings.agent.hooks, settings.agent.node.tags,
-                          settings.log.level,   changes_needing_restart(running, loaded),
-                          loaded.entries,       settings.agent.services};
+    return ReloadedConfig{settings.agent.hooks,     settings.agent.node.tags,
+                          settings.log.level,       changes_needing_restart(running, loaded),
+                          loaded.entries,           settings.agent.services,
+                          settings.agent.node.rings};
 }
 
 void begin_shutdown(ShutdownMode mode, Agent& agent, Log& log) {

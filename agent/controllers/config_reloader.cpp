@@ -4,6 +4,8 @@
 #include <iterator>
 #include <utility>
 
+#include "swim/base/lookup.h"
+
 namespace muster {
 
 namespace {
@@ -31,12 +33,14 @@ void describe_tag_changes(const cluster::Tags& before, const cluster::Tags& afte
 
 ConfigReloader::ConfigReloader(ServiceMonitor& monitor, hooks::Dispatcher& hooks, Log& log,
                                std::function<Result<ReloadedConfig>()> read,
-                               std::vector<api::ConfigEntry> entries, cluster::Tags tags)
+                               std::vector<api::ConfigEntry> entries, cluster::Tags tags,
+                               Rings rings)
     : monitor_(monitor),
       hooks_(hooks),
       log_(log),
       read_(std::move(read)),
       entries_(std::move(entries)),
+      rings_(std::move(rings)),
       configured_tags_(std::move(tags)) {}
 
 Result<api::ReloadReply> ConfigReloader::reload() {
@@ -78,10 +82,37 @@ Result<api::ReloadReply> ConfigReloader::apply(const ReloadedConfig& config) {
         reloaded.changed.push_back(std::string("log_level changed to ") +
                                    to_string(config.log_level));
     }
+    add_rings(config, reloaded);
     std::erase_if(entries_, is_reloadable);
     std::copy_if(config.entries.begin(), config.entries.end(), std::back_inserter(entries_),
                  is_reloadable);
     return reloaded;
+}
+
+// Changing or removing a ring moves keys that are in use, so that still takes a restart.
+void ConfigReloader::add_rings(const ReloadedConfig& config, api::ReloadReply& reloaded) {
+    constexpr char key[] = "[[ring]]";
+    const auto stays = [&](const ring::RingSettings& each) { return is_in(each, config.rings); };
+    const std::vector<ring::RingSettings>& running = rings_.configured;
+    std::erase(reloaded.needs_restart, key);
+    if (config.rings == running)
+        return;
+    if (config.rings.size() == running.size() ||
+        !std::all_of(running.begin(), running.end(), stays)) {
+        reloaded.needs_restart.emplace(reloaded.needs_restart.begin(), key);
+        return;
+    }
+    for (const ring::RingSettings& each : config.rings)
+        if (!is_in(each, running))
+            reloaded.changed.push_back("ring \"" + each.name + "\" added");
+    rings_.configured = config.rings;
+    rings_.replace(config.rings);
+    const auto is_ring = [](const api::ConfigEntry& entry) {
+        return entry.key.starts_with("ring.");
+    };
+    std::erase_if(entries_, is_ring);
+    std::copy_if(config.entries.begin(), config.entries.end(), std::back_inserter(entries_),
+                 is_ring);
 }
 
 void ConfigReloader::log_changes(const api::ReloadReply& reloaded) {

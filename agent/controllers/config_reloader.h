@@ -16,11 +16,16 @@ namespace muster {
 
 class ConfigReloader final : public api::ConfigBackend {
 public:
+    struct Rings {
+        std::vector<ring::RingSettings> configured;
+        std::function<void(const std::vector<ring::RingSettings>&)> replace;
+    };
+
     // `read` reads the configuration again; it may be null. `entries` and `tags` are what the agent
     // started with.
     ConfigReloader(ServiceMonitor& monitor, hooks::Dispatcher& hooks, Log& log,
                    std::function<Result<ReloadedConfig>()> read,
-                   std::vector<api::ConfigEntry> entries, cluster::Tags tags);
+                   std::vector<api::ConfigEntry> entries, cluster::Tags tags, Rings rings);
 
     const std::vector<api::ConfigEntry>& configuration() const override { return entries_; }
     // Also logs the outcome, because a reload by signal has no client to reply to.
@@ -32,6 +37,7 @@ public:
 
 private:
     Result<api::ReloadReply> apply(const ReloadedConfig& config);
+    void add_rings(const ReloadedConfig& config, api::ReloadReply& reloaded);
     void log_changes(const api::ReloadReply& reloaded);
 
     ServiceMonitor& monitor_;
@@ -39,6 +45,7 @@ private:
     Log& log_;
     const std::function<Result<ReloadedConfig>()> read_;
     std::vector<api::ConfigEntry> entries_;
+    Rings rings_;
     cluster::Tags configured_tags_;
     std::string last_error_;
     std::vector<std::string> needs_restart_;

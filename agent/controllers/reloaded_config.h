@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "agent/core/cluster/tags/tags.h"
+#include "agent/core/ring/settings.h"
 #include "agent/features/hooks/spec.h"
 #include "agent/features/services/spec.h"
 #include "agent/frontends/api/protocol/status.h"
@@ -19,6 +20,7 @@ struct ReloadedConfig {
     std::vector<std::string> needs_restart;  // one phrase for each other setting that changed
     std::vector<api::ConfigEntry> entries;   // the whole new configuration
     std::vector<services::Spec> services = {};
+    std::vector<ring::RingSettings> rings = {};
 };
 
 }  // namespace muster

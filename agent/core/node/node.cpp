@@ -783,6 +783,14 @@ Effects Node::drain(TimePoint now, RequestId request, std::optional<TimePoint> u
     });
 }
 
+Effects Node::set_rings(TimePoint now, const std::vector<ring::RingSettings>& settings) {
+    return impl_->run(now, [&](Effects&) {
+        impl_->rings.configure(now, settings);
+        for (const auto& each : impl_->cluster.members().table())
+            impl_->rings.update_member(now, each.first, each.first == name() && own_hold());
+    });
+}
+
 Effects Node::raise_index(TimePoint now) {
     return impl_->run(now, [&](Effects&) { impl_->cluster.raise_index(); });
 }

@@ -187,6 +187,8 @@ public:
     Effects drain(TimePoint now, RequestId request, std::optional<TimePoint> until);
     // Announces a new address for this node, with a higher incarnation.
     Effects set_advertise(TimePoint now, const Endpoint& advertise);
+    // Replaces the list of rings. REQUIRES: the settings are valid and not empty.
+    Effects set_rings(TimePoint now, const std::vector<ring::RingSettings>& settings);
     // Raises index(), because something that clients read together with the members has changed.
     Effects raise_index(TimePoint now);
 

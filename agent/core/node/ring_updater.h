@@ -18,6 +18,10 @@ public:
     // Creates the rings. With `wait_for_join` they stay empty until the first join is done, or
     // times out. Otherwise a node that has not joined yet would own every key.
     void start(TimePoint now, const std::vector<ring::RingSettings>& settings, bool wait_for_join);
+    // See ring::Rings::configure(). REQUIRES: started.
+    void configure(TimePoint now, const std::vector<ring::RingSettings>& settings) {
+        rings_->configure(settings, now);
+    }
     // Passes a member's current status and tags to every ring. REQUIRES: started.
     // `held_out` is for this node's own hold, which the member list does not show.
     void update_member(TimePoint now, BytesView name, bool held_out);

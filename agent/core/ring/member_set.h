@@ -59,6 +59,8 @@ std::optional<std::uint32_t> parse_weight(BytesView text);
 struct MemberTags {
     Bytes weight = "weight";
     Bytes zone = "zone";
+
+    bool operator==(const MemberTags&) const = default;
 };
 // Builds a Member from its tags. The weight defaults to 1 and the zone to "". A drained member has
 // weight 0 regardless of its tags.

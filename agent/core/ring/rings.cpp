@@ -12,6 +12,16 @@ Rings::Rings(std::vector<RingSettings> settings, TimePoint start_time) : start_t
         trackers_.emplace_back(std::move(each), start_time);
 }
 
+void Rings::configure(const std::vector<RingSettings>& settings, TimePoint now) {
+    std::vector<Tracker> next;
+    for (const RingSettings& each : settings)
+        if (const Tracker* known = find(each.name); known != nullptr && known->settings() == each)
+            next.push_back(*known);
+        else
+            next.emplace_back(each, now).on_join_finished();
+    trackers_ = std::move(next);
+}
+
 void Rings::update_member(TimePoint now, BytesView name, Eligibility eligibility,
                           const cluster::Tags& tags, bool drained) {
     for (Tracker& tracker : trackers_)

@@ -14,6 +14,10 @@ public:
     // REQUIRES: the settings are valid, have distinct names and number at most max_rings.
     Rings(std::vector<RingSettings> settings, TimePoint start_time);
 
+    // Replaces the list of rings. A ring whose settings are the same keeps its state. Report all
+    // members again before the next tick(), which fills the new rings at once.
+    void configure(const std::vector<RingSettings>& settings, TimePoint now);
+
     // Reports a member's current state to every ring. `tags` is read only for Eligible and
     // HeldOut.
     void update_member(TimePoint now, BytesView name, Eligibility eligibility,

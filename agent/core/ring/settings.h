@@ -31,6 +31,7 @@ struct RingSettings {
     Bytes service = {};  // if set, a member needs an instance of this service that is up
 
     bool matches_filter(const cluster::Tags& member) const;
+    bool operator==(const RingSettings&) const = default;
 };
 
 // A [[ring]] table from the configuration file, before validation.
