@@ -36,7 +36,7 @@ JoinGuard::JoinGuard(const NodeConfig& config, const cluster::Cluster& cluster)
     old_sources_ = swim::read_string_list(in);
     reached_ = swim::read_string_list(in);
     const std::vector<Bytes>& sources = config.seed_sources;
-    has_new_seeds_ = !config.has_credentials && !in.failed() && !sources.empty() &&
+    has_new_seeds_ = !in.failed() && !sources.empty() &&
                      std::none_of(sources.begin(), sources.end(),
                                   [this](const Bytes& each) { return is_in(each, old_sources_); });
     reaped_ = swim::read_string_list(in);  // 0.3.0 stored only the first two lists
