@@ -35,7 +35,7 @@ import weakref
 from typing import Any, Dict, Iterable, Iterator, List, Optional, Union
 
 __all__ = ["Error", "LiveRing", "Leadership", "Ring", "Watch", "lead", "leader", "members"]
-__all__ += ["Attachment", "pick", "report", "services"]
+__all__ += ["Attachment", "owners", "pick", "report", "services"]
 __all__ += ["delete_data", "get_data", "list_data", "set_data"]
 __all__ += ["kv_delete", "kv_get", "kv_list", "kv_put"]
 __all__ += ["Lock", "lock", "locks", "RefusedError", "SocketPermissionError", "UnavailableError"]
@@ -721,7 +721,8 @@ class _ServiceLine(_Line):
             except _Refused as error:
                 self.broke(error)
                 # The process that is attached to an instance may be a predecessor that is about to exit.
-                if self.code not in ("not-joined", "already-attached", "no-leader"):
+                # The ring's "not joined yet" has no code.
+                if self.code not in ("not-joined", "already-attached", "no-leader") and "not joined yet" not in str(error):
                     raise
         raise UnavailableError(self.trouble)
 
@@ -789,6 +790,20 @@ def pick(name, by="", key=None, count=1, tags=None, path=None, patience=10.0, *,
         data = key.encode("utf-8", "surrogateescape") if isinstance(key, str) else key
         fields.update(Key=data.decode("utf-8", "replace"), KeyBase64=base64.b64encode(data).decode())
     return _find_instances("pick", path, patience, instance_tags, meta, **fields)
+
+
+def owners(key: Union[str, bytes], ring: str = "", count: int = 0, path: Optional[str] = None,
+           patience: float = 10.0) -> List[Dict[str, str]]:
+    """Returns a key's owners on a ring, the primary first, each with Member and Address.
+
+    Address is IP:PORT if the ring has a `service`, and otherwise the member's IP. count: 0 selects the ring's replicas.
+    """
+    data = key.encode("utf-8", "surrogateescape") if isinstance(key, str) else key
+    reply = _service_request("ring-owners", path, patience, Ring=ring, N=count, Addresses=True,
+                             Keys=[data.decode("utf-8", "replace")], KeysBase64=[base64.b64encode(data).decode()])
+    if "Addresses" not in reply:
+        raise RefusedError("this musterd does not return the owners' addresses: upgrade it")
+    return [{"Member": name, "Address": address} for name, address in zip(reply["Owners"][0], reply["Addresses"][0])]
 
 
 def report(instance, passing, note="", path=None, patience=10.0):

@@ -46,6 +46,8 @@ struct RingOwners final : Command {
             .range(1, api::max_owners);
         flags.toggle("--distinct-zones", request.distinct_zones,
                      "choose owners in different zones where possible");
+        flags.toggle("--addresses", request.addresses,
+                     "also print each owner's address, with the port of the ring's service");
         declare_ring_name(flags, request.ring);
     }
 
@@ -69,10 +71,12 @@ struct RingOwners final : Command {
                 return context.fail(reply.error());
             if (reply->owners.size() != request.keys.size())
                 return context.fail("the agent returned owners for the wrong number of keys");
+            if (request.addresses && reply->addresses.size() != request.keys.size())
+                return context.fail("--addresses needs a newer musterd");
             std::string text;
-            for (const std::vector<Bytes>& owners : reply->owners) {
-                status = owners.empty() ? ExitStatus::No : status;
-                text += line(*reply, keys[start++], owners, context.json());
+            for (std::size_t i = 0; i < request.keys.size(); ++i) {
+                status = reply->owners[i].empty() ? ExitStatus::No : status;
+                text += line(*reply, keys[start++], i, context.json());
             }
             if (context.print(text) != ExitStatus::Done)
                 return ExitStatus::Error;
@@ -90,8 +94,13 @@ struct RingOwners final : Command {
             bytes += request.keys.emplace_back(keys[i]).size();
     }
 
-    static std::string line(const api::RingOwnersReply& reply, const Bytes& key,
-                            const std::vector<Bytes>& owners, bool as_json) {
+    static std::string line(const api::RingOwnersReply& reply, const Bytes& key, std::size_t index,
+                            bool as_json) {
+        std::vector<Bytes> owners = reply.owners[index];
+        const std::vector<Bytes> addresses =
+            index < reply.addresses.size() ? reply.addresses[index] : std::vector<Bytes>();
+        for (std::size_t i = 0; !as_json && i < std::min(owners.size(), addresses.size()); ++i)
+            owners[i] += " at " + addresses[i];
         if (!as_json)
             return printable(key) + ": " + (owners.empty() ? "no owner" : name_list(owners)) + "\n";
         return api::json_object([&](format::Encoder& json) {
@@ -99,6 +108,8 @@ struct RingOwners final : Command {
             json_field(json, "fingerprint", reply.fingerprint);
             json_field(json, "key", key);
             json_field(json, "owners", owners);
+            if (!reply.addresses.empty())
+                json_field(json, "addresses", addresses);
         });
     }
 };

@@ -41,6 +41,7 @@ void RingUpdater::update_member(TimePoint now, BytesView name, bool held_out) {
     if (eligibility == ring::Eligibility::Eligible || eligibility == ring::Eligibility::HeldOut)
         tags = cluster::decode_tags(member->meta);
     rings_->update_member(now, name, eligibility, tags, cluster::is_drained(tags));
+    rings_->update_address(name, member != nullptr ? &member->endpoint : nullptr, tags);
 }
 
 void RingUpdater::tick(TimePoint now, bool first_join_done, bool has_join_targets,

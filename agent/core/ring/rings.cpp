@@ -28,6 +28,14 @@ void Rings::update_member(TimePoint now, BytesView name, Eligibility eligibility
         tracker.update_member(now, name, eligibility, tags, drained);
 }
 
+void Rings::update_address(BytesView name, const Endpoint* member, const cluster::Tags& tags) {
+    for (Tracker& tracker : trackers_)
+        if (member != nullptr)
+            tracker.note_instance(name, *member, tags);
+        else
+            tracker.forget_instance(name);
+}
+
 void Rings::on_join_finished() {
     waiting_for_join_ = false;
     for (Tracker& tracker : trackers_)

@@ -22,6 +22,8 @@ public:
     // HeldOut.
     void update_member(TimePoint now, BytesView name, Eligibility eligibility,
                        const cluster::Tags& tags, bool drained);
+    // See Tracker::note_instance(). `member` is null once the member is no longer listed.
+    void update_address(BytesView name, const Endpoint* member, const cluster::Tags& tags);
     // Keeps all rings empty until on_join_finished() is called or startup_period has passed. An
     // agent that has not joined yet knows only itself and would otherwise own every key.
     void wait_for_join() { waiting_for_join_ = true; }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "agent/core/cluster/tags/service_tag.h"
 #include "swim/base/assert.h"
 
 namespace muster::ring {
@@ -53,6 +54,17 @@ void Tracker::set_eligible(TimePoint now, BytesView name, std::optional<Member> 
     else
         differences_.insert_or_assign(Bytes(name), std::move(member));
     record_change(now);
+}
+
+void Tracker::note_instance(BytesView name, const Endpoint& member, const cluster::Tags& tags) {
+    if (settings_.service.empty())
+        return;
+    for (const cluster::ServiceTag& instance : cluster::service_tags(tags)) {
+        if (instance.up && instance.name.service == settings_.service) {
+            instances_[Bytes(name)] = instance.endpoint(member);
+            return;
+        }
+    }
 }
 
 void Tracker::on_join_finished() {

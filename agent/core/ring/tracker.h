@@ -26,6 +26,7 @@
 #include "agent/core/ring/change.h"
 #include "agent/core/ring/member_set.h"
 #include "agent/core/ring/settings.h"
+#include "swim/base/endpoint.h"
 #include "swim/base/startup.h"
 #include "swim/base/time.h"
 
@@ -62,6 +63,11 @@ public:
     // Call when this agent's first join has succeeded or failed. The next tick() applies the
     // eligible set without waiting.
     void on_join_finished();
+    // Records where a member offers the ring's service. A member stays in the ring for a while
+    // after its instance has gone, so the address stays until forget_instance().
+    void note_instance(BytesView name, const Endpoint& member, const cluster::Tags& tags);
+    void forget_instance(BytesView name) { instances_.erase(Bytes(name)); }
+    const std::map<Bytes, Endpoint>& instances() const { return instances_; }
 
     // Applies the changes that are due and appends them to `ring_changes`. Call after each input
     // and at next_deadline().
@@ -113,6 +119,7 @@ private:
     bool uses_held_ = false;                     // `held_` is part of the eligible set
     bool lacks_owner_ = false;  // the only working owners are waiting to be applied
     bool has_updates_ = false;  // since the last tick()
+    std::map<Bytes, Endpoint> instances_;
     SharedMembers in_use_;
     TimePoint since_;
     std::uint64_t changes_ = 0;

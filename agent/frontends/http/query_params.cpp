@@ -127,10 +127,11 @@ Result<void> set_owned_key(const Argument& argument, api::RingOwnersRequest& req
     return parse_value(argument, request.keys.emplace_back());
 }
 
-Result<void> set_distinct_zones(const Argument& argument, api::RingOwnersRequest& request) {
+template <bool api::RingOwnersRequest::* Flag>
+Result<void> set_owners_flag(const Argument& argument, api::RingOwnersRequest& request) {
     std::optional<bool> value;
     Result<void> result = parse_value(argument, value);
-    request.distinct_zones = value.value_or(false);
+    request.*Flag = value.value_or(false);
     return result;
 }
 
@@ -252,7 +253,8 @@ Result<api::PickRequest> parse_pick_query(const QueryParams& parameters) {
 
 Result<api::RingOwnersRequest> parse_owners_query(const QueryParams& parameters) {
     using Request = api::RingOwnersRequest;
-    const Params<Request> params{{"distinct_zones", set_distinct_zones},
+    const Params<Request> params{{"addresses", set_owners_flag<&Request::addresses>},
+                                 {"distinct_zones", set_owners_flag<&Request::distinct_zones>},
                                  {"key", set_owned_key, /*required=*/true},
                                  count_param(&Request::owners),
                                  param("ring", &Request::ring)};

@@ -180,23 +180,46 @@ bool is_quick_lookup(const RingOwnersRequest& request, const ring::MemberSet& se
            max_steps;
 }
 
+// Returns the address of each of the ring's members, by rank.
+std::vector<Bytes> owner_addresses(const Backend& backend, const ring::Tracker& tracker) {
+    std::vector<Bytes> addresses(tracker.in_use()->members().size());
+    const auto set = [&](BytesView name, std::string address) {
+        if (const std::uint32_t rank = tracker.in_use()->find(name); rank != ring::no_rank)
+            addresses[rank] = std::move(address);
+    };
+    std::vector<MemberView> members;
+    if (tracker.settings().service.empty())
+        backend.members.list(members);
+    for (const MemberView& member : members)
+        set(member.name, member.endpoint.plain().ip_text());
+    for (const auto& [name, instance] : tracker.instances())
+        set(name, instance.plain().to_string());
+    return addresses;
+}
+
 std::string encode_owners(const RingOwnersRequest& request, const ring::Ring& ring,
-                          format::Encoding encoding) {
+                          const std::vector<Bytes>& addresses, format::Encoding encoding) {
     std::string body;
     const std::unique_ptr<format::Encoder> encoder = format::make_encoder(encoding, body);
     std::vector<std::uint32_t> owners;
-    encoder->begin_body(3);
-    encoder->text_field("Fingerprint", fingerprint_text(ring.fingerprint()));
-    encoder->key("Owners");
-    encoder->begin_list(request.keys.size());
-    for (const Bytes& key : request.keys) {
-        ring.owners(key, {request.owners, request.distinct_zones}, owners);
-        encoder->begin_list(owners.size());
-        for (const std::uint32_t rank : owners)
-            encoder->text(ring.set().members()[rank].name);
+    const auto add_lists = [&](const char* field, const auto& text_of) {
+        encoder->key(field);
+        encoder->begin_list(request.keys.size());
+        for (const Bytes& key : request.keys) {
+            ring.owners(key, {request.owners, request.distinct_zones}, owners);
+            encoder->begin_list(owners.size());
+            for (const std::uint32_t rank : owners)
+                encoder->text(text_of(rank));
+            encoder->end_list();
+        }
         encoder->end_list();
-    }
-    encoder->end_list();
+    };
+    encoder->begin_body(request.addresses ? 4 : 3);
+    if (request.addresses)
+        add_lists("Addresses", [&](std::uint32_t rank) { return BytesView(addresses[rank]); });
+    encoder->text_field("Fingerprint", fingerprint_text(ring.fingerprint()));
+    add_lists("Owners",
+              [&](std::uint32_t rank) { return BytesView(ring.set().members()[rank].name); });
     encoder->text_field("Ring", request.ring);
     encoder->end_body();
     return body;
@@ -215,16 +238,19 @@ void find_owners(Backend& backend, RingOwnersRequest request, const Call<RingOwn
     request.owners = request.owners == 0 ? tracker->settings().replicas : request.owners;
     const auto per_key =
         std::min<std::uint64_t>(request.owners, tracker->in_use()->members().size());
-    if (request.keys.size() * per_key > max_owners_per_reply) {
+    if (request.keys.size() * per_key * (request.addresses ? 2 : 1) > max_owners_per_reply) {
         return call.fail("ring-owners: " + std::to_string(per_key) + " owners of " +
                          std::to_string(request.keys.size()) +
                          " keys do not fit into one reply; request fewer keys at a time");
     }
     RingJob job{.ring = request.ring, .sets = {tracker->in_use()}};
     job.is_quick = is_quick_lookup(request, *tracker->in_use());
+    std::vector<Bytes> addresses =
+        request.addresses ? owner_addresses(backend, *tracker) : std::vector<Bytes>();
     submit_job(backend, std::move(job), call,
-               [request = std::move(request)](const BuiltRings& rings, format::Encoding encoding) {
-                   return encode_owners(request, *rings[0], encoding);
+               [request = std::move(request), addresses = std::move(addresses)](
+                   const BuiltRings& rings, format::Encoding encoding) {
+                   return encode_owners(request, *rings[0], addresses, encoding);
                });
 }
 

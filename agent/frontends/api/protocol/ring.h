@@ -76,12 +76,14 @@ struct RingOwnersRequest {
     std::vector<Bytes> keys = {};
     std::uint64_t owners = 0;  // for each key; 0 selects the ring's replica count
     bool distinct_zones = false;
+    bool addresses = false;
 
     Fields fields() {
         return {{"Keys", keys, Field::Binary},
                 {"Ring", ring},
                 {"N", owners},
-                {"DistinctZones", distinct_zones}};
+                {"DistinctZones", distinct_zones},
+                {"Addresses", addresses, Field::OmitIfEmpty}};
     }
     Result<void> validate() const {
         if (owners <= max_owners)
@@ -96,8 +98,16 @@ struct RingOwnersReply {
     Bytes ring = {};
     Bytes fingerprint = {};
     std::vector<std::vector<Bytes>> owners = {};  // in the order of the keys
+    // Like `owners`, if requested: IP:PORT of the instance in a ring with a service, and else the
+    // IP.
+    std::vector<std::vector<Bytes>> addresses = {};
 
-    Fields fields() { return {{"Ring", ring}, {"Fingerprint", fingerprint}, {"Owners", owners}}; }
+    Fields fields() {
+        return {{"Ring", ring},
+                {"Fingerprint", fingerprint},
+                {"Owners", owners},
+                {"Addresses", addresses, Field::OmitIfEmpty}};
+    }
 };
 
 // Compares the current ring with a hypothetical or a past one.

@@ -122,6 +122,7 @@ paths:
       parameters:
         - {name: key, in: query, required: true, description: "The key", schema: {type: string}}
         - {name: "n", in: query, description: "Number of owners; defaults to the ring's replicas", schema: {type: integer, minimum: 1, maximum: 100}}
+        - {name: addresses, in: query, description: "Also list the owners' addresses", schema: {type: boolean}}
         - {name: distinct_zones, in: query, description: "Prefer owners in different zones", schema: {type: boolean}}
         - {name: ring, in: query, description: "Ring name, as for `/v1/ring`", schema: {type: string}}
       responses:
@@ -293,6 +294,7 @@ components:
         key: {type: string}
         key_base64: {type: string}
         owners: {type: array, items: {type: string}}
+        addresses: {type: array, items: {type: string}, description: "If requested: IP:PORT in a ring with a service, and else the IP"}
       additionalProperties: false
     Hosts:
       type: object

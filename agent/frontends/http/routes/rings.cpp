@@ -18,6 +18,8 @@ std::string owners_json(const Bytes& key, const api::RingOwnersReply& reply) {
         json.text_field("key", key);
         json.text_list_field("owners",
                              reply.owners.empty() ? std::vector<Bytes>() : reply.owners[0]);
+        if (!reply.addresses.empty())
+            json.text_list_field("addresses", reply.addresses[0]);
     });
 }
 
