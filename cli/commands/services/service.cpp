@@ -32,7 +32,7 @@ struct RunService final : Command {
     api::ServiceAttachRequest request;
     Readiness readiness;
     // A proxy's reload may have to wait a second for the previous one.
-    Duration linger = std::chrono::seconds(2);
+    std::optional<Duration> linger;
     process::ChildPolicy children;
     std::vector<std::string> command;
 
@@ -64,7 +64,8 @@ struct RunService final : Command {
             .not_empty();
         flags
             .option("--linger", "DURATION", linger,
-                    "time from detaching to passing a termination signal on (default: 2s)")
+                    "time from detaching to passing a termination signal on (default: 2s, and then "
+                    "until this host has left the service's rings)")
             .not_empty();
         declare_child_flags(flags, children);
         flags.argument("CMD", command, "the command and its arguments").required();
@@ -72,9 +73,9 @@ struct RunService final : Command {
     std::string validate(bool /*json*/) override {
         if (const Result<void> result = request.validate(); !result)
             return result.error().text;
-        if (linger <= std::chrono::hours(1))
+        if (!linger || *linger <= std::chrono::hours(1))
             return {};
-        return "--linger: must be at most 1h, got " + format::duration_to_string(linger);
+        return "--linger: must be at most 1h, got " + format::duration_to_string(*linger);
     }
     ExitStatus run(const Context& context) override {
         return run_service(context, request, readiness, command, linger, children);

@@ -5,15 +5,38 @@
 #include <cerrno>
 #include <chrono>
 
+#include "agent/frontends/api/protocol/ring.h"
+#include "agent/frontends/api/protocol/status.h"
 #include "agent/platform/os/descriptor.h"
 #include "agent/platform/process/supervisor.h"
 #include "agent/platform/process/unsignallable.h"
 #include "cli/commands/services/attacher.h"
 #include "swim/base/errno_text.h"
+#include "swim/base/lookup.h"
 
 namespace muster::cli {
 
 namespace {
+
+constexpr Duration default_linger = std::chrono::seconds(2);
+constexpr Duration max_ring_wait = std::chrono::seconds(30);
+constexpr Duration ring_poll_interval = std::chrono::milliseconds(250);
+// The other hosts change their rings, and their clients notice, within this time of this one.
+constexpr Duration ring_spread_time = std::chrono::seconds(1);
+
+// Returns true if this member still has its keys in a ring that is about to drop it.
+bool is_leaving_ring(const Context& context) {
+    const Result<api::StatsReply> stats = context.request(commands::stats);
+    if (!stats)
+        return false;
+    const auto rings = stats->sections.find("ring_members");
+    const auto is_leaving = [&](const auto& each) {
+        const Result<api::RingReply> ring = context.request(commands::ring, {.ring = each.first});
+        return ring && is_in(api::stat(*stats, "agent", "name"), ring->leaving);
+    };
+    return rings != stats->sections.end() &&
+           std::any_of(rings->second.begin(), rings->second.end(), is_leaving);
+}
 
 // Runs one command through its phases: serving, lingering and exiting.
 class ServiceGuard {
@@ -22,13 +45,15 @@ public:
     explicit ServiceGuard(const Context& context) : context_(context) {}
 
     Result<RunExit> run(const api::ServiceAttachRequest& request, const Readiness& readiness,
-                        const std::vector<std::string>& command, Duration linger,
+                        const std::vector<std::string>& command, std::optional<Duration> linger,
                         const process::ChildPolicy& children);
 
 private:
     // From SIGTERM to SIGKILL, for processes that outlive the command or this guard.
     static constexpr auto orphan_grace = std::chrono::seconds(10);
 
+    bool serve_for(Duration time);
+    void keep_serving(std::optional<Duration> linger);
     static bool is_stop_signal(int signal) {
         return process::is_stop_request(signal) || signal == SIGQUIT;
     }
@@ -44,9 +69,31 @@ private:
     os::Descriptor events_;  // readable if a signal is pending or the command has exited
 };
 
+// Returns false if the command has exited or another signal has arrived meanwhile.
+bool ServiceGuard::serve_for(Duration time) {
+    for (const Clock::time_point end = Clock::now() + time; Clock::now() < end;
+         wait_for_input(events_.get(), end)) {
+        if (has_exited() || take_stop_signal() != 0)
+            return false;
+    }
+    return true;
+}
+
+// Waits until the other hosts have stopped sending requests.
+void ServiceGuard::keep_serving(std::optional<Duration> linger) {
+    if (!serve_for(linger.value_or(default_linger)) || linger || !is_leaving_ring(context_))
+        return;
+    const Clock::time_point end = Clock::now() + max_ring_wait;
+    while (Clock::now() < end && is_leaving_ring(context_))
+        if (!serve_for(ring_poll_interval))
+            return;
+    serve_for(ring_spread_time);
+}
+
 Result<RunExit> ServiceGuard::run(const api::ServiceAttachRequest& request,
                                   const Readiness& readiness,
-                                  const std::vector<std::string>& command, Duration linger,
+                                  const std::vector<std::string>& command,
+                                  std::optional<Duration> linger,
                                   const process::ChildPolicy& children) {
     // Start before connecting. The supervisor is a fork, and would keep the connection open.
     if (auto result = process_.start({command, {}, orphan_grace, children}, {never, never});
@@ -69,10 +116,8 @@ Result<RunExit> ServiceGuard::run(const api::ServiceAttachRequest& request,
         was_attached = attacher.was_attached();
     }
     if (stop_signal != 0) {
-        // Keep serving until the other hosts have stopped sending requests.
-        const Clock::time_point end = Clock::now() + (was_attached ? linger : Duration::zero());
-        while (Clock::now() < end && !has_exited() && take_stop_signal() == 0)
-            wait_for_input(events_.get(), end);
+        if (was_attached)
+            keep_serving(linger);
         process_.send_signal(stop_signal);
     }
     return wait_for_exit();
@@ -116,7 +161,7 @@ Result<RunExit> ServiceGuard::wait_for_exit() {
 
 ExitStatus run_service(const Context& context, const api::ServiceAttachRequest& request,
                        const Readiness& readiness, const std::vector<std::string>& command,
-                       Duration linger, const process::ChildPolicy& children) {
+                       std::optional<Duration> linger, const process::ChildPolicy& children) {
     if (auto result = check_attachable(context, request); !result)
         return context.fail(service_error_text(result.error()));
     const Result<RunExit> result =

@@ -13,9 +13,9 @@ namespace muster::cli {
 
 // Runs `command` under a supervisor (agent/platform/process/supervisor.h) and returns its exit
 // code. After a termination signal, detaches the instance and waits for `linger` before it passes
-// the signal on.
+// the signal on. By default it waits until no host sends requests, also by a ring.
 ExitStatus run_service(const Context& context, const api::ServiceAttachRequest& request,
                        const Readiness& readiness, const std::vector<std::string>& command,
-                       Duration linger, const process::ChildPolicy& children);
+                       std::optional<Duration> linger, const process::ChildPolicy& children);
 
 }  // namespace muster::cli
