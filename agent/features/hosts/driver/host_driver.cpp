@@ -14,7 +14,6 @@ namespace {
 
 constexpr std::size_t hosts_per_round = 3;
 constexpr std::size_t max_list_requests = 256;  // at a time
-constexpr Duration list_request_timeout = std::chrono::seconds(2);
 constexpr Duration list_interval = std::chrono::seconds(30);
 constexpr Duration list_interval_alone = std::chrono::seconds(2);
 constexpr Duration list_interval_changing = std::chrono::seconds(1);
@@ -38,6 +37,7 @@ HostDriver::HostDriver(const Core& core, const NodeConfig& config, Random random
     : core_(core),
       identity_(config.identity),
       run_id_(std::to_string(config.seed) + " "),
+      request_timeout_(config.swim.tcp_timeout),
       random_(random),
       current_(identity_ ? hosts::open_list(config.host_list, identity_->host_key) : std::nullopt),
       has_foreign_list_(!config.host_list.empty() && !current_.list()) {
@@ -242,7 +242,7 @@ void HostDriver::send(TimePoint now, const hosts::RequestQueue::Item& item, Effe
     swim::StreamOpen& open = effects.wire.opens.emplace_back();
     open.id = core_.swim.next_stream();
     open.to = item.to;
-    open.deadline = now + list_request_timeout;
+    open.deadline = now + request_timeout_;
     open.kind = swim::MessageType::Unsealed;
     const Bytes challenge =
         swim::hmac_sha256(identity_->host_key.bytes(),

@@ -108,6 +108,7 @@ private:
     const Core core_;
     const std::optional<hosts::Identity> identity_;
     const Bytes run_id_;
+    const Duration request_timeout_;  // that of a join, which needs the list first
     Random random_;
     hosts::CurrentList current_;
     hosts::Reports reports_;
