@@ -181,6 +181,9 @@ TEST_CASE("JoinGuard: a failed host that is rebuilt in another cluster refuses i
     }
     check_apart(sim, own[0], other[1]);
     CHECK(sim.node(own[2]).last_refused_join().has_value());
+    sim.join(own[2], {own[0]});
+    sim.run_for(2min);
+    CHECK_FALSE(sim.node(own[2]).last_refused_join().has_value());
 }
 
 TEST_CASE("JoinGuard: a host that is rebuilt elsewhere at once fails in its former cluster") {

@@ -155,6 +155,7 @@ void JoinCoordinator::join(TimePoint now, RequestId request, std::span<const End
                            bool replay, Effects& effects) {
     for (const auto& feature : features_.all())
         feature->on_join_requested(now, peers);
+    last_refusal_.reset();  // this is the remedy; if it fails, the next refusal is reported
     joins_.start(now, {request, replay || has_met_peer_}, peers, effects);
 }
 

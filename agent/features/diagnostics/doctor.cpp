@@ -86,21 +86,22 @@ void check_seeds(const Facts& facts, Report& out) {
     }
     for (const std::string& seed : facts.declined_seeds) {
         const bool has_refused = seed.find("remote error") != std::string::npos;
-        out.add(
-            {prefix + "a seed was not joined, because it is in another cluster", seed,
-             std::string(
-                 "remove it from `join` and restart this agent; to move this host there, "
-                 "stop the agent, empty its data directory and start it with only that seed; to "
-                 "merge the two clusters, run muster join ") +
-                 (has_refused ? "on that host, with this host's address"
-                              : "here, with that address")});
+        out.add({prefix + "a seed was not joined, because it is in another cluster", seed,
+                 std::string(
+                     "remove it from `join` and restart this agent; to move this host there, first "
+                     "remove it from the other members' `join` and restart them, then stop the "
+                     "agent, empty its data directory and start it with only that seed; to "
+                     "merge the two clusters, run muster join ") +
+                     (has_refused ? "on that host, with this host's address"
+                                  : "here, with that address")});
     }
     if (!facts.refused_cluster.empty()) {
         out.add({"this host's former cluster is trying to reconnect",
-                 facts.refused_cluster + " lists this agent, but none of its members or seeds",
-                 "once that cluster lists this host as failed, run muster force-leave --prune NAME "
-                 "there, and remove this host from "
-                 "`join`; to merge the two clusters, run muster join ADDRESS here"});
+                 facts.refused_cluster + " has tried within the last 5 minutes; it lists this "
+                                         "agent, but none of its members or seeds",
+                 "once that cluster lists this host as failed or left, run muster force-leave "
+                 "--prune NAME there, and remove this host from `join`; to merge the two clusters, "
+                 "run muster join ADDRESS here"});
     }
     if (!facts.join_command_error.empty()) {
         out.add({prefix + "`join_command` is failing", facts.join_command_error,
