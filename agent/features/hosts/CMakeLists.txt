@@ -2,7 +2,6 @@
 add_library(muster_hosts STATIC
     box.cpp
     current_list.cpp
-    delayed_joins.cpp
     host_list.cpp
     identity.cpp
     last_addresses.cpp
@@ -10,4 +9,4 @@ add_library(muster_hosts STATIC
     reports.cpp
     request_queue.cpp)
 target_link_libraries(muster_hosts PUBLIC muster_swim)
-target_sources(muster_node PRIVATE driver/host_driver.cpp)
+target_sources(muster_node PRIVATE driver/delayed_joins.cpp driver/host_driver.cpp)

@@ -11,7 +11,7 @@
 #include "agent/core/node/feature.h"
 #include "agent/core/node/node.h"
 #include "agent/features/hosts/current_list.h"
-#include "agent/features/hosts/delayed_joins.h"
+#include "agent/features/hosts/driver/delayed_joins.h"
 #include "agent/features/hosts/last_addresses.h"
 #include "agent/features/hosts/reports.h"
 #include "agent/features/hosts/request_queue.h"

@@ -1,4 +1,4 @@
-#include "agent/features/hosts/delayed_joins.h"
+#include "agent/features/hosts/driver/delayed_joins.h"
 
 #include <algorithm>
 #include <iterator>
