@@ -148,14 +148,22 @@ bool Prober::ack(TimePoint now, const Ack& ack, Output& out) {
         succeed(now, probe, out);
         return true;
     }
-    const auto named = std::find_if(named_.begin(), named_.end(), [&](const NamedPing& ping) {
-        return ping.sequence == ack.sequence;
-    });
-    if (named == named_.end())
-        return false;
-    out.pings.push_back({std::move(named->name), named->endpoint, /*answered=*/true});
-    named_.erase(named);
-    return true;
+    std::erase_if(overdue_, [now](const NamedPing& ping) { return now >= ping.expires; });
+    for (std::vector<NamedPing>* pings : {&named_, &overdue_}) {
+        const auto named = std::find_if(pings->begin(), pings->end(), [&](const NamedPing& ping) {
+            return ping.sequence == ack.sequence;
+        });
+        if (named == pings->end())
+            continue;
+        out.pings.push_back({std::move(named->name), named->endpoint, /*answered=*/true});
+        pings->erase(named);
+        // A host that resumes after a pause acks all of its queued pings. One result is enough.
+        std::erase_if(overdue_, [&](const NamedPing& ping) {
+            return ping.endpoint == out.pings.back().peer;
+        });
+        return true;
+    }
+    return false;
 }
 
 void Prober::nack(const Nack& nack) {
@@ -330,6 +338,9 @@ void Prober::tick(TimePoint now, Output& out) {
     std::erase_if(named_, [&](NamedPing& ping) {
         if (now < ping.expires)
             return false;
+        if (overdue_.size() >= max_named_pings)
+            overdue_.erase(overdue_.begin());
+        overdue_.push_back({ping.sequence, ping.name, ping.endpoint, now + config_.tcp_timeout});
         out.pings.push_back({std::move(ping.name), ping.endpoint, /*answered=*/false});
         return true;
     });

@@ -49,7 +49,7 @@ public:
     bool stream_failed(StreamId id);
 
     // Sends a ping to `endpoint` that only a member called `name` acks. The outcome is reported as
-    // a PingResult.
+    // a PingResult. An ack that comes late, but within tcp_timeout, is reported in a second one.
     void ping_by_name(TimePoint now, BytesView name, const Endpoint& endpoint, Output& out);
 
     // Abandons the probes in flight after a local stall. No probe raises a suspicion before
@@ -127,6 +127,7 @@ private:
     Probes probes_;          // in flight; scheduled probes may overlap
     Bytes spare_name_;       // buffer of a finished probe, reused to avoid an allocation
     std::vector<NamedPing> named_;
+    std::vector<NamedPing> overdue_;  // the latest ones that were reported as unanswered
     TimePoint grace_until_{};
     bool has_verdict_ = true;
     ProbeCounts counts_;

@@ -107,11 +107,12 @@ TEST_CASE("Search: two invited hosts on a slow link find each other after a week
     fleet.reunite(15s);
 }
 
-TEST_CASE("Search: a host gets a missed key over any link that is fast enough for a join") {
+TEST_CASE("Search: a host returns over any link that is fast enough for a join") {
     Sim sim{1, life_options()};
-    Fleet fleet(sim, Credentials::Invitations, 2);
-    fleet.stop(fleet.hosts().back(), /*is_clean=*/true);
-    fleet.change_key(fleet.hosts().front());
+    Fleet fleet(sim, GENERATE(from_range(all_credentials)), 2);
+    fleet.stop(fleet.hosts().back(), /*is_clean=*/GENERATE(false, true));
+    if (GENERATE(false, true))
+        fleet.change_key(fleet.hosts().front());
     sim.run_for(1min);
     sim.network().link().delay_min = sim.network().link().delay_mean = 1500ms;
     sim.boot(fleet.hosts().back());

@@ -421,6 +421,19 @@ TEST_CASE("Swim: ping_by_name completes on an ack or times out after one interva
     CHECK(s.member(9) == nullptr);
 }
 
+TEST_CASE("Swim: late acks of pings by name are reported once, within tcp_timeout") {
+    Script s(only_probes());
+    for (int i = 0; i < 3; ++i)
+        s.swim().ping_by_name(s.now, "n9", endpoint(9), s.out);
+    const auto pings = s.sent_of<Ping>();
+    const bool is_in_time = GENERATE(true, false);
+    s.pass(is_in_time ? 5s : 12s);
+    for (const auto& ping : pings)
+        s.receive(Ack{ping.second.sequence, {}}, 9);
+    REQUIRE(s.out.pings.size() == (is_in_time ? 4U : 3U));
+    CHECK(s.out.pings.back().answered == is_in_time);
+}
+
 TEST_CASE("Swim: reaps dead and left members after a delay, at the end of a probe round") {
     Script s(only_probes());
     s.add_members(4);
