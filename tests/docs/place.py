@@ -33,7 +33,7 @@ mount -t cgroup2 cgroup2 "$root/sys/fs/cgroup" 2>/dev/null || true
 mount --bind "$3" "$root/mnt"
 mount -t tmpfs tmpfs "$root/tmp"
 mount -t tmpfs tmpfs "$root/run"
-mkdir -p "$root/run/muster" "$root/etc/muster" "$root/var/lib/muster"
+mkdir -p "$root/run/muster" "$root/etc/muster/conf.d" "$root/var/lib/muster"
 mount -t tmpfs -o size=1m tmpfs "$root/var/lib/muster"
 hostname "$2"
 exec chroot "$root" /bin/bash -c 'cd /root; touch /run/ready; while :; do sleep 1000 & wait; done'

@@ -11,6 +11,7 @@ import traceback
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import tour
 from machines import Failed, Machine, base_root, make_bridge, output_of, wait_until
 
 REPOSITORY = Path(__file__).resolve().parents[2]
@@ -595,6 +596,9 @@ def enrolled(w):
     w.m3.run("systemctl", "restart", "musterd")
     for each in w.machines:
         each.run("muster", "wait", "--members", "3", "--timeout", "30s")
+
+
+case("the README's tour works after the install guide, also where the agent already runs")(tour.follow)
 
 
 @case("a removal leaves the cluster, and a purge takes the state with it")

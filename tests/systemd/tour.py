@@ -1,0 +1,80 @@
+"""Follows the install guide and then the README under a real systemd. The commands come from the README itself."""
+
+import re
+from pathlib import Path
+
+from machines import Failed, wait_until
+
+README = (Path(__file__).resolve().parents[2] / "README.md").read_text()
+UNUSED_IDENTITY = "an identity that its agent does not use"
+
+
+def block(text):
+    """Returns the README's only code block that contains the text."""
+    [found] = [each for each in re.findall(r"(?ms)^```\w[^\n]*\n(.*?)^```", README) if text in each]
+    return found
+
+
+def shell(machine, script, user="root"):
+    return machine.run("runuser", "-u", user, "--", "bash", "-ec", script)
+
+
+def expect(text, output):
+    if text not in output:
+        raise Failed(f"expected {text!r} in:\n{output}")
+
+
+def install(machine, *, running):
+    machine.run("dpkg", "-P", "muster")
+    machine.run("sh", "-c", "rm -rf /etc/muster /etc/credstore/musterd.* /etc/systemd/system/musterd.service.d")
+    machine.run("rm", "-f", "/root/muster-admin.key")
+    machine.run("dpkg", "-i", "/root/muster.deb")
+    if running:
+        machine.write("/etc/muster/musterd.toml", "")
+        machine.run("systemctl", "enable", "--now", "musterd")
+
+
+def form_cluster(world):
+    """Two of the agents are already running, as they are for a user who tried the service first."""
+    for machine in world.machines:
+        install(machine, running=machine is not world.m3)
+    init, start = block("muster init").split("&&", 1)
+    shell(world.m1, init)
+    expect(UNUSED_IDENTITY, world.m1.run("muster", "doctor", check=False))
+    shell(world.m1, start)
+    for machine, line in zip(world.machines[1:], block("muster invite").splitlines()):
+        invite, enrol, start = re.fullmatch(r"(.*) n\d \| ssh n\d '(.*?)&&(.*)'", line).groups()
+        machine.write("/root/identity", shell(world.m1, f"{invite} {machine.name}"), 0o600)
+        shell(machine, f"{enrol} < /root/identity")
+        if machine is world.m2:
+            expect(UNUSED_IDENTITY, machine.run("muster", "doctor", check=False))
+        shell(machine, start)
+    for machine in world.machines:
+        machine.run("muster", "wait", "--members", "3", "--timeout", "30s")
+        machine.run("muster", "doctor")
+        expect("m1 is the leader", machine.run("muster", "leader"))
+
+
+def run_hook(world):
+    world.m1.write("/etc/muster/conf.d/record.toml", block("[[hook]]"))
+    world.m1.run("muster", "reload")
+    world.m3.run("systemctl", "stop", "musterd")
+    world.m3.run("systemctl", "start", "musterd")
+    log = world.m1.path("/var/lib/muster/members.log")
+    wait_until("the hook records both events",
+               lambda: log.exists() and log.read_text() == "member-leave m3\nmember-join m3\n")
+
+
+def use_socket(world):
+    world.m1.run("userdel", "app", check=False)
+    shell(world.m1, block("useradd"))
+    set_tag, list_members = re.findall(r"(?m)^\$ (.*)", block("--unix-socket"))
+    expect('"Error":""', shell(world.m1, set_tag, "app"))
+    expect('"name":"m1"', shell(world.m1, list_members, "app"))
+    wait_until("another host sees the tag", lambda: "role=web" in world.m2.run("muster", "members"))
+
+
+def follow(world):
+    form_cluster(world)
+    run_hook(world)
+    use_socket(world)
