@@ -23,7 +23,7 @@ var client = http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{D
 func dial(ctx context.Context, _, _ string) (net.Conn, error) {
 	path := os.Getenv("SOCKET")
 	if path == "" {
-		path = "/run/muster/http.sock"
+		path = "/run/muster/muster.sock"
 	}
 	return new(net.Dialer).DialContext(ctx, "unix", path)
 }

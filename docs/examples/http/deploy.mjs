@@ -7,7 +7,7 @@ import { text } from "node:stream/consumers";
 
 async function call(command, fields = {}) {
     const request = http.request({
-        socketPath: process.env.SOCKET || "/run/muster/http.sock",
+        socketPath: process.env.SOCKET || "/run/muster/muster.sock",
         method: "POST",
         path: `/v1/commands/${command}`,
         signal: AbortSignal.timeout(10_000),

@@ -3,7 +3,7 @@
 set -eu
 
 call() {
-    curl -sS --max-time 3 --unix-socket "${SOCKET:-/run/muster/http.sock}" -d "$2" "http://localhost/v1/commands/$1"
+    curl -sS --max-time 3 --unix-socket "${SOCKET:-/run/muster/muster.sock}" -d "$2" "http://localhost/v1/commands/$1"
 }
 
 # Acquires or renews the lock for 30 s, and keeps trying through elections and restarts of the agent.
