@@ -171,6 +171,8 @@ def recovered(api: Connection) -> None:
     call("leader-once", {"Key": api.encoding, "Expiry": int(time.time()) + 3600})
     scenario.append_config(f'[[hook]]\nname = "{api.encoding}"\non = "user"\nshell = "true"\n'
                            f'[[ring]]\nname = "{api.encoding}"\n')
+    if api.encoding == ENCODINGS[0]:  # this needs a restart, which every later reload reports too
+        scenario.append_config('[journal]\nkeep = "1h"\n')
     call("reload")
     call("force-leave", {"Node": "b", "Prune": False})
 
