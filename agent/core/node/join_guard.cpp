@@ -124,7 +124,8 @@ bool JoinGuard::admits(TimePoint now, const swim::PushPullMessage& request,
         const cluster::Member* member = cluster_.members().find(name);
         return member != nullptr && is_in(member->endpoint.plain(), seeds);
     };
-    if (peers.live.empty() || (peers.is_join && !peers.lists_self) ||
+    const bool is_newcomer = !peers.lists_self && (peers.is_join || peers.live.size() == 1);
+    if (peers.live.empty() || is_newcomer ||
         std::any_of(peers.live.begin(), peers.live.end(), is_no_stranger) ||
         std::any_of(peers.gone.begin(), peers.gone.end(), is_seed)) {
         return true;
