@@ -211,13 +211,22 @@ void Server::on_http(std::function<void(os::Descriptor)> serve) {
     impl_->serve_http = std::move(serve);
 }
 
-// A method starts with a capital letter, which no request in JSON or msgpack does.
+// A method starts with a capital letter, which no request in JSON or msgpack does. Other
+// bytes must not start the HTTP thread, so all that has arrived of the method has to match.
 bool Server::Impl::divert_http(int socket) {
-    char first = 0;
-    if (!serve_http || ::recv(socket, &first, 1, MSG_PEEK | MSG_DONTWAIT) != 1 || first < 'A' ||
-        first > 'Z') {
+    constexpr std::string_view methods[] = {"GET ",    "HEAD ",    "POST ", "PUT ",
+                                            "DELETE ", "OPTIONS ", "PATCH "};
+    char bytes[8] = {};
+    const ssize_t size =
+        serve_http ? ::recv(socket, bytes, sizeof bytes, MSG_PEEK | MSG_DONTWAIT) : 0;
+    if (size <= 0)
         return false;
-    }
+    const std::string_view start(bytes, static_cast<std::size_t>(size));
+    const auto matches = [&](std::string_view method) {
+        return start.starts_with(method) || method.starts_with(start);
+    };
+    if (std::none_of(std::begin(methods), std::end(methods), matches))
+        return false;
     if (os::Descriptor copy(::fcntl(socket, F_DUPFD_CLOEXEC, 0)); copy)
         serve_http(std::move(copy));
     return true;

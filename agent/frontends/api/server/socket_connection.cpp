@@ -1,5 +1,4 @@
 #include "agent/frontends/api/server/socket_connection.h"
-#include "agent/platform/os/descriptor.h"
 
 #include <linux/sockios.h>
 #include <sys/ioctl.h>
@@ -8,6 +7,8 @@
 #include <array>
 #include <asio/post.hpp>
 #include <utility>
+
+#include "agent/platform/os/descriptor.h"
 
 namespace muster::api {
 
@@ -82,8 +83,7 @@ void SocketConnection::read() {
         return;
     if (!has_input_ && static_cast<const Caller&>(*session_).access().uid &&
         owner_->divert_http(socket_.native_handle())) {
-        // The copy keeps the connection open, so closing alone would not stop Asio from watching
-        // it.
+        // The copy keeps the connection open, so Asio would still watch a closed socket.
         asio::error_code ignored;
         const os::Descriptor released(socket_.release(ignored));
         return end(nullptr);
