@@ -59,7 +59,7 @@ STEPS = (
     build("quick-tests", "build the tests", "quick", "all", ("unit",), needs=("quick",)),
     build("quick-storms", "build the simulator", "quick", "storms", ("unit",)),
     build("release", "build musterd and muster, fully optimised", "release", "musterd muster", ()),
-    Step("previous", "build the released versions", bash("tests/upgrade/build.sh"), Load.BATCH, 30,
+    Step("previous", "build the released versions", bash("tests/upgrade/build.sh"), Load.BATCH, 45,
          packages=("build", "git"), is_setup=True),
     build("release-tests", "build the tests in the release build", "release", "all", ("unit",), needs=("release",)),
     build("release-storms", "build the simulator in the release build", "release", "storms", ("unit",)),
