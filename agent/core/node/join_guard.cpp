@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "agent/core/cluster/tags/muster_tag.h"
 #include "swim/base/lookup.h"
 #include "swim/wire/string_list.h"
 
@@ -124,7 +125,13 @@ bool JoinGuard::admits(TimePoint now, const swim::PushPullMessage& request,
         const cluster::Member* member = cluster_.members().find(name);
         return member != nullptr && is_in(member->endpoint.plain(), seeds);
     };
-    const bool is_newcomer = !peers.lists_self && (peers.is_join || peers.live.size() == 1);
+    // Only musterd reconnects to a member that it has reaped, and therefore no longer lists.
+    const bool may_reconnect =
+        !peers.is_join &&
+        std::any_of(request.nodes.begin(), request.nodes.end(), [](const auto& node) {
+            return cluster::has_muster_tag(cluster::decode_tags(node.meta));
+        });
+    const bool is_newcomer = !peers.lists_self && !may_reconnect;
     if (peers.live.empty() || is_newcomer ||
         std::any_of(peers.live.begin(), peers.live.end(), is_no_stranger) ||
         std::any_of(peers.gone.begin(), peers.gone.end(), is_seed)) {
