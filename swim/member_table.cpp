@@ -40,6 +40,20 @@ const Member* MemberTable::find_by_address(const Endpoint& peer, BytesView self)
     return neighbours.count == 1 ? neighbours.last : nullptr;
 }
 
+Duration MemberTable::round_trip(BytesView name) const {
+    const Member* member = find(name);
+    return member != nullptr ? member->path.round_trip() : Duration::zero();
+}
+
+Duration MemberTable::longest_round_trip() const {
+    constexpr std::size_t sample_size = 64;  // the order is random
+    Duration longest{};
+    for (std::size_t i = 0; i < std::min(order_.size(), sample_size); ++i)
+        if (order_[i]->is_live())
+            longest = std::max(longest, order_[i]->path.round_trip());
+    return longest;
+}
+
 Member& MemberTable::insert(BytesView name, const Endpoint& endpoint, Random& random) {
     auto member = std::make_unique<Member>();
     member->name = name;

@@ -18,6 +18,7 @@
 #include "swim/base/lookup.h"
 #include "swim/base/random.h"
 #include "swim/base/time.h"
+#include "swim/direct_path.h"
 #include "swim/last_heard.h"
 #include "swim/name_index.h"
 #include "swim/refutation_rate.h"
@@ -42,6 +43,7 @@ struct Member {
     Bytes meta;
     TimePoint state_change{};
     LastHeard last_heard;  // acks to our own probes
+    DirectPath path;
     RefutationRate refutation_rate;
 
     bool is_live() const { return state == State::Alive || state == State::Suspect; }
@@ -70,6 +72,12 @@ public:
     // returns the only member on that host other than `self`. Live members take precedence, because
     // an address may have been reused.
     const Member* find_by_address(const Endpoint& peer, BytesView self) const;
+
+    // Returns the latest round trip to a member, or zero if it is unknown.
+    Duration round_trip(BytesView name) const;
+    // Returns the longest of those among the live members, or among a sample of a large table.
+    // Timeouts between hosts are derived from these two.
+    Duration longest_round_trip() const;
 
     // Inserts an entry that is dead at incarnation 0, at a random position in the probe order.
     // REQUIRES: find(name) == nullptr

@@ -240,6 +240,7 @@ void Membership::apply_alive(TimePoint now, Member& member, const Alive& alive,
                               {}});
     };
     if (before == State::Dead || before == State::Left) {
+        member.path = {};
         emit(WireEvent::Kind::Join, std::move(cause));
         return;
     }

@@ -204,6 +204,10 @@ void Prober::note_ack(TimePoint now, const Probe& probe, bool streamed, Output& 
     if (member != nullptr) {
         membership_.note_answer(now, *member, out);
         member->missed_direct_ack = streamed || probe.relayed;
+        if (member->missed_direct_ack)
+            member->path.note_miss(now);
+        else
+            member->path.note_ack(now, now - probe.sent, /*is_late=*/false);
     }
     pinger_.loss_rate().note_answer(!streamed && !probe.relayed);
     const Duration change = now - probe.sent - last_heard.round_trip().value_or(now - probe.sent);
@@ -250,6 +254,7 @@ void Prober::fail(TimePoint now, Probes::iterator probe, Output& out) {
             failed.expected_nacks > 0 ? static_cast<int>(failed.expected_nacks - failed.nacks) : 1);
         if (member != nullptr) {
             member->missed_direct_ack = true;
+            member->path.note_miss(now);
             suspect(now, *member, failed.incarnation, out);
         }
     }

@@ -15,23 +15,29 @@ void Slowdown::note_ping(TimePoint now, std::uint32_t sequence, const Endpoint& 
     pings_[sequence % pings_.size()] = {sequence, short_hash(to.plain()), now};
 }
 
-void Slowdown::note_ack(TimePoint now, std::uint32_t sequence, const Endpoint& from,
-                        std::size_t peers) {
+std::optional<Duration> Slowdown::measure(TimePoint now, std::uint32_t sequence,
+                                          const Endpoint& from) {
     SentPing& ping = pings_[sequence % pings_.size()];
-    if (!config_.slow_down || ping.sequence != sequence || ping.member != short_hash(from.plain()))
-        return;
+    if (ping.sequence != sequence || ping.member != short_hash(from.plain()))
+        return std::nullopt;
     ping.sequence = 0;
-    if (now - ping.at <= config_.probe_timeout) {
+    return now - ping.at;
+}
+
+void Slowdown::note_ack(TimePoint now, const Endpoint& from, Duration round_trip,
+                        std::size_t peers) {
+    if (!config_.slow_down || round_trip <= config_.probe_timeout) {
         late_.clear();
         return;
     }
     if (late_.empty())
         late_since_ = now;
     last_late_ = now;
-    std::erase_if(late_, [&](const LateAck& ack) { return ack.member == ping.member; });
+    const std::uint32_t member = short_hash(from.plain());
+    std::erase_if(late_, [&](const LateAck& ack) { return ack.member == member; });
     if (late_.size() == late_members_needed)
         late_.erase(late_.begin());
-    late_.push_back({ping.member, now - ping.at});
+    late_.push_back({member, round_trip});
     if (late_.size() >= std::clamp<std::size_t>(peers, 2, late_members_needed) &&
         now - late_since_ >= config_.interval()) {
         Duration shortest = Duration::max();

@@ -9,6 +9,7 @@
 
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "swim/config.h"
@@ -23,9 +24,10 @@ public:
 
     // Records that a ping was sent. Its ack is measured even after the sender has given up on it.
     void note_ping(TimePoint now, std::uint32_t sequence, const Endpoint& to);
-    // Measures the round trip if the ack comes directly from the member that was pinged. `peers` is
-    // the number of other live members.
-    void note_ack(TimePoint now, std::uint32_t sequence, const Endpoint& from, std::size_t peers);
+    // Returns the round trip if the ack comes directly from the member that was pinged.
+    std::optional<Duration> measure(TimePoint now, std::uint32_t sequence, const Endpoint& from);
+    // Records a result of measure(). `peers` is the number of other live members.
+    void note_ack(TimePoint now, const Endpoint& from, Duration round_trip, std::size_t peers);
     // Records that this node ran a timer this much too late.
     void note_stall(TimePoint now, Duration lag) { raise(now, lag); }
     // Lowers the factor gradually. It needs no deadline, because the node ticks for each probe.

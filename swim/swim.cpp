@@ -103,7 +103,10 @@ void Swim::dispatch(TimePoint now, const Endpoint& from, const Message& message,
 }
 
 void Swim::handle_ack(TimePoint now, const Endpoint& from, const Ack& ack, Output& out) {
-    slowdown_.note_ack(now, ack.sequence, from, table_.live() - (self().is_live() ? 1 : 0));
+    Member* const probed = table_.find(prober_.target_of(ack.sequence));
+    const std::optional<Duration> round_trip = slowdown_.measure(now, ack.sequence, from);
+    if (round_trip)
+        slowdown_.note_ack(now, from, *round_trip, table_.live() - (self().is_live() ? 1 : 0));
     apply_slowdown();
     // TCP pings have kept this node alive, but it has missed gossip for as long as a suspicion
     // lasts.
@@ -115,6 +118,25 @@ void Swim::handle_ack(TimePoint now, const Endpoint& from, const Ack& ack, Outpu
     repair_.handle_ack(ack.sequence);
     if (!prober_.ack(now, ack, out) && !sweep_.ack(now, ack.sequence, out))
         indirect_probes_.ack(now, ack, out);
+    if (round_trip)
+        note_direct_ack(now, probed, from, *round_trip);
+}
+
+// The prober takes every ack after its timeout for a relayed one, and knows nothing of those that
+// come after the probe has ended. `member` is null for the latter.
+void Swim::note_direct_ack(TimePoint now, Member* member, const Endpoint& from,
+                           Duration round_trip) {
+    const bool is_late = round_trip > config_.probe_timeout;
+    if (member == nullptr && is_late) {
+        if (const Member* sender = table_.find_by_address(from, config_.name))
+            member = table_.find(sender->name);
+    }
+    if (member == nullptr)
+        return;
+    member->path.note_ack(now, round_trip, is_late);
+    // Delay explains its suspicions, so they are no sign of packet loss.
+    if (is_late)
+        member->refutation_rate.reset();
 }
 
 // Applies a change of the slowdown to the timers that are already running.

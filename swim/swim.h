@@ -139,6 +139,7 @@ private:
     void dispatch(TimePoint now, const Endpoint& from, const Message& message, Output& out);
     void check_ping_sender(TimePoint now, BytesView name);
     void handle_ack(TimePoint now, const Endpoint& from, const Ack& ack, Output& out);
+    void note_direct_ack(TimePoint now, Member* member, const Endpoint& from, Duration round_trip);
     void handle_ping(TimePoint now, const Endpoint& from, const Ping& ping, Output& out);
     void handle_user(TimePoint now, const Endpoint& from, const User& user, Output& out);
     void handle_push_pull(TimePoint now, StreamId id, const Endpoint& from,

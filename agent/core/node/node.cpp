@@ -965,6 +965,10 @@ std::optional<swim::LastHeard> Node::last_heard(BytesView name) const {
     return member != nullptr ? std::optional(member->last_heard) : std::nullopt;
 }
 
+Duration Node::longest_round_trip() const {
+    return impl_->swim.table().longest_round_trip();
+}
+
 ProbePaths Node::probe_paths(TimePoint now) const {
     return count_probe_paths(now, impl_->swim);
 }
