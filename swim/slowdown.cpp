@@ -49,6 +49,13 @@ void Slowdown::note_ack(TimePoint now, const Endpoint& from, Duration round_trip
     next_step_ = std::max(next_step_, now + scale(config_.interval()));
 }
 
+// One pause, as for a snapshot of a virtual machine, says nothing about the time after it.
+void Slowdown::note_stall(TimePoint now, Duration lag) {
+    if (now - lag < last_stall_ + max_factor * config_.interval())
+        raise(now, lag);
+    last_stall_ = now;
+}
+
 // Makes the probe timeout at least twice as long as `delay`.
 void Slowdown::raise(TimePoint now, Duration delay) {
     const auto needed = static_cast<unsigned>(

@@ -4,7 +4,7 @@
 //
 // Only a standing queue raises the factor: every ack for a whole probe interval was late, and they
 // came from several members. So one slow member, a burst of old acks after a pause, and silence all
-// leave it alone. A stall of this node raises it too. Pure.
+// leave it alone. Repeated stalls of this node raise it too. Pure.
 #pragma once
 
 #include <array>
@@ -29,7 +29,7 @@ public:
     // Records a result of measure(). `peers` is the number of other live members.
     void note_ack(TimePoint now, const Endpoint& from, Duration round_trip, std::size_t peers);
     // Records that this node ran a timer this much too late.
-    void note_stall(TimePoint now, Duration lag) { raise(now, lag); }
+    void note_stall(TimePoint now, Duration lag);
     // Lowers the factor gradually. It needs no deadline, because the node ticks for each probe.
     void tick(TimePoint now);
 
@@ -59,6 +59,7 @@ private:
     std::vector<LateAck> late_;
     TimePoint late_since_;
     TimePoint last_late_;
+    TimePoint last_stall_ = TimePoint::min();
     unsigned factor_ = 1;
     TimePoint next_step_{};
 };
