@@ -62,12 +62,18 @@ ProbePaths count_probe_paths(TimePoint now, const swim::Swim& swim) {
         if (!member->is_live() || member->name == swim.self().name)
             continue;
         ++paths.others;
+        if (member->path.is_cut(now))
+            paths.cut.push_back(member->name);
+        else if (member->path.is_slow(now))
+            paths.slow.push_back(member->name);
         if (!last || now - *last > recent)
             continue;
         ++paths.responded;
-        if (!acks.direct() || *last - *acks.direct() >= direct_gap)
-            ++(last == acks.streamed() ? paths.streamed : paths.relayed);
+        if (last == acks.streamed() && (!acks.direct() || *last - *acks.direct() >= direct_gap))
+            ++paths.streamed;
     }
+    std::sort(paths.cut.begin(), paths.cut.end());
+    std::sort(paths.slow.begin(), paths.slow.end());
     return paths;
 }
 

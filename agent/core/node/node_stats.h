@@ -56,9 +56,11 @@ struct ProbePaths {
     std::size_t others = 0;  // other members that SWIM considers live
     std::size_t responded = 0;
     // Of the members that responded, those with no direct UDP ack in the minute before their last
-    // ack. That ack came through another member (`relayed`) or over TCP (`streamed`).
-    std::size_t relayed = 0;
+    // ack, which came over TCP.
     std::size_t streamed = 0;
+    // Live members, sorted by name (see swim::DirectPath).
+    std::vector<Bytes> cut = {};
+    std::vector<Bytes> slow = {};
 };
 
 // Fills in what these layers count. Node::stats() adds the rest.

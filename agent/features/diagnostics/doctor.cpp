@@ -23,6 +23,9 @@ constexpr std::uint64_t min_unsent_packets = 3;
 constexpr std::uint64_t buffer_per_packet = 1152;
 constexpr Duration stalled_vote_write = std::chrono::seconds(5);
 constexpr Duration long_stall = std::chrono::seconds(1);
+constexpr char wan_advice[] =
+    "if the round trips are always this long, you can set profile = \"wan\" on all hosts, but a "
+    "crash then takes about 36 s to detect instead of 5 s";
 
 void check_connectivity(const Facts& facts, Report& out) {
     const std::string advice =
@@ -54,8 +57,8 @@ void check_congestion(const Facts& facts, Report& out) {
              "the acks of several members were late, or the agent stalled; it probes, gossips and "
              "detects failures " +
                  std::to_string(facts.slowdown) + " times more slowly for now",
-             "check the network for congestion and this host for CPU starvation; if the round "
-             "trips are always this long, set profile = \"wan\" on all hosts"});
+             std::string("check the network for congestion and this host for CPU starvation; ") +
+                 wan_advice});
 }
 
 void check_held_out(const Facts& facts, Report& out) {
@@ -130,13 +133,15 @@ void check_seeds(const Facts& facts, Report& out) {
     }
 }
 
-// Reports when most members that acknowledge probes do so only indirectly or over TCP. A single
-// such member is a matter for `muster explain`.
+std::string member_names(const std::vector<Bytes>& names) {
+    constexpr std::size_t max_shown = 10;
+    return format::join_first(names, max_shown, events::quote_name);
+}
+
 void check_udp(const Facts& facts, Report& out) {
     const ProbePaths& paths = facts.paths;
-    if (paths.responded < std::min(paths.others, min_responders))
-        return;
-    if (paths.streamed > 0 && 2 * paths.streamed > paths.responded) {
+    if (paths.responded >= std::min(paths.others, min_responders) &&
+        2 * paths.streamed > paths.responded) {
         out.add({"UDP probes fail, but TCP works",
                  std::to_string(paths.streamed) + " of " +
                      format::pluralize(paths.responded, "member", "members") +
@@ -146,15 +151,20 @@ void check_udp(const Facts& facts, Report& out) {
                      "members can reach " +
                      facts.advertise.plain().to_string() +
                      " (behind NAT, set musterd --advertise)"});
-    } else if (paths.relayed + paths.streamed > 0 &&
-               2 * (paths.relayed + paths.streamed) > paths.responded) {
-        out.add({"direct UDP probes to most members time out",
-                 std::to_string(paths.relayed + paths.streamed) + " of " +
-                     format::pluralize(paths.responded, "member", "members") +
-                     " answered recent probes only indirectly, late or over TCP",
-                 "check for high latency, asymmetric routes, and firewall rules that allow UDP in "
-                 "only one direction"});
+    } else if (!paths.cut.empty()) {
+        out.add({"this agent cannot reach " + member_names(paths.cut) + " directly",
+                 "for over a minute, probes were answered only through other members or over TCP",
+                 "check the routes and firewall rules between these hosts, and open port " +
+                     std::to_string(facts.bind.port()) + " for UDP and TCP in both directions"});
     }
+}
+
+void check_slow_links(const Facts& facts, Report& out) {
+    if (facts.paths.slow.empty())
+        return;
+    out.add({"the link to " + member_names(facts.paths.slow) + " is slow",
+             "several recent probes were answered directly, but only after swim.probe_timeout",
+             std::string("check both ends for a full uplink or CPU starvation; ") + wan_advice});
 }
 
 void check_mtu(const Facts& facts, Report& out) {
@@ -497,6 +507,7 @@ void diagnose(const Facts& facts, Report& out) {
                             check_receive_buffer,
                             check_send_errors,
                             check_udp,
+                            check_slow_links,
                             check_mtu,
                             check_tcp,
                             check_refutations,

@@ -90,7 +90,7 @@ TEST_CASE("diagnose: reports nothing for a healthy agent or minor packet loss") 
     CHECK(diagnose(healthy()).empty());
     CHECK(diagnose({}).empty());
     Facts facts = healthy();
-    facts.paths.relayed = 4;
+    facts.paths.streamed = 4;
     facts.recent.probes_failed = 99;
     facts.recent.refutations = 2;
     facts.recent.stalls = 2;
@@ -142,7 +142,7 @@ TEST_CASE("diagnose: reports an advertised address that belongs to another host"
     CHECK(only(facts).evidence == "10.0.0.1:17946");
 }
 
-TEST_CASE("diagnose: reports blocked UDP and one-way loss") {
+TEST_CASE("diagnose: reports blocked UDP, a cut pair and a slow link") {
     Facts facts = healthy();
     facts.paths.streamed = 5;
     const api::Finding blocked = only(facts);
@@ -150,25 +150,22 @@ TEST_CASE("diagnose: reports blocked UDP and one-way loss") {
     CHECK(blocked.evidence == "5 of 9 members answered recent probes only over TCP");
     CHECK_THAT(blocked.remedy, Contains("open UDP port 7946 in both directions"));
     facts.paths.streamed = 1;
-    facts.paths.relayed = 4;
-    const api::Finding lossy = only(facts);
-    CHECK(lossy.finding == "direct UDP probes to most members time out");
-    CHECK(lossy.evidence ==
-          "5 of 9 members answered recent probes only indirectly, late or over TCP");
-    CHECK_THAT(lossy.remedy, Contains("asymmetric routes"));
-    facts.paths = {.others = 1, .responded = 1, .relayed = 0, .streamed = 1};
+    facts.paths.cut = {"n3"};
+    CHECK(only(facts).finding == "this agent cannot reach n3 directly");
+    facts.paths = {.slow = {"n4"}};
+    CHECK(only(facts).finding == "the link to n4 is slow");
+    CHECK_THAT(only(facts).remedy, Contains("36 s"));
+    facts.paths = {.others = 1, .responded = 1, .streamed = 1};
     CHECK_THAT(only(facts).evidence, Contains("1 of 1 member answered"));
     // If only one of two peers is affected, the problem may be that peer's.
-    facts.paths = {.others = 2, .responded = 2, .relayed = 0, .streamed = 1};
-    CHECK(diagnose(facts).empty());
-    facts.paths = {.others = 2, .responded = 2, .relayed = 1, .streamed = 0};
+    facts.paths = {.others = 2, .responded = 2, .streamed = 1};
     CHECK(diagnose(facts).empty());
     // Too few peers have been probed to draw a conclusion.
-    facts.paths = {.others = 2, .responded = 1, .relayed = 0, .streamed = 1};
+    facts.paths = {.others = 2, .responded = 1, .streamed = 1};
     CHECK(diagnose(facts).empty());
-    facts.paths = {.others = 200, .responded = 4, .relayed = 0, .streamed = 4};
+    facts.paths = {.others = 200, .responded = 4, .streamed = 4};
     CHECK(diagnose(facts).empty());
-    facts.paths = {.others = 200, .responded = 5, .relayed = 0, .streamed = 5};
+    facts.paths = {.others = 200, .responded = 5, .streamed = 5};
     CHECK_FALSE(diagnose(facts).empty());
 }
 

@@ -413,7 +413,7 @@ TEST_CASE("Node: requests seed resolution at startup and joins the resolved addr
     CHECK(joining.wire.opens[0].to == endpoint(2));
 }
 
-TEST_CASE("Node: counts members that are reachable only indirectly, and absent members") {
+TEST_CASE("Node: counts slow members and absent members") {
     NodeFixture a;
     a.receive_alive(2);
     CHECK(a.node.probe_paths(a.now).responded == 0);
@@ -443,11 +443,12 @@ TEST_CASE("Node: counts members that are reachable only indirectly, and absent m
     CHECK(a.node.last_heard("n2")->direct());
     CHECK(a.node.probe_paths(a.now).responded == 1);
     answer(600ms);
-    CHECK(a.node.probe_paths(a.now).relayed == 0);  // a single lost packet does not count
+    CHECK(a.node.probe_paths(a.now).slow.empty());  // a single late ack does not count
     for (int i = 0; i < 70; ++i)
         answer(600ms);
     CHECK(a.node.probe_paths(a.now).responded == 1);
-    CHECK(a.node.probe_paths(a.now).relayed == 1);
+    CHECK(a.node.probe_paths(a.now).slow == std::vector<Bytes>{"n2"});
+    CHECK(a.node.probe_paths(a.now).cut.empty());
     CHECK(a.node.probe_paths(a.now).streamed == 0);
     CHECK(a.node.stats().absent == 0);
     a.pass(60s);  // n2 stops responding and fails
