@@ -159,9 +159,11 @@ void Holder::on_failure() {
 
 void Holder::on_failure(TimePoint now, const Error& error) {
     on_failure();
-    // A healthy agent waits request_timeout for the leader, which may outlast the lease.
-    if (error.code != ErrorCode::AgentSilent || now - sent_at_ >= request_timeout + retry_interval)
+    // A healthy agent waits this long for the leader, which may outlast the lease.
+    if (error.code != ErrorCode::AgentSilent ||
+        now - sent_at_ >= renewal_timeout(ttl_) + retry_interval) {
         last_error_ = error.text;
+    }
 }
 
 std::string Holder::loss_cause() const {

@@ -88,7 +88,7 @@ std::string error_text(const Body& request, const Response& response) {
 }  // namespace
 
 void Relay::submit(TimePoint now, RequestId id, const Request& request) {
-    Pending pending{id, NotLeader{}, now + request_timeout};
+    Pending pending{id, NotLeader{}};
     if (std::string error = std::visit([](const auto& each) { return validate(each); }, request);
         !error.empty()) {
         finish(pending, {State::Refused, Reason::Invalid});
@@ -114,12 +114,20 @@ void Relay::submit(TimePoint now, RequestId id, const Request& request) {
     // An older leader would ignore these requests. Any listing shows whether this one knows them.
     if (pending.next)
         pending.body = ListPage{"-", {}};
+    pending.deadline = now + timeout_of(pending.body);
     if (std::holds_alternative<Cancel>(request))
         finish(pending, {State::Released});
     else if (pending_.size() >= pending_limit(pending.body))
         finish(pending, {State::Unavailable, Reason::Busy});
     else
         start(now, std::move(pending));
+}
+
+// A request may need a lookup of the leader, and two steps.
+Duration Relay::timeout_of(const Body& body) const {
+    const Hold* hold = hold_in(body);
+    const std::chrono::milliseconds lease(hold != nullptr && hold->token != 0 ? hold->ttl_ms : 0);
+    return std::clamp(4 * round_trip_, renewal_timeout(lease), max_request_timeout);
 }
 
 // The sequence number is random, so that an answer to an earlier run of the agent matches nothing.
@@ -232,7 +240,7 @@ bool Relay::withhold(TimePoint now, Pending& pending, const Response& response) 
 }
 
 // Handles the requests that take several steps. Returns true if `pending` now has the next one.
-bool Relay::advance(TimePoint now, Pending& pending, const Response& response) {
+bool Relay::advance(TimePoint now, Pending& pending, const Response& response) const {
     if (pending.next) {
         if (response.manages)
             pending.body = *std::exchange(pending.next, std::nullopt);
@@ -248,7 +256,7 @@ bool Relay::advance(TimePoint now, Pending& pending, const Response& response) {
         page != nullptr && !response.jobs.empty()) {
         pending.jobs.insert(pending.jobs.end(), response.jobs.begin(), response.jobs.end());
         page->first = response.jobs.back().hash + 1;
-        pending.deadline = now + request_timeout;
+        pending.deadline = now + timeout_of(pending.body);
         return response.more && pending.jobs.size() < max_listed;
     }
     auto* list = std::get_if<ListPage>(&pending.body);
@@ -258,7 +266,7 @@ bool Relay::advance(TimePoint now, Pending& pending, const Response& response) {
     if (!response.more || response.entries.empty() || pending.entries.size() >= max_listed)
         return false;
     list->after = cursor_of(response.entries.back());
-    pending.deadline = now + request_timeout;
+    pending.deadline = now + timeout_of(pending.body);
     return true;
 }
 

@@ -43,6 +43,8 @@ public:
     // Sets the size of the cluster. In a larger one, each member asks less often who leads.
     void set_members(std::size_t members) { members_ = members; }
 
+    void set_round_trip(Duration round_trip) { round_trip_ = round_trip; }
+
     // Repeats and times out requests. Returns true if the owner should ask the voters who leads.
     bool tick(TimePoint now);
     TimePoint next_deadline() const;
@@ -77,7 +79,8 @@ private:
     void repeat(TimePoint now, RecentRelease& recent);
     void repeat_if_release(TimePoint now, const Body& unanswered);
     void repeat_releases(TimePoint now);
-    static bool advance(TimePoint now, Pending& pending, const Response& response);
+    Duration timeout_of(const Body& body) const;
+    bool advance(TimePoint now, Pending& pending, const Response& response) const;
     bool withhold(TimePoint now, Pending& pending, const Response& response);
     void finish(Pending& pending, const Response& response);
     void time_out(Pending& pending);
@@ -91,6 +94,7 @@ private:
     std::deque<RecentRelease> releases_;  // oldest first
     TimePoint next_due_ = never;          // no request is due before this time
     std::size_t members_ = 0;
+    Duration round_trip_{};
     Bytes leader_;
     election::Term term_ = 0;
     election::Term newest_term_ = 0;

@@ -1,12 +1,13 @@
 // Client requests about locks and jobs, as passed to LockDriver::submit(), and what the node
 // reports about them. docs/internals/locks.md describes the protocol.
 //
-// Each request gets exactly one Reply, within request_timeout. Every request may be repeated with
-// the same values, on any connection and after a restart of the agent.
+// Each request gets exactly one Reply, within max_request_timeout. Every request may be repeated
+// with the same values, on any connection and after a restart of the agent.
 //
 // This header needs no library, so that clients can check their input against the same limits.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -40,7 +41,14 @@ inline constexpr std::uint64_t max_period_s = std::uint64_t{366} * 24 * 3600;
 // A period can be claimed from this long before its start until this long after its end.
 inline constexpr std::uint64_t max_clock_skew_s = 30;
 
+// The agent waits this long for the leader. For a renewal or on a slow link it waits longer, but
+// must reply within the 3 s that released clients allow.
 inline constexpr Duration request_timeout = std::chrono::seconds(1);
+inline constexpr Duration max_request_timeout = std::chrono::milliseconds(2750);
+// A renewal may use a quarter of its lease, because a queue can fill before any probe has shown it.
+constexpr Duration renewal_timeout(Duration ttl) {
+    return std::clamp(ttl / 4, request_timeout, max_request_timeout);
+}
 // The agent repeats a request at this interval. A client should not repeat one more often either.
 inline constexpr Duration retry_interval = std::chrono::milliseconds(250);
 // A waiter leaves the queue if it sends no request for this long.

@@ -199,7 +199,7 @@ bool Server::can_receive(const Context& context, const Hold& request, Client* ho
         return false;
     suspects_.erase(suspect);
     if (is_overdue)
-        holder->confirm_by = context.now + request_timeout;
+        holder->confirm_by = context.now + request_timeout + 2 * context.round_trip;
     return true;
 }
 
@@ -313,7 +313,7 @@ Response Server::grant(const Context& context, const Bytes& name, Client client,
         ++client.slot;
     client.expires = context.now + std::chrono::milliseconds(client.ttl_ms);
     client.since = context.now;
-    client.confirm_by = context.now + request_timeout;
+    client.confirm_by = context.now + request_timeout + 2 * context.round_trip;
     ++counters_.grants;
     return renew(context, table_.add(name, std::move(client)));
 }

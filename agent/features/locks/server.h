@@ -42,7 +42,8 @@ public:
         const VoterClocks& clocks;
         const Peer& from;
         std::uint64_t seq;
-        bool drained = false;  // gossip shows the member `from` as drained
+        bool drained = false;   // gossip shows the member `from` as drained
+        Duration round_trip{};  // to the sender
     };
 
     // Call when the lease has been acquired. Messages are appended to `out`, and the counters in

@@ -56,9 +56,9 @@ TEST_CASE("Holder: a loss is blamed on the agent only if its reply was overdue")
     holder.on_failure(t0 + 3s, silent);
     CHECK(holder.loss_cause() == "no leader");
     holder.next_request(t0 + 3s);
-    holder.on_failure(t0 + 5s, silent);
+    holder.on_failure(t0 + 6s, silent);
     CHECK(holder.loss_cause() == "silent");
-    round_trip(holder, t0 + 5s, reply(State::Lost));
+    round_trip(holder, t0 + 6s, reply(State::Lost));
     CHECK(holder.loss_cause() == "the leader has ended the lease");
 }
 

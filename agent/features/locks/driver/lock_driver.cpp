@@ -242,7 +242,9 @@ void LockDriver::serve(TimePoint now, const locks::Peer& from, std::uint64_t seq
     const locks::VoterClocks clocks{state->wall_clocks(now), record.voters.size()};
     server_->set_annex_supported(voters_support_annex(*state));
     const election::MemberHint* sender = state->leader_context().hints.find(from.member);
-    server_->serve({now, record, clocks, from, seq, sender != nullptr && sender->drained}, body);
+    server_->serve({now, record, clocks, from, seq, sender != nullptr && sender->drained,
+                    swim_.table().round_trip(from.member)},
+                   body);
 }
 
 void LockDriver::propose(TimePoint now, Effects& effects) {
@@ -384,6 +386,7 @@ void LockDriver::update_route(TimePoint now) {
     // Voters are few, and no announcement ends their wait, so it does not grow with the cluster.
     relay_->set_members(state->is_voter() ? 0 : members_.expected());
     const election::LeaderConfirmation& confirmed = state->confirmed();
+    relay_->set_round_trip(swim_.table().longest_round_trip());
     if (server_) {
         relay_->set_leader(now, name_, server_->term());
         return;
