@@ -12,8 +12,6 @@ namespace muster {
 namespace {
 
 // A request may wait a second for its turn, and then needs a round trip.
-constexpr Duration max_hosts_wait = std::chrono::milliseconds(1500);
-constexpr Duration recent_answer = std::chrono::seconds(3);
 constexpr std::size_t max_hosts_waits = 64;  // further requests return at once
 
 const HostDriver& hosts_of(const NodeDriver& driver) {
@@ -22,12 +20,17 @@ const HostDriver& hosts_of(const NodeDriver& driver) {
 
 }  // namespace
 
+// A request for a host's status may wait a second for its turn, and then needs a connection.
+Duration HostController::answer_time() const {
+    return std::chrono::milliseconds(1500) + 2 * driver_.node().longest_round_trip();
+}
+
 void HostController::list(const api::HostsRequest& request, Done done) {
     if (request.refresh && hosts_of(driver_).has_identity())
         driver_.input(loop_.now(), &HostDriver::refresh);
     if (!request.wait || !hosts_of(driver_).is_asking() || waits_.size() >= max_hosts_waits)
         return done(describe());
-    waits_.push_back({loop_.now() + max_hosts_wait, std::move(done)});
+    waits_.push_back({loop_.now(), std::move(done)});
 }
 
 void HostController::tick(TimePoint now) {
@@ -41,8 +44,7 @@ void HostController::tick(TimePoint now) {
 TimePoint HostController::next_deadline() const {
     if (waits_.empty())
         return never;
-    return hosts_of(driver_).is_asking() ? waits_.front().deadline
-                                         : waits_.front().deadline - max_hosts_wait;
+    return waits_.front().since + (hosts_of(driver_).is_asking() ? answer_time() : Duration());
 }
 
 Result<api::HostsPublishReply> HostController::publish(const api::HostsPublishRequest& request) {
@@ -68,7 +70,7 @@ api::HostInfo HostController::describe(const Bytes& name) const {
         host.answered = true;
     } else if (const hosts::Reports::Entry* report = hosts.reports().find(name)) {
         host.key = report->key;
-        host.answered = loop_.now() < report->at + recent_answer;
+        host.answered = loop_.now() < report->at + 2 * answer_time();
     } else if (host.state == hosts::HostState::Unknown && member && hosts.key_changed_at() &&
                !is_present(member->status) && member->since < *hosts.key_changed_at()) {
         host.state = hosts::HostState::Behind;

@@ -25,17 +25,18 @@ public:
 
 private:
     struct Wait {
-        TimePoint deadline;
+        TimePoint since;
         Done done;
     };
 
+    Duration answer_time() const;
     api::HostsReply describe() const;
     api::HostInfo describe(const Bytes& name) const;
 
     const EventLoop& loop_;
     NodeDriver& driver_;
     const HostListWriter& writer_;
-    std::deque<Wait> waits_;  // by deadline
+    std::deque<Wait> waits_;  // oldest first
 };
 
 }  // namespace muster

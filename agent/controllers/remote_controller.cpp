@@ -69,10 +69,13 @@ void RemoteController::forward(const api::ForwardRequest& request, Done done) {
     for (const MemberView& member : request.all ? driver_.members() : std::vector<MemberView>())
         if (member.self || member.status != cluster::Status::Left)
             names.emplace(member.name);
-    const auto batch = std::make_shared<Batch>(
-        Batch{forwarded_line(request),
-              request.timeout > Duration::zero() ? request.timeout : api::default_forward_timeout,
-              std::move(done)});
+    // A call takes three connections of two round trips each. Clients wait for 10 s.
+    const Duration default_timeout =
+        std::clamp<Duration>(8 * driver_.node().longest_round_trip(), api::default_forward_timeout,
+                             std::chrono::milliseconds(9500));
+    const auto batch = std::make_shared<Batch>(Batch{
+        forwarded_line(request),
+        request.timeout > Duration::zero() ? request.timeout : default_timeout, std::move(done)});
     for (const Bytes& name : names)
         batch->reply.replies.push_back({name});
     for (std::size_t i = 0; i < std::min(names.size(), parallel_forwards); ++i)

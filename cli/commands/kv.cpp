@@ -56,9 +56,11 @@ Result<Spread> wait_for_spread(const Context& context, const api::KvStatusReques
             return spread;
         std::this_thread::sleep_for(pause);
         spread.missing.resize(std::min(spread.missing.size(), api::max_forward_members));
-        const auto all =
-            forward(context, api::ForwardRequest::of(spread.missing, commands::kv_status, write,
-                                                     std::chrono::seconds(1)));
+        // The agent must reply within the client's read timeout.
+        const Duration limit = std::clamp<Duration>(
+            deadline - Clock::now(), std::chrono::seconds(1), std::chrono::milliseconds(9500));
+        const auto all = forward(
+            context, api::ForwardRequest::of(spread.missing, commands::kv_status, write, limit));
         if (!all)
             return all.error();
         for (const api::ForwardedReply& answer : all->replies) {

@@ -16,7 +16,8 @@
 namespace muster::election {
 
 // Completes when Node::leader() is as current as this node can make it. That is immediate, or
-// within leader_query_timeout if voters must be queried.
+// within leader_query_timeout if voters must be queried. Two round trips replace this timeout and
+// the next if they are longer.
 struct QueryLeader {};
 inline constexpr Duration leader_query_timeout = std::chrono::milliseconds(200);
 

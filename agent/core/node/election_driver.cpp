@@ -249,7 +249,8 @@ void ElectionDriver::submit(TimePoint now, RequestId id, const election::Request
                                           .out = out_,
                                           .members = cluster_.members(),
                                           .leader = current,
-                                          .is_candidate = setup_ && setup_->config.candidate};
+                                          .is_candidate = setup_ && setup_->config.candidate,
+                                          .round_trip = swim_.table().longest_round_trip()};
     requests_.submit(context, id, request, effects.leader_replies);
     if (election_)
         flush(now, effects);

@@ -301,7 +301,8 @@ void LeaderRequests::handle(const Context& context, const election::QueryLeader&
                             Reply& reply) {
     if (context.election != nullptr && needs_lookup(context.now, *context.election)) {
         (void)context.election->query_leader(context.now, election::QueryScope::Three, context.out);
-        defer(reply, Until::LeaderKnown, context.now + election::leader_query_timeout);
+        defer(reply, Until::LeaderKnown,
+              context.now + std::max(election::leader_query_timeout, 2 * context.round_trip));
     }
 }
 
@@ -318,7 +319,8 @@ void LeaderRequests::handle(const Context& context, const election::CheckToken& 
     if (reply.verdict != TokenVerdict::Unknown || election.is_leader(context.now))
         return;
     Pending& pending =
-        defer(reply, Until::TokenChecked, context.now + election::token_check_timeout);
+        defer(reply, Until::TokenChecked,
+              context.now + std::max(election::token_check_timeout, 2 * context.round_trip));
     pending.token = request.token;
     pending.lookup = election.query_leader(context.now, election::QueryScope::All, context.out);
 }

@@ -35,6 +35,7 @@ public:
         const cluster::Members& members;
         const election::LeaderStatus& leader;  // as it was before the request; set in view mode too
         bool is_candidate;                     // this node is configured as a candidate
+        Duration round_trip{};                 // the longest to any member
     };
 
     // Starts a request. Its reply is appended to `replies` now, or by a later call of poll(). If

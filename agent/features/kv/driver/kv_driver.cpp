@@ -140,7 +140,7 @@ void KvDriver::send(TimePoint now, kv::Pull pull, Effects& effects) {
     swim::StreamOpen& open = effects.wire.opens.emplace_back();
     open.id = core_.swim.next_stream();
     open.to = peer->endpoint;
-    open.deadline = now + timeout_;
+    open.deadline = now + timeout_ + 2 * peer->path.round_trip();
     open.kind = swim::MessageType::User;
     swim::encode_stream_user(kv::encode_pull(map_.bucket_hashes()), open.bytes);
     streams_.emplace(open.id, std::move(pull));

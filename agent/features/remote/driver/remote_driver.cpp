@@ -121,7 +121,8 @@ void RemoteDriver::send(TimePoint now, RequestId request, Outgoing& outgoing, Ef
     swim::StreamOpen& open = effects.wire.opens.emplace_back();
     open.id = core_.swim.next_stream();
     open.to = outgoing.to;
-    open.deadline = std::min(now + remote_stream_timeout, outgoing.deadline);
+    const Duration round_trip = core_.swim.table().round_trip(outgoing.call.member);
+    open.deadline = std::min(now + remote_stream_timeout + 2 * round_trip, outgoing.deadline);
     open.kind = swim::MessageType::User;
     open.bytes = stream_payload(remote::encode(
         remote::Request{outgoing.call.member, core_.name, outgoing.id, outgoing.ticket,
