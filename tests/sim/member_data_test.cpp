@@ -287,13 +287,13 @@ TEST_CASE("Member data: an owner with an empty disk replaces a document with a h
     CHECK(value_at(sim, 2, 1) == "new");
 }
 
-TEST_CASE("Member data: members without a document are not asked while the owner is alive") {
+TEST_CASE("Member data: a document that no member can deliver is reported, and retried slowly") {
     Sim sim{GENERATE(from_range(seeds(3)))};
     sim.start(3);
     sim.block(0, 1, Traffic::Streams);
+    sim.block(0, 2, Traffic::Streams);
     REQUIRE(sim.set_data(1, {{"k", "a"}}));
     sim.run_for(1min);
-    CHECK(data_status(sim.node(2)).served == 0);
     CHECK(fetches(sim, 0) < 12);
     const data::Lag lag = data_status(sim.node(0)).lagging.at(0);
     CHECK(lag.member == sim.name(1));
@@ -304,6 +304,16 @@ TEST_CASE("Member data: members without a document are not asked while the owner
     sim.heal();
     sim.settle(data::max_fetch_timeout + data::max_fetch_backoff);
     CHECK(sim.node(0).index() > index);
+}
+
+TEST_CASE("Member data: members without a document are not asked during the owner's restart") {
+    Sim sim{GENERATE(from_range(seeds(3)))};
+    sim.start(3);
+    sim.network().link(0, 1).breakage = 1;
+    REQUIRE(sim.set_data(1, {{"k", "a"}}));
+    sim.run_for(3s);
+    CHECK(fetches(sim, 0) > 1);
+    CHECK(data_status(sim.node(2)).served == 0);
 }
 
 TEST_CASE("Member data: another member supplies the document of an unreachable owner") {

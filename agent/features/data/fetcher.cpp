@@ -73,9 +73,8 @@ std::optional<Fetch> Fetcher::next(TimePoint now) {
     if (now < next_deadline())
         return std::nullopt;
     const std::vector<const SectionId*> due = collect_due(now);
-    const bool for_absent_owner = std::any_of(due.begin(), due.end(), [this](const SectionId* id) {
-        return !peers_.contains(id->second);
-    });
+    const bool for_absent_owner = std::any_of(
+        due.begin(), due.end(), [this](const SectionId* id) { return is_owner_absent(*id); });
     const Bytes* relay = due.empty() ? nullptr : choose_relay(now, for_absent_owner);
     std::vector<SectionId> batch;
     for (const SectionId* id : due) {
@@ -115,6 +114,14 @@ std::vector<const SectionId*> Fetcher::collect_due(TimePoint now) {
     return due;
 }
 
+// A live owner counts as absent if its requests time out, or fail for longer than a restart takes.
+bool Fetcher::is_owner_absent(const SectionId& id) const {
+    const auto owner = peers_.find(id.second);
+    return owner == peers_.end() ||
+           (!owner->second.error.empty() &&
+            (owner->second.is_slow() || wanted_.at(id).misses >= misses_before_slow_relay));
+}
+
 // Returns a random member to ask for the documents of others, or null. Half of the choices are
 // among the members that have answered, because few have after a start.
 const Bytes* Fetcher::choose_relay(TimePoint now, bool for_absent_owner) {
@@ -138,7 +145,7 @@ bool Fetcher::is_relay_turn(const SectionId& id, const Peer& relay, std::size_t 
     const Wanted& wanted = wanted_.at(id);
     if (owner == peers_.end())
         return true;
-    if (!relay.publishes)
+    if (!relay.publishes && !is_owner_absent(id))
         return false;
     if (relay.is_slow() && !owner->second.is_slow() && wanted.misses < misses_before_slow_relay)
         return false;

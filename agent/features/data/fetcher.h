@@ -81,6 +81,7 @@ private:
 
     void expedite(TimePoint now, Wanted& wanted);
     std::vector<const SectionId*> collect_due(TimePoint now);
+    bool is_owner_absent(const SectionId& id) const;
     const Bytes* choose_relay(TimePoint now, bool for_absent_owner);
     bool is_relay_turn(const SectionId& id, const Peer& relay, std::size_t due) const;
     Fetch start(TimePoint now, const Bytes& peer, std::vector<SectionId> sections);
