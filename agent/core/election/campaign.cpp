@@ -94,7 +94,7 @@ void Campaign::begin(TimePoint now, const HardState& state, Random& random) {
     granted_ = {state.id};
     responded_before_ = std::exchange(responded_, {state.id});
     jitter_ = random.below(current_spread());
-    retry_ = now + current_spread() + jitter_;
+    retry_ = now + current_spread() + jitter_ + 2 * round_trip_;
 }
 
 void Campaign::begin_transfer(TimePoint now, Term transfer_of, Random& random) {
@@ -102,7 +102,19 @@ void Campaign::begin_transfer(TimePoint now, Term transfer_of, Random& random) {
     transfer_of_ = transfer_of;
     yields_until_ = TimePoint::min();
     jitter_ = random.below(current_spread());
-    retry_ = now + current_spread() + jitter_;
+    retry_ = now + current_spread() + jitter_ + 2 * round_trip_;
+}
+
+void Campaign::on_rival(TimePoint now, const HardState& state, VoterId rival) {
+    const Voter* self = own_entry(state);
+    if (phase_ != Phase::PreVoting || self == nullptr || rival_term_ > state.term)
+        return;
+    const Voter* other = state.record->voter(rival);
+    if (other != nullptr &&
+        std::pair(other->priority, rival) > std::pair(self->priority, self->id)) {
+        rival_term_ = state.term + 1;
+        rival_due_ = now + 2 * round_trip_;
+    }
 }
 
 void Campaign::on_own_vote_stored(VoterId self) {
@@ -147,7 +159,8 @@ void Campaign::reset_election_timer(TimePoint now, bool long_wait, Random& rando
         failures_ = 0;
     since_ = now;
     jitter_ = random.below(spread_);
-    retry_ = long_wait ? now + std::max(spread_, min_spread) + jitter_ : TimePoint::min();
+    retry_ =
+        long_wait ? now + std::max(spread_, min_spread) + jitter_ + round_trip_ : TimePoint::min();
 }
 
 }  // namespace muster::election

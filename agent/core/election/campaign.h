@@ -17,6 +17,11 @@
 // Promises end at slightly different times, so a pre-vote can come too early for another voter. The
 // candidate then takes its turn again from the end of that voter's promise.
 //
+// Distant voters often begin before they have received each other's pre-vote. Both would succeed,
+// and the vote would be split. The one with the lower priority and id therefore waits two round
+// trips for the other's request for votes. It does so once in a term, because the other may be
+// deaf.
+//
 // A voter with priority 0 also sends pre-votes, but goes no further. That tells it whether a
 // majority is reachable.
 //
@@ -77,6 +82,9 @@ public:
     bool count_vote(VoterId from, bool granted, const Record& record);
     // Reports that a voter rejected the pre-vote, and is bound by a promise until `until`.
     void on_bound_voter(TimePoint until) { voter_free_at_ = std::min(voter_free_at_, until); }
+    // Reports that this node has granted another voter's pre-vote.
+    void on_rival(TimePoint now, const HardState& state, VoterId rival);
+    bool awaits_rival(TimePoint now) const { return now < rival_due_; }
     // Returns true if this node has requested votes in its current term, and can still win it.
     bool awaits_votes() const { return !votes_.empty(); }
     // Returns true if the voter has responded in this round or the previous one. Used only for
@@ -92,6 +100,8 @@ public:
     void reset_election_timer(TimePoint now, bool long_wait, Random& random);
     // Extends the timeout of an election in which this node's vote took this long to write.
     void allow_for_write(Duration took);
+    // Sets the longest round trip to the other voters. Each attempt gets two more of them.
+    void set_round_trip(Duration round_trip) { round_trip_ = round_trip; }
     // Prevents attempts before `until`.
     void hold_off(TimePoint until) { hold_off_ = std::max(hold_off_, until); }
     void cancel_hold_off() { hold_off_ = TimePoint::min(); }
@@ -113,6 +123,9 @@ private:
     TimePoint yields_until_ = TimePoint::min();
     TimePoint retry_ = TimePoint::min();
     TimePoint voter_free_at_ = never;  // see on_bound_voter(); only during a pre-vote
+    TimePoint rival_due_ = TimePoint::min();
+    Term rival_term_ = 0;  // the last term that this node has left to a rival
+    Duration round_trip_{};
     Duration jitter_{};
     unsigned failures_ = 0;
     bool drained_ = false;

@@ -382,6 +382,17 @@ void Election::set_joined(TimePoint now, Output& out) {
     reschedule_bootstrap(now);
 }
 
+// The last leader does not count, because its slow link may be the reason for the election.
+void Election::set_round_trips(const std::function<Duration(BytesView)>& round_trip_to) {
+    if (!state().record)
+        return;
+    Duration longest{};
+    for (const Voter& voter : state().record->voters)
+        if (voter.id != lookup_.observed().id)
+            longest = std::max(longest, round_trip_to(voter.name));
+    campaign_.set_round_trip(std::min<Duration>(longest, milliseconds(state().record->lease_ms)));
+}
+
 // ---- Sending ----
 
 // Sends a message at once, without waiting for the disk.
@@ -419,8 +430,12 @@ void Election::emit_event(Event::Kind kind, Term term, BytesView leader, Output&
 // ---- As a voter ----
 
 void Election::handle(TimePoint now, const Message& message, const PreVote& body, Output& out) {
-    if (can_vote())
-        reply(message, ballot_.pre_vote(now, body), out);
+    if (!can_vote())
+        return;
+    const PreVoteResponse response = ballot_.pre_vote(now, body);
+    if (response.granted)
+        campaign_.on_rival(now, state(), message.header.from);
+    reply(message, response, out);
 }
 
 void Election::handle(TimePoint now, const Message& message, const Vote& body, Output& out) {
@@ -540,7 +555,7 @@ void Election::handle(TimePoint now, const Message& message, const PreVoteRespon
         set_quorum_reachable(/*reachable=*/true, out);
     if (body.promise_left_ms > 0)
         campaign_.on_bound_voter(now + milliseconds(body.promise_left_ms));
-    if (elected)
+    if (elected && !campaign_.awaits_rival(now))
         vote_for_self(now);
     else if (!body.granted)
         on_vote_rejected(now, message, body.record, out);

@@ -29,6 +29,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <vector>
 
@@ -119,6 +120,8 @@ public:
     void set_joined(TimePoint now, Output& out);
     // Sets the wall clock, in Unix seconds. It is used only for --once keys and jobs.
     void set_wall_clock(std::uint64_t seconds) { wall_clock_ = seconds; }
+    // Reads the measured round trip to each voter. It affects only the timing of campaigns.
+    void set_round_trips(const std::function<Duration(BytesView)>& round_trip_to);
     // Sets whether a local client is waiting to lead.
     void set_wants_to_lead(bool wants) { wants_to_lead_ = wants; }
     // Reports that a local client is waiting to hold `name`. See LeaderStatus::stranded.

@@ -226,6 +226,10 @@ void ElectionDriver::tick(TimePoint now, Effects& effects) {
     if (!election_)
         return;
     election_->set_wants_to_lead(requests_.wants_leadership(now));
+    election_->set_round_trips([this](BytesView voter) {
+        const auto* member = find_by_short_name(cluster_.members(), voter);
+        return member != nullptr ? swim_.table().round_trip(member->first) : Duration::zero();
+    });
     election_->tick(now, out_);
     set_draining(now, draining_, effects);
     flush(now, effects);
