@@ -50,7 +50,8 @@ void LeaderLease::on_sent(VoterId id, TimePoint now) {
             }));
     }
     Peer& peer = known == peers_.end() ? peers_[id] : known->second;
-    if (peer.sent_seq != 0 && peer.acked_seq < peer.sent_seq)
+    // A distant peer always has Appends in flight.
+    if (peer.acked_seq < peer.sent_seq && now > peer.responded_at + 2 * peer.round_trip)
         peer.steady_since = never;
     peer.sent_seq = seq_;
     peer.last_sent_at = now;
@@ -75,6 +76,7 @@ bool LeaderLease::on_response(TimePoint now, VoterId id, const AppendResponse& r
     if (response.seq < peer.acked_seq)
         return went_back;
     peer.acked_seq = response.seq;
+    peer.round_trip = now - round.sent;
     peer.ready = response.ready;
     peer.wants = response.wants;
     peer.departing = response.departing;

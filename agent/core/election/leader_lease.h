@@ -38,6 +38,7 @@ public:
         TimePoint last_sent_at = TimePoint::min();  // when that was sent
         TimePoint responded_at = TimePoint::min();  // its last response, with or without a promise
         TimePoint steady_since = never;             // it has responded to every Append since then
+        Duration round_trip{};                      // of its last response
         Key key;                         // the record on its disk, as acknowledged in this term
         std::uint64_t key_seq = 0;       // the latest round when that acknowledgement arrived
         std::uint64_t reverted_seq = 0;  // responses to earlier Appends describe a lost disk
