@@ -555,6 +555,12 @@ void Election::handle(TimePoint now, const Message& message, const PreVoteRespon
         set_quorum_reachable(/*reachable=*/true, out);
     if (body.promise_left_ms > 0)
         campaign_.on_bound_voter(now + milliseconds(body.promise_left_ms));
+    // A voter that is still bound after so long follows a leader that this node cannot reach.
+    if (body.promise_left_ms > 0 &&
+        now >
+            lookup_.observed().seen_at + 2 * milliseconds(state().record->requested_promise_ms())) {
+        send(lookup_.query(message.header.from, message.header.from_name), out);
+    }
     if (elected && !campaign_.awaits_rival(now))
         vote_for_self(now);
     else if (!body.granted)

@@ -80,6 +80,8 @@ public:
 
     // ---- Results ----
 
+    // Returns the entry for this node's own cluster, or null.
+    const KnownLeader* find_own(const Config& config, const HardState& state) const;
     // Fills in `status` for a non-voter. REQUIRES: `status.conflict` is already set.
     void fill_non_voter_status(TimePoint now, const Config& config, const HardState& state,
                                const GossipHints& hints, LeaderStatus& status) const;
@@ -94,8 +96,6 @@ private:
     // Returns the entry for `cluster`. If that is nullopt, returns the only cluster that appears in
     // a tag, or else the only one that is known. Returns null if there is none, or more than one.
     const KnownLeader* find(std::optional<ClusterId> cluster) const;
-    // Returns the entry for this node's own cluster, or null.
-    const KnownLeader* find_own(const Config& config, const HardState& state) const;
     // Returns the entry for `cluster`, and adds it if necessary. A full table first evicts the
     // clusters that appear in no tag. Returns null for no_cluster, or if the table is still full.
     KnownLeader* find_or_add(ClusterId cluster);

@@ -21,6 +21,17 @@ std::vector<StrandedStandby> stranded_standbys(const StatusContext& context) {
     return own;
 }
 
+// Returns the leader that other voters have recently seen, and long after this one did, or null.
+const Bytes* unreachable_leader(const StatusContext& context) {
+    const HardState& state = context.ballot.state;
+    const Duration promise = milliseconds(state.record->requested_promise_ms());
+    const KnownLeader* known = context.lookup.find_own(context.config, state);
+    const bool exists = known != nullptr && known->term >= state.term &&
+                        context.now < known->leader_seen_at + 4 * promise &&
+                        known->leader_seen_at > context.lookup.observed().seen_at + promise;
+    return exists ? &known->leader : nullptr;
+}
+
 void fill_voter_status(const StatusContext& context, LeaderStatus& status) {
     const HardState& state = context.ballot.state;
     const Record& record = *state.record;
@@ -61,6 +72,9 @@ void fill_voter_status(const StatusContext& context, LeaderStatus& status) {
         status.age_ms = age_in_ms(context.now, observed.seen_at);
         status.lease_ms =
             std::min(context.ballot.promise_left_ms(context.now), record.counted_lease_ms());
+    } else if (const Bytes* leader = unreachable_leader(context)) {
+        status.reason =
+            "this voter cannot reach the leader " + *leader + ", which other voters follow";
     } else if (status.reachable >= status.needed && context.awaits_annex) {
         status.reason =
             "this voter lacks the annex (if no voter has an intact copy, see `muster voters "
