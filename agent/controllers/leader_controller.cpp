@@ -149,6 +149,13 @@ void LeaderController::add_findings(diagnostics::Report& report) const {
     add_quorum_facts(status, facts);
     facts.voter_count = {status.voters.size(), status.target,
                          is_candidate() ? config_.bootstrap_size() : 0};
+    if (const election::Election* own = driver_.node().election();
+        own != nullptr && own->is_voter()) {
+        const std::chrono::milliseconds configured(config_.timing.lease_ms);
+        const std::chrono::milliseconds actual(own->state().record->lease_ms);
+        if (configured != actual && config_.timing.lease_ms != election::standard_timing.lease_ms)
+            facts.unused_timing = {configured, actual};
+    }
     for (const election::StrandedStandby& standby : status.stranded) {
         facts.stranded_commands.push_back({events::quote_name(standby.name),
                                            events::quote_name(standby.voter),

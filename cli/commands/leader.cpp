@@ -349,8 +349,8 @@ struct VotersList final : Command {
 };
 
 struct VotersChange final : Command {
-    enum Action : std::uint8_t { Add, Remove, Replace, SetTarget };
-    static constexpr const char* action_names[] = {"add", "remove", "replace", "target"};
+    enum Action : std::uint8_t { Add, Remove, Replace, SetTarget, SetLease };
+    static constexpr const char* action_names[] = {"add", "remove", "replace", "target", "lease"};
 
     Action action;
     api::ChangeVotersRequest request;
@@ -363,6 +363,9 @@ struct VotersChange final : Command {
             flags.argument("N", request.target, "the number of voters, from 1 to 9")
                 .required()
                 .range(1, 9);
+        } else if (action == SetLease) {
+            flags.argument("DURATION", request.lease, "the length of the lease, from 150ms to 15s")
+                .required();
         } else if (action == Replace) {
             flags.argument("OLD", request.old, "the voter to remove").required();
             flags.argument("NEW", request.node, "the spare to add").required();
@@ -486,6 +489,12 @@ void add_leader_commands(CommandTable& table) {
                                                     "voters replace db-3 db-4", on_leader});
     table.add<VotersChange, VotersChange::SetTarget>(
         {"voters target", topic, "Set the number of voters", "voters target 5", on_leader});
+    table.add<VotersChange, VotersChange::SetLease>(
+        {"voters lease", topic, "Change the length of the leader's lease",
+         "voters lease 5s --forward",
+         "A longer lease survives longer stalls and round trips, but a failover takes that much "
+         "longer. The setting election.timing gives only a new cluster its lease. Run this on the "
+         "leader, or add --forward."});
     table.add<VotersAnnex, true>(
         {"voters enable-annex", topic, "Store jobs and kept holds in a file of their own",
          "voters enable-annex",

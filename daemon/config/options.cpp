@@ -970,7 +970,7 @@ std::vector<Option> all_options() {
          "`view` otherwise."},
         {"election", "timing", text_field<&ElectionConfig::timing, parse_election_timing>(),
          "The lease to bootstrap with: `standard` (800 ms), `steady` (5 s, for hosts that stall) "
-         "or `fast` (150 ms)."},
+         "or `fast` (150 ms). `muster voters lease` changes it later."},
         {"election", "voters", list_field<&ElectionConfig::list, parse_voters>(),
          "A list of at most 9 member names to bootstrap with, instead of `expect`."},
         {"election", "priority", number_field<&ElectionConfig::priority>(0, UINT8_MAX),

@@ -54,11 +54,12 @@ struct Resign {
 
 // Leader only. Completes when the change is committed.
 struct ChangeVoters {
-    enum class Action : std::uint8_t { Add, Remove, Replace, Target };
+    enum class Action : std::uint8_t { Add, Remove, Replace, Target, Lease };
     Action action = Action::Add;
-    Bytes name;               // the voter to add (Add, Replace) or remove (Remove)
-    Bytes old;                // Replace: the voter to remove
-    std::uint8_t target = 0;  // Target: 1 to max_voters
+    Bytes name;                  // the voter to add (Add, Replace) or remove (Remove)
+    Bytes old;                   // Replace: the voter to remove
+    std::uint8_t target = 0;     // Target: 1 to max_voters
+    std::uint32_t lease_ms = 0;  // Lease
 };
 
 // Leader only. On success the key is used up and the command may start.

@@ -204,6 +204,9 @@ bool safe_to_begin(TimePoint now, const LeaderContext& context, const Change& ch
     const auto is_current = [&context](VoterId id) { return has_record(context, id); };
     if (!majority(next, is_current))
         return false;
+    // A longer lease is the remedy for a leader that never has half of it left.
+    if (!change.add && change.remove == no_voter && change.lease_ms >= record.lease_ms)
+        return true;
     const Duration next_lease = milliseconds(next.counted_lease_ms());
     return context.lease.lease_end(record, context.self) >= now + lease / 2 &&
            context.lease.lease_end(next, context.self) >= now + next_lease / 2;

@@ -188,6 +188,8 @@ Result<election::Change> make_voter_change(const LeaderRequests::Context& contex
         change.target = static_cast<std::uint8_t>(record.voters.size() + 1);
     if (request.action == Action::Target)
         change.target = request.target;
+    if (request.action == Action::Lease)
+        change.lease_ms = request.lease_ms;
     return change;
 }
 

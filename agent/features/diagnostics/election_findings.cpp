@@ -96,7 +96,18 @@ void check_leader_changes(const ElectionFacts& facts, Report& out) {
              "this agent saw " + std::to_string(facts.leader_changes) + " new leaders in " +
                  rounded(leader_change_window),
              "see muster history for the times; look for stalls, slow disks and packet loss on the "
-             "voters with muster doctor --all, or set election.timing to steady"});
+             "voters with muster doctor --all, or lengthen the lease with muster voters lease 5s "
+             "--forward, after which a failover takes over 5 s"});
+}
+
+void check_timing(const ElectionFacts& facts, Report& out) {
+    if (!facts.unused_timing)
+        return;
+    const std::string configured = rounded(facts.unused_timing->configured);
+    out.add({"the lease of election.timing is not in effect",
+             "it applies only to a new cluster; this one has a lease of " +
+                 rounded(facts.unused_timing->actual) + " instead of " + configured,
+             "run muster voters lease " + configured + " --forward, or remove the setting"});
 }
 
 }  // namespace
@@ -105,6 +116,7 @@ void diagnose(const ElectionFacts& facts, Report& out) {
     check_leader(facts, out);
     check_missing_voters(facts, out);
     check_leader_changes(facts, out);
+    check_timing(facts, out);
     check_voter_count(facts, out);
     check_stranded_commands(facts, out);
     check_voter_clusters(facts, out);

@@ -34,6 +34,12 @@ struct ElectionFacts {
         std::size_t configured = 0;  // on this agent
     };
     VoterCount voter_count;
+    // Set if this agent's election.timing is not the default, and the cluster has another lease.
+    struct UnusedTiming {
+        Duration configured;
+        Duration actual;
+    };
+    std::optional<UnusedTiming> unused_timing;
     // A command that has a standby, but that the leader does not run.
     struct StrandedCommand {
         std::string name;

@@ -157,7 +157,7 @@ TEST_CASE("leader handlers: an invalid request is rejected without calling the b
         {R"("leader-once","Key":"")", "leader-once: field Key must not be empty"},
         {R"("leader-check-token","Term":"x")", "leader-check-token: field Term"},
         {R"("voters-change","Action":"grow")",
-         "field Action must be add, remove, replace or target"},
+         "field Action must be add, remove, replace, target or lease"},
         {R"("voters-change","Action":"target","Target":12)", "field Target must be from 1 to 9"},
     }));
     FakeBackend backend;

@@ -127,16 +127,21 @@ public:
             (request.target < 1 || request.target > election::max_voters)) {
             return call.fail("field Target must be from 1 to 9");
         }
+        // The default TTL of a lock is four leases, and must not exceed a minute.
+        const auto lease_ms = request.lease / std::chrono::milliseconds(1);
+        if (request.action == "lease" && (lease_ms < 150 || lease_ms > 15'000))
+            return call.fail("the lease must be from 150ms to 15s");
         for (const auto& [word, action] :
              {std::pair("add", Add), std::pair("remove", Remove), std::pair("replace", Replace),
-              std::pair("target", Target)}) {
+              std::pair("target", Target), std::pair("lease", Lease)}) {
             if (request.action == word) {
                 return submit(election::ChangeVoters{action, request.node, request.old,
-                                                     static_cast<std::uint8_t>(request.target)},
+                                                     static_cast<std::uint8_t>(request.target),
+                                                     static_cast<std::uint32_t>(lease_ms)},
                               call);
             }
         }
-        call.fail("field Action must be add, remove, replace or target");
+        call.fail("field Action must be add, remove, replace, target or lease");
     }
 
     void recover(const RecoverRequest& request, const ElectionCall& call) {

@@ -191,13 +191,18 @@ struct ResetRequest {
 };
 
 struct ChangeVotersRequest {
-    Bytes action = {};  // "add", "remove", "replace" or "target"
+    Bytes action = {};  // "add", "remove", "replace", "target" or "lease"
     Bytes node = {};
     Bytes old = {};            // for "replace": the outgoing voter
     std::uint64_t target = 0;  // for "target": the number of voters
+    Duration lease = {};       // for "lease"
 
     Fields fields() {
-        return {{"Action", action}, {"Node", node}, {"Old", old}, {"Target", target}};
+        return {{"Action", action},
+                {"Node", node},
+                {"Old", old},
+                {"Target", target},
+                {"Lease", lease, Field::OmitIfEmpty}};
     }
 };
 
