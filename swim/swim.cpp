@@ -188,7 +188,9 @@ void Swim::request_missed_verdicts(const Endpoint& peer, Output& out) {
 }
 
 Connectivity Swim::connectivity(std::size_t missing) const {
-    const Connectivity by_count = classify(table_.live(), missing);
+    // Neither half of an even split is a majority.
+    const Connectivity by_count =
+        classify(table_.live(), missing + (missing == table_.live() ? 1 : 0));
     const Connectivity found = sweep_.finding().value_or(Connectivity::Connected);
     if (is_cut_off(by_count) || found != Connectivity::Connected)
         return std::max(by_count, found);

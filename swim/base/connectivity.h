@@ -12,10 +12,10 @@ namespace muster::swim {
 
 // Ordered from best to worst.
 enum class Connectivity : std::uint8_t {
-    Connected,  // at least half of the members are reachable, or there is no other member
+    Connected,  // more than half of the members are reachable, or there is no other member
     Degraded,   // they are reachable, but acks arrive late or many probes fail
     Checking,   // a probe has failed in a way that suggests a cut, and a sweep is testing that
-    Minority,   // fewer than half of the members are reachable
+    Minority,   // at most half of the members are reachable
     Isolated,   // no other member is reachable
 };
 

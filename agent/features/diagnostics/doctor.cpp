@@ -41,8 +41,9 @@ void check_connectivity(const Facts& facts, Report& out) {
         const bool is_isolated = facts.connectivity == swim::Connectivity::Isolated;
         const std::string problem =
             is_isolated ? "this agent is isolated" : "this agent is in a minority";
-        const std::string evidence = is_isolated ? "no other member answers its pings"
-                                                 : "most members do not answer its pings";
+        const std::string evidence = is_isolated
+                                         ? "no other member answers its pings"
+                                         : "at least half of the members do not answer its pings";
         out.warn(Rank::Partition, problem + ": " + evidence);
         out.add({problem, evidence + ", so either they are down or it is cut off", advice});
     }
