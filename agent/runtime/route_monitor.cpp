@@ -6,6 +6,17 @@
 
 namespace muster {
 
+namespace {
+
+services::TestResult test_result_of(const std::optional<services::CheckResult>& result) {
+    using enum services::TestResult;
+    if (!result || result->has_no_route)
+        return Unreachable;
+    return result->passed ? Connected : Refused;
+}
+
+}  // namespace
+
 void RouteMonitor::start(const services::RoutingConfig& config) {
     view_.emplace(config, [this] { return hosts_of(driver_.node()); }, loop_.now());
 }
@@ -24,7 +35,7 @@ void RouteMonitor::tick(TimePoint now) {
         connections_.start({.kind = services::CheckKind::Tcp}, {endpoint},
                            now + services::ConnectionTests::timeout,
                            [this, endpoint](const std::optional<services::CheckResult>& result) {
-                               view_->on_test(loop_.now(), endpoint, result && result->passed);
+                               view_->on_test(loop_.now(), endpoint, test_result_of(result));
                            });
     }
     if (out.has_changed)

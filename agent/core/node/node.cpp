@@ -969,6 +969,10 @@ Duration Node::longest_round_trip() const {
     return impl_->swim.table().longest_round_trip();
 }
 
+std::vector<Bytes> Node::unconfirmed_members() const {
+    return find_unconfirmed_members(impl_->swim.table());
+}
+
 ProbePaths Node::probe_paths(TimePoint now) const {
     return count_probe_paths(now, impl_->swim);
 }

@@ -271,7 +271,8 @@ public:
     // Returns when a member last acked this node's probes, or nullopt if it is not in SWIM's table.
     std::optional<swim::LastHeard> last_heard(BytesView name) const;
     ProbePaths probe_paths(TimePoint now) const;
-    Duration longest_round_trip() const;  // see swim::MemberTable
+    std::vector<Bytes> unconfirmed_members() const;  // see find_unconfirmed_members()
+    Duration longest_round_trip() const;             // see swim::MemberTable
     // Returns a hash of the names, addresses, tags and incarnations of the members that are
     // reported alive, including suspects. Agents that agree on all of these get the same value.
     // Failed and left members do not affect it. Iterates over all members.

@@ -77,6 +77,21 @@ ProbePaths count_probe_paths(TimePoint now, const swim::Swim& swim) {
     return paths;
 }
 
+std::vector<Bytes> find_unconfirmed_members(const swim::MemberTable& table) {
+    constexpr std::size_t max_members = 32;
+    std::vector<Bytes> names;
+    if (table.live() > max_members)
+        return names;
+    for (const auto& member : table.entries()) {
+        if (member->state == swim::State::Suspect ||
+            (member->is_live() && member->path.has_missed())) {
+            names.push_back(member->name);
+        }
+    }
+    std::sort(names.begin(), names.end());
+    return names;
+}
+
 // The members' hashes are summed, so that the order of iteration does not matter.
 std::uint64_t hash_alive_members(const cluster::Cluster& cluster) {
     std::uint64_t sum = 0;

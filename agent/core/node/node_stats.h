@@ -17,8 +17,9 @@ namespace cluster {
 class Cluster;
 }
 namespace swim {
+class MemberTable;
 class Swim;
-}
+}  // namespace swim
 
 struct NodeStats {
     std::size_t members = 0, alive = 0, suspect = 0, leaving = 0, left = 0, failed = 0;
@@ -66,6 +67,9 @@ struct ProbePaths {
 // Fills in what these layers count. Node::stats() adds the rest.
 NodeStats membership_stats(TimePoint now, const swim::Swim& swim, const cluster::Cluster& cluster);
 ProbePaths count_probe_paths(TimePoint now, const swim::Swim& swim);
+// Returns the live members, sorted, that are suspected or did not ack their last probe directly. It
+// returns none in a large cluster, where all members would test the instances of each suspect.
+std::vector<Bytes> find_unconfirmed_members(const swim::MemberTable& table);
 // See Node::view_fingerprint().
 std::uint64_t hash_alive_members(const cluster::Cluster& cluster);
 

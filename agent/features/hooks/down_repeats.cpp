@@ -38,6 +38,8 @@ private:
     using Ref = services::Catalog::Ref;
 
     Route route_of(Ref ref) const {
+        if (ref.health == services::Health::Unreachable)
+            return Route::Up;  // events follow the member list
         if (ref.tier == services::Tier::Reserve) {
             const bool is_used = ref.healthy() || catalog_.has_unique_tag(ref, refs_);
             return is_used ? Route::Kept : Route::Standby;

@@ -99,7 +99,7 @@ void Catalog::judge(const Member& member, Health own, const Endpoint& endpoint, 
     ref.health = host.departing ? Health::Leaving : health_on(host, own);
     bool may_work = own == Health::Healthy && (host.held_out || host.departing || host.doubted);
     if (const auto test = tests_.find(endpoint); may_work && host.doubted && test != tests_.end()) {
-        may_work = test->second;
+        may_work = test->second == TestResult::Connected;
         ref.health = may_work ? Health::Healthy : Health::Failed;
     }
     if (ref.healthy())
@@ -133,6 +133,12 @@ void Catalog::collect(std::uint32_t index, BytesView service, bool extra,
         judge(members_[index], own, found.endpoint, found.ref);
         if (is_damped && found.ref.healthy()) {
             found.ref.health = Health::Down;
+            found.ref.tier = Tier::Reserve;
+        }
+        if (const auto test = tests_.find(found.endpoint);
+            host.unconfirmed && found.ref.healthy() && test != tests_.end() &&
+            test->second == TestResult::Unreachable) {
+            found.ref.health = Health::Unreachable;
             found.ref.tier = Tier::Reserve;
         }
         out.push_back(found);
@@ -206,16 +212,19 @@ std::vector<Catalog::Ref> Catalog::refs(BytesView service) const {
     return all;
 }
 
-std::map<BytesView, std::set<Endpoint>> Catalog::doubted_endpoints() const {
-    std::map<BytesView, std::set<Endpoint>> endpoints;
+std::map<BytesView, TestTargets> Catalog::test_targets() const {
+    std::map<BytesView, TestTargets> endpoints;
     std::vector<Found> found;
     for (std::uint32_t index = 0; index < members_.size(); ++index) {
-        if (!members_[index].host.doubted)
+        const Host& host = members_[index].host;
+        if (!host.doubted && !host.unconfirmed)
             continue;
+        const Bytes failed =
+            host.status == cluster::Status::Failed ? members_[index].name : Bytes();
         collect_all(index, {}, Scope::All, found);
         for (const Found& each : found)
             if (each.is_offered)
-                endpoints[each.name.first].insert(each.endpoint);
+                endpoints[each.name.first].emplace(each.endpoint, failed);
     }
     return endpoints;
 }
@@ -242,7 +251,8 @@ std::set<Bytes> Catalog::changed_services(const Catalog& before) const {
     const auto inputs_of = [](const Member& member) {
         const Host& host = member.host;
         return std::tie(member.parsed, member.is_preferred, host.endpoint, host.status,
-                        host.held_out, host.published, host.doubted, host.departing);
+                        host.held_out, host.published, host.doubted, host.departing,
+                        host.unconfirmed);
     };
     const bool has_same_tests = tests_ == before.tests_;
     std::set<Bytes> changed;
@@ -258,7 +268,7 @@ std::set<Bytes> Catalog::changed_services(const Catalog& before) const {
     for (const Member& member : members_) {
         const std::optional<std::uint32_t> old = before.index_of(member.name);
         if (!old || inputs_of(before.members_[*old]) != inputs_of(member) ||
-            (member.host.doubted && !has_same_tests)) {
+            ((member.host.doubted || member.host.unconfirmed) && !has_same_tests)) {
             compare(member.name);
         }
     }

@@ -31,12 +31,20 @@ struct Filter {
     bool operator==(const Filter&) const = default;
 };
 
-// Whether the last connection to each endpoint succeeded.
-using TestResults = std::map<Endpoint, bool>;
+enum class TestResult : std::uint8_t {
+    Connected,
+    Refused,      // which a working UDP service does too
+    Unreachable,  // a timeout, or no route
+};
+// The result of the last connection to each endpoint.
+using TestResults = std::map<Endpoint, TestResult>;
+
+// Maps each endpoint to the name of its member if that has failed, and otherwise to an empty name.
+using TestTargets = std::map<Endpoint, Bytes>;
 
 // What the tiers depend on besides the members.
 struct TierInputs {
-    TestResults tests = {};        // they count only for the instances of doubted members
+    TestResults tests = {};        // they count only for doubted and unconfirmed members
     cluster::Tags preferred = {};  // the instances of members without these tags are backups
 };
 
@@ -104,7 +112,7 @@ public:
     // Returns the services in which some candidate's fingerprint differs from `before`.
     std::set<Bytes> changed_services(const Catalog& before) const;
     // Returns the endpoints whose connection tests would count, by service.
-    std::map<BytesView, std::set<Endpoint>> doubted_endpoints() const;
+    std::map<BytesView, TestTargets> test_targets() const;
 
     // Returns the live members, sorted, that may have healthy instances which this catalog lacks.
     // A member also counts as live if one of its instances has passed a connection test.

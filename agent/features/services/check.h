@@ -29,6 +29,7 @@ struct CheckResult {
     // Set only for the runner, if the check follows redirects and the response is one.
     Bytes location = {};
     bool keeps_method = false;  // the redirect's status is 307 or 308
+    bool has_no_route = false;
 };
 
 // Receives the result of a run, or nullopt if it was stopped at its timeout.

@@ -18,11 +18,11 @@ Duration pause_after(bool connected, Duration unchanged) {
 
 }  // namespace
 
-void ConnectionTests::set_targets(const std::set<Endpoint>& endpoints, TimePoint first_test) {
+void ConnectionTests::set_targets(const TestTargets& endpoints, TimePoint first_test) {
     const auto is_dropped = [&](const auto& each) { return !endpoints.contains(each.first); };
     std::erase_if(targets_, is_dropped);
     std::erase_if(results_, is_dropped);
-    for (const Endpoint& endpoint : endpoints)
+    for (const auto& [endpoint, failed_member] : endpoints)
         targets_.try_emplace(endpoint, Target{first_test});
 }
 
@@ -40,16 +40,17 @@ std::vector<Endpoint> ConnectionTests::start_due(TimePoint now) {
     return started;
 }
 
-bool ConnectionTests::finish(TimePoint now, const Endpoint& endpoint, bool connected) {
+bool ConnectionTests::finish(TimePoint now, const Endpoint& endpoint, TestResult outcome) {
     running_.erase(endpoint);
     const auto found = targets_.find(endpoint);
     if (found == targets_.end())
         return false;
     Target& target = found->second;
-    const auto [result, is_first] = results_.try_emplace(endpoint, connected);
-    const bool has_changed = is_first || std::exchange(result->second, connected) != connected;
-    if (has_changed)
+    const bool connected = outcome == TestResult::Connected;
+    const auto [result, is_first] = results_.try_emplace(endpoint, outcome);
+    if (is_first || connected != (result->second == TestResult::Connected))
         target.changed_at = now;
+    const bool has_changed = is_first || std::exchange(result->second, outcome) != outcome;
     target.due = now + pause_after(connected, now - target.changed_at);
     return has_changed;
 }
@@ -64,10 +65,15 @@ TimePoint ConnectionTests::next_deadline() const {
     return next;
 }
 
+bool ConnectionTests::has_unreachable() const {
+    return std::any_of(results_.begin(), results_.end(),
+                       [](const auto& each) { return each.second == TestResult::Unreachable; });
+}
+
 bool ConnectionTests::has_found_instance() const {
     return results_.size() == targets_.size() &&
            std::any_of(results_.begin(), results_.end(),
-                       [](const auto& each) { return each.second; });
+                       [](const auto& each) { return each.second == TestResult::Connected; });
 }
 
 }  // namespace muster::services

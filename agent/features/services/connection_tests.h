@@ -19,16 +19,17 @@ public:
 
     // Replaces the endpoints to test. Those that stay keep their results, and new ones are due at
     // `first_test`.
-    void set_targets(const std::set<Endpoint>& endpoints, TimePoint first_test);
+    void set_targets(const TestTargets& endpoints, TimePoint first_test);
     // Returns the endpoints to connect to now. The caller must call finish() for each.
     std::vector<Endpoint> start_due(TimePoint now);
     // Returns true if results() has changed.
-    bool finish(TimePoint now, const Endpoint& endpoint, bool connected);
+    bool finish(TimePoint now, const Endpoint& endpoint, TestResult outcome);
     TimePoint next_deadline() const;
 
     const TestResults& results() const { return results_; }
     // Returns true if every target has a result, and at least one has passed.
     bool has_found_instance() const;
+    bool has_unreachable() const;
 
 private:
     struct Target {

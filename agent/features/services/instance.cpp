@@ -50,7 +50,7 @@ SplitTags split_tags(const Host& host) {
 
 const char* to_string(Health health) {
     return enum_name(health, {"", "held-out", "failed", "leaving", "drained", "down", "zero-weight",
-                              "unresolved", "no-port"});
+                              "unresolved", "no-port", "unreachable"});
 }
 
 Instance instance_of(const Host& host, bool drained, const ServiceTag& tag) {

@@ -29,6 +29,7 @@ enum class Health : std::uint8_t {
     ZeroWeight,
     Unresolved,
     NoPort,
+    Unreachable,  // from this host
 };
 
 // Returns "" for Healthy, or else a name such as "held-out".
@@ -47,9 +48,10 @@ struct Host {
     std::shared_ptr<const Published> published = {};  // null if it has no service section
     TimePoint gone_at = never;                        // see MemberView
     bool self = false;
-    // RoutingView sets these two.
-    bool doubted = false;    // it is suspected or has failed, but this agent may be cut off
-    bool departing = false;  // it is leaving, or has just left
+    // RoutingView sets these three.
+    bool doubted = false;      // it is suspected or has failed, but this agent may be cut off
+    bool departing = false;    // it is leaving, or has just left
+    bool unconfirmed = false;  // it is alive, but may be unreachable from this host
 };
 
 // Returns false if the member left a while ago, or announces neither service tags nor a section.

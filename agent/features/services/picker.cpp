@@ -169,13 +169,16 @@ double Picker::score_of(Candidate& candidate, Strategy strategy) {
                       : std::numeric_limits<double>::lowest();
 }
 
-// All agents must agree on a key's instance, including those that lack some document or prefer
-// other members.
+// All agents must agree on a key's instance, including those that lack some document, prefer
+// other members or cannot reach the instance.
 Picker::KeyPool Picker::make_key_pool(BytesView service) const {
     std::map<Bytes, Catalog::Ref> by_name;
-    for (const Catalog::Ref ref : catalog_->candidates(service, Catalog::Scope::Tagged))
+    for (Catalog::Ref ref : catalog_->candidates(service, Catalog::Scope::Tagged)) {
+        if (ref.health == Health::Unreachable)
+            ref.tier = Tier::Preferred;
         if (ref.tier != Tier::Unusable)
             by_name.emplace(name_of(ref), ref);
+    }
     std::vector<Catalog::Ref> refs;
     std::vector<ring::Member> members;
     for (const auto& [name, ref] : by_name) {

@@ -34,7 +34,7 @@ RoutingView::RoutingView(RoutingConfig config, ListHosts list_hosts, TimePoint s
 
 void RoutingView::invalidate() {
     table_expires_ = TimePoint::min();
-    needs_review_ = needs_review_ || doubt_.has_value();
+    needs_review_ = needs_review_ || doubt_.has_value() || !state_.unconfirmed.empty();
 }
 
 void RoutingView::update(TimePoint now, const MembershipState& state) {
@@ -51,8 +51,14 @@ void RoutingView::update(TimePoint now, const MembershipState& state) {
         invalidate();
         doubt_.reset();
     }
-    if (std::exchange(state_, state) != state)
+    if (state_ != state) {
+        needs_review_ = needs_review_ || state_.unconfirmed != state.unconfirmed;
+        // The end of a doubt restores instances without any change of the member list.
+        has_changed_ =
+            has_changed_ || (state_.unconfirmed != state.unconfirmed && tests_.has_unreachable());
+        state_ = state;
         invalidate();
+    }
     if (now >= departure_ends_) {
         departure_ends_ = never;
         needs_review_ = has_changed_ = true;
@@ -90,6 +96,7 @@ void RoutingView::rebuild(TimePoint now) {
         if (has_just_left && may_have_instances(host))
             departure_ends_ = std::min(departure_ends_, host.gone_at + leave_time);
         host.doubted = is_doubted(host);
+        host.unconfirmed = host.status == Status::Alive && is_in(host.name, state_.unconfirmed);
         if (host.doubted)
             next.doubted.emplace_back(host.name);
         has_peer = has_peer || (!host.self && host.status == Status::Alive);
@@ -120,9 +127,9 @@ void RoutingView::rebuild(TimePoint now) {
 bool RoutingView::awaits_first_tests(TimePoint now, const Catalog& catalog) const {
     if (now >= tests_begin_ + first_test_time)
         return false;
-    const std::set<Endpoint> targets = choose_targets(catalog);
+    const TestTargets targets = choose_targets(catalog);
     return std::any_of(targets.begin(), targets.end(),
-                       [this](const Endpoint& each) { return !tests_.results().contains(each); });
+                       [this](const auto& each) { return !tests_.results().contains(each.first); });
 }
 
 cluster::Tags RoutingView::preferred_tags(const std::vector<Host>& hosts) const {
@@ -152,14 +159,14 @@ std::string RoutingView::wait_reason(TimePoint now, const RoutingTable& table,
 
 // A service is tested either completely or not at all. Otherwise its few tested instances would get
 // all of its traffic.
-std::set<Endpoint> RoutingView::choose_targets(const Catalog& catalog) const {
-    std::set<Endpoint> targets;
+TestTargets RoutingView::choose_targets(const Catalog& catalog) const {
+    TestTargets targets;
     if (!config_.connection_tests)
         return targets;
     const std::vector<std::uint16_t>& untested = config_.untested_ports;
-    for (auto& [service, endpoints] : catalog.doubted_endpoints()) {
+    for (auto& [service, endpoints] : catalog.test_targets()) {
         std::erase_if(endpoints,
-                      [&](const Endpoint& endpoint) { return is_in(endpoint.port(), untested); });
+                      [&](const auto& each) { return is_in(each.first.port(), untested); });
         if (targets.size() + endpoints.size() <= max_tested)
             targets.merge(endpoints);
     }
@@ -182,16 +189,19 @@ RoutingView::Output RoutingView::tick(TimePoint now, const MembershipState& stat
     return out;
 }
 
-void RoutingView::on_test(TimePoint now, const Endpoint& endpoint, bool connected) {
-    if (tests_.finish(now, endpoint, connected)) {
-        has_changed_ = true;
+void RoutingView::on_test(TimePoint now, const Endpoint& endpoint, TestResult result) {
+    // An instance on a live member is in use before its first test, so a pass changes nothing.
+    const bool may_matter = doubt_ || result == TestResult::Unreachable || tests_.has_unreachable();
+    if (tests_.finish(now, endpoint, result)) {
+        has_changed_ = has_changed_ || may_matter;
         invalidate();
     }
 }
 
 // Outside a doubt, a change of the members needs no tick.
 TimePoint RoutingView::next_deadline(const MembershipState& state) const {
-    const bool has_news = (doubt_ || is_in_doubt(state)) && state != state_;
+    const bool has_unconfirmed = !state.unconfirmed.empty() || !state_.unconfirmed.empty();
+    const bool has_news = (doubt_ || is_in_doubt(state) || has_unconfirmed) && state != state_;
     return std::min({needs_review_ || has_news ? next_review_ : never, tests_.next_deadline(),
                      departure_ends_, doubt_ ? doubt_->ends : never});
 }

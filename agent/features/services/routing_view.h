@@ -1,9 +1,11 @@
 // RoutingView decides which instances should get traffic (docs/routing.md). The API, DNS and
 // Consul's API only format its table, so they agree with each other.
 //
-// It follows the member list, except in two cases. An agent that may be cut off cannot tell dead
-// hosts from blocked gossip, so it tests the instances of the members that it has lost. And a leave
-// is often part of a restart, so a departing member's instances remain as a reserve.
+// It follows the member list, except in three cases. An agent that may be cut off cannot tell dead
+// hosts from blocked gossip, so it tests the instances of the members that it has lost. A live
+// member may be unreachable from this host alone, so its instances are tested if its probes suggest
+// that. And a leave is often part of a restart, so a departing member's instances remain as a
+// reserve.
 //
 // Rings, service events, locks and the election read the member list instead. Pure.
 #pragma once
@@ -29,7 +31,8 @@ struct MembershipState {
     // A majority has confirmed the failures before this time.
     std::optional<TimePoint> settled_before = {};
     bool has_joined = true;
-    bool is_loading = false;  // see ServiceDirectory
+    bool is_loading = false;              // see ServiceDirectory
+    std::vector<Bytes> unconfirmed = {};  // sorted; see Host::unconfirmed
 
     bool operator==(const MembershipState&) const = default;
 };
@@ -61,7 +64,7 @@ public:
         bool has_changed = false;
     };
     Output tick(TimePoint now, const MembershipState& state);
-    void on_test(TimePoint now, const Endpoint& endpoint, bool connected);
+    void on_test(TimePoint now, const Endpoint& endpoint, TestResult result);
     TimePoint next_deadline(const MembershipState& state) const;
 
 private:
@@ -77,7 +80,7 @@ private:
     void rebuild(TimePoint now);
     cluster::Tags preferred_tags(const std::vector<Host>& hosts) const;
     std::string wait_reason(TimePoint now, const RoutingTable& table, bool has_peer) const;
-    std::set<Endpoint> choose_targets(const Catalog& catalog) const;
+    TestTargets choose_targets(const Catalog& catalog) const;
     bool awaits_first_tests(TimePoint now, const Catalog& catalog) const;
 
     const RoutingConfig config_;

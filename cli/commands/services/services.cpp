@@ -113,7 +113,9 @@ std::string address_cell(const api::InstanceInfo& instance) {
 
 std::string instance_status(const api::InstanceInfo& instance, const api::ServicesReply& reply) {
     std::string text = instance.healthy ? "healthy" : format::printable(instance.reason.text);
-    if (instance.healthy && instance.reserve) {
+    if (instance.reason == services::Health::Unreachable) {
+        text += " from here";
+    } else if (instance.healthy && instance.reserve) {
         text += " (reserve)";
     } else if (instance.healthy && instance.suspect) {
         text += " (suspect)";

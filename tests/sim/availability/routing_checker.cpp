@@ -40,7 +40,7 @@ void RoutingChecker::run_tests(HostId host, Observer& observer) {
     const TimePoint now = world_.local_time(host);
     std::erase_if(observer.timeouts, [&](const auto& each) {
         if (now >= each.second)
-            observer.view.on_test(now, each.first, /*connected=*/false);
+            observer.view.on_test(now, each.first, services::TestResult::Unreachable);
         return now >= each.second;
     });
     for (const Endpoint& target :
@@ -51,7 +51,7 @@ void RoutingChecker::run_tests(HostId host, Observer& observer) {
                 connects || (world_.endpoint(subject).same_host(target) && works(host, subject));
         }
         if (connects)
-            observer.view.on_test(now, target, /*connected=*/true);
+            observer.view.on_test(now, target, services::TestResult::Connected);
         else
             observer.timeouts[target] = now + services::ConnectionTests::timeout;
     }

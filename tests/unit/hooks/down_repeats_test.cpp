@@ -61,8 +61,11 @@ TEST_CASE_METHOD(HookedPair,
     for (const bool connects : {false, true, false}) {
         run_hook();
         CHECK(repeats_after(std::chrono::minutes(1)) == 0);
-        for (const Endpoint& endpoint : view().tick(now, state).tests)
-            view().on_test(now, endpoint, connects);
+        for (const Endpoint& endpoint : view().tick(now, state).tests) {
+            view().on_test(
+                now, endpoint,
+                connects ? services::TestResult::Connected : services::TestResult::Refused);
+        }
         CHECK(repeats_after({}) == 1);
     }
 }

@@ -42,8 +42,10 @@ struct RoutedCluster : SampleCluster {
             const RoutingView::Output out = view().tick(now, state);
             changes += out.has_changed ? 1U : 0U;
             connections += out.tests.size();
-            for (const Endpoint& endpoint : out.tests)
-                view().on_test(now, endpoint, !dead.contains(endpoint.ip_text()));
+            for (const Endpoint& endpoint : out.tests) {
+                view().on_test(now, endpoint,
+                               dead.contains(endpoint.ip_text()) ? failure : TestResult::Connected);
+            }
         }
         now = end;
     }
@@ -73,6 +75,7 @@ struct RoutedCluster : SampleCluster {
 
     const std::string all = "db@b web@a web@b web@c";
     std::set<std::string> dead;  // addresses that accept no connection
+    TestResult failure = TestResult::Unreachable;
     std::size_t connections = 0;
     std::size_t changes = 0;
 };
@@ -84,6 +87,41 @@ TEST_CASE_METHOD(RoutedCluster,
     run_for(1min);
     CHECK(healthy() == "web@a web@c");
     CHECK(connections == 0);
+    CHECK(view().next_deadline(state) == never);
+}
+
+TEST_CASE_METHOD(RoutedCluster, "RoutingView: an unreachable live instance becomes a reserve") {
+    dead = {"10.0.0.2"};
+    state.unconfirmed = {"b"};
+    CHECK(healthy() == all);
+    run_for(1h);
+    CHECK(healthy() == "db@b web@a web@c");
+    CHECK(picks() == "ac");
+    CHECK(picks({}, Strategy::Key) == "abc");
+
+    const std::size_t before = changes;
+    SECTION("until a test passes") {
+        dead.clear();
+    }
+    SECTION("until a probe is acked") {
+        state.unconfirmed.clear();
+    }
+    run_for(61s);
+    CHECK(healthy() == all);
+    CHECK(changes > before);
+}
+
+TEST_CASE_METHOD(RoutedCluster,
+                 "RoutingView: a live instance that accepts or refuses stays in use") {
+    dead = {"10.0.0.2"};
+    failure = TestResult::Refused;
+    state.unconfirmed = {"b", "c"};
+    run_for(1min);
+    CHECK(connections > 0);
+    CHECK(healthy() == all);
+    state.unconfirmed.clear();
+    run_for(1s);
+    CHECK(changes == 0);
     CHECK(view().next_deadline(state) == never);
 }
 
@@ -113,7 +151,7 @@ TEST_CASE_METHOD(RoutedCluster, "RoutingView: tests of a dead host back off to o
     CHECK(connections == 3 * 10);
 }
 
-TEST_CASE_METHOD(RoutedCluster, "RoutingView: suspects are tested only once the cut is certain") {
+TEST_CASE_METHOD(RoutedCluster, "RoutingView: a large cluster tests suspects only after a cut") {
     dead = {"10.0.0.2"};
     member("b").suspect = member("c").suspect = true;
     state.connectivity = Connectivity::Checking;
@@ -262,7 +300,7 @@ TEST_CASE_METHOD(RoutedCluster, "RoutingView: an agent that restarts in a minori
     const bool is_c_silent = GENERATE(false, true);
     for (const Endpoint& endpoint : tests)
         if (!is_c_silent || endpoint.ip_text() == "10.0.0.2")
-            view().on_test(now, endpoint, /*connected=*/true);
+            view().on_test(now, endpoint, TestResult::Connected);
     CHECK(view().table(now, state)->has_joined == !is_c_silent);
     CHECK(view().table(now + 500ms, state)->has_joined);
     CHECK(healthy() == (is_c_silent ? "db@b web@a web@b" : all));

@@ -87,7 +87,8 @@ services::MembershipState membership_state(const Node& node) {
             .connectivity = node.connectivity(),
             .settled_before = node.failures_settled_before(),
             .has_joined = node.has_joined(),
-            .is_loading = node.feature<ServiceDirectory>().is_loading()};
+            .is_loading = node.feature<ServiceDirectory>().is_loading(),
+            .unconfirmed = node.unconfirmed_members()};
 }
 
 }  // namespace muster

@@ -130,8 +130,9 @@ private:
     }
 
     void fail(const std::string& action, int error) {
-        finish(
-            {{false, "cannot " + action + " " + target_.to_string() + ": " + errno_text(error)}});
+        finish(CheckResult{
+            .output = "cannot " + action + " " + target_.to_string() + ": " + errno_text(error),
+            .has_no_route = error == EHOSTUNREACH || error == ENETUNREACH});
     }
 
     asio::ip::tcp::socket socket_;
