@@ -40,6 +40,10 @@ void RouteMonitor::tick(TimePoint now) {
     }
     if (out.has_changed)
         driver_.input(now, &Node::raise_index);
+    if (auto names = view_->members_in_use(); names != members_in_use_) {
+        members_in_use_ = std::move(names);
+        driver_.input(now, &Node::keep_members, members_in_use_);
+    }
 }
 
 TimePoint RouteMonitor::next_deadline() const {

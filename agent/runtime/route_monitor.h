@@ -30,6 +30,7 @@ private:
     NodeDriver& driver_;
     std::optional<services::RoutingView> view_;
     services::SocketChecks connections_;
+    std::set<Bytes, std::less<>> members_in_use_;
 };
 
 }  // namespace muster

@@ -162,6 +162,7 @@ public:
     void expedite_reconnects(TimePoint now) { reconnect_list_.expedite(now); }
     // A node that is cut off retries its failed members without backoff, as a small cluster does.
     void set_cut_off(bool is_cut_off) { reconnect_list_.set_cut_off(is_cut_off); }
+    void keep_members(const std::set<Bytes, std::less<>>& names) { members_.keep(names); }
     // Broadcasts a leave intent for this node's name before a rename, or for an evicted member.
     void announce_left(TimePoint now, BytesView name, Output& out, bool prune = false);
     // Returns the last used time of each clock, for the snapshot.

@@ -795,6 +795,10 @@ Effects Node::raise_index(TimePoint now) {
     return impl_->run(now, [&](Effects&) { impl_->cluster.raise_index(); });
 }
 
+Effects Node::keep_members(TimePoint now, const std::set<Bytes, std::less<>>& names) {
+    return impl_->run(now, [&](Effects&) { impl_->cluster.keep_members(names); });
+}
+
 Effects Node::set_advertise(TimePoint now, const Endpoint& advertise) {
     return impl_->run(now, [&](Effects& effects) {
         impl_->swim.move(now, advertise, impl_->cluster.reconnect_list().size() > 0, effects.wire);

@@ -17,6 +17,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <variant>
@@ -191,6 +192,8 @@ public:
     Effects set_rings(TimePoint now, const std::vector<ring::RingSettings>& settings);
     // Raises index(), because something that clients read together with the members has changed.
     Effects raise_index(TimePoint now);
+    // Sets the failed members that are not reaped, because their instances still get traffic.
+    Effects keep_members(TimePoint now, const std::set<Bytes, std::less<>>& names);
 
     // ---- leadership ----
 

@@ -11,7 +11,7 @@ namespace {
 // logs or counts each connection that it accepts, so a passing one is tested less often.
 Duration pause_after(bool connected, Duration unchanged) {
     using namespace std::chrono_literals;
-    if (!connected && unchanged > 10min)
+    if (!connected && unchanged > ConnectionTests::max_absence)
         return 1min;
     return std::clamp<Duration>(unchanged, 1s, connected ? 10s : 3s);
 }
@@ -22,8 +22,13 @@ void ConnectionTests::set_targets(const TestTargets& endpoints, TimePoint first_
     const auto is_dropped = [&](const auto& each) { return !endpoints.contains(each.first); };
     std::erase_if(targets_, is_dropped);
     std::erase_if(results_, is_dropped);
-    for (const auto& [endpoint, failed_member] : endpoints)
-        targets_.try_emplace(endpoint, Target{first_test});
+    for (const auto& [endpoint, failed_member] : endpoints) {
+        Target& target = targets_.try_emplace(endpoint, Target{first_test}).first->second;
+        if (std::exchange(target.failed_member, failed_member) != failed_member &&
+            target.due == never) {
+            target.due = first_test;
+        }
+    }
 }
 
 std::vector<Endpoint> ConnectionTests::start_due(TimePoint now) {
@@ -51,8 +56,11 @@ bool ConnectionTests::finish(TimePoint now, const Endpoint& endpoint, TestResult
     if (is_first || connected != (result->second == TestResult::Connected))
         target.changed_at = now;
     const bool has_changed = is_first || std::exchange(result->second, outcome) != outcome;
-    target.due = now + pause_after(connected, now - target.changed_at);
-    return has_changed;
+    target.has_passed = target.has_passed || connected;
+    const Duration unchanged = now - target.changed_at;
+    const bool is_gone = !connected && unchanged > max_absence && !target.failed_member.empty();
+    target.due = is_gone ? never : now + pause_after(connected, unchanged);
+    return has_changed || is_gone;
 }
 
 TimePoint ConnectionTests::next_deadline() const {
@@ -68,6 +76,14 @@ TimePoint ConnectionTests::next_deadline() const {
 bool ConnectionTests::has_unreachable() const {
     return std::any_of(results_.begin(), results_.end(),
                        [](const auto& each) { return each.second == TestResult::Unreachable; });
+}
+
+std::set<Bytes, std::less<>> ConnectionTests::members_in_use() const {
+    std::set<Bytes, std::less<>> names;
+    for (const auto& [endpoint, target] : targets_)
+        if (target.has_passed && target.due != never && !target.failed_member.empty())
+            names.insert(target.failed_member);
+    return names;
 }
 
 bool ConnectionTests::has_found_instance() const {

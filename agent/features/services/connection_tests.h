@@ -15,6 +15,9 @@ namespace muster::services {
 class ConnectionTests {
 public:
     static constexpr Duration timeout = std::chrono::seconds(2);
+    // An instance on a failed member is no longer tested once it has not answered for this long.
+    // Whatever accepts a connection there later may be another application.
+    static constexpr Duration max_absence = std::chrono::minutes(10);
     static constexpr std::size_t max_running = 64;
 
     // Replaces the endpoints to test. Those that stay keep their results, and new ones are due at
@@ -22,7 +25,7 @@ public:
     void set_targets(const TestTargets& endpoints, TimePoint first_test);
     // Returns the endpoints to connect to now. The caller must call finish() for each.
     std::vector<Endpoint> start_due(TimePoint now);
-    // Returns true if results() has changed.
+    // Returns true if results() or members_in_use() may have changed.
     bool finish(TimePoint now, const Endpoint& endpoint, TestResult outcome);
     TimePoint next_deadline() const;
 
@@ -30,11 +33,15 @@ public:
     // Returns true if every target has a result, and at least one has passed.
     bool has_found_instance() const;
     bool has_unreachable() const;
+    // Returns the failed members with an instance that has passed a test within max_absence.
+    std::set<Bytes, std::less<>> members_in_use() const;
 
 private:
     struct Target {
         TimePoint due;
         TimePoint changed_at = {};  // when its result last changed
+        Bytes failed_member = {};
+        bool has_passed = false;
     };
 
     std::map<Endpoint, Target> targets_;

@@ -18,6 +18,18 @@ constexpr Duration rejoin_time = std::chrono::seconds(1);
 // The longest wait for the first tests after a start. A working instance accepts within this time.
 constexpr Duration first_test_time = std::chrono::milliseconds(500);
 
+// Returns when a member was last present at each gossip address, or `never` if one is there now.
+std::map<Endpoint, TimePoint> last_use_of_addresses(const std::vector<Host>& hosts) {
+    std::map<Endpoint, TimePoint> times;
+    for (const Host& host : hosts) {
+        if (host.status == Status::Left && host.gone_at == never)
+            continue;  // it was forced to leave
+        TimePoint& last = times.try_emplace(host.endpoint.plain(), host.gone_at).first->second;
+        last = std::max(last, host.gone_at);
+    }
+    return times;
+}
+
 bool is_in_doubt(const MembershipState& state) {
     return state.connectivity == swim::Connectivity::Checking ||
            swim::is_cut_off(state.connectivity);
@@ -88,6 +100,7 @@ void RoutingView::rebuild(TimePoint now) {
     RoutingTable next{.index = state_.index};
     std::vector<Host> hosts = list_hosts_();
     bool has_peer = false;
+    const auto last_use = doubt_ ? last_use_of_addresses(hosts) : std::map<Endpoint, TimePoint>();
     departure_ends_ = never;
     for (Host& host : hosts) {
         const bool has_just_left =
@@ -95,7 +108,7 @@ void RoutingView::rebuild(TimePoint now) {
         host.departing = has_just_left || host.status == Status::Leaving;
         if (has_just_left && may_have_instances(host))
             departure_ends_ = std::min(departure_ends_, host.gone_at + leave_time);
-        host.doubted = is_doubted(host);
+        host.doubted = is_doubted(host) && last_use.at(host.endpoint.plain()) == host.gone_at;
         host.unconfirmed = host.status == Status::Alive && is_in(host.name, state_.unconfirmed);
         if (host.doubted)
             next.doubted.emplace_back(host.name);

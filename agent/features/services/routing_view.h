@@ -66,6 +66,8 @@ public:
     Output tick(TimePoint now, const MembershipState& state);
     void on_test(TimePoint now, const Endpoint& endpoint, TestResult result);
     TimePoint next_deadline(const MembershipState& state) const;
+    // Returns the failed members that must not be reaped.
+    std::set<Bytes, std::less<>> members_in_use() const { return tests_.members_in_use(); }
 
 private:
     struct Doubt {

@@ -413,6 +413,17 @@ TEST_CASE("Node: requests seed resolution at startup and joins the resolved addr
     CHECK(joining.wire.opens[0].to == endpoint(2));
 }
 
+TEST_CASE("Node: a failed member is not reaped while its instances are in use") {
+    NodeFixture a;
+    a.receive_alive(2);
+    a.collect(a.node.keep_members(a.now, {"n2"}));
+    a.pass(25h);
+    CHECK(a.node.stats().failed == 1);
+    a.collect(a.node.keep_members(a.now, {}));
+    a.pass(1min);
+    CHECK(a.node.stats().failed == 0);
+}
+
 TEST_CASE("Node: counts slow members and absent members") {
     NodeFixture a;
     a.receive_alive(2);

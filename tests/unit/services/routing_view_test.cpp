@@ -94,18 +94,17 @@ TEST_CASE_METHOD(RoutedCluster, "RoutingView: an unreachable live instance becom
     dead = {"10.0.0.2"};
     state.unconfirmed = {"b"};
     CHECK(healthy() == all);
-    run_for(1h);
+    run_for(11min);
+    connections = 0;
+    run_for(10min);
+    CHECK(connections == 2 * 10);
     CHECK(healthy() == "db@b web@a web@c");
     CHECK(picks() == "ac");
     CHECK(picks({}, Strategy::Key) == "abc");
 
     const std::size_t before = changes;
-    SECTION("until a test passes") {
-        dead.clear();
-    }
-    SECTION("until a probe is acked") {
-        state.unconfirmed.clear();
-    }
+    const bool is_confirmed = GENERATE(false, true);  // otherwise only the service is reachable
+    is_confirmed ? state.unconfirmed.clear() : dead.clear();
     run_for(61s);
     CHECK(healthy() == all);
     CHECK(changes > before);
@@ -142,13 +141,28 @@ TEST_CASE_METHOD(RoutedCluster, "RoutingView: a cut-off agent keeps the instance
     CHECK(healthy() == all);
 }
 
-TEST_CASE_METHOD(RoutedCluster, "RoutingView: tests of a dead host back off to one a minute") {
-    dead = {"10.0.0.2", "10.0.0.3"};
+TEST_CASE_METHOD(RoutedCluster, "RoutingView: a test revives an instance only within ten minutes") {
+    const bool is_long = GENERATE(false, true);
     lose_peers();
-    run_for(11min);
-    connections = 0;
-    run_for(10min);
-    CHECK(connections == 3 * 10);
+    run_for(1min);
+    dead = {"10.0.0.2"};
+    run_for(is_long ? 11min : 9min);
+    dead.clear();
+    run_for(2min);
+    CHECK(healthy() == (is_long ? "web@a web@c" : all));
+    CHECK(view().members_in_use().contains("b") == !is_long);
+    CHECK(view().members_in_use().contains("c"));
+    set_status("b", Status::Alive);
+    run_for(1s);
+    CHECK(healthy() == all);
+}
+
+TEST_CASE_METHOD(RoutedCluster, "RoutingView: an address that a new member has is not tested") {
+    lose_peers();
+    run_for(1min);
+    members.push_back({"d", *Endpoint::parse("10.0.0.2", 7946), {sample_offer("billing")}});
+    run_for(1s);
+    CHECK(healthy() == "billing@d web@a web@c");
 }
 
 TEST_CASE_METHOD(RoutedCluster, "RoutingView: a large cluster tests suspects only after a cut") {

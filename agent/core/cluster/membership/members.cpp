@@ -234,8 +234,10 @@ void Members::reap(TimePoint now, Duration failed_for, Duration left_for, Events
     std::vector<BytesView> expired;
     for (const auto& [departed, name] : departures_) {
         const Status status = locate(name)->second.status;
-        if (now - departed > (status == Status::Failed ? failed_for : left_for))
+        if (now - departed > (status == Status::Failed ? failed_for : left_for) &&
+            !kept_.contains(name)) {
             expired.push_back(name);
+        }
     }
     for (BytesView name : expired)
         erase(locate(name), events);

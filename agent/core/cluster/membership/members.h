@@ -120,6 +120,8 @@ public:
     // Erases members that have been failed for longer than `failed_for` or left for longer than
     // `left_for` (section 10.7).
     void reap(TimePoint now, Duration failed_for, Duration left_for, Events& events);
+    // Sets the members that reap() skips.
+    void keep(const std::set<Bytes, std::less<>>& names) { kept_ = names; }
     // Marks members as Alive if they have been Leaving for longer than `timeout`. Serf has no such
     // timeout. There, a member never refutes a leave intent that it missed or discarded as old, and
     // its later failure is reported as a leave.
@@ -166,6 +168,7 @@ private:
                 Events& events);
 
     Table table_;
+    std::set<Bytes, std::less<>> kept_;
     swim::NameIndex<Table::iterator, NameOf> by_name_;
     Schedule departures_;  // failed and left members, by departure time
     Schedule prunes_;      // pending prunes, by due time
