@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "agent/features/hosts/driver/host_driver.h"
+#include "agent/storage/store/file_copy.h"
 #include "agent/storage/store/host_list_file.h"
 
 namespace muster {
@@ -30,6 +31,9 @@ Result<void> HostListWriter::open(const std::string& directory, const std::strin
                      directory + store::host_list_name + ")"};
     }
     node.host_list = *std::move(list);
+    // A list that does not open is damaged or from another admin key. A member will replace it.
+    if (node.identity && !hosts::open_list(node.host_list, node.identity->host_key))
+        (void)store::keep_copy(directory + store::host_list_name, "former");
     if (node.identity) {
         worker_ = std::make_unique<os::WorkerThread>(
             2, [this](std::uint64_t /*ticket*/, const Result<void>& result) {

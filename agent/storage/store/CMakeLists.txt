@@ -6,6 +6,7 @@ add_library(muster_store STATIC
     election_file.cpp
     election_store.cpp
     event_rows.cpp
+    file_copy.cpp
     host_list_file.cpp
     keyring_file.cpp
     last_term_row.cpp

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "agent/storage/store/file_copy.h"
 #include "agent/storage/store/marker.h"
 #include "agent/storage/store/stored_files.h"
 #include "swim/base/assert.h"
@@ -51,6 +52,8 @@ Result<std::optional<election::LoadedState>> ElectionStore::open(const std::stri
     }
     // Only a candidate overwrites a damaged file. Any other agent would report it at every start.
     check_for_loss(opened.has_state, opened.is_damaged && candidate);
+    if (opened.is_damaged && candidate)
+        (void)keep_copy(path, "damaged");
     if (!candidate && !opened.found.slot)
         return MaybeFound();
     if (opened.failure)

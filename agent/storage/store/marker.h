@@ -15,6 +15,8 @@ inline constexpr char encrypted_marker[] = "/encrypted";
 inline constexpr char voter_marker[] = "/voter";
 // member-data has been written.
 inline constexpr char data_marker[] = "/published";
+// kv has been written.
+inline constexpr char settings_marker[] = "/has-settings";
 // The directory was restored from a backup, and no agent has started in it since.
 inline constexpr char restored_marker[] = "/restored";
 

@@ -10,25 +10,42 @@ namespace {
 struct StoredFile {
     std::string_view name;
     FileRole role;
+    FileOwner owner = FileOwner::Host;
 };
 
 constexpr std::string_view marker_name(std::string_view marker) {
     return marker.substr(1);
 }
 
-// The keyrings are listed by is_keyring_name().
+// A file's owner decides what happens to it. No file is discarded without a copy.
+//
+//     Event             Host               Voter                   Cluster
+//     stop, new label   stays              stays                   stays
+//     new name          stays              set aside until the     stays
+//                                          name returns
+//     another cluster   stays              stays; doctor reports   set aside, and replaced by
+//                                          two voter sets          the new cluster's
+//     damage            set aside; doctor reports the loss until   set aside; doctor reports the
+//                       it is acknowledged                         loss until a member repairs it
+//
+// tests/e2e/cases_stored_files.py checks this table. The annex comes before the state that refers
+// to it, because they are copied in this order. The keyrings are listed by is_keyring_name().
 constexpr StoredFile stored_files[] = {
     {files::state, FileRole::Live},
     {files::journal, FileRole::Live},
-    {files::election, FileRole::Live},
-    {files::annex, FileRole::Live},
+    {files::annex, FileRole::Live, FileOwner::Voter},
+    {files::election, FileRole::Live, FileOwner::Voter},
     {files::member_data, FileRole::Plain},
-    {files::settings, FileRole::Plain},
+    {files::settings, FileRole::Plain, FileOwner::Cluster},
     {files::losses, FileRole::Plain},
-    {"hosts", FileRole::Plain},
+    {files::hosts, FileRole::Plain, FileOwner::Cluster},
+    {files::replaced_hosts, FileRole::Companion},
+    {"election.annex.former", FileRole::Companion},
+    {"election.state.former", FileRole::Companion},
     {marker_name(encrypted_marker), FileRole::Plain},
     {marker_name(voter_marker), FileRole::Plain},
     {marker_name(data_marker), FileRole::Plain},
+    {marker_name(settings_marker), FileRole::Companion},
     {marker_name(restored_marker), FileRole::Companion},
     {"state.db-wal", FileRole::Companion},
     {"state.db-shm", FileRole::Companion},
@@ -42,6 +59,14 @@ constexpr StoredFile stored_files[] = {
 
 }  // namespace
 
+std::vector<std::string> files_of(FileOwner owner) {
+    std::vector<std::string> names;
+    for (const StoredFile& file : stored_files)
+        if (file.owner == owner)
+            names.emplace_back(file.name);
+    return names;
+}
+
 std::optional<FileRole> role_of(std::string_view name) {
     for (const StoredFile& file : stored_files)
         if (file.name == name)
@@ -49,6 +74,7 @@ std::optional<FileRole> role_of(std::string_view name) {
     if (is_keyring_name(name))
         return FileRole::Plain;
     if (name.ends_with(".new") || name.starts_with(files::restore_prefix) ||
+        name.find(".former-") != std::string_view::npos ||
         name.find(".damaged-") != std::string_view::npos) {
         return FileRole::Ignored;
     }

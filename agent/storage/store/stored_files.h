@@ -4,7 +4,9 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
+#include <vector>
 
 namespace muster::store {
 
@@ -15,8 +17,13 @@ inline constexpr char election[] = "election.state";
 inline constexpr char annex[] = "election.annex";
 inline constexpr char member_data[] = "member-data";
 inline constexpr char settings[] = "kv";
+inline constexpr char hosts[] = "hosts";
+// The host list that a restore has replaced. The next start uses it if it is the newer one.
+inline constexpr char replaced_hosts[] = "hosts.replaced";
 inline constexpr char losses[] = "data-loss";
 inline constexpr char lock[] = "lock";
+// Follows the name of a file that was set aside because its owner has changed.
+inline constexpr char former_suffix[] = ".former";
 // The start of the names of the directories that `musterd restore` creates.
 inline constexpr char restore_prefix[] = "restore-";
 }  // namespace files
@@ -31,5 +38,10 @@ enum class FileRole : std::uint8_t {
 
 // Returns nullopt if no version of the agent creates a file with this name.
 std::optional<FileRole> role_of(std::string_view name);
+
+// Whom a file belongs to. stored_files.cpp says what each event does to each owner's files.
+enum class FileOwner : std::uint8_t { Host, Voter, Cluster };
+
+std::vector<std::string> files_of(FileOwner owner);
 
 }  // namespace muster::store
