@@ -505,6 +505,7 @@ void Agent::Impl::stop(int code) {
         snapshotter.finish(driver.node_for_snapshot());
     leader.finish();
     host_list.finish();
+    kv_writer.finish();
     transport.close();
     if (server)
         server->flush();  // HTTP passes these replies on before it stops

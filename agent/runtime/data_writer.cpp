@@ -12,14 +12,10 @@ DataWriter::DataWriter(EventLoop& loop, NodeDriver& driver)
       driver_(driver),
       file_(loop.poster(), [this](const Result<void>& result) { on_written(result); }) {}
 
-std::string DataWriter::last_error() const {
-    return is_stalled() ? stalled_text : file_.last_error();
-}
-
 void DataWriter::write(Bytes key, std::optional<Bytes> value, Done done) {
     if (const Result<void> valid = data::check_key(key); !valid)
         return done(valid.error());
-    if (is_stalled())
+    if (file_.is_stalled())
         return done(unchanged_error(stalled_text));
     if (queue_.size() >= max_pending)
         return done(unchanged_error("too many writes are waiting for the disk"));
@@ -54,8 +50,8 @@ void DataWriter::start_next() {
                    file_.last_error().empty()) {
             edit.done(false);  // after an error, the file may differ from the node's data
         } else {
-            active_ = Active{*section, loop_.now() + timeout, edit.done};
-            file_.write(*section);
+            active_ = Active{*section, edit.done};
+            file_.write(loop_.now(), *section);
         }
     }
 }
@@ -71,16 +67,12 @@ void DataWriter::on_written(const Result<void>& result) {
 }
 
 void DataWriter::tick(TimePoint now) {
-    if (now < next_deadline())
+    if (!file_.check_stall(now))
         return;
     const Done done = std::exchange(active_->done, nullptr);
     done(Error{std::string(stalled_text) + "; the change may still take effect"});
     for (const Edit& edit : std::exchange(queue_, {}))
         edit.done(unchanged_error(stalled_text));
-}
-
-TimePoint DataWriter::next_deadline() const {
-    return active_ && active_->done ? active_->deadline : never;
 }
 
 }  // namespace muster

@@ -21,10 +21,8 @@ public:
 
     static constexpr std::size_t max_keys = 1024;
     static constexpr std::size_t max_pending = 256;
-    // Shorter than the clients' default timeout, so that they receive the reason.
-    static constexpr Duration timeout = std::chrono::seconds(8);
 
-    static constexpr char stalled_text[] = "a write to the data directory has stalled";
+    static constexpr const char* stalled_text = store::DataFile::stalled_text;
     static Error unchanged_error(const std::string& cause) {
         return {cause + "; nothing was changed"};
     }
@@ -35,13 +33,13 @@ public:
     Bytes open(const std::string& directory) { return file_.open(directory); }
     const std::string& loss() const { return file_.loss(); }
     // Returns why writes are failing or stalled, or an empty string if they succeed.
-    std::string last_error() const;
+    const std::string& last_error() const { return file_.last_error(); }
 
     // Sets the key, or deletes it if `value` is nullopt. `done` may run during this call.
     void write(Bytes key, std::optional<Bytes> value, Done done);
 
     void tick(TimePoint now);
-    TimePoint next_deadline() const;
+    TimePoint next_deadline() const { return file_.next_deadline(); }
 
 private:
     struct Edit {
@@ -51,11 +49,9 @@ private:
     };
     struct Active {
         Bytes section;
-        TimePoint deadline;
         Done done;  // null once it has timed out
     };
 
-    bool is_stalled() const { return active_ && !active_->done; }
     Result<Bytes> section_after(const Edit& edit) const;
     void start_next();
     void on_written(const Result<void>& result);

@@ -6,6 +6,7 @@
 #include "agent/features/kv/messages.h"
 #include "agent/platform/os/random.h"
 #include "agent/runtime/data_writer.h"
+#include "agent/storage/store/marker.h"
 #include "agent/storage/store/stored_files.h"
 
 namespace muster {
@@ -21,7 +22,7 @@ store::DataFile::Kind settings_file(const Bytes& label) {
     };
     return {store::files::settings,
             "muster-kv",
-            nullptr,
+            store::settings_marker,
             2 * kv::max_encoded_size,
             check,
             "the shared settings are fetched again from the other members"};
@@ -44,12 +45,8 @@ Bytes KvWriter::open(const std::string& directory) {
     return section;
 }
 
-std::string KvWriter::last_error() const {
-    return active_ && active_->deadline == never ? DataWriter::stalled_text : file_.last_error();
-}
-
 void KvWriter::write(Edit edit) {
-    if (active_ && active_->deadline == never)
+    if (file_.is_stalled())
         return edit.done(DataWriter::unchanged_error(DataWriter::stalled_text));
     if (queue_.size() >= DataWriter::max_pending)
         return edit.done(DataWriter::unchanged_error("too many writes are waiting for the disk"));
@@ -76,7 +73,7 @@ Result<kv::Stamp> KvWriter::apply(const Edit& edit, Batch& batch) const {
 }
 
 void KvWriter::start(TimePoint now) {
-    Batch batch{driver_.node().feature<KvDriver>().map(), now + DataWriter::timeout};
+    Batch batch{driver_.node().feature<KvDriver>().map()};
     for (Edit& edit : std::exchange(queue_, {}))
         if (const Result<kv::Stamp> stamp = apply(edit, batch); stamp && !edit.keys.empty())
             batch.edits.emplace_back(std::move(edit), *stamp);
@@ -86,11 +83,13 @@ void KvWriter::start(TimePoint now) {
         return;
     is_dirty_ = false;
     next_store_ = now + kv_store_interval;
-    file_.write(kv::encode_stored(label_, batch.map));
+    file_.write(now, kv::encode_stored(label_, batch.map));
     active_ = std::move(batch);
 }
 
 void KvWriter::on_written(const Result<void>& result) {
+    if (!active_)
+        return;  // the write of finish()
     Batch batch = *std::exchange(active_, std::nullopt);
     if (result)
         stored_ = std::move(batch.map);
@@ -101,12 +100,18 @@ void KvWriter::on_written(const Result<void>& result) {
         edit.done(result ? Result<kv::Stamp>(stamp) : result.error());
 }
 
-void KvWriter::tick(TimePoint now) {
-    if (now < next_deadline())
+void KvWriter::finish() {
+    if (!file_.flush() || !is_dirty_)
         return;
-    if (!active_)
-        return start(now);
-    active_->deadline = never;
+    file_.write(loop_.now(), kv::encode_stored(label_, driver_.node().feature<KvDriver>().map()));
+    (void)file_.flush();
+}
+
+void KvWriter::tick(TimePoint now) {
+    if (!active_ && now >= next_deadline())
+        start(now);
+    if (!file_.check_stall(now))
+        return;
     for (const auto& [edit, stamp] : std::exchange(active_->edits, {})) {
         edit.done(
             Error{std::string(DataWriter::stalled_text) + "; the change may still take effect"});
@@ -117,7 +122,7 @@ void KvWriter::tick(TimePoint now) {
 
 TimePoint KvWriter::next_deadline() const {
     if (active_)
-        return active_->deadline;
+        return file_.next_deadline();
     return !queue_.empty() ? loop_.now() : is_dirty_ ? next_store_ : never;
 }
 

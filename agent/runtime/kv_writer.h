@@ -29,7 +29,7 @@ public:
     Bytes open(const std::string& directory);
     const std::string& loss() const { return file_.loss(); }
     // Returns why the map cannot be stored, or an empty string.
-    std::string last_error() const;
+    const std::string& last_error() const { return file_.last_error(); }
     // Returns the map as it is on the disk.
     const kv::Map& stored() const { return stored_; }
 
@@ -38,13 +38,15 @@ public:
     // The node has received records.
     void mark_dirty() { is_dirty_ = true; }
 
+    // Stores the received records at shutdown.
+    void finish();
+
     void tick(TimePoint now);
     TimePoint next_deadline() const;
 
 private:
     struct Batch {
         kv::Map map;
-        TimePoint deadline;  // `never` once it has stalled
         std::vector<kv::Record> records = {};
         std::vector<std::pair<Edit, kv::Stamp>> edits = {};
     };

@@ -6,11 +6,13 @@
 #include "agent/features/data/values.h"
 #include "agent/platform/os/read_file.h"
 #include "agent/platform/os/replace_file.h"
+#include "agent/storage/store/file_copy.h"
 #include "agent/storage/store/marker.h"
 #include "agent/storage/store/sqlite.h"
 #include "agent/storage/store/stored_files.h"
 #include "swim/base/assert.h"
 #include "swim/base/hash.h"
+#include "swim/base/lookup.h"
 
 namespace muster::store {
 
@@ -39,24 +41,24 @@ Bytes DataFile::open(const std::string& directory) {
     if (directory.empty())
         return {};
     path_ = directory + "/" + kind_.name;
-    marker_ = kind_.marker != nullptr ? directory + kind_.marker : "";
+    marker_ = directory + kind_.marker;
     const Result<Bytes> section = load();
     if (!section) {
         is_unusable_ = true;
         last_error_ = section.error().text + " (repair or remove the file, and restart the agent)";
         return {};
     }
-    if (!loss_.empty()) {
+    if (!loss_.empty())
         loss_.append("; ").append(kind_.after_loss);
-        if (!marker_.empty())
-            (void)set_marker(marker_, false);
-    }
+    // The marker of a cluster's file outlasts a loss, which every start reports until the repair.
+    const bool awaits_repair = !loss_.empty() && is_in(kind_.name, files_of(FileOwner::Cluster));
+    (void)set_marker(marker_, awaits_repair || may_exist(path_));
     return *section;
 }
 
 Result<Bytes> DataFile::load() {
     if (!may_exist(path_)) {
-        if (!marker_.empty() && may_exist(marker_))
+        if (may_exist(marker_))
             loss_ = path_ + " is missing";
         return Bytes();
     }
@@ -80,19 +82,36 @@ Result<Bytes> DataFile::load() {
     return Bytes();
 }
 
-void DataFile::write(const Bytes& section) {
+void DataFile::write(TimePoint now, const Bytes& section) {
+    stalls_at_ = now + timeout;
+    copy_is_due_ = std::exchange(keeps_copy_, false) || copy_is_due_;
     if (path_.empty())
         return post_result({});
     if (const auto ready = is_unusable_ ? Error{last_error_} : start_worker(); !ready)
         return post_result(ready);
-    const bool submitted =
-        worker_->submit(0, [path = path_, marker = marker_, magic = kind_.magic, section] {
-            Result<void> result = os::replace_file(path, data_file_content(magic, section), 0600);
-            if (result && !marker.empty())
+    const bool submitted = worker_->submit(
+        0, [path = path_, marker = marker_, magic = kind_.magic, section, copies = copy_is_due_] {
+            Result<void> result = copies ? keep_copy(path, "former") : Result<void>();
+            if (result)
+                result = os::replace_file(path, data_file_content(magic, section), 0600);
+            if (result)
                 (void)set_marker(marker, true);
             return result;
         });
     MUSTER_ASSERT(submitted);
+}
+
+bool DataFile::flush() {
+    return !worker_ || worker_->flush(std::chrono::seconds(1));
+}
+
+bool DataFile::check_stall(TimePoint now) {
+    if (now < stalls_at_)
+        return false;
+    stalls_at_ = never;
+    is_stalled_ = true;
+    last_error_ = stalled_text;
+    return true;
 }
 
 Result<void> DataFile::start_worker() {
@@ -109,6 +128,9 @@ Result<void> DataFile::start_worker() {
 
 void DataFile::post_result(const Result<void>& result) {
     post_([this, result] {
+        stalls_at_ = never;
+        is_stalled_ = false;
+        copy_is_due_ = copy_is_due_ && !result;
         last_error_ = result ? "" : result.error().text;
         on_done_(result);
     });

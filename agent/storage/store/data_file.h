@@ -12,6 +12,7 @@
 
 #include "agent/platform/os/worker_thread.h"
 #include "swim/base/bytes.h"
+#include "swim/base/time.h"
 
 namespace muster::store {
 
@@ -24,13 +25,17 @@ public:
     struct Kind {
         const char* name;
         const char* magic;   // the start of the first line, before the format's number
-        const char* marker;  // shows that the file should exist; may be null
+        const char* marker;  // shows that the file should exist
         std::size_t max_size;
         // Returns why an intact section must be set aside, or an empty string.
         std::function<std::string(BytesView section)> check;
         const char* after_loss;  // completes loss()
     };
     static Kind member_data();
+
+    // Shorter than the clients' default timeout, so that they receive the reason.
+    static constexpr Duration timeout = std::chrono::seconds(8);
+    static constexpr char stalled_text[] = "a write to the data directory has stalled";
 
     DataFile(Post post, DoneFn on_done, Kind kind = member_data())
         : post_(std::move(post)), on_done_(std::move(on_done)), kind_(std::move(kind)) {}
@@ -41,7 +46,16 @@ public:
     Bytes open(const std::string& directory);
     // Replaces the file. Calls `on_done` in a later iteration of the event loop.
     // REQUIRES: no write is in progress.
-    void write(const Bytes& section);
+    void write(TimePoint now, const Bytes& section);
+    // Makes the next write keep a copy of the file that it replaces.
+    void keep_copy_at_next_write() { keeps_copy_ = true; }
+    // Waits for the write in progress at shutdown. Returns false after a timeout.
+    bool flush();
+
+    // Returns true, once, when the write in progress has exceeded the timeout.
+    bool check_stall(TimePoint now);
+    TimePoint next_deadline() const { return stalls_at_; }
+    bool is_stalled() const { return is_stalled_; }
 
     // Returns why writes are failing, or an empty string if they succeed.
     const std::string& last_error() const { return last_error_; }
@@ -61,6 +75,10 @@ private:
     std::string last_error_;
     std::string loss_;
     bool is_unusable_ = false;
+    bool keeps_copy_ = false;
+    bool copy_is_due_ = false;  // until a write with the copy has succeeded
+    bool is_stalled_ = false;
+    TimePoint stalls_at_ = never;
     // Declared last so that it is destroyed first. Its thread calls into this object.
     std::unique_ptr<os::WorkerThread> worker_;
 };

@@ -15,7 +15,7 @@ struct Run {
     explicit Run(const std::string& directory) : loaded(file.open(directory)) {}
 
     bool write(const Bytes& section) {
-        file.write(section);
+        file.write({}, section);
         completion.get()();
         return file.last_error().empty();
     }
