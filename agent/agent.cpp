@@ -304,8 +304,7 @@ Result<void> Agent::Impl::create_node() {
     node.data.saved = data_writer.open(snapshotter.directory());
     losses.report(data_writer.loss());
     member_data.restore(node);
-    node.kv = kv_writer.open(snapshotter.directory());
-    node.kv_was_lost = !kv_writer.loss().empty();
+    kv_writer.open(snapshotter.directory(), node);
     if (node.kv_was_lost)
         log.warn(kv_writer.loss());
     if (auto result = leader.open(snapshotter.directory(), node); !result)
@@ -412,6 +411,8 @@ void Agent::Impl::perform(Effects effects) {
     transport.send(effects.wire);
     if (effects.has_new_host_list)
         host_list.mark_dirty(loop.now());
+    if (effects.has_dropped_kv)
+        kv_writer.set_aside();
     if (effects.has_new_kv_records)
         kv_writer.mark_dirty();
     settings.on_changed(effects.kv_changes);

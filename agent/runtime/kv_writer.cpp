@@ -15,10 +15,9 @@ namespace {
 
 constexpr Duration kv_store_interval = std::chrono::seconds(1);
 
-store::DataFile::Kind settings_file(const Bytes& label) {
-    const auto check = [label](BytesView section) {
-        const std::optional<kv::Stored> stored = kv::decode_stored(section);
-        return !stored ? "is damaged" : stored->label != label ? "has another label" : "";
+store::DataFile::Kind settings_file() {
+    const auto check = [](BytesView section) {
+        return kv::decode_stored(section) ? "" : "is damaged";
     };
     return {store::files::settings,
             "muster-kv",
@@ -36,13 +35,16 @@ KvWriter::KvWriter(EventLoop& loop, NodeDriver& driver, const Bytes& label)
       label_(label),
       file_(
           loop.poster(), [this](const Result<void>& result) { on_written(result); },
-          settings_file(label)) {}
+          settings_file()) {}
 
-Bytes KvWriter::open(const std::string& directory) {
-    Bytes section = file_.open(directory);
-    if (!section.empty())
-        stored_ = kv::decode_stored(section)->map;
-    return section;
+void KvWriter::open(const std::string& directory, NodeConfig& node) {
+    node.kv = file_.open(directory);
+    node.kv_was_lost = !loss().empty();
+    if (std::optional<kv::Stored> stored =
+            node.kv.empty() ? std::nullopt : kv::decode_stored(node.kv)) {
+        stored_ = std::move(stored->map);
+        node.kv_has_other_label = stored->label != label_;
+    }
 }
 
 void KvWriter::write(Edit edit) {

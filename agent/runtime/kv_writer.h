@@ -25,8 +25,8 @@ public:
 
     KvWriter(EventLoop& loop, NodeDriver& driver, const Bytes& label);
 
-    // See store::DataFile.
-    Bytes open(const std::string& directory);
+    // Loads the stored settings into `node`. See store::DataFile.
+    void open(const std::string& directory, NodeConfig& node);
     const std::string& loss() const { return file_.loss(); }
     // Returns why the map cannot be stored, or an empty string.
     const std::string& last_error() const { return file_.last_error(); }
@@ -37,6 +37,8 @@ public:
     void write(Edit edit);
     // The node has received records.
     void mark_dirty() { is_dirty_ = true; }
+    // The node has dropped its former cluster's settings.
+    void set_aside() { file_.keep_copy_at_next_write(); }
 
     // Stores the received records at shutdown.
     void finish();

@@ -29,6 +29,16 @@ Added& Features::add(Arguments&&... arguments) {
 }
 
 // Each feature salts the seed, so that its random numbers affect no other draw.
+namespace {
+
+kv::NewCredential new_credential(const NodeConfig& config) {
+    if (config.identity && !hosts::open_list(config.host_list, config.identity->host_key))
+        return kv::NewCredential::Identity;
+    return config.kv_has_other_label ? kv::NewCredential::Label : kv::NewCredential::None;
+}
+
+}  // namespace
+
 Features::Features(NodeConfig& config, const Core& core) {
     add<LockDriver>(core, config.seed ^ 0x6C6F636BU);
     const Publication& own = add<Publication>(core, config);
@@ -36,8 +46,8 @@ Features::Features(NodeConfig& config, const Core& core) {
         core, config.data.max_cluster_size, own.publisher(), Random(config.seed ^ 0x64617461U));
     add<ServiceDirectory>(core, documents);
     add<RemoteDriver>(core, Random(config.seed ^ 0x63616C6CU));
-    add<KvDriver>(core, std::exchange(config.kv, {}), config.kv_was_lost, config.snapshot,
-                  Random(config.seed ^ 0x6B76U));
+    add<KvDriver>(core, std::exchange(config.kv, {}), config.kv_was_lost, new_credential(config),
+                  config.snapshot, Random(config.seed ^ 0x6B76U));
     // This is last, because it holds back what the others send at the start.
     add<HostDriver>(core, config, Random(config.seed ^ 0x686F7374U));
 }

@@ -24,6 +24,7 @@ struct FeatureConfig {
     std::optional<hosts::Identity> identity = {};
     Bytes kv = {};  // the stored settings; see KvDriver
     bool kv_was_lost = false;
+    bool kv_has_other_label = false;
     Bytes host_list = {};  // as stored; may be empty
 };
 
@@ -34,6 +35,7 @@ struct FeatureEffects {
     std::vector<remote::Incoming> remote_calls;
     std::vector<Bytes> kv_changes;      // the shared settings whose values have changed
     bool has_new_kv_records = false;    // store KvDriver::map()
+    bool has_dropped_kv = false;        // keep a copy of the stored map first
     std::optional<swim::Keyring> keys;  // replace the gossip keys before sending anything
     bool has_new_host_list = false;  // store HostDriver::list(), then call HostDriver::on_saved()
 };

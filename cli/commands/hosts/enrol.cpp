@@ -281,7 +281,7 @@ class EnrolHost final : public IdentityCommand {
             return result.error();
         if (stored && !is_same) {
             context.warn(
-                "if this host comes from another cluster, also empty its data directory "
+                "if this host was a voter in another cluster, also empty its data directory "
                 "before the agent starts (see guides/maintain.md in the manual)");
         }
         if (!context.json()) {

@@ -24,8 +24,8 @@ std::uint64_t latest_accepted_time(Duration wall) {
 
 }  // namespace
 
-KvDriver::KvDriver(const Core& core, BytesView saved, bool was_lost, const Snapshot& snapshot,
-                   Random random)
+KvDriver::KvDriver(const Core& core, BytesView saved, bool was_lost, kv::NewCredential credential,
+                   const Snapshot& snapshot, Random random)
     : core_(core),
       puller_(random),
       timeout_(data::min_fetch_timeout),
@@ -36,7 +36,36 @@ KvDriver::KvDriver(const Core& core, BytesView saved, bool was_lost, const Snaps
             saved.empty() ? std::nullopt : kv::decode_stored(saved)) {
         map_ = std::move(stored->map);
         is_ready_ = true;
+        if (credential != kv::NewCredential::None)
+            move_detector_.emplace(credential, snapshot.members);
     }
+}
+
+// REQUIRES: first_peer_state_ is set.
+void KvDriver::check_for_move(Effects& effects) {
+    const Bytes state = *std::exchange(first_peer_state_, std::nullopt);
+    const std::optional<kv::ShownRoot> shown = kv::decode_root(state);
+    const bool has_moved = move_detector_->has_moved(core_.swim.table(), core_.name, map_.root(),
+                                                     shown ? shown->root : 0);
+    move_detector_.reset();
+    effects.has_new_kv_records = true;  // the file gets the new label
+    if (!has_moved)
+        return;
+    for (const auto& [hash, record] : map_.records())
+        if (record.entry)
+            effects.kv_changes.push_back(record.entry->key);
+    if (map_.key_count() > 0) {
+        effects.losses.emplace_back(
+            "this host has joined another cluster, so its former settings were moved to the file "
+            "kv.former-TIME in its data directory");
+    }
+    effects.has_dropped_kv = true;
+    map_ = {};
+    announced_root_ = 0;
+    is_ready_ = false;
+    knows_of_none_ = state.empty();
+    core_.cluster.raise_index();
+    version_ = core_.cluster.members().index();
 }
 
 void KvDriver::commit(TimePoint /*now*/, const std::vector<kv::Record>& records, Effects& effects) {
@@ -115,6 +144,8 @@ void KvDriver::observe(TimePoint now, const Bytes& member, std::uint64_t root) {
 
 void KvDriver::receive_sync_state(TimePoint now, BytesView state) {
     knows_of_none_ = knows_of_none_ || state.empty();
+    if (move_detector_ && core_.swim.table().live() > 1)
+        first_peer_state_ = state;
     const std::optional<kv::ShownRoot> shown = kv::decode_root(state);
     if (shown && shown->root != 0 && shown->member != core_.name)
         observe(now, shown->member, shown->root);
@@ -152,7 +183,7 @@ Bytes KvDriver::serve(BytesView payload) {
     if (!theirs)
         core_.swim.count_rejected(swim::RejectReason::Body);
     Bytes reply;
-    if (theirs && is_ready_)
+    if (theirs && is_ready_ && !move_detector_)
         swim::encode_stream_user(kv::encode_response(map_, *theirs), reply);
     return reply;
 }
@@ -191,6 +222,8 @@ bool KvDriver::stream_failed(TimePoint now, swim::StreamId id, const std::string
 }
 
 void KvDriver::poll(TimePoint now, const std::vector<Bytes>& touched, Effects& effects) {
+    if (first_peer_state_)
+        check_for_move(effects);
     for (const Bytes& name : touched)
         if (name != core_.name)
             update_member(now, name);

@@ -5,6 +5,7 @@
 #include <map>
 
 #include "agent/core/node/feature.h"
+#include "agent/features/kv/driver/move_detector.h"
 #include "agent/features/kv/map.h"
 #include "agent/features/kv/puller.h"
 
@@ -14,8 +15,8 @@ class KvDriver final : public Feature {
 public:
     // `saved` is empty, or a result of kv::encode_stored().
     // `was_lost` is set if the stored settings have been set aside.
-    KvDriver(const Core& core, BytesView saved, bool was_lost, const Snapshot& snapshot,
-             Random random);
+    KvDriver(const Core& core, BytesView saved, bool was_lost, kv::NewCredential credential,
+             const Snapshot& snapshot, Random random);
 
     // Applies and announces local writes. REQUIRES: they are stored.
     void commit(TimePoint now, const std::vector<kv::Record>& records, Effects& effects);
@@ -50,6 +51,7 @@ private:
     bool is_waiting() const {
         return !is_ready_ && (was_lost_ || !knows_of_none_ || awaited_root_ != 0);
     }
+    void check_for_move(Effects& effects);
     Bytes serve(BytesView payload);
     void merge(const std::vector<kv::Record>& records, Effects& effects);
     void observe(TimePoint now, const Bytes& member, std::uint64_t root);
@@ -59,6 +61,9 @@ private:
     const Core core_;
     kv::Map map_;
     kv::Puller puller_;
+    // While this is set, the map may be another cluster's, and no peer gets it.
+    std::optional<kv::MoveDetector> move_detector_;
+    std::optional<Bytes> first_peer_state_;  // for `move_detector_`
     std::map<swim::StreamId, kv::Pull> streams_;
     std::map<Bytes, std::uint64_t> tagged_roots_;  // of the live members that have the tag
     Duration timeout_;
