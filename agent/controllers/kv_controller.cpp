@@ -45,7 +45,6 @@ std::vector<const kv::Record*> entries_with_prefix(const kv::Map& map, BytesView
 // ---- events ----
 
 void KvController::start() {
-    first_version_ = settings_of(driver_).version();
     if (settings_of(driver_).map().root() == 0)
         return;
     const history::Query query{
@@ -103,8 +102,7 @@ Result<api::KvListReply> KvController::list(const api::KvListRequest& request) c
         const auto& [key, value, writer] = *record->entry;
         const auto time_ms =
             static_cast<std::int64_t>(std::min(record->stamp.time_ms, latest_shown_ms));
-        reply.entries.push_back(
-            {key, value, writer, time_ms * 1'000'000, std::max(record->index, first_version_)});
+        reply.entries.push_back({key, value, writer, time_ms * 1'000'000, record->index});
     }
     return reply;
 }

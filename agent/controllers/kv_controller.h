@@ -41,7 +41,6 @@ private:
     journal::Journal& journal_;
     std::set<Bytes> changed_;  // since the last event
     TimePoint next_event_{};
-    std::uint64_t first_version_ = 0;
 };
 
 }  // namespace muster

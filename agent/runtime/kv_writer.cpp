@@ -62,10 +62,11 @@ Result<kv::Stamp> KvWriter::apply(const Edit& edit, Batch& batch) const {
     kv::Stamp stamp;
     std::vector<Bytes> changed;
     for (const Bytes& key : edit.keys) {
-        const Result<kv::Record> record = batch.map.prepare(key, edit.value, driver_.node().name(),
-                                                            {wall_ms, os::random_number()});
+        Result<kv::Record> record = batch.map.prepare(key, edit.value, driver_.node().name(),
+                                                      {wall_ms, os::random_number()});
         if (!record)
             return record.error();
+        record->index = driver_.node().index() + 1;
         if (!batch.map.merge(*record, changed))
             return Error{"the settings have reached 4 MiB: remove some first"};
         batch.records.push_back(*record);

@@ -14,7 +14,7 @@ constexpr std::uint64_t any_number = std::numeric_limits<std::uint64_t>::max();
 constexpr std::uint64_t latest_time = std::uint64_t{1} << 62U;  // so that adding 1 is safe
 
 // Tombstones come first, because they make room for the entries.
-void write_records(const Map& map, const BucketHashes* theirs, Bytes& out) {
+std::vector<const Record*> select_records(const Map& map, const BucketHashes* theirs) {
     std::vector<const Record*> records;
     for (const bool is_entry : {false, true}) {
         for (const auto& [hash, record] : map.records()) {
@@ -25,6 +25,10 @@ void write_records(const Map& map, const BucketHashes* theirs, Bytes& out) {
             }
         }
     }
+    return records;
+}
+
+void write_records(const std::vector<const Record*>& records, Bytes& out) {
     swim::write_array(records.size(), out);
     for (const Record* record : records) {
         swim::write_uint(record->stamp.time_ms, out);
@@ -93,7 +97,7 @@ std::optional<BucketHashes> decode_pull(BytesView payload) {
 
 Bytes encode_response(const Map& map, const BucketHashes& theirs) {
     Bytes out(1, message_type);
-    write_records(map, &theirs, out);
+    write_records(select_records(map, &theirs), out);
     return out;
 }
 
@@ -125,7 +129,10 @@ std::optional<ShownRoot> decode_root(BytesView bytes) {
 Bytes encode_stored(BytesView label, const Map& map) {
     Bytes out;
     swim::write_string(label, out);
-    write_records(map, nullptr, out);
+    const std::vector<const Record*> records = select_records(map, nullptr);
+    write_records(records, out);
+    for (const Record* record : records)
+        swim::write_uint(record->index, out);
     return out;
 }
 
@@ -139,8 +146,12 @@ std::optional<Stored> decode_stored(BytesView bytes) {
         return std::nullopt;
     Stored stored{Bytes(label), {}};
     std::vector<Bytes> changed;
-    for (Record& record : *records)
+    for (Record& record : *records) {
+        // 0.3.0 neither writes nor reads the indexes. They start at the time in milliseconds.
+        if (!in.read_uint(record.index, any_number))
+            record.index = record.stamp.time_ms;
         stored.map.merge(std::move(record), changed);
+    }
     return stored;
 }
 

@@ -90,7 +90,10 @@ bool KvDriver::expects_no_settings() const {
 void KvDriver::merge(const std::vector<kv::Record>& records, Effects& effects) {
     const std::size_t changes_before = effects.kv_changes.size();
     for (kv::Record record : records) {
-        record.index = core_.cluster.members().index() + 1;
+        // A local write keeps the index with which it was stored.
+        const auto old = map_.records().find(record.hash);
+        if (record.index == 0 || (old != map_.records().end() && old->second.index == record.index))
+            record.index = core_.cluster.members().index() + 1;
         effects.has_new_kv_records =
             map_.merge(std::move(record), effects.kv_changes) || effects.has_new_kv_records;
     }
