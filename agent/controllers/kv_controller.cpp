@@ -11,6 +11,7 @@ namespace muster {
 namespace {
 
 constexpr Duration kv_event_gap = std::chrono::milliseconds(250);
+constexpr Duration max_writer_clock_skew = std::chrono::minutes(1);
 constexpr std::size_t max_keys_in_event = 32;
 
 const KvDriver& settings_of(const NodeDriver& driver) {
@@ -160,12 +161,19 @@ void KvController::add_stats(api::Stats& stats) const {
 void KvController::add_findings(diagnostics::Report& report) const {
     const KvDriver& settings = settings_of(driver_);
     const TimePoint since = settings.puller().waiting_since();
+    const auto latest_ms = (Duration(loop_.clock().wall(loop_.now())) + max_writer_clock_skew) /
+                           std::chrono::milliseconds(1);
+    std::vector<Bytes> future_keys;
+    for (const kv::Record* record : entries_with_prefix(settings.map(), {}))
+        if (std::cmp_greater(record->stamp.time_ms, latest_ms))
+            future_keys.push_back(record->entry->key);
     diagnose(diagnostics::KvFacts{.behind_for = since == never ? Duration() : loop_.now() - since,
                                   .pull_error = settings.puller().last_error(),
                                   .store_error = writer_.last_error(),
                                   .is_full = settings.map().is_full(),
                                   .excess = settings.map().excess(),
-                                  .loss = settings.is_lost() ? writer_.loss() : ""},
+                                  .loss = settings.is_lost() ? writer_.loss() : "",
+                                  .future_keys = std::move(future_keys)},
              report);
 }
 

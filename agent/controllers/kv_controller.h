@@ -12,7 +12,7 @@ namespace muster {
 
 class KvController final : public api::KvBackend, public StatusSource {
 public:
-    KvController(const EventLoop& loop, const NodeDriver& driver, KvWriter& writer,
+    KvController(EventLoop& loop, const NodeDriver& driver, KvWriter& writer,
                  journal::Journal& journal)
         : loop_(loop), driver_(driver), writer_(writer), journal_(journal) {}
 
@@ -35,7 +35,7 @@ private:
     void write(std::vector<Bytes> keys, std::optional<Bytes> value, Done done);
     void record_change();
 
-    const EventLoop& loop_;
+    EventLoop& loop_;
     const NodeDriver& driver_;
     KvWriter& writer_;
     journal::Journal& journal_;

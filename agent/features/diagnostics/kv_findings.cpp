@@ -1,4 +1,6 @@
 #include "agent/features/diagnostics/kv_findings.h"
+#include "agent/features/events/log_lines.h"
+#include "agent/platform/format/escape.h"
 
 namespace muster::diagnostics {
 
@@ -17,6 +19,15 @@ void diagnose(const KvFacts& facts, Report& out) {
         out.add({"this agent has lost the shared settings, and no member has sent them", facts.loss,
                  "start a member that has them, restore a backup on one host, or start again with "
                  "muster kv put"});
+    }
+    if (!facts.future_keys.empty()) {
+        constexpr std::size_t max_shown = 10;
+        out.add({"settings are dated in the future: " +
+                     format::join_first(facts.future_keys, max_shown, events::quote_name),
+                 "a writer's clock was ahead, or this host's is behind; if two hosts write such a "
+                 "key while they are apart, the earlier write can win",
+                 "synchronize the clocks; until the time that muster kv list shows, write these "
+                 "keys only while all hosts are running, or move them to new names"});
     }
     if (facts.is_full) {
         out.add({"this agent lacks some of the shared settings",

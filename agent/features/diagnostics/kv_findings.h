@@ -14,6 +14,7 @@ struct KvFacts {
     bool is_full = false;
     std::string excess = {};  // see kv::Map::excess()
     std::string loss = {};    // of the stored settings, until a member has replaced them
+    std::vector<Bytes> future_keys = {};  // their last write is dated after this host's clock
 };
 
 void diagnose(const KvFacts& facts, Report& out);
