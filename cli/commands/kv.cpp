@@ -1,9 +1,11 @@
 #include "cli/commands/kv.h"
 
 #include <algorithm>
+#include <set>
 #include <thread>
 
 #include "agent/core/cluster/tags/muster_tag.h"
+#include "agent/frontends/api/protocol/hosts.h"
 #include "agent/frontends/api/protocol/kv.h"
 #include "agent/platform/format/timestamp.h"
 #include "cli/commands/data.h"
@@ -27,9 +29,29 @@ Result<Reply> request_settings(const Context& context, const api::Command<Reques
 struct Spread {
     std::vector<Bytes> missing = {};  // the live members that have not stored the write
     std::vector<Bytes> failed = {};
+    std::set<Bytes> stopped = {};  // hosts that have left, or are invited but not members
+    std::size_t copies = 1;
     format::TextMap errors = {};  // why a member gave no answer
     bool is_superseded = false;
 };
+
+// An invited host belongs to the cluster even after the members have forgotten it.
+std::set<Bytes> stopped_hosts(const Context& context, const api::MembersReply& list) {
+    std::set<Bytes> names;
+    for (const api::MemberInfo& member : list.members) {
+        if ((member.status == api::MemberStatus::Left ||
+             member.status == api::MemberStatus::Leaving) &&
+            cluster::has_muster_tag(member.tags)) {
+            names.insert(member.name);
+        }
+    }
+    if (const auto invited = context.request(commands::hosts, {})) {
+        for (const api::HostInfo& host : invited->hosts)
+            if (host.is_listed() && host.status.empty())
+                names.insert(host.name);
+    }
+    return names;
+}
 
 // A member that fails meanwhile is no longer waited for.
 Result<Spread> wait_for_spread(const Context& context, const api::KvStatusRequest& write,
@@ -52,8 +74,13 @@ Result<Spread> wait_for_spread(const Context& context, const api::KvStatusReques
                 spread.failed.push_back(member->name);
             }
         }
-        if (spread.missing.empty() || Clock::now() >= deadline)
+        if (spread.missing.empty() || Clock::now() >= deadline) {
+            spread.stopped = stopped_hosts(context, *list);
+            std::erase_if(spread.stopped,
+                          [&](const Bytes& name) { return is_in(name, confirmed); });
+            spread.copies = std::max<std::size_t>(confirmed.size(), 1);
             return spread;
+        }
         std::this_thread::sleep_for(pause);
         spread.missing.resize(std::min(spread.missing.size(), api::max_forward_members));
         // The agent must reply within the client's read timeout.
@@ -108,7 +135,7 @@ struct WriteSetting final : Command {
         return report(context, *spread);
     }
 
-    static ExitStatus report(const Context& context, const Spread& spread) {
+    ExitStatus report(const Context& context, const Spread& spread) const {
         if (spread.is_superseded)
             context.warn("another write to this key has won");
         if (!spread.missing.empty()) {
@@ -125,10 +152,24 @@ struct WriteSetting final : Command {
                 "reached again: " +
                 name_list(spread.failed));
         }
+        const std::vector<Bytes> stopped(spread.stopped.begin(), spread.stopped.end());
+        if (!stopped.empty()) {
+            context.warn(
+                "warning: hosts that are shut down get the change only when they return: " +
+                name_list(stopped));
+        }
+        if (!stopped.empty() || !spread.failed.empty() || !spread.missing.empty()) {
+            context.warn("the change is stored on " +
+                         format::pluralize(spread.copies, "host", "hosts"));
+        }
         const auto write = [&](format::JsonEncoder& json) {
             json.text_list_field("missing", spread.missing);
             json.text_list_field("failed", spread.failed);
             json.boolean_field("superseded", spread.is_superseded);
+            if (wait) {
+                json.text_list_field("stopped", stopped);
+                json.uint_field("copies", spread.copies);
+            }
         };
         return context.print(context.json() ? api::json_object(write) : "",
                              spread.missing.empty() && !spread.is_superseded
@@ -205,7 +246,8 @@ void add_kv_commands(CommandTable& table) {
          "Returns once the value is stored on this host. With --wait, it exits with code 3 if a "
          "member has not confirmed it in time, or if another write has won. The write is never "
          "undone. The limits are 1,024 keys, 64 KiB for a value and 512 KiB in total.\n\n"
-         R"(JSON: {"missing":[], "failed":[], "superseded":false})"});
+         R"(JSON: {"missing":[], "failed":[], "superseded":false}. --wait adds )"
+         R"("stopped":[], the hosts that are shut down, and "copies":3.)"});
     table.add<GetSetting>({"kv get", topic, "Print a key's value",
                            "kv get release\nkv get maintenance --default off",
                            "Prints the exact bytes, except on a terminal. Exits with code 4 if the "
