@@ -48,9 +48,12 @@ std::string json_escaped(BytesView text) {
 }
 
 std::string percent_escaped(BytesView text, Escaping escaping) {
-    // A value that was read from a file usually ends with a line break.
-    if (escaping == Escaping::OneLine)
-        text = text.substr(0, text.find_last_not_of("\r\n") + 1);
+    // A value that was read from a file or a pipe usually ends with a line break.
+    const BytesView trimmed = text.substr(0, text.find_last_not_of("\r\n") + 1);
+    if (escaping == Escaping::OneLine ||
+        (!trimmed.empty() && trimmed.find('\n') == BytesView::npos)) {
+        text = trimmed;
+    }
     std::string out;
     constexpr std::string_view digits = "0123456789ABCDEF";
     for (std::size_t at = 0; at < text.size();) {
