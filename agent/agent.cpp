@@ -69,6 +69,13 @@ Discovery::Seeds seeds_of(const AgentConfig& config) {
             identity ? identity->seeds : std::vector<Endpoint>()};
 }
 
+bool has_default_name(const AgentConfig& config) {
+    return !config.node.identity &&
+           std::any_of(config.entries.begin(), config.entries.end(), [](const auto& entry) {
+               return entry.key == "node" && entry.source == "default";
+           });
+}
+
 std::vector<Bytes> seed_sources_of(const AgentConfig& config) {
     std::vector<Bytes> sources = config.seeds;
     if (!config.discover.empty())
@@ -106,6 +113,7 @@ struct Agent::Impl {
 
     AgentConfig config;
     Log& log;
+    const bool is_named_after_host = has_default_name(config);
     int exit_code = 0;
 
     EventLoop loop{[this] { return next_deadline(); }, [this] { on_timer(); }};
@@ -307,7 +315,7 @@ Result<void> Agent::Impl::create_node() {
     kv_writer.open(snapshotter.directory(), node);
     if (node.kv_was_lost)
         log.warn(kv_writer.loss());
-    if (auto result = leader.open(snapshotter.directory(), node); !result)
+    if (auto result = leader.open(snapshotter.directory(), node, is_named_after_host); !result)
         return result;
     losses.report(leader.lost_state());
     load_saved_checks(node, journal, loop.clock());
@@ -416,6 +424,8 @@ void Agent::Impl::perform(Effects effects) {
     if (effects.has_new_kv_records)
         kv_writer.mark_dirty();
     settings.on_changed(effects.kv_changes);
+    if (effects.is_cloned)
+        leader.on_cloned_disk();
     if (effects.election_write)
         leader.store(*std::exchange(effects.election_write, std::nullopt));
 

@@ -44,7 +44,8 @@ LeaderController::LeaderController(EventLoop& loop, NodeDriver& driver, Log& log
           on_stored(ticket, result);
       }) {}
 
-Result<void> LeaderController::open(const std::string& directory, NodeConfig& config) {
+Result<void> LeaderController::open(const std::string& directory, NodeConfig& config,
+                                    bool is_named_after_host) {
     if (!config.election)
         return {};
     election::Config& settings = config.election->config;
@@ -58,8 +59,23 @@ Result<void> LeaderController::open(const std::string& directory, NodeConfig& co
         config.election->loaded = *std::move(found);
     else
         settings.candidate = false;  // without stored state, it could vote twice in a term
+    is_named_after_host_ = is_named_after_host;
+    // A host name changes by accident. A new voter set would then run every job again.
+    if (is_named_after_host && !store_.former_voter().empty()) {
+        settings.expect = 0;
+        settings.list.clear();
+        log_.error("the host name has changed, so this agent is no longer the voter " +
+                   events::quote_name(store_.former_voter()) + " (see `muster doctor`)");
+    }
     config_ = settings;
     return {};
+}
+
+election::LeaderStatus LeaderController::leader() const {
+    election::LeaderStatus status = driver_.leader();
+    if (status.awaiting_bootstrap && is_named_after_host_ && !store_.former_voter().empty())
+        status.reason = "this voter's host name has changed (see `muster doctor`)";
+    return status;
 }
 
 void LeaderController::log_warnings(bool gossip_is_encrypted) {
@@ -145,8 +161,12 @@ void LeaderController::add_findings(diagnostics::Report& report) const {
     for (const TimePoint time : leader_changes_)
         facts.leader_changes += loop_.now() - time < diagnostics::leader_change_window ? 1U : 0U;
     facts.is_alone = driver_.reachability().alive <= 1;
-    const election::LeaderStatus status = driver_.leader();
+    const election::LeaderStatus status = leader();
     add_quorum_facts(status, facts);
+    if (is_named_after_host_ &&
+        (status.voters.empty() || is_voter_in(status, store_.former_voter()))) {
+        facts.former_name = store_.former_voter();
+    }
     facts.voter_count = {status.voters.size(), status.target,
                          is_candidate() ? config_.bootstrap_size() : 0};
     if (const election::Election* own = driver_.node().election();

@@ -25,7 +25,8 @@ public:
 
     // Loads election.state into `config`, before the node is created from it.
     // REQUIRES: `directory` is locked by this process, or empty.
-    Result<void> open(const std::string& directory, NodeConfig& config);
+    Result<void> open(const std::string& directory, NodeConfig& config, bool is_named_after_host);
+    void on_cloned_disk() { store_.on_cloned_disk(); }
     // Logs what is unsafe or pointless about the election's configuration.
     void log_warnings(bool gossip_is_encrypted);
     // Writes the state, and reports the outcome to the node.
@@ -47,7 +48,7 @@ public:
     // Describes the state that open() found to be lost. Returns an empty string if none was.
     const std::string& lost_state() const { return store_.loss(); }
 
-    election::LeaderStatus leader() const override { return driver_.leader(); }
+    election::LeaderStatus leader() const override;
     void leader_request(const election::Request& request,
                         NodeDriver::Callback<election::Reply> done) override;
     void add_findings(diagnostics::Report& report) const override;
@@ -63,6 +64,7 @@ private:
     NoticeLog& notices_;
     const HealthMonitor& health_;
     election::Config config_;
+    bool is_named_after_host_ = false;
     std::optional<TimePoint> writing_since_;
     std::uint64_t last_term_ = 0;
     std::deque<TimePoint> leader_changes_;  // the latest ones

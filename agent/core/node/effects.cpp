@@ -24,6 +24,7 @@ void Effects::clear() {
     snapshot_dirty = false;
     snapshot_can_wait = false;
     left = false;
+    is_cloned = false;
     name_lost = false;
 }
 

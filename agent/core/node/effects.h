@@ -44,6 +44,7 @@ struct [[nodiscard]] Effects : FeatureEffects {
     bool snapshot_dirty = false;      // Node::take_snapshot() has changes to save
     bool snapshot_can_wait = false;   // those changes are routine (see SnapshotTracker::can_wait())
     bool left = false;                // the graceful leave is complete, so the process may exit
+    bool is_cloned = false;  // the node that wrote the snapshot still runs under its own name
     bool name_lost = false;  // a majority gives our name to another host; exit without leaving
 
     void clear();

@@ -28,6 +28,7 @@ bool NodeRename::on_ping_result(TimePoint now, const swim::PingResult& ping, Eff
              "this data directory is a copy: its owner " + name_ + " is still running at " +
                  ping.peer.to_string() +
                  ", so no leave is sent for that name (give this agent an empty --data-dir)"});
+        effects.is_cloned = true;
         name_.clear();
     } else if (++unanswered_ < max_rename_pings) {
         swim_.ping_by_name(now, name_, endpoint_, effects.wire);

@@ -100,6 +100,17 @@ void check_leader_changes(const ElectionFacts& facts, Report& out) {
              "--forward, after which a failover takes over 5 s"});
 }
 
+void check_former_name(const ElectionFacts& facts, Report& out) {
+    if (facts.former_name.empty())
+        return;
+    out.add_first(
+        {"this agent no longer votes, because its host name has changed",
+         "it was the voter " + facts.former_name + ", whose state is kept in election.state.former",
+         "set `node` to the old name and restart musterd; to keep the new name, run muster voters "
+         "replace OLD NEW --forward; if no voter is left, setting `node` to the new name starts "
+         "again without the jobs and kept holds"});
+}
+
 void check_timing(const ElectionFacts& facts, Report& out) {
     if (!facts.unused_timing)
         return;
@@ -113,6 +124,7 @@ void check_timing(const ElectionFacts& facts, Report& out) {
 }  // namespace
 
 void diagnose(const ElectionFacts& facts, Report& out) {
+    check_former_name(facts, out);
     check_leader(facts, out);
     check_missing_voters(facts, out);
     check_leader_changes(facts, out);

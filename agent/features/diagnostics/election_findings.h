@@ -49,7 +49,8 @@ struct ElectionFacts {
     std::vector<StrandedCommand> stranded_commands;
     std::vector<std::string> other_clusters;  // the leader or ID of each foreign voter set
     std::size_t leader_changes = 0;           // within leader_change_window
-    bool is_alone = false;                    // no other member is present
+    std::string former_name;  // set if this host was a voter until its host name changed
+    bool is_alone = false;    // no other member is present
 };
 
 void diagnose(const ElectionFacts& facts, Report& out);

@@ -13,6 +13,8 @@ enum class Rank : std::uint8_t { Address, Socket, Keys, Health, Partition, Disk,
 
 struct Report {
     void add(api::Finding finding) { findings.push_back(std::move(finding)); }
+    // Adds a finding that explains most others.
+    void add_first(api::Finding finding) { findings.insert(findings.begin(), std::move(finding)); }
     void warn(Rank rank, std::string text) { warnings.emplace(rank, std::move(text)); }
     std::vector<std::string> ranked_warnings() const {
         std::vector<std::string> all;

@@ -7,6 +7,7 @@ add_library(muster_store STATIC
     election_store.cpp
     event_rows.cpp
     file_copy.cpp
+    former_voter.cpp
     host_list_file.cpp
     keyring_file.cpp
     last_term_row.cpp

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "agent/storage/store/file_copy.h"
+#include "agent/storage/store/former_voter.h"
 #include "agent/storage/store/marker.h"
 #include "agent/storage/store/stored_files.h"
 #include "swim/base/assert.h"
@@ -13,6 +14,7 @@ namespace {
 
 // The node has only one write in progress at a time.
 constexpr std::size_t max_election_writes = 2;
+constexpr std::uint64_t retirement_ticket = UINT64_MAX;
 constexpr Duration election_flush_timeout = std::chrono::seconds(1);
 
 }  // namespace
@@ -28,6 +30,11 @@ Result<std::optional<election::LoadedState>> ElectionStore::open(const std::stri
     using MaybeFound = std::optional<election::LoadedState>;
     if (directory.empty())
         return MaybeFound();
+    Result<Bytes> former = select_voter(directory, node_name);
+    if (!former)
+        return former.error();
+    former_voter_ = *std::move(former);
+    directory_ = directory;
     const std::string path = directory + "/" + files::election;
     marker_ = directory + voter_marker;
     const bool exists = ElectionFile::exists(path);
@@ -61,6 +68,8 @@ Result<std::optional<election::LoadedState>> ElectionStore::open(const std::stri
     file_ = std::move(opened.file);
     worker_ = std::make_unique<os::WorkerThread>(
         max_election_writes, [this](std::uint64_t ticket, const Result<void>& result) {
+            if (ticket == retirement_ticket)
+                return;
             post_([this, ticket, result] {
                 last_error_ = result ? "" : result.error().text;
                 on_done_(ticket, result);
@@ -79,6 +88,15 @@ void ElectionStore::write(election::Write&& write) {
             return result;
         });
     MUSTER_ASSERT(submitted);
+}
+
+void ElectionStore::on_cloned_disk() {
+    if (std::exchange(former_voter_, {}).empty() || !worker_)
+        return;
+    (void)worker_->submit(retirement_ticket, [directory = directory_] {
+        retire_former_voter(directory);
+        return Result<void>();
+    });
 }
 
 void ElectionStore::finish() {

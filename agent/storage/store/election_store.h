@@ -40,6 +40,8 @@ public:
                                                       BytesView node_name, bool candidate);
     // Writes both slots and then calls `on_done`. REQUIRES: open() returned a state.
     void write(election::Write&& write);
+    // Reports that the former voter still runs on another host, so it must never return here.
+    void on_cloned_disk();
     // Waits for pending writes at shutdown, with a timeout.
     void finish();
 
@@ -47,12 +49,17 @@ public:
     const std::string& last_error() const { return last_error_; }
     // Describes the state that open() found to be lost. Returns an empty string if none was.
     const std::string& loss() const { return loss_; }
+    // Returns the name under which this directory was a voter (see former_voter.h), or an empty
+    // one.
+    const Bytes& former_voter() const { return former_voter_; }
 
 private:
     const Post post_;
     const DoneFn on_done_;
     std::string last_error_;
     std::string loss_;
+    std::string directory_;
+    Bytes former_voter_;
     std::string marker_;                  // the path of the voter marker
     std::shared_ptr<ElectionFile> file_;  // shared, so a stalled write keeps it alive
     // Declared last so that it is destroyed first. Its thread calls into this object.
