@@ -32,6 +32,16 @@ const Bytes* unreachable_leader(const StatusContext& context) {
     return exists ? &known->leader : nullptr;
 }
 
+// A rebuilt voter has a new id. The next voter may stop only once that replacement is complete.
+bool is_being_replaced(const StatusContext& context, const Voter& voter) {
+    const HardState& state = context.ballot.state;
+    if (state.record->removed && state.record->removed->name == voter.name)
+        return true;
+    const MemberHint* member = context.hints.find(voter.name);
+    return voter.id != state.id && member != nullptr && member->tag.candidate &&
+           member->tag.id != voter.id && member->tag.cluster == no_cluster;
+}
+
 void fill_voter_status(const StatusContext& context, LeaderStatus& status) {
     const HardState& state = context.ballot.state;
     const Record& record = *state.record;
@@ -52,7 +62,8 @@ void fill_voter_status(const StatusContext& context, LeaderStatus& status) {
         const bool reachable = voter.id == state.id ||
                                (!context.lease && context.campaign.reached(voter.id)) ||
                                is_in(voter.id, answering);
-        status.voters.push_back({voter.name, reachable, voter.id});
+        status.voters.push_back(
+            {voter.name, reachable && !is_being_replaced(context, voter), voter.id});
         status.reachable = static_cast<std::uint8_t>(status.reachable + (reachable ? 1 : 0));
         some_may_lead = some_may_lead || (reachable && voter.priority > 0);
     }
@@ -117,6 +128,10 @@ LeaderStatus leader_status(const StatusContext& context) {
     } else {
         context.lookup.fill_non_voter_status(context.now, context.config, state, context.hints,
                                              status);
+        // The voters' responses have only names, and may describe this host before its rebuild.
+        for (LeaderStatus::VoterStatus& voter : status.voters)
+            if (voter.name == context.config.name && std::exchange(voter.reachable, false))
+                --status.reachable;
         if (state.has_lost_id() && !status.leader) {
             status.reason =
                 "this host has a new voter id, and waits for a leader or for all other voters to "

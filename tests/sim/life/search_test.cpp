@@ -158,5 +158,24 @@ TEST_CASE("Search: figures", "[.figures]") {
     std::cout << "idle traffic with hosts gone: at worst " << traffic << " times\n";
 }
 
+TEST_CASE("Rebuilding voters: the next may stop as soon as the last one lists all as reachable") {
+    Sim sim(GENERATE(from_range(seeds(4))), life_options());
+    Fleet fleet(sim, Credentials::Invitations, 3, 3);
+    REQUIRE(sim.run_until([&] { return fleet.has_leader(); }, 1min));
+    for (std::size_t turn = 0; turn < 6; ++turn) {
+        const HostId host = fleet.hosts()[turn % 3];
+        fleet.stop(host, /*is_clean=*/false);
+        fleet.wipe(host);
+        sim.boot(host);
+        const auto is_ready = [&] {
+            const election::LeaderStatus status = sim.leader(host);
+            return status.leader &&
+                   std::count_if(status.voters.begin(), status.voters.end(),
+                                 [](const auto& voter) { return voter.reachable; }) == 3;
+        };
+        REQUIRE(sim.run_until(is_ready, 2min));
+    }
+}
+
 }  // namespace
 }  // namespace muster::sim
