@@ -22,6 +22,10 @@ tags, drains, registered instances and gossip keys. Hooks are resynced, and deli
 pending run again with new keys. Shared settings are merged with those of the other members, and
 the later write or removal wins.
 )";
+constexpr char lost_on_an_invited_host[] =
+    R"(The agent uses the newest host list of the backup, the replaced files and the other members. If
+only backups are left, hosts that were evicted since can join again: repeat those evictions.
+)";
 constexpr char lost_on_a_voter[] =
     R"(It has a new voter id. If the cluster has a leader, that adds it again, and no lock or job is
 lost. Once every voter is restored, they recover by themselves from the newest backup. Jobs that
@@ -54,6 +58,8 @@ int restore_backup(const std::string& path, const std::string& directory) {
     if (!restored->previous.empty())
         text += "The replaced files are in " + restored->previous + ". Delete it when done.\n";
     text += lost_on_any_host;
+    if (restored->was_invited)
+        text += lost_on_an_invited_host;
     if (restored->was_voter)
         text += lost_on_a_voter;
     text += "Start musterd with the name " + member + ".\n";

@@ -20,6 +20,13 @@ Result<void> HostListWriter::open(const std::string& directory, const std::strin
         return {};
     directory_ = directory;
     keyring_file_ = keyring_file;
+    if (node.identity) {
+        if (auto result =
+                store::keep_newer_host_list(directory, keyring_file, node.identity->host_key);
+            !result) {
+            return result;
+        }
+    }
     Result<Bytes> list = store::load_host_list(directory);
     if (!list)
         return list.error();

@@ -223,6 +223,10 @@ Result<Restored> restore(Archive archive, const std::string& directory, std::uin
         return locked.error();
     if (auto given = give_to_owner(directory, locked->file(store::files::lock)); !given)
         return given.error();
+    // Only the agent can open the lists, to see which has the later evictions.
+    for (const char* name : {store::files::replaced_hosts, store::files::hosts})
+        if (Result<Bytes> list = os::read_file(locked->file(name), max_archive_size))
+            archive.files.try_emplace(store::files::replaced_hosts, *std::move(list));
     const Result<std::string> staging = make_subdirectory(directory, "staging");
     if (!staging)
         return staging.error();
@@ -230,7 +234,7 @@ Result<Restored> restore(Archive archive, const std::string& directory, std::uin
     fs::remove_all(*staging, error);
     if (!previous)
         return previous.error();
-    return Restored{*was_voter, *previous};
+    return Restored{*was_voter, *previous, archive.files.contains(store::files::hosts)};
 }
 
 }  // namespace muster::backup

@@ -13,6 +13,7 @@ namespace muster::backup {
 struct Restored {
     bool was_voter = false;
     std::string previous;  // the directory with the files that were replaced; empty if none was
+    bool was_invited = false;
 };
 
 // Reads and checks the archive at `path`.

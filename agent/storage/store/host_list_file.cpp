@@ -4,6 +4,7 @@
 #include "agent/platform/os/replace_file.h"
 #include "agent/storage/store/keyring_file.h"
 #include "agent/storage/store/marker.h"
+#include "agent/storage/store/stored_files.h"
 
 namespace muster::store {
 
@@ -22,6 +23,23 @@ Result<void> save_host_list(const std::string& directory, const std::string& key
     if (!keyring_file.empty() && keyring_file != own_file)
         (void)save_keyring(keyring_file, ring);
     return save_keyring(own_file, ring);
+}
+
+Result<void> keep_newer_host_list(const std::string& directory, const std::string& keyring_file,
+                                  const swim::Key& host_key) {
+    const std::string path = directory + "/" + files::replaced_hosts;
+    if (!may_exist(path))
+        return {};
+    const auto open = [&](const Result<Bytes>& sealed) {
+        return sealed ? hosts::open_list(*sealed, host_key) : std::nullopt;
+    };
+    const std::optional<hosts::List> replaced = open(os::read_file(path, hosts::max_list_size + 1));
+    const std::optional<hosts::List> restored = open(load_host_list(directory));
+    if (replaced && (!restored || hosts::supersedes(*replaced, *restored))) {
+        if (auto result = save_host_list(directory, keyring_file, *replaced); !result)
+            return result;
+    }
+    return set_marker(path, false);
 }
 
 }  // namespace muster::store

@@ -17,4 +17,8 @@ Result<Bytes> load_host_list(const std::string& directory);
 Result<void> save_host_list(const std::string& directory, const std::string& keyring_file,
                             const hosts::List& list);
 
+// After a restore, brings back the list that it replaced if that is the newer one.
+Result<void> keep_newer_host_list(const std::string& directory, const std::string& keyring_file,
+                                  const swim::Key& host_key);
+
 }  // namespace muster::store
