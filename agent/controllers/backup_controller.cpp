@@ -18,6 +18,18 @@ struct BackupController::Job {
     backup::Archive archive;
     Bytes encoded;
     api::BackupReply reply;  // without its page
+
+    Result<void> encode(const std::string& directory) {
+        backup::Archive files = std::move(archive);
+        Result<std::vector<std::string>> unknown = backup::add_remaining_files(directory, files);
+        if (!unknown)
+            return unknown.error();
+        encoded = backup::encode(files);
+        reply.unknown = *std::move(unknown);
+        for (const auto& [name, content] : files.files)
+            reply.files.push_back(name);
+        return {};
+    }
 };
 
 void BackupController::backup(const api::BackupRequest& request, Done done) {
@@ -79,16 +91,13 @@ void BackupController::encode() {
     }
     const bool submitted =
         worker_->submit(0, [job = job_, directory = snapshotter_.directory()]() -> Result<void> {
-            backup::Archive files = std::move(job->archive);
-            Result<std::vector<std::string>> unknown =
-                backup::add_remaining_files(directory, files);
-            if (!unknown)
-                return unknown.error();
-            job->encoded = backup::encode(files);
-            job->reply.unknown = *std::move(unknown);
-            for (const auto& [name, content] : files.files)
-                job->reply.files.push_back(name);
-            return {};
+            try {
+                return job->encode(directory);
+            } catch (const std::bad_alloc&) {
+                return Error{
+                    "cannot create the backup: out of memory (lower journal.max_size, or give "
+                    "musterd more memory)"};
+            }
         });
     MUSTER_ASSERT(submitted);
 }

@@ -194,9 +194,14 @@ Result<Bytes> Database::copy(const std::string& path) const {
         return Error{"cannot read " + path + ": " + damage->text};
     const std::unique_ptr<void, void (*)(void*)> image(sqlite3_serialize(get(), "main", &size, 0),
                                                        &sqlite3_free);
+    const Error out_of_memory{"cannot copy " + path + ": out of memory"};
     if (!image)
-        return Error{"cannot copy " + path + ": out of memory"};
-    return Bytes(static_cast<const char*>(image.get()), static_cast<std::size_t>(size));
+        return out_of_memory;
+    try {
+        return Bytes(static_cast<const char*>(image.get()), static_cast<std::size_t>(size));
+    } catch (const std::bad_alloc&) {
+        return out_of_memory;
+    }
 }
 
 DbFault Database::fault() const {
