@@ -180,7 +180,9 @@ Result<void> ServiceMonitor::report(const services::InstanceName& name,
                                     services::CheckResult result, std::string_view check_id) {
     if (auto outcome = instances_.report(loop_.now(), name, std::move(result), check_id); !outcome)
         return outcome;
-    snapshotter_.mark_dirty(loop_.now());  // the TTL must survive a crash
+    // publish() saves a change of the health, and a planned stop saves everything. A heartbeat is
+    // saved rarely, to spare the disk.
+    save_at_ = std::min(save_at_, loop_.now() + std::chrono::minutes(10));
     publish();
     return {};
 }
@@ -233,6 +235,10 @@ TimePoint ServiceMonitor::processes_from() const {
 void ServiceMonitor::tick(TimePoint now) {
     if (now < next_deadline())
         return;
+    if (now >= save_at_) {
+        save_at_ = never;
+        snapshotter_.mark_dirty(now);
+    }
     host_names_.tick(now);
     if (runner_)
         runner_->poll(now);  // a result that is waiting takes precedence over its timeout
@@ -249,7 +255,7 @@ void ServiceMonitor::tick(TimePoint now) {
 
 TimePoint ServiceMonitor::next_deadline() const {
     const bool needs_review = reviewed_index_ && *reviewed_index_ != driver_.node().index();
-    TimePoint next = publish_at_;
+    TimePoint next = std::min(publish_at_, save_at_);
     for (const auto& [name, end] : drain_ends_)
         next = std::min(next, end);
     return std::min({next, needs_review ? reviewed_at_ + services::announcement_gap : never,

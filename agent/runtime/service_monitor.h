@@ -99,6 +99,7 @@ private:
     std::set<Bytes> unresolved_;                     // the host names that have been logged as such
     std::unique_ptr<services::CheckRunner> runner_;  // null until a check has to run
     TimePoint publish_at_ = never;                   // set after a detach
+    TimePoint save_at_ = never;                      // set after a heartbeat
     std::map<services::InstanceName, TimePoint> drain_ends_;
     std::uint64_t published_revision_ = 0;
     std::map<services::InstanceName, bool> logged_;  // whether each check passed, as last logged
