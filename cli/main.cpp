@@ -1,6 +1,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <csignal>
 #include <cstdio>
 #include <cstdlib>
 
@@ -21,7 +22,21 @@ public:
             err("muster: cannot write the output: " + muster::errno_text(error) + "\n");
         return false;
     }
-    bool err(std::string_view text) override { return write(text, stderr); }
+    // A log reader that has exited must not kill a wrapper, and its command with it. SIGPIPE is not
+    // simply ignored, because the command would inherit that.
+    bool err(std::string_view text) override {
+        sigset_t pipe;
+        sigset_t before;
+        sigemptyset(&pipe);
+        sigaddset(&pipe, SIGPIPE);
+        ::pthread_sigmask(SIG_BLOCK, &pipe, &before);
+        const bool is_written = write(text, stderr);
+        const timespec no_wait{};
+        if (!is_written)
+            ::sigtimedwait(&pipe, nullptr, &no_wait);
+        ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
+        return is_written;
+    }
     muster::Result<std::string> in(std::size_t limit) override {
         std::string text;
         char buffer[4096];
