@@ -442,6 +442,8 @@ void Agent::Impl::perform(Effects effects) {
     }
     for (const cluster::IncomingEvent& event : effects.user_events)
         recorder.record(event);
+    for (const Bytes& host : effects.readmitted_hosts)
+        recorder.record_readmission(host);
     if (effects.missed_events > 0)
         recorder.record_missed_events(effects.missed_events);
     for (const cluster::IncomingQuery& query : effects.queries) {

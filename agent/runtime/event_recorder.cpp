@@ -104,6 +104,14 @@ void EventRecorder::record(const cluster::IncomingEvent& event) {
     bus_.publish_event(event);
 }
 
+void EventRecorder::record_readmission(const Bytes& host) {
+    log_.warn("host " + events::quote_name(host) + " was invited again after its eviction");
+    history::Change change;
+    change.kind = history::Kind::HostReadmitted;
+    change.subject = host;
+    append(std::move(change));
+}
+
 void EventRecorder::record_missed_events(std::uint64_t count) {
     notices_.write({Notice::Level::Warning,
                     "missed at least " + format::pluralize(count, "user event", "user events") +

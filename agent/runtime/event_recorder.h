@@ -32,6 +32,7 @@ public:
     void record(const cluster::IncomingEvent& event);
     // Records a gap for user events that will never be delivered. Streams do not carry gaps.
     void record_missed_events(std::uint64_t count);
+    void record_readmission(const Bytes& host);
     // Queries are not journaled.
     void record(const cluster::IncomingQuery& query);
     void record(const election::Event& event);

@@ -121,6 +121,8 @@ std::string raw_description(const ChangeRecord& change) {
         return subject + " became leader" + term;
     if (event == "unfenced-leader")
         return subject + " became leader in this agent's view";
+    if (event == "host-readmitted")
+        return subject + " was invited again after its eviction";
     if (event == "leader-lost")
         return subject + " is no longer leader" + term;
     if (event == "quorum-lost")

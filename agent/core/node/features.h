@@ -38,6 +38,7 @@ struct FeatureEffects {
     bool has_dropped_kv = false;        // keep a copy of the stored map first
     std::optional<swim::Keyring> keys;  // replace the gossip keys before sending anything
     bool has_new_host_list = false;  // store HostDriver::list(), then call HostDriver::on_saved()
+    std::vector<Bytes> readmitted_hosts;
 };
 
 struct FeatureSnapshot {

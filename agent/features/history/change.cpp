@@ -42,6 +42,7 @@ constexpr Field service_tags_fields[] = {{Source::Subject, "member", "MUSTER_MEM
                                          {Source::ServiceName, "service", "MUSTER_SERVICE"},
                                          {Source::InstanceId, "id", "MUSTER_SERVICE_ID"},
                                          {Source::CauseIfAny, "change", "MUSTER_TAG_CHANGE"}};
+constexpr Field host_fields[] = {{Source::Subject, "host", nullptr}};
 constexpr Field kv_fields[] = {{Source::Others, "keys", "MUSTER_KV_KEYS"},
                                {Source::Number, "omitted", "MUSTER_KV_OMITTED"}};
 constexpr Field acquisition_fields[] = {{Source::Subject, "lock", "MUSTER_LOCK"},
@@ -90,6 +91,7 @@ constexpr KindInfo kind_table[] = {
     {Kind::KvChanged, "kv-changed", Category::Other, Streams::None, kv_fields},
     {Kind::UnfencedLeader, "unfenced-leader", Category::Other, Streams::None,
      std::span(leader_fields).first(1)},
+    {Kind::HostReadmitted, "host-readmitted", Category::Other, Streams::None, host_fields},
 };
 
 constexpr bool has_each_kind_in_order() {

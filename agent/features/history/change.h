@@ -59,8 +59,9 @@ enum class Kind : std::uint8_t {
     KvChanged,
     // Without voters, this agent takes `subject` for the leader. Recorded only for a hook.
     UnfencedLeader,
+    HostReadmitted,  // `subject` was evicted, and has been invited again
 };
-inline constexpr Kind last_kind = Kind::UnfencedLeader;
+inline constexpr Kind last_kind = Kind::HostReadmitted;
 inline constexpr char settings_subject[] = "muster:kv";
 
 // A set of kinds, with one bit for each.

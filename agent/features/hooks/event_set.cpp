@@ -90,7 +90,8 @@ bool EventSet::add(std::string_view filter) {
     if (type == "*" || type == "all") {
         for (const KindInfo& info : history::all_kinds()) {
             const bool selected = type == "all" || info.streams == history::Streams::Serf;
-            if (selected && info.kind != Kind::UserEvent && info.kind != Kind::UnfencedLeader)
+            // Released hooks on "all" do not expect the later kinds.
+            if (selected && info.kind != Kind::UserEvent && info.kind <= Kind::KvChanged)
                 kinds_ |= history::bit_of(info.kind);
         }
         user_events_.add({});

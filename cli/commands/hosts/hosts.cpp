@@ -85,6 +85,8 @@ public:
         flags.argument("NAME", name_, "the new host's member name")
             .required()
             .check(check_host_name);
+        flags.toggle("--unless-evicted", unless_evicted_,
+                     "fail instead of readmitting an evicted host");
         declare_admin_key(flags, admin_key_);
     }
 
@@ -123,6 +125,13 @@ private:
         while (Clock::now() < give_up) {
             const auto& all = admin.status().hosts;
             Result<void> result;
+            if (admin.contents().is_evicted(name_) && unless_evicted_)
+                return Error{name_ + " was evicted (to readmit it, omit --unless-evicted)"};
+            if (admin.contents().is_evicted(name_)) {
+                context.warn("warning: " + name_ +
+                             " was evicted, and this identity readmits it (to undo that, run "
+                             "`muster evict`; in automation, add --unless-evicted)");
+            }
             if (!admin.contents().is_listed(name_)) {
                 const auto published =
                     admin.publish(hosts::with_host(admin.contents(), name_, new_key()));
@@ -161,6 +170,7 @@ private:
 
     std::string name_;
     std::string admin_key_ = default_admin_key;
+    bool unless_evicted_ = false;
 };
 
 }  // namespace
@@ -180,7 +190,8 @@ void add_host_commands(CommandTable& table) {
          "invite n2 | ssh n2 muster enrol\ninvite n2 > n2.identity",
          "The identity is a lasting secret: whoever has it can join as NAME until NAME is "
          "evicted. Repeating the command changes nothing, and prints an identity with the same "
-         "secret. At most 256 hosts can be listed.\n\n"
+         "secret. Inviting an evicted name readmits it with a new secret, and prints a warning. At "
+         "most 256 hosts can be listed.\n\n"
          R"(JSON: {"name":"n2", "identity":"muster-identity-1:..."})"});
     add_enrol_command(table);
     table.add<ListHosts>(

@@ -82,14 +82,14 @@ TEST_CASE("EventSet: a list element is one filter even if it has commas or space
 }
 
 TEST_CASE("EventSet: an error for an unknown event suggests valid ones") {
-    CHECK(
-        error("member-jion") ==
-        "unknown event 'member-jion' (did you mean 'member-join'? valid events: *, all, start, "
-        "member-join, member-leave, member-failed, member-update, member-reap, member-suspect, "
-        "member-cleared, conflict, user, leader-acquired, leader-lost, new-leader, quorum-lost, "
-        "quorum-regained, ring-changed, gap, members-missing, members-back, service-up, "
-        "service-down, lock-acquired, lock-released, lock-lost, lock-kept, job-claimed, "
-        "job-skipped, service-tags, kv-changed, unfenced-leader, query, user:NAME or query:NAME)");
+    CHECK(error("member-jion") ==
+          "unknown event 'member-jion' (did you mean 'member-join'? valid events: *, all, start, "
+          "member-join, member-leave, member-failed, member-update, member-reap, member-suspect, "
+          "member-cleared, conflict, user, leader-acquired, leader-lost, new-leader, quorum-lost, "
+          "quorum-regained, ring-changed, gap, members-missing, members-back, service-up, "
+          "service-down, lock-acquired, lock-released, lock-lost, lock-kept, job-claimed, "
+          "job-skipped, service-tags, kv-changed, unfenced-leader, host-readmitted, query, "
+          "user:NAME or query:NAME)");
     CHECK_THAT(error("bogus"), StartsWith("unknown event 'bogus' (valid events: *, all,"));
     CHECK_THAT(error("member-join,-,gap"), StartsWith("unknown event '-'"));
     CHECK_THAT(error(""), StartsWith("no events given"));

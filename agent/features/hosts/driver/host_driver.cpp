@@ -338,6 +338,9 @@ bool HostDriver::receive_response(TimePoint now, const Sent& sent, BytesView pay
 
 void HostDriver::adopt(TimePoint now, hosts::List next, Effects& effects) {
     const bool had_list = list().has_value();
+    for (const auto& [name, counter] : next.contents.counters)
+        if (had_list && list()->contents.is_evicted(name) && next.contents.is_listed(name))
+            effects.readmitted_hosts.push_back(name);
     const bool has_new_key = current_.adopt(std::move(next));
     const hosts::Contents& contents = list()->contents;
     reports_.on_adopted(*list());
