@@ -56,6 +56,7 @@ struct FeatureView {
     // The document that the member announces, or null. It stays while the member is listed.
     const data::Document* data = nullptr;
     std::shared_ptr<const services::Published> published = {};  // null without a service section
+    bool is_shut_out = false;  // it is not in the host list, and the key has been changed
 };
 
 struct Core;

@@ -183,8 +183,8 @@ Contents with_new_key(std::span<const List> lists, const Bytes& evicted, const s
         for (const auto& [name, counter] : list.contents.counters)
             next.counters[name] = std::max(next.counter(name), counter);
     }
-    if (next.is_listed(evicted))
-        ++next.counters[evicted];
+    if (!evicted.empty() && !next.is_evicted(evicted))
+        next.counters[evicted] = 2 * (next.evictions(evicted) + 1);
     for (const auto& [name, counter] : next.counters)
         if (next.evictions(name) > best.evictions(name))
             next.just_evicted.insert(name);

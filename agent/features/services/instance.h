@@ -48,6 +48,7 @@ struct Host {
     std::shared_ptr<const Published> published = {};  // null if it has no service section
     TimePoint gone_at = never;                        // see MemberView
     bool self = false;
+    bool is_shut_out = false;  // see MemberView
     // RoutingView sets these three.
     bool doubted = false;      // it is suspected or has failed, but this agent may be cut off
     bool departing = false;    // it is leaving, or has just left

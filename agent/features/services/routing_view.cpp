@@ -80,7 +80,7 @@ void RoutingView::update(TimePoint now, const MembershipState& state) {
 
 // A member whose failure a majority has confirmed stays out. It may be a former primary.
 bool RoutingView::is_doubted(const Host& host) const {
-    if (!doubt_ || host.self || host.held_out)
+    if (!doubt_ || host.self || host.held_out || host.is_shut_out)
         return false;
     if (host.status == Status::Alive)
         return host.suspect && doubt_->is_cut_off;

@@ -306,7 +306,7 @@ void add_init_command(CommandTable& table) {
          "an encrypted cluster, that cluster keeps its key.\n\n"
          "If the admin key is lost or stolen, run `muster init --force` and restart the agent. "
          "Then invite every host again, enrol it with --force, restart it, and finally run "
-         "`muster keys rotate`.\n\n"
+         "`muster keys rotate`. Leave a compromised host out, and evict it instead.\n\n"
          R"(JSON: {"name":"n1", "key":"1a2b3c4d", "admin_key":"...", "identity":"..."})"});
 }
 

@@ -74,9 +74,10 @@ private:
         };
         if (name.empty() || std::any_of(admin_.lists().begin(), admin_.lists().end(), was_invited))
             return {};
+        if (is_in(name, hosts_in(admin_, hosts::HostState::Unlisted)))
+            return {};
         return Error{"no host named '" + name +
-                     "' was ever invited (see `muster hosts`; `muster keys rotate` cuts off all "
-                     "unlisted members)"};
+                     "' was ever invited, or is a member (see `muster hosts`)"};
     }
 
     // These are only warnings, because an intruder can cause each of them.
@@ -134,7 +135,8 @@ private:
                     list.contents.counter(change_.evicted) >=
                         admin_.contents().counter(change_.evicted));
         };
-        return (change_.evicted.empty() && !has_published_) ||
+        return (change_.evicted.empty() ? !has_published_
+                                        : admin_.contents().counter(change_.evicted) == 0) ||
                std::any_of(admin_.lists().begin(), admin_.lists().end(), adds_eviction);
     }
 

@@ -93,6 +93,11 @@ hosts::HostState HostDriver::state(TimePoint now, BytesView name) const {
                               : reports_.state(now, name, *list());
 }
 
+void HostDriver::describe(MemberView& member) const {
+    member.is_shut_out =
+        list() && list()->contents.key_changes > 0 && !list()->contents.is_listed(member.name);
+}
+
 bool HostDriver::knows_all_hosts() const {
     const auto is_known_or_evicted = [this](const auto& host) {
         return !list()->contents.is_listed(host.first) || host.first == core_.name ||

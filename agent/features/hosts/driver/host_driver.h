@@ -61,6 +61,7 @@ public:
     bool receive_stream(TimePoint now, swim::StreamId id, const swim::StreamMessage& message,
                         Effects& effects) override;
     bool stream_failed(TimePoint now, swim::StreamId id, const std::string& error) override;
+    void describe(MemberView& member) const override;
     bool excludes(BytesView name) const override { return current_.excludes(last_poll_, name); }
     bool awaits_cluster() const override { return identity_ && !list(); }
     void add_absent_hosts(Search::Targets& targets) const override;

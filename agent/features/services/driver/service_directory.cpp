@@ -69,9 +69,10 @@ void ServiceDirectory::update(const Bytes& member) {
 }
 
 services::Host host_of(const MemberView& view) {
-    return {view.name,      view.endpoint, view.tags,
-            view.status,    view.suspect,  view.held_until.has_value(),
-            view.published, view.gone_at,  view.self};
+    return {view.name,       view.endpoint, view.tags,
+            view.status,     view.suspect,  view.held_until.has_value(),
+            view.published,  view.gone_at,  view.self,
+            view.is_shut_out};
 }
 
 std::vector<services::Host> hosts_of(const Node& node) {
