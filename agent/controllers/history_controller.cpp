@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "agent/core/cluster/coordinates/coordinate.h"
+#include "agent/features/hosts/driver/host_driver.h"
 #include "agent/features/services/driver/service_directory.h"
 #include "agent/features/services/marks.h"
 #include "agent/features/services/published.h"
@@ -24,6 +25,7 @@ history::LiveStatus HistoryController::live(const Bytes& member) const {
     history::LiveStatus facts;
     facts.health = node.health();
     facts.forget_after = forget_after_;
+    facts.is_evicted = node.feature<HostDriver>().excludes(member);
     const std::optional<MemberView> view = node.member(member);
     if (!view)
         return facts;

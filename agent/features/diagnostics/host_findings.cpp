@@ -18,14 +18,15 @@ std::vector<Bytes> select_hosts(const api::HostsReply& reply, const Predicate& m
 
 void check_own_listing(const HostFacts& facts, Report& out) {
     if (facts.unlisted_at && (facts.is_alone || facts.hosts.key.empty())) {
-        out.add({"this host is not in the cluster's host list",
-                 "the list at " + facts.unlisted_at->to_string() +
-                     " does not open with this host's identity: this host was evicted, or one of "
-                     "the two was enrolled in another cluster",
-                 "to admit it, run muster invite " + events::quote_name(facts.hosts.self) +
-                     " on a member, pass the result to muster enrol --force here, and restart "
-                     "musterd; if that host is the one that has moved, evict it here; otherwise "
-                     "stop this agent"});
+        out.add_first(
+            {"this host is not in the cluster's host list",
+             "the list at " + facts.unlisted_at->to_string() +
+                 " does not open with this host's identity: this host was evicted, or one of "
+                 "the two was enrolled in another cluster",
+             "to admit it, run muster invite " + events::quote_name(facts.hosts.self) +
+                 " on a member, pass the result to muster enrol --force here, and restart "
+                 "musterd; if that host is the one that has moved, evict it here; otherwise "
+                 "stop this agent"});
     } else if (facts.hosts.key.empty()) {
         out.add({"this agent has an identity, but no host list",
                  "no member or seed has sent one, and none is stored",

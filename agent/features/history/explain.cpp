@@ -93,7 +93,13 @@ public:
             add_probe_paths();
             add_distance();
         }
-        add_advice();
+        if (live_.is_evicted) {
+            add_sentence(
+                "What to do: it was evicted, and cannot join. Stop its agent, or readmit it with "
+                "muster invite and muster enrol --force.");
+        } else {
+            add_advice();
+        }
         return std::move(explanation_);
     }
 
@@ -172,8 +178,9 @@ private:
         if (live_.state == MemberState::None) {
             explanation_.status = "none";
             add_sentence(explanation_.member +
-                         " is not in the member list. Its last recorded change was at " +
-                         time_text(changes_.back().wall_ns) + ".");
+                         (live_.is_evicted ? " was evicted" : " is not in the member list") +
+                         ". Its last recorded change was at " + time_text(changes_.back().wall_ns) +
+                         ".");
             return;
         }
         explanation_.status = live_.leaving ? "leaving" : to_string(live_.state);
@@ -247,7 +254,9 @@ private:
         return "it failed" + push_pull_note(change);
     }
 
-    static std::string describe_leave(const Change& change) {
+    std::string describe_leave(const Change& change) const {
+        if (live_.is_evicted)
+            return "it was marked as left";
         if (change.from == MemberState::Failed)
             return "it was marked as left after it had failed, by force-leave or by its own leave";
         // Any other cause is that of a failure, which counts as a leave if the member was leaving.

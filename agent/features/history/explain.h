@@ -32,6 +32,7 @@ struct LiveStatus {
     bool leaving = false;
     bool self = false;  // the member is this agent
     bool is_voter = false;
+    bool is_evicted = false;
     std::int64_t since_ns = 0;
     std::uint32_t incarnation = 0;
     Endpoint endpoint;
