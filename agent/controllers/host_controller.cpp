@@ -105,9 +105,13 @@ void HostController::add_stats(api::Stats& stats) const {
     if (!hosts_of(driver_).has_identity())
         return;
     const api::HostsReply reply = describe();
+    const std::optional<hosts::List>& list = hosts_of(driver_).list();
     stats["hosts"] = {
         {"key", reply.key},
         {"key_changes", std::to_string(reply.key_changes)},
+        {"listed_count", std::to_string(list ? list->contents.listed_count() : 0)},
+        {"unlisted_count", std::to_string(diagnostics::unlisted_members(reply).size())},
+        {"without_key_count", std::to_string(diagnostics::hosts_without_key(reply).size())},
         {"unlisted", diagnostics::host_names(diagnostics::unlisted_members(reply))},
         {"without_key", diagnostics::host_names(diagnostics::hosts_without_key(reply))}};
 }

@@ -150,24 +150,32 @@ void KvController::write(std::vector<Bytes> keys, std::optional<Bytes> value, Do
 
 // ---- status ----
 
+Duration KvController::behind_for() const {
+    const TimePoint since = settings_of(driver_).puller().waiting_since();
+    return since == never ? Duration() : loop_.now() - since;
+}
+
 void KvController::add_stats(api::Stats& stats) const {
-    if (const kv::Map& map = settings_of(driver_).map(); map.root() != 0) {
+    const KvDriver& settings = settings_of(driver_);
+    if (const kv::Map& map = settings.map();
+        map.root() != 0 || settings.is_lost() || behind_for() > Duration::zero()) {
         stats["kv"] = {{"keys", std::to_string(map.key_count())},
                        {"bytes", std::to_string(map.size())},
+                       {"behind_s", std::to_string(behind_for() / std::chrono::seconds(1))},
+                       {"lost", settings.is_lost() ? "1" : "0"},
                        {"root", hex16(map.root())}};
     }
 }
 
 void KvController::add_findings(diagnostics::Report& report) const {
     const KvDriver& settings = settings_of(driver_);
-    const TimePoint since = settings.puller().waiting_since();
     const auto latest_ms = (Duration(loop_.clock().wall(loop_.now())) + max_writer_clock_skew) /
                            std::chrono::milliseconds(1);
     std::vector<Bytes> future_keys;
     for (const kv::Record* record : entries_with_prefix(settings.map(), {}))
         if (std::cmp_greater(record->stamp.time_ms, latest_ms))
             future_keys.push_back(record->entry->key);
-    diagnose(diagnostics::KvFacts{.behind_for = since == never ? Duration() : loop_.now() - since,
+    diagnose(diagnostics::KvFacts{.behind_for = behind_for(),
                                   .pull_error = settings.puller().last_error(),
                                   .store_error = writer_.last_error(),
                                   .is_full = settings.map().is_full(),

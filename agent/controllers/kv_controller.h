@@ -34,6 +34,7 @@ public:
 private:
     void write(std::vector<Bytes> keys, std::optional<Bytes> value, Done done);
     void record_change();
+    Duration behind_for() const;
 
     EventLoop& loop_;
     const NodeDriver& driver_;

@@ -7,6 +7,7 @@ import subprocess
 import yaml
 from harness.agents import BINARIES, run_in
 from harness.cases import case
+from harness.enrolment import form_enrolled
 from harness.rpc import unix
 from harness.waiting import check, check_equal, wait_until
 from prometheus import HTTP_PORT, PROGRAMS, SHIPPED, Prometheus, families, metrics_of, promtool, rules, shipped
@@ -70,7 +71,12 @@ def the_tables_of_the_manual_are_those_of_the_agent_and_of_the_rules(run):
         client.sendall(b"\xff")     # no request: reasons to refuse something are told once there was one
     wait_until(lambda: "muster_api_refused_total{" in metrics_of(agents[0]), 20, "that it was refused")
     wait_until(lambda: "muster_convergence_lag_seconds " in metrics_of(agents[0]), 20, "a beacon")
-    metrics = [family.row() for family in families(metrics_of(agents[0])).values()]
+    invited = run.cluster().add("muster", data=True)
+    invited.extra.append(f"--http-addr={invited.ip}:{HTTP_PORT}")
+    form_enrolled([invited])
+    succeeds(invited.cli("kv", "put", "key", "value"), "kv put")
+    wait_until(lambda: "muster_kv_keys 1" in metrics_of(invited), 20, "the metrics of the settings")
+    metrics = [family.row() for family in (families(metrics_of(invited)) | families(metrics_of(agents[0]))).values()]
     alerts = [f"| {rule['alert']} | {rule['labels']['severity']} | {rule.get('for', 'at once')} "
               f"| {rule['annotations']['description']} | {rule['annotations']['action']} |".replace("{{ $value }}", "N")
               for rule in rules()]

@@ -7,6 +7,8 @@ add_library(muster_http_responses STATIC
     metrics.cpp
     metrics/data.cpp
     metrics/hooks.cpp
+    metrics/hosts.cpp
+    metrics/kv.cpp
     metrics/locks.cpp
     metrics/services.cpp
     metrics_text.cpp

@@ -369,6 +369,8 @@ std::string metrics(const MetricsInput& input) {
     add_lock_metrics(input, out);
     add_service_metrics(input, out);
     add_data_metrics(input, out);
+    add_kv_metrics(input, out);
+    add_host_metrics(input, out);
     return out.text();
 }
 

@@ -61,6 +61,8 @@ void add_table(std::span<const ScalarMetric> table, const MetricsInput& input, M
 void add_table(std::span<const LabelledMetric> table, const MetricsInput& input, MetricsText& out);
 
 void add_data_metrics(const MetricsInput& input, MetricsText& out);
+void add_kv_metrics(const MetricsInput& input, MetricsText& out);
+void add_host_metrics(const MetricsInput& input, MetricsText& out);
 void add_hook_metrics(const MetricsInput& input, MetricsText& out);
 void add_lock_metrics(const MetricsInput& input, MetricsText& out);
 void add_service_metrics(const MetricsInput& input, MetricsText& out);
