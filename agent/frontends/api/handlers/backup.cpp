@@ -10,7 +10,7 @@ void read_backup(BackupBackend& backend, const BackupRequest& request,
                  const Call<BackupReply>& call) {
     backend.backup(request, call.then([call](const Result<BackupReply>& reply) {
         call.caller().yield();
-        reply ? call.reply(*reply) : call.fail(reply.error());
+        call.finish(reply);
     }));
 }
 

@@ -10,7 +10,7 @@ template <class Reply>
 auto answer_data_call(const Call<Reply>& call) {
     return call.then([call](const Result<Reply>& reply) {
         call.caller().yield();
-        reply ? call.reply(*reply) : call.fail(reply.error());
+        call.finish(reply);
     });
 }
 

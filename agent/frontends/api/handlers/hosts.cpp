@@ -12,8 +12,7 @@ void list_hosts(HostBackend& backend, const HostsRequest& request, const Call<Ho
 
 void publish_hosts(HostBackend& backend, const HostsPublishRequest& request,
                    const Call<HostsPublishReply>& call) {
-    const Result<HostsPublishReply> reply = backend.publish(request);
-    reply ? call.reply(*reply) : call.fail(reply.error());
+    call.finish(backend.publish(request));
 }
 
 }  // namespace

@@ -8,16 +8,14 @@ namespace {
 
 template <auto Method>
 constexpr auto read_settings = [](KvBackend& backend, const auto& request, const auto& call) {
-    const auto reply = (backend.*Method)(request);
-    reply ? call.reply(*reply) : call.fail(reply.error());
+    call.finish((backend.*Method)(request));
 };
 
 template <auto Method>
 constexpr auto write_settings =
     [](KvBackend& backend, const auto& request, const Call<KvWriteReply>& call) {
-        (backend.*Method)(request, call.then([call](const Result<KvWriteReply>& reply) {
-            reply ? call.reply(*reply) : call.fail(reply.error());
-        }));
+        (backend.*Method)(
+            request, call.then([call](const Result<KvWriteReply>& reply) { call.finish(reply); }));
     };
 
 void list_settings(KvBackend& backend, const KvListRequest& request,

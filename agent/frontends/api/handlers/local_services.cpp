@@ -68,10 +68,9 @@ public:
     }
 
     void edit_tags(const ServiceTagsRequest& request, const Call<ServiceTagsReply>& call) {
-        backend_.services.edit_tags(request,
-                                    call.then([call](const Result<ServiceTagsReply>& reply) {
-                                        reply ? call.reply(*reply) : call.fail(reply.error());
-                                    }));
+        backend_.services.edit_tags(
+            request,
+            call.then([call](const Result<ServiceTagsReply>& reply) { call.finish(reply); }));
     }
 
 private:

@@ -9,7 +9,7 @@ namespace {
 void reply_to_registration(const Call<RegistrationReply>& call,
                            const Result<RegistrationReply>& outcome) {
     call.caller().yield();  // a change costs time in proportion to all of this agent's instances
-    outcome ? call.reply(*outcome) : call.fail(outcome.error());
+    call.finish(outcome);
 }
 
 void add_registration(RegistrationBackend& backend, const Registration& request,

@@ -49,7 +49,7 @@ void report_config(ConfigBackend& config, NoBody, const Call<ConfigReply>& call)
 
 void reload_config(ConfigBackend& config, NoBody, const Call<ReloadReply>& call) {
     const Result<ReloadReply> reloaded = config.reload();
-    reloaded ? call.reply(*reloaded) : call.fail(reloaded.error());
+    call.finish(reloaded);
 }
 
 }  // namespace

@@ -136,6 +136,10 @@ public:
     void reply(const Reply& body, const Result<void>& outcome) const {
         reply(body, outcome ? Error() : outcome.error());
     }
+    // Answers with the reply or with the error.
+    void finish(const Result<Reply>& result) const {
+        result ? reply(*result) : fail(result.error());
+    }
 };
 
 }  // namespace muster::api
