@@ -23,7 +23,7 @@ public:
 
     struct Output {
         std::vector<std::string> seeds;
-        std::string skipped;  // why the first word that is no seed was skipped, or empty
+        std::string skipped;  // why the first invalid address was skipped, or empty
     };
     using Done = std::function<void(const Result<Output>&)>;
 

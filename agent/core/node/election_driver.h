@@ -60,7 +60,7 @@ public:
     void start(TimePoint now, Effects& effects);
     // Handles an election message. Returns false if `message` is of another type.
     bool receive(TimePoint now, const swim::UserMessage& message, Effects& effects);
-    // Makes the next reap of this member count as a prune, so that it is no longer a candidate.
+    // Treats the member as pruned when it is reaped, so that it is no longer a candidate.
     void note_removed(const Bytes& name) { forced_out_.insert(name); }
     void on_member_event(TimePoint now, const MemberEvent& event, Effects& effects);
     void on_user_event(TimePoint now, const cluster::IncomingEvent& event, Effects& effects);

@@ -39,7 +39,8 @@ public:
         Verdict verdict;
         std::optional<Bytes> ask = {};  // the caller must ask this member, and call on_report()
     };
-    // Decides about an event that arrived at `added`. `ahead` is empty while there is no leader.
+    // Decides whether to run the hook for an event that arrived at `added`. `ahead` is empty while
+    // there is no leader.
     Decision decide(TimePoint now, TimePoint added, const std::vector<Bytes>& ahead);
     // Pass the default Progress if the member has not answered.
     void on_report(TimePoint now, const Bytes& member, const Progress& progress);

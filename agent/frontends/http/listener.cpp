@@ -176,7 +176,7 @@ void Listener::track_accepted() {
     }
 }
 
-// The event loop must watch the descriptor anew. Nothing has been read from it yet.
+// The event loop must watch the descriptor again. Nothing has been read from it yet.
 bool Listener::take_from_inlet(bufferevent* socket) const {
     bufferevent_disable(socket, EV_READ | EV_WRITE);
     return options_.inlet->substitute(bufferevent_getfd(socket)) &&

@@ -107,7 +107,7 @@ Hosts Fleet::running() const {
     return up;
 }
 
-// A member that is held out has been found. How long its hold lasts is another rule.
+// A member that is held out counts as found. Other tests check how long a hold lasts.
 std::string Fleet::split() const {
     const Hosts up = running();
     for (const HostId observer : up) {
