@@ -75,6 +75,7 @@ void Fleet::wipe(HostId host) {
     sim_.copy_disk(blank_, host);
     sim_.replace_records(host, {});
     sim_.config(host).host_list.clear();
+    sim_.config(host).kv.clear();
 }
 
 void Fleet::stop(HostId host, bool is_clean) {

@@ -4,6 +4,7 @@
 // beside it, and the two must never merge (docs/addresses.md, "Who joins whom").
 #include "swim/base/lookup.h"
 #include "tests/sim/life/fleet.h"
+#include "tests/sim/life/workload.h"
 #include "tests/sim/voters.h"
 
 namespace muster::sim {
@@ -196,6 +197,9 @@ private:
                 sim_.move_to_address_of(host = sim_.add(), former);
             else if (!is_clean || coin())
                 own_.wipe(host);
+            // Without an identity or a label, the operator must remove the settings.
+            if (credentials_ != Credentials::Invitations)
+                sim_.config(host).kv.clear();
             // Until it has joined there, it looks like a rebuilt host.
             sim_.partition(own_.hosts(), {host});
             other_.install(host);
@@ -271,6 +275,8 @@ private:
             for (const HostId host : fleet->hosts())
                 REQUIRE(sim_.node(host).stats().alive <= fleet->hosts().size());
         }
+        own_work_.step();
+        other_work_.step();
     }
 
     Random random_;
@@ -280,6 +286,8 @@ private:
     Sim sim_;
     Fleet own_{sim_, credentials_, size_, voters_};
     Fleet other_{sim_, credentials_, 2};
+    LifeWorkload own_work_{sim_, own_, "own", voters_ > 0};
+    LifeWorkload other_work_{sim_, other_, "other", /*has_voters=*/false};
 };
 
 TEST_CASE("Life: hosts that belong together find each other, and two clusters stay apart") {
