@@ -1,4 +1,4 @@
-"""Measures failed requests, wrong routes and recovery times during ordinary events, against their targets."""
+"""Measures failed and delayed requests, wrong routes and recovery times during ordinary events."""
 import argparse
 import concurrent.futures
 import dataclasses
@@ -53,7 +53,7 @@ def summarize(row: Row, trials: list[Trial]) -> tuple[str, bool]:
         return "", False
     value = row.combine([figures[row.figure] for figures in results])
     text = f"{round(value, 2):,g}"
-    if row.figure == "failed":
+    if row.figure in ("failed", "delayed"):
         text += f" of {sum(figures['requests'] for figures in results):,}"
     elif row.figure == "seconds" and value >= RECOVERY_LIMIT:
         text = f"over {RECOVERY_LIMIT}"

@@ -215,9 +215,13 @@ def recovery_rows(median: Optional[float] = None, worst: Optional[float] = None)
             Row("seconds to recover, worst", "seconds", max, worst)]
 
 
-NO_FAILED_REQUEST = Row("failed requests", "failed", sum, 0)
-FAILED_REQUESTS = Row("failed requests", "failed", sum)
-FAILED_AFTERWARDS = Row("failed requests after the outage", "failed", sum)
+def request_rows(when: str = "", target: Optional[float] = None) -> list[Row]:
+    return [Row(f"{figure} requests{when}", figure, sum, target) for figure in ("failed", "delayed")]
+
+
+NO_BAD_REQUEST = request_rows(target=0)
+BAD_REQUESTS = request_rows()
+BAD_AFTERWARDS = request_rows(" after the outage")
 CRASHES = ("power", "processes")
 
 # These rows apply to every event.
@@ -230,30 +234,30 @@ REPAIRS = [(size, fault, round(15 + 35 * (7 * number % 24) / 23, 1)) for number,
 
 # Trials start in this order, so the longest events come first.
 EVENTS = {
-    "deploy": Event("Five rolling deploys, 42 s apart", deploy, [(2,), (4,)], [NO_FAILED_REQUEST]),
+    "deploy": Event("Five rolling deploys, 42 s apart", deploy, [(2,), (4,)], NO_BAD_REQUEST),
     "gossip": Event("The proxy's host loses only gossip", gossip_lost, [(2,), (4,), (8,)],
-                    [Row("servers disabled, worst", "disabled", max, 0), NO_FAILED_REQUEST]),
+                    [Row("servers disabled, worst", "disabled", max, 0), *NO_BAD_REQUEST]),
     "survivor": Event("Of three hosts, one crashes and later another", crashes, [(3, fault) for fault in CRASHES] * 2,
-                      [FAILED_REQUESTS]),
+                      BAD_REQUESTS),
     "pause": Event("The only primary pauses twice for 7 s", primary_pauses, [(3,), (5,)] * 2,
-                   [Row("trials in which it was held out", "held", sum), FAILED_REQUESTS]),
+                   [Row("trials in which it was held out", "held", sum), *BAD_REQUESTS]),
     "repair": Event("A cable, switch or partition is repaired", repair, REPAIRS,
-                    [*recovery_rows(1.5, 5), FAILED_AFTERWARDS], with_serf=True),
+                    [*recovery_rows(1.5, 5), *BAD_AFTERWARDS], with_serf=True),
     "return": Event("A host returns after being cut off", host_returns, [(3,), (5,), (8,)] * 2,
-                    [Row("bystanders declared failed", "bystanders", sum, 0), *recovery_rows(), FAILED_REQUESTS],
+                    [Row("bystanders declared failed", "bystanders", sum, 0), *recovery_rows(), *BAD_REQUESTS],
                     with_serf=True),
     "verdict": Event("A member misses the verdict on a crashed host", missed_verdict, [(5,), (8,)] * 2,
-                     [*recovery_rows(worst=5), FAILED_AFTERWARDS], with_serf=True),
+                     [*recovery_rows(worst=5), *BAD_AFTERWARDS], with_serf=True),
     "addresses": Event("All hosts crash and return at new addresses", new_addresses, [(4,), (2,), (4,), (8,)],
-                       [*recovery_rows(worst=5), FAILED_AFTERWARDS], with_serf=True),
-    "crash": Event("One of two hosts crashes", crashes, [(2, fault) for fault in CRASHES] * 2, [FAILED_REQUESTS]),
+                       [*recovery_rows(worst=5), *BAD_AFTERWARDS], with_serf=True),
+    "crash": Event("One of two hosts crashes", crashes, [(2, fault) for fault in CRASHES] * 2, BAD_REQUESTS),
     "tunnel": Event("A backend's tunnel is gone for 3 s", tunnel_restarts,
                     list(itertools.product((2, 3), ("address", "interface"))),
-                    [Row("public addresses offered", "public", sum, 0), *recovery_rows(), FAILED_AFTERWARDS]),
+                    [Row("public addresses offered", "public", sum, 0), *recovery_rows(), *BAD_AFTERWARDS]),
     "port": Event("The only instance changes its port", port_changes, [(2,), (3,)],
-                  [Row("servers disabled, worst", "disabled", max, 0), NO_FAILED_REQUEST]),
+                  [Row("servers disabled, worst", "disabled", max, 0), *NO_BAD_REQUEST]),
     "restart": Event("A backend's agent is restarted", restart, list(itertools.product((2, 4), CHECKS)),
-                     [Row("events on the proxy's host", "events", sum, 0), NO_FAILED_REQUEST]),
+                     [Row("events on the proxy's host", "events", sum, 0), *NO_BAD_REQUEST]),
     "ring": Event("Four agents are stopped and started in turn", ring, [(1,), (2,)],
-                  [Row("members that the ring lacks, worst", "lacking", max, 2), FAILED_REQUESTS]),
+                  [Row("members that the ring lacks, worst", "lacking", max, 2), *BAD_REQUESTS]),
 }

@@ -1,10 +1,12 @@
 """nginx as a backend, and as a proxy that `muster services --watch` configures."""
 import concurrent.futures
 import os
+import pathlib
 import re
 import socket
 import threading
 import time
+from typing import Optional
 
 from harness.namespaces import inside
 from harness.waiting import wait_until
@@ -12,8 +14,18 @@ from harness.waiting import wait_until
 from .agents import Muster
 from .hosts import Endpoint, Host
 
+GUIDE = pathlib.Path(__file__).resolve().parents[3] / "docs/guides/proxy-upstreams.md"
 REQUESTS_PER_SECOND = 10
-REQUEST_TIMEOUT = 2
+REQUEST_TIMEOUT = 20    # seconds; nginx has time to try all three backends
+DELAYED_AFTER = 1       # seconds; a successful request that takes longer counts as delayed
+
+
+def proxy_directives() -> str:
+    """Returns the body of the guide's `location` block, so that the benchmark measures what users configure."""
+    site = re.search(r"/site\.conf\nserver \{\s+listen 8000;\s+location / \{([^}]*)\}\s+\}\n```", GUIDE.read_text())
+    if not site:
+        raise RuntimeError(f"site.conf in {GUIDE} must have only `listen 8000` and one `location /` block")
+    return site[1]
 
 
 def nginx_command(host: Host, port: int, location: str, main: str = "", http: str = "") -> list[str]:
@@ -49,8 +61,7 @@ class Proxy:
         self.host = agent.host
         self._file = self.host.folder / "web.conf"
         self._loaded = self.host.folder / "loaded.conf"
-        nginx = nginx_command(self.host, 8000, "proxy_pass http://web; proxy_connect_timeout 500ms;",
-                              http="include web.conf;")
+        nginx = nginx_command(self.host, 8000, proxy_directives(), http="include web.conf;")
         # The watch limits the rate of reloads, so nginx can lag behind the file. The copy shows what it has loaded.
         reload = ["sh", "-c", 'cp web.conf loaded.new && mv loaded.new loaded.conf && exec "$@"', "sh",
                   *nginx, "-s", "reload"]
@@ -73,7 +84,7 @@ class Load:
 
     def __init__(self, proxy: Proxy) -> None:
         self._proxy = proxy
-        self._requests: list[concurrent.futures.Future[bool]] = []
+        self._requests: list[concurrent.futures.Future[Optional[float]]] = []
         self._enabled = [proxy.enabled()]
         self._stop = threading.Event()
         self._thread = threading.Thread(target=self._run, daemon=True)
@@ -81,10 +92,14 @@ class Load:
 
     def _run(self) -> None:
         start = time.monotonic()
-        with concurrent.futures.ThreadPoolExecutor(REQUESTS_PER_SECOND * REQUEST_TIMEOUT + 1) as pool:
+        with concurrent.futures.ThreadPoolExecutor(REQUESTS_PER_SECOND * (REQUEST_TIMEOUT + 1)) as pool:
             while not self._stop.wait(start + len(self._requests) / REQUESTS_PER_SECOND - time.monotonic()):
-                self._requests.append(pool.submit(responds, self._proxy.host, 8000))
+                self._requests.append(pool.submit(self._request, time.monotonic()))
                 self._enabled.append(self._proxy.enabled())
+
+    def _request(self, submitted: float) -> Optional[float]:
+        """Returns the seconds until the response, or None if the request fails."""
+        return time.monotonic() - submitted if responds(self._proxy.host, 8000) else None
 
     def sent(self) -> int:
         return len(self._requests)
@@ -96,5 +111,7 @@ class Load:
         self._stop.set()
         self._thread.join()
         results = [request.result() for request in self._requests[skip:]]
-        return {"requests": len(results), "failed": results.count(False),
+        durations = [seconds for seconds in results if seconds is not None]
+        return {"requests": len(results), "failed": results.count(None),
+                "delayed": sum(seconds > DELAYED_AFTER for seconds in durations), "slowest": max(durations, default=0),
                 "disabled": self._enabled[0] - min(self._enabled)}
