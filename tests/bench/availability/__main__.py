@@ -3,9 +3,7 @@ import argparse
 import concurrent.futures
 import dataclasses
 import json
-import os
 import pathlib
-import subprocess
 import sys
 import tempfile
 import time
@@ -13,11 +11,7 @@ from typing import Any, Optional
 
 from .cluster import RECOVERY_LIMIT
 from .events import DEAD, EVENTS, EXCLUDED, Figures, Row
-
-START_INTERVAL = 1.5    # seconds between trials, because only forming a cluster needs much CPU
-TRIAL_TIMEOUT = 480
-MAX_STALL = 0.5         # seconds; a longer stall can fail a probe or a request by itself
-INHERITED = ("PATH", "PYTHONPATH", "PYTHONDONTWRITEBYTECODE", "MUSTERD", "MUSTER", "SERF", "NGINX")
+from .isolation import MAX_STALL, START_INTERVAL, run_isolated
 
 
 @dataclasses.dataclass
@@ -30,18 +24,8 @@ class Trial:
 
     def run(self, logs: pathlib.Path) -> None:
         folder = tempfile.mkdtemp(prefix=f"{self.event}-{self.number}-{self.program}-", dir=logs)
-        command = ["setpriv", "--pdeathsig=KILL", "unshare", "--net", "--pid", "--kill-child", "--mount-proc",
-                   sys.executable, "-m", "availability.trial", self.event, str(self.number), self.program, folder]
-        try:
-            done = subprocess.run(command, capture_output=True, text=True, check=True, timeout=TRIAL_TIMEOUT,
-                                  env={name: os.environ[name] for name in INHERITED})
-            self.figures = json.loads(done.stdout)
-            outcome = ", ".join(f"{name} {round(value, 2)}" for name, value in (self.figures or {}).items())
-        except subprocess.CalledProcessError as error:
-            outcome = f"FAILED\n{error.stderr}"
-        except subprocess.TimeoutExpired:
-            outcome = f"FAILED: timed out after {TRIAL_TIMEOUT} s"
-        sys.stderr.write(f"{self.event} {self.number} {self.program} {list(self.arguments)}: {outcome}\n")
+        self.figures = run_isolated(f"{self.event} {self.number} {self.program} {list(self.arguments)}",
+                                    "availability.trial", self.event, str(self.number), self.program, folder)
 
 
 def summarize(row: Row, trials: list[Trial]) -> tuple[str, bool]:

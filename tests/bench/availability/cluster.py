@@ -43,6 +43,9 @@ class Cluster:
         self.monitor: Optional[routes.RouteMonitor] = None
         self.instances: dict[tuple[Host, int], subprocess.Popen[bytes]] = {}  # those that the proxy should use
 
+    def create_hosts(self, count: int) -> list[Host]:
+        return create_hosts(count, self._logs)
+
     def form(self, size: int, check: Optional[str] = HTTP_CHECK, backends: Optional[slice] = None, tag: str = "",
              public: bool = False) -> None:
         """Starts the agents. With a `check`, also starts the backends and calls serve().
@@ -50,7 +53,7 @@ class Cluster:
         Only the first backend has the instance tag `tag`, and all lookups ask for it.
         With `public`, each host has a second interface, and its agent must choose an address.
         """
-        self.hosts = create_hosts(size, self._logs)
+        self.hosts = self.create_hosts(size)
         self.backends = self.hosts[backends or slice(1, 4 if size >= 4 else 2)]
         voters = 3 if size >= 3 else 1
         self.agents: list[Agent] = []

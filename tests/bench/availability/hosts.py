@@ -18,7 +18,7 @@ class Host:
         self.folder = pathlib.Path("/run", self.name)
         self.folder.mkdir()
         self._logs = logs
-        self._enter = ("nsenter", f"--net=/run/netns/{self.name}")
+        self.enter = ("nsenter", f"--net=/run/netns/{self.name}")
         self._number = number
         self._processes: list[subprocess.Popen[bytes]] = []
         self.running = True                  # neither crashed nor paused
@@ -29,7 +29,7 @@ class Host:
         self.add_interface()
 
     def _ip(self, *commands: str) -> None:
-        run(*self._enter, "ip", "-batch", "-", stdin="\n".join(commands) + "\n")
+        run(*self.enter, "ip", "-batch", "-", stdin="\n".join(commands) + "\n")
 
     def add_interface(self) -> None:
         """Links the host to the switch. The MAC address never changes, so the peers' ARP caches stay valid."""
@@ -69,7 +69,7 @@ class Host:
     def spawn(self, label: str, *command: str) -> subprocess.Popen[bytes]:
         """Starts a process, which ends with the trial's PID namespace at the latest."""
         with self.log(label).open("ab") as log:
-            process = subprocess.Popen([*self._enter, *command], cwd=self.folder, stdin=subprocess.DEVNULL, stdout=log,
+            process = subprocess.Popen([*self.enter, *command], cwd=self.folder, stdin=subprocess.DEVNULL, stdout=log,
                                        stderr=log, env={"PATH": os.environ["PATH"]})
         self._processes.append(process)
         return process
@@ -81,10 +81,10 @@ class Host:
     def drop(self, *matches: str) -> None:
         """Drops the arriving packets that meet any of these nftables conditions."""
         rules = "".join(f"{match} drop; " for match in matches)
-        run(*self._enter, "nft", f"table ip faults {{ chain in {{ type filter hook input priority 0; {rules}}}; }}")
+        run(*self.enter, "nft", f"table ip faults {{ chain in {{ type filter hook input priority 0; {rules}}}; }}")
 
     def stop_dropping(self) -> None:
-        run(*self._enter, "nft", "delete table ip faults")
+        run(*self.enter, "nft", "delete table ip faults")
         self.cut_off_from = []
 
 
