@@ -49,7 +49,7 @@ mount -t overlay overlay -o "lowerdir=/,upperdir=$1/files,workdir=$1/work" "$1/r
 
 
 class Place:
-    def __init__(self, count, voters=False, empty=False):
+    def __init__(self, count, voters=False, empty=False, invited=False):
         self.names = [f"n{n}" for n in range(1, count + 1)]
         self.directory = tempfile.mkdtemp(prefix="muster-docs-", dir="/tmp")
         self.world, self.pids, self.holders, self.running = None, {}, [], []
@@ -58,7 +58,9 @@ class Place:
             self._share()
             for name, host in zip(self.names, self.world.hosts):
                 self._open(name, host)
-            if not empty:
+            if invited:
+                self._invite(voters)
+            elif not empty:
                 self._form(voters)
         except BaseException:
             self.close()
@@ -112,6 +114,20 @@ class Place:
             self.write(name, "/etc/muster/musterd.toml", text)
         for name in self.names:
             self.must(name, "systemctl start musterd")
+        self._wait_for_cluster(voters)
+
+    def _invite(self, voters: bool) -> None:
+        """Forms the cluster as the README does. n1 has the admin key, and at most three hosts vote."""
+        voting = self.names[:3] if voters else []
+        for name in voting:
+            self.write(name, "/etc/muster/conf.d/voter.toml", f"voter = true\nexpect = {len(voting)}\n")
+        self.must("n1", "muster init && systemctl start musterd")
+        for name in self.names[1:]:
+            self.must("n1", f"muster invite {name} > /mnt/identity")
+            self.must(name, "muster enrol < /mnt/identity && systemctl start musterd")
+        self._wait_for_cluster(voters)
+
+    def _wait_for_cluster(self, voters: bool) -> None:
         for name in self.names:
             self.until(name, f"muster wait --members {len(self.names)} --timeout 1s")
         if voters:
@@ -172,6 +188,10 @@ class Place:
             self.must(name, text)
         elif word == "until":
             self.until(name, text)
+        elif word == "copy":
+            target, path = text.split()
+            self.must(name, f"cp -p {path} /mnt/copied")
+            self.must(target, f"mv /mnt/copied {path}")
         elif word == "kill":
             self.must(name, "systemctl kill --signal=KILL musterd")
         elif word == "start":

@@ -37,7 +37,8 @@ def play(scene):
         for step in scene.steps:
             words = step.text.split()
             if step.kind == "verb" and words[0] == "place":
-                here = place.Place(int(words[1]), voters="voters" in words, empty="empty" in words)
+                here = place.Place(int(words[1]), voters="voters" in words, empty="empty" in words,
+                                   invited="invited" in words)
             elif step.kind == "verb":
                 here.perform(step.text)
             elif step.kind == "file":
