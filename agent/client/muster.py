@@ -338,7 +338,7 @@ class Watch:
         return None
 
 
-# ---- the ring: docs/ring.md ----
+# ---- the ring: docs/protocol/ring.md ----
 
 
 class Ring:
@@ -897,7 +897,7 @@ def kv_list(prefix: str = "", path: Optional[str] = None, patience: float = 10.0
     return {entry["Key"]: _setting_value(entry) for entry in entries}
 
 
-# ---- member data: docs/data.md ----
+# ---- member data: docs/settings.md ----
 
 
 def _binary_field(name: str, value: Union[str, bytes]) -> Dict[str, str]:
@@ -982,7 +982,7 @@ def _payload(record: Dict[str, Any]) -> bytes:
 
 def send_event(name: str, payload: Union[str, bytes] = b"", path: Optional[str] = None, patience: float = 10.0, *,
                coalesce: bool = False) -> None:
-    """Broadcasts a user event (docs/events.md). `coalesce` is as in `muster event`. Needs write access.
+    """Broadcasts a user event (docs/hooks.md). `coalesce` is as in `muster event`. Needs write access.
 
     Waits for an agent that is down, but never repeats the request. If the connection fails before the reply, it
     raises UnavailableError, and the event may or may not have been sent.

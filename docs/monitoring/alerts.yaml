@@ -1,6 +1,6 @@
 # Prometheus alert rules for musterd. Add this file to `rule_files`.
 #
-# The rules assume one `job` per cluster, and that every agent is scraped. See README.md.
+# The rules assume one `job` per cluster, and that every agent is scraped. See monitor.md in the manual.
 groups:
   - name: muster
     rules:
@@ -68,7 +68,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }} has lost its quorum"
           description: "No agent reaches a majority of the voters, so no leader can be elected or renew its lease."
-          action: "Restore the voters that `muster voters list` shows as unreachable. If they are permanently lost, see docs/guides/maintain.md."
+          action: "Restore the voters that `muster voters list` shows as unreachable. If they are permanently lost, see docs/maintain.md."
 
       - alert: MusterWithoutQuorum
         expr: (muster_quorum == 0) and on (job) (max by (job) (muster_quorum) == 1)
@@ -157,7 +157,7 @@ groups:
         annotations:
           summary: "Requests about locks or jobs from {{ $labels.instance }} were refused"
           description: "A limit is reached, or clocks disagree. A command or a scheduled job did not run."
-          action: "`muster doctor` on the host shows the error. Compare `muster locks` with the limits in docs/locks.md."
+          action: "`muster doctor` on the host shows the error. Compare `muster locks` with the limits in docs/limits.md."
 
       - alert: MusterHookStopped
         expr: muster_hook_stopped == 1

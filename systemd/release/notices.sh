@@ -20,7 +20,7 @@ section() {
 cat <<'END'
 muster includes the following software from Debian, unmodified. Its source code is available with
 `apt-get source PACKAGE` and from https://snapshot.debian.org/. To link muster with another version
-of a library, build it from its source code as docs/guides/install.md describes.
+of a library, build it from its source code as docs/install.md describes.
 END
 files=()
 for package in $(compiled_in | sort); do

@@ -1,4 +1,4 @@
-"""The sharded cache of docs/guides/first-program.md, under requests."""
+"""The sharded cache of docs/clients.md, under requests."""
 import concurrent.futures
 import http.client
 import itertools

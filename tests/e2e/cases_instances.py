@@ -1,4 +1,4 @@
-"""Instance tags, meta and extra instances (docs/instances.md)."""
+"""Instance tags, meta and extra instances (docs/services.md)."""
 import json
 import pathlib
 import signal

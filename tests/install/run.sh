@@ -98,7 +98,7 @@ if command -v systemd-analyze >/dev/null; then
     done
 fi
 
-# Follows docs/guides/install.md in a clone, and then deletes the clone and its origin. The
+# Follows docs/install.md in a clone, and then deletes the clone and its origin. The
 # installed copy of the page is deleted too, because musterd must not need it.
 install_from_clone() {
     bash tests/support/snapshot.sh "$target/origin" &&

@@ -1,5 +1,5 @@
 """A musterd that was killed and comes back at another address, with its data directory and without seeds: what real
-serfs make of it, however they held it (docs/state.md, "At another address")."""
+serfs make of it, however they held it (docs/internals/state.md, "At another address")."""
 import os
 import time
 

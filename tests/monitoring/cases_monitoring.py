@@ -12,6 +12,8 @@ from harness.rpc import unix
 from harness.waiting import check, check_equal, wait_until
 from prometheus import HTTP_PORT, PROGRAMS, SHIPPED, Prometheus, families, metrics_of, promtool, rules, shipped
 
+MANUAL = os.path.join(os.pardir, "monitor.md")  # relative to SHIPPED
+
 CONFIG = """
 [cluster]
 beacon_interval = "1s"
@@ -82,15 +84,15 @@ def the_tables_of_the_manual_are_those_of_the_agent_and_of_the_rules(run):
               for rule in rules()]
     tables = {"metrics": ["| Metric | Type | Labels | Description |", "| --- | --- | --- | --- |", *sorted(metrics)],
               "alerts": ["| Alert | Severity | After | Meaning | Action |", "| --- | --- | --- | --- | --- |", *alerts]}
-    manual = shipped("README.md")
+    manual = shipped(MANUAL)
     for name, lines in tables.items():
         pattern = rf"(<!-- BEGIN GENERATED {name} -->\n\n)((?:\|.*\n)*)"
-        check(re.search(pattern, manual), f"README.md has a table of {name}")
+        check(re.search(pattern, manual), f"{MANUAL} has a table of {name}")
         if os.environ.get("WRITE"):
             manual = re.sub(pattern, lambda found, kept=lines: found[1] + "\n".join(kept) + "\n", manual)
         check_equal(re.search(pattern, manual)[2].splitlines(), lines, f"the table of {name} (WRITE=1 regenerates it)")
     if os.environ.get("WRITE"):
-        with open(os.path.join(SHIPPED, "README.md"), "w") as file:
+        with open(os.path.join(SHIPPED, MANUAL), "w") as file:
             file.write(manual)
 
 

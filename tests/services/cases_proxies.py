@@ -55,7 +55,7 @@ def haproxy_command(run, address) -> list:
 
 def recipe(word) -> str:
     """Returns the guide's configuration block that contains `word`."""
-    guide = pathlib.Path(__file__).parents[2] / "docs/guides/proxy-upstreams.md"
+    guide = pathlib.Path(__file__).parents[2] / "docs/proxies.md"
     block, = (each for each in re.findall(r"```text\n(.*?)```", guide.read_text(), re.S) if word in each)
     return block
 

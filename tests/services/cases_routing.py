@@ -1,4 +1,4 @@
-"""One table of scenarios, in which every consumer must use the same instances (docs/routing.md).
+"""One table of scenarios, in which every consumer must use the same instances (docs/internals/routing.md).
 
 Each scenario is a case with its own cluster. Every host offers one instance, and the consumers run on host 0.
 """

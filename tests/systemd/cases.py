@@ -545,7 +545,8 @@ def resolved(w):
     host = w.m1
     start_dns_agent(host, "dns-agent", "127.0.0.1", "muster.internal")
     start_dns_agent(w.m3, "dns-site", w.m3.address, "site.test")     # stands for the site's resolver
-    recipe = re.search(r"### systemd-resolved.*?```ini\n(.*?)```", (REPOSITORY / "docs/dns.md").read_text(), re.S)[1]
+    page = (REPOSITORY / "docs/proxies.md").read_text()
+    recipe = re.search(r"### systemd-resolved.*?```ini\n(.*?)```", page, re.S)[1]
     host.write("/etc/systemd/system/muster-dns.service", recipe)
     host.write("/etc/systemd/resolved.conf.d/site.conf", f"[Resolve]\nDNS={w.m3.address}:8600\nFallbackDNS=\n")
     host.run("ln", "-sf", "/run/systemd/resolve/stub-resolv.conf", "/etc/resolv.conf")

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The ring's function a second time, in another language: docs/ring.md as plainly as it reads.
+"""The ring's function a second time, in another language: docs/protocol/ring.md as plainly as it reads.
 
     python3 tests/vectors/ring_vectors.py          # writes tests/vectors/ring.json
     python3 tests/vectors/ring_vectors.py --check  # fails if that file is not what this makes

@@ -1,4 +1,4 @@
-# DNS for services (docs/dns.md) and mDNS. The first library is pure, and the second serves DNS.
+# DNS for services (docs/proxies.md) and mDNS. The first library is pure, and the second serves DNS.
 add_library(muster_dns STATIC
     config.cpp
     lookup.cpp

@@ -14,7 +14,7 @@ from harness.waiting import wait_until
 from .agents import Muster
 from .hosts import Endpoint, Host
 
-GUIDE = pathlib.Path(__file__).resolve().parents[3] / "docs/guides/proxy-upstreams.md"
+GUIDE = pathlib.Path(__file__).resolve().parents[3] / "docs/proxies.md"
 REQUESTS_PER_SECOND = 10
 REQUEST_TIMEOUT = 20    # seconds; nginx has time to try all three backends
 DELAYED_AFTER = 1       # seconds; a successful request that takes longer counts as delayed
