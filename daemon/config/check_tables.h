@@ -1,4 +1,4 @@
-// Parses the health checks of a [[provide]] table (docs/services.md, "Checks").
+// Parses the health checks of a [[provide]] table (docs/internals/checks.md, "Checks").
 #pragma once
 
 #include <optional>

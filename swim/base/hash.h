@@ -1,5 +1,6 @@
 // 64-bit XXH3 with seed 0. Used wherever all members must compute the same value: ring points
-// (docs/ring.md, "Hash") and probe slots. Changing the hash or the seed changes every ring.
+// (docs/protocol/ring.md, "Hash") and probe slots. Changing the hash or the seed changes every
+// ring.
 //
 // Only hash.cpp includes the xxHash library.
 #pragma once

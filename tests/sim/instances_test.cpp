@@ -1,4 +1,4 @@
-// Descriptions and extra instances between whole nodes (docs/instances.md).
+// Descriptions and extra instances between whole nodes (docs/services.md).
 #include <map>
 
 #include "agent/core/ring/rings.h"

@@ -110,7 +110,7 @@ struct DescribedInstance : Instance {
     Description description;
 };
 
-// The local agent's copy of one member's keys and values (docs/data.md).
+// The local agent's copy of one member's keys and values (docs/settings.md).
 struct MemberData {
     std::string member;
     std::string status;  // "alive", "leaving", "left", "failed"
@@ -210,7 +210,7 @@ public:
     // request. If the connection fails before the reply, they throw, and the event or query may or
     // may not have been sent.
 
-    // Broadcasts a user event (docs/events.md). `coalesce` is as in `muster event`.
+    // Broadcasts a user event (docs/hooks.md). `coalesce` is as in `muster event`.
     void send_event(const std::string& name, const std::string& payload = {},
                     bool coalesce = false);
     // Sends a query, and returns once all selected members have answered or its timeout expires.
@@ -293,7 +293,7 @@ private:
     std::unique_ptr<Parts> parts_;
 };
 
-// A change observed by the local agent. docs/events.md lists every event and its fields.
+// A change observed by the local agent. docs/api.md lists every event and its fields.
 struct Change {
     std::uint64_t seq = 0;  // sequence number; also counts changes that were filtered out
     std::chrono::system_clock::time_point time;

@@ -1,5 +1,5 @@
-// DrainTimer records whether this node is drained and until when (docs/ring.md, "Drain"). Its owner
-// updates the muster tag, the snapshot and the election. Pure.
+// DrainTimer records whether this node is drained and until when (docs/maintain.md, "Drain"). Its
+// owner updates the muster tag, the snapshot and the election. Pure.
 #pragma once
 
 #include <optional>

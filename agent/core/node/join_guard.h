@@ -1,5 +1,6 @@
 // JoinGuard keeps automatic joins from merging two clusters that have no credentials
-// (docs/addresses.md, "Who joins whom"). A peer with this cluster's key or label is never declined.
+// (docs/internals/addresses.md, "Who joins whom"). A peer with this cluster's key or label is never
+// declined.
 //
 // 1. A node declines a seed if both have other live members, and it has never known any of the
 //    seed's. A seed that it has never reached is trusted, so that groups which start apart merge,

@@ -1,5 +1,5 @@
 // MissingMembers counts the failed members that may be running on the other side of a partition.
-// The count decides whether this node is in a minority (docs/hooks.md, "Majority").
+// The count decides whether this node is in a minority (docs/internals/hooks.md, "Majority").
 //
 // A failure is settled once more than half of the members have acked a probe after it. The cluster
 // then counts as that much smaller, as in dynamic voting. The small side of a partition never gets

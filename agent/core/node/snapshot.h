@@ -10,7 +10,7 @@
 //     services     the state of the health checks, which is valid until the host reboots
 //
 // The snapshot is only a hint. Without one the agent starts as a new member, and its contents may
-// be out of date (docs/state.md, "What a crash can lose"). Pure.
+// be out of date (docs/internals/state.md, "What a crash can lose"). Pure.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
-// StartPhase says whether a node has found its cluster (docs/addresses.md, "When an agent is
-// ready"). Losing members never takes a node back to an earlier phase. Pure.
+// StartPhase says whether a node has found its cluster (docs/internals/addresses.md, "When an agent
+// is ready"). Losing members never takes a node back to an earlier phase. Pure.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // Computes which share of the keys moves between two rings, and between which members
-// (docs/ring.md, "What a change moves").
+// (docs/protocol/ring.md, "What a change moves").
 //
 // For two vnode rings the result is exact, because both point lists are traversed in full. If
 // either ring uses rendezvous hashing, the result is the expected value for a uniform hash.

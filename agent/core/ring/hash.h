@@ -1,5 +1,5 @@
 // Builds the inputs of the ring's hash function, XXH3 (swim/base/hash.h). Their byte layout is part
-// of the specification (docs/ring.md, "Hash").
+// of the specification (docs/protocol/ring.md, "Hash").
 #pragma once
 
 #include <cstdint>

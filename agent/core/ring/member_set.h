@@ -1,5 +1,6 @@
 // MemberSet holds everything that a ring lookup depends on: the members and the placement
-// algorithm. It also computes their fingerprint (docs/ring.md, "Members" and "Fingerprint").
+// algorithm. It also computes their fingerprint (docs/protocol/ring.md, "Members" and
+// "Fingerprint").
 //
 // A set is immutable and shared, so the owners, fingerprint and shares in one response are
 // consistent. It is small and cheap to build even for thousands of members. The expensive points

@@ -1,6 +1,6 @@
 // OwnerSelector picks a key's owners from a sequence of candidates. Each member is picked at most
-// once. With distinct zones, every zone gets one owner before any zone gets a second (docs/ring.md,
-// "Several owners").
+// once. With distinct zones, every zone gets one owner before any zone gets a second
+// (docs/protocol/ring.md, "Several owners").
 //
 // Both algorithms share this rule and differ only in the order of the candidates.
 #pragma once

@@ -1,5 +1,5 @@
 // Points holds the sorted virtual nodes of a ring and finds a key's point in a few nanoseconds
-// (docs/ring.md, "Virtual nodes").
+// (docs/protocol/ring.md, "Virtual nodes").
 //
 // A point is a 64-bit integer: a 48-bit position followed by the member's 16-bit rank. Ranks are in
 // name order, so sorting the integers gives the (position, name) order that the specification

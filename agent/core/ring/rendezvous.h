@@ -1,5 +1,5 @@
 // Weighted rendezvous hashing. A member of weight w draws w tickets for each key, and the member
-// with the highest ticket owns the key (docs/ring.md, "Rendezvous"). It uses only integer
+// with the highest ticket owns the key (docs/protocol/ring.md, "Rendezvous"). It uses only integer
 // arithmetic, so every language computes the same result.
 #pragma once
 

@@ -1,5 +1,5 @@
-// Ring is an immutable consistent-hash ring that maps keys to their owners. docs/ring.md specifies
-// the function and has test vectors for other languages.
+// Ring is an immutable consistent-hash ring that maps keys to their owners. docs/protocol/ring.md
+// specifies the function and has test vectors for other languages.
 //
 // A ring is a pure function of its member set. Rings with equal fingerprints return equal results
 // on every host, regardless of the join order or how they were built.

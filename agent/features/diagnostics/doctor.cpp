@@ -442,8 +442,8 @@ void check_data_loss(const Facts& facts, Report& out) {
         out.warn(Rank::Disk, "this agent has lost stored data (see `muster doctor`)");
     for (const std::string& loss : facts.data_losses) {
         out.add({"this agent has lost stored data", loss,
-                 "check the disk and restore what was lost (see docs/state.md); then acknowledge "
-                 "the loss by removing " +
+                 "check the disk and restore what was lost (see docs/troubleshoot.md); then "
+                 "acknowledge the loss by removing " +
                      facts.data_loss_file});
     }
 }

@@ -36,7 +36,7 @@ void check_leader(const ElectionFacts& facts, Report& out) {
     }
     if (found.missing_voters.empty()) {
         out.add({"this agent finds no leader", found.reason + " (since " + found.since + ")",
-                 "see \"There is no leader\" in docs/guides/troubleshoot.md; check that UDP passes "
+                 "see \"There is no leader\" in docs/troubleshoot.md; check that UDP passes "
                  "between this host and the voters, and run muster doctor --all"});
         return;
     }
@@ -52,7 +52,7 @@ void check_leader(const ElectionFacts& facts, Report& out) {
                  format::pluralize(found.voters, "voter", "voters") +
                  " unreachable: " + format::join(found.missing_voters),
              "check this host's network, and start them with their data directories; if a majority "
-             "is gone permanently, see muster voters recover in docs/guides/maintain.md"});
+             "is gone permanently, see muster voters recover in docs/maintain.md"});
 }
 
 void check_voter_count(const ElectionFacts& facts, Report& out) {

@@ -83,7 +83,7 @@ void diagnose(const LockFacts& facts, Report& out) {
     }
     if (!facts.refusal.empty()) {
         out.add({"the leader recently refused a request for a lock or a job", facts.refusal,
-                 "see muster locks, and the limits in docs/locks.md"});
+                 "see muster locks, and the limits in docs/limits.md"});
     }
     for (const LockFacts::Keeper& keeper : facts.keepers)
         check_keeper(keeper, out);

@@ -1,4 +1,5 @@
-// LockEvent is a change in a hold of one of this agent's clients (docs/events.md, "Lock events").
+// LockEvent is a change in a hold of one of this agent's clients (docs/internals/events.md, "Lock
+// events").
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
-// LockEventLimiter selects the lock events that enter the history (docs/events.md, "Lock events").
-// A lock can change hands thousands of times a second. Recording each time would push the
+// LockEventLimiter selects the lock events that enter the history (docs/internals/events.md, "Lock
+// events"). A lock can change hands thousands of times a second. Recording each time would push the
 // membership changes out of the journal, and run hooks and watches at that rate. Pure.
 //
 // Acquisitions have a budget for each name, so that a busy lock does not hide a quiet one, and a

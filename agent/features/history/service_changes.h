@@ -1,4 +1,5 @@
-// Derives `service-up` and `service-down` from the changes of members (docs/events.md). Pure.
+// Derives `service-up` and `service-down` from the changes of members (docs/internals/events.md).
+// Pure.
 //
 // The journal calls this with its own record of the member, so the events alternate for each
 // instance, even across a restart of the agent or a gap.

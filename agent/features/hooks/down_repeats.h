@@ -1,4 +1,5 @@
-// DownRepeats decides when a hook gets a `service-down` again (docs/events.md, "Service events").
+// DownRepeats decides when a hook gets a `service-down` again (docs/internals/events.md, "Service
+// events").
 //
 // The event follows the member list, but the instance may keep its traffic for a while, as a
 // reserve or by a connection test. A hook that lists the service then still finds it, and no event

@@ -1,5 +1,5 @@
 // Check is the state machine of one health check. It decides when to run the check, and turns the
-// results into "passing" or "failing" (docs/services.md, "Checks"). Pure.
+// results into "passing" or "failing" (docs/internals/checks.md, "Checks"). Pure.
 //
 // A check starts as failing by default, and its first result counts at once. After that a polled
 // check needs `rise` or `fall` results in a row to change, and any other check needs one.

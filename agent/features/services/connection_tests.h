@@ -1,5 +1,5 @@
 // ConnectionTests decides when to open a TCP connection to each instance whose member is in doubt
-// (docs/routing.md, "When the agent is cut off"). Pure.
+// (docs/internals/routing.md, "When the agent is cut off"). Pure.
 #pragma once
 
 #include <chrono>

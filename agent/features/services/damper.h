@@ -1,4 +1,5 @@
-// Damper delays the return of an instance that keeps failing (docs/services.md, "Damping"). Pure.
+// Damper delays the return of an instance that keeps failing (docs/internals/checks.md, "Damping").
+// Pure.
 #pragma once
 
 #include <chrono>

@@ -1,4 +1,4 @@
-// What a member publishes about an instance beyond its `svc.*` tag (docs/instances.md). Pure.
+// What a member publishes about an instance beyond its `svc.*` tag (docs/services.md). Pure.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// The redirects that an HTTP check follows (docs/services.md, "HTTP checks"). Pure.
+// The redirects that an HTTP check follows (docs/internals/checks.md, "HTTP checks"). Pure.
 #pragma once
 
 #include <optional>

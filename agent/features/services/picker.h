@@ -1,5 +1,5 @@
-// Picker chooses among the healthy instances of a service (docs/services.md, "Picking"). It keeps
-// the credits of the round robin, and carries them over to the next catalog. Pure.
+// Picker chooses among the healthy instances of a service (docs/internals/routing.md, "Picking").
+// It keeps the credits of the round robin, and carries them over to the next catalog. Pure.
 #pragma once
 
 #include <cstdint>

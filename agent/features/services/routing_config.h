@@ -1,4 +1,4 @@
-// The settings of RoutingView (docs/routing.md).
+// The settings of RoutingView (docs/internals/routing.md).
 #pragma once
 
 #include <cstdint>

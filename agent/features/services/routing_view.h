@@ -1,5 +1,5 @@
-// RoutingView decides which instances should get traffic (docs/routing.md). The API, DNS and
-// Consul's API only format its table, so they agree with each other.
+// RoutingView decides which instances should get traffic (docs/internals/routing.md). The API, DNS
+// and Consul's API only format its table, so they agree with each other.
 //
 // It follows the member list, except in three cases. An agent that may be cut off cannot tell dead
 // hosts from blocked gossip, so it tests the instances of the members that it has lost. A live

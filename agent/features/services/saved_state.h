@@ -1,5 +1,6 @@
-// The state of an agent's health checks that survives its restart (docs/services.md, "Restarting
-// the agent"). Its times are on the host's clock, so they are valid only within one boot. Pure.
+// The state of an agent's health checks that survives its restart (docs/internals/checks.md,
+// "Restarting the agent"). Its times are on the host's clock, so they are valid only within one
+// boot. Pure.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
-// The rule that decides which instances a lookup uses (docs/routing.md, "Tiers"). RoutingView gives
-// each instance a tier. Every consumer applies its own filters first, and then these functions.
-// Pure.
+// The rule that decides which instances a lookup uses (docs/internals/routing.md, "Tiers").
+// RoutingView gives each instance a tier. Every consumer applies its own filters first, and then
+// these functions. Pure.
 #pragma once
 
 #include <algorithm>

@@ -1,5 +1,5 @@
 // Turns a write to the Consul API into a request to the local API, if the client may make it
-// (docs/consul-registration.md). Pure.
+// (docs/consul.md). Pure.
 #pragma once
 
 #include <variant>

@@ -1,4 +1,4 @@
-// The forms of the names in the agent's domain (docs/dns.md, "Names"). Pure.
+// The forms of the names in the agent's domain (docs/proxies.md, "Names"). Pure.
 #pragma once
 
 #include <optional>

@@ -1,4 +1,4 @@
-// Responder answers DNS queries for services and members (docs/dns.md). It is authoritative for
+// Responder answers DNS queries for services and members (docs/proxies.md). It is authoritative for
 // one domain and never forwards a query. Pure.
 #pragma once
 

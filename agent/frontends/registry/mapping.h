@@ -1,5 +1,5 @@
 // Validates a registration and maps it onto an instance, with Consul's defaults
-// (docs/consul-registration.md). Pure.
+// (docs/consul.md). Pure.
 #pragma once
 
 #include <vector>

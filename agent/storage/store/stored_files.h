@@ -1,5 +1,5 @@
-// The list of the files in a data directory (docs/state.md). A backup and a restore are derived
-// from it. Add each new file here: `muster backup` warns about a file that is not listed.
+// The list of the files in a data directory (docs/internals/state.md). A backup and a restore are
+// derived from it. Add each new file here: `muster backup` warns about a file that is not listed.
 #pragma once
 
 #include <cstdint>

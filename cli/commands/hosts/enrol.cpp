@@ -233,7 +233,7 @@ private:
         if (!agent()->is_encrypted && agent()->has_peers) {
             return Error{
                 "this cluster is not encrypted, so an enrolled host could not talk to the others: "
-                "encrypt it first (see guides/encrypt.md in the manual)"};
+                "encrypt it first (see security.md in the manual)"};
         }
         if (!agent()->is_encrypted)
             return new_key();
@@ -282,7 +282,7 @@ class EnrolHost final : public IdentityCommand {
         if (stored && !is_same) {
             context.warn(
                 "if this host was a voter in another cluster, also empty its data directory "
-                "before the agent starts (see guides/maintain.md in the manual)");
+                "before the agent starts (see maintain.md in the manual)");
         }
         if (!context.json()) {
             return (is_same ? "already enrolled as " : "enrolled as ") +

@@ -1,4 +1,4 @@
-// `muster render`, which fills in a template from the cluster's state (docs/guides/render.md).
+// `muster render`, which fills in a template from the cluster's state (docs/proxies.md).
 #pragma once
 
 #include "cli/command.h"

@@ -1,4 +1,4 @@
-// The fields that a template sees (docs/guides/render.md). All text from the cluster is escaped
+// The fields that a template sees (docs/proxies.md). All text from the cluster is escaped
 // here, so no form of tag can print it raw. Pure.
 //
 // A list whose entries can also be selected by key, such as `tags`, has these fields beside it:

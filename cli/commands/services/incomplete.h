@@ -1,4 +1,4 @@
-// How commands treat a list of instances that lacks some members' data (docs/instances.md). Pure.
+// How commands treat a list of instances that lacks some members' data (docs/services.md). Pure.
 #pragma once
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// `muster services --watch` (docs/services.md, "Proxies").
+// `muster services --watch` (docs/internals/routing.md, "Proxies").
 #pragma once
 
 #include <functional>

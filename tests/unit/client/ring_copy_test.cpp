@@ -1,4 +1,4 @@
-// The C++ client's ring copy, against the test vectors of docs/ring.md.
+// The C++ client's ring copy, against the test vectors of docs/protocol/ring.md.
 #include "agent/client/ring_copy.h"
 #include "tests/support/vectors.h"
 

@@ -297,7 +297,7 @@ TEST_CASE("diagnose: reports that the voters cannot elect a leader") {
     CHECK(only(facts).finding == "no leader can be elected: too many voters are unreachable");
     CHECK(only(facts).evidence ==
           "no election possible since 03:12; 2 of 3 voters unreachable: n2, n3");
-    CHECK_THAT(only(facts).remedy, Contains("muster voters recover in docs/guides/maintain.md"));
+    CHECK_THAT(only(facts).remedy, Contains("muster voters recover in docs/maintain.md"));
     facts.no_leader = {"03:12", {}, 0, "not founded yet: 2 of 3 voters are there", true};
     CHECK(only(facts).finding == "there is no leader: the voter set is not bootstrapped");
     CHECK(only(facts).evidence == "not founded yet: 2 of 3 voters are there (since 03:12)");

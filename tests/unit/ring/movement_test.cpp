@@ -1,5 +1,6 @@
-// Tests what a change may move, exactly and over all positions (docs/ring.md, "What a change
-// moves"). The bound on a share is four standard deviations: 4/sqrt(448), just under 19% of 1/N.
+// Tests what a change may move, exactly and over all positions (docs/protocol/ring.md, "What a
+// change moves"). The bound on a share is four standard deviations: 4/sqrt(448), just under 19% of
+// 1/N.
 #include <catch2/catch.hpp>
 
 #include "agent/core/ring/diff.h"

@@ -1,5 +1,5 @@
-// A direct implementation of docs/ring.md: a sorted set of points with linear search, using only
-// integers. The tests compare agent/core/ring with it on random members.
+// A direct implementation of docs/protocol/ring.md: a sorted set of points with linear search,
+// using only integers. The tests compare agent/core/ring with it on random members.
 #pragma once
 
 #include <algorithm>

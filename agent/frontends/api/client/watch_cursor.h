@@ -1,5 +1,5 @@
 // Tracks a watch's position in the agent's journal and advances it from the agent's responses
-// (docs/api.md, "Watching"). Performs no I/O.
+// (docs/internals/api.md, "Watching"). Performs no I/O.
 #pragma once
 
 #include <cstdint>

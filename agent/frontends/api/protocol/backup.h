@@ -1,4 +1,4 @@
-// The command that copies the agent's data directory (docs/api.md, "Backups").
+// The command that copies the agent's data directory (docs/internals/api.md, "Backups").
 #pragma once
 
 #include <cstddef>

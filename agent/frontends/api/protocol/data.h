@@ -1,4 +1,4 @@
-// Commands that read every member's keys and values, and change this member's (docs/data.md).
+// Commands that read every member's keys and values, and change this member's (docs/settings.md).
 #pragma once
 
 #include "agent/frontends/api/protocol/command.h"

@@ -1,4 +1,4 @@
-// Commands that read and replace the host list (docs/guides/form-a-cluster.md). The agent never
+// Commands that read and replace the host list (docs/form-a-cluster.md). The agent never
 // gets the admin key: the client builds each list and hands it over sealed.
 #pragma once
 

@@ -1,4 +1,4 @@
-// Commands that add instances at run time, for Consul's clients (docs/consul-registration.md).
+// Commands that add instances at run time, for Consul's clients (docs/consul.md).
 // Names and IDs are Consul's. The commands fail unless the configuration turns registration on.
 //
 // A change takes effect before its reply, but is stored and announced later. `service-sync` waits
