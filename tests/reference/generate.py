@@ -86,6 +86,7 @@ def api_regions() -> dict[str, list[str]]:
     headers = "".join(path.read_text() for path in ROOT.glob("agent/frontends/api/protocol/*.h"))
     lines = []
     for permission, label in (("Read", "all"), ("TakeLocks", "change, or a lock user"),
+                              ("App", "change, or an application user"),
                               ("(?:Write|Register)", "change")):
         names = sorted(re.findall(rf'\w+\{{\s*"([a-z-]+)",\s+{permission}\b', headers))
         lines += textwrap.wrap(f"- *{label}*: " + ", ".join(f"`{name}`" for name in names), 120,
