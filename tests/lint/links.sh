@@ -1,5 +1,6 @@
 #!/bin/bash
 # Checks that the relative links in documents, and the repository paths in backticks, exist.
+# pages.py checks anchors, and the pages and sections that any file names.
 source "$(dirname "$0")/lint.sh"
 
 mapfile -t pages < <(find README.md docs tests -name '*.md' 2>/dev/null | sort)
@@ -18,21 +19,8 @@ for page in "${pages[@]}"; do
         fi
     done < <(grep -noP '`(bash )?\K(swim|agent|daemon|cli|tests|systemd|docs|\.ci)/[\w./-]+(?=[ `])' "$page")
 done
-# Check the pages that source comments refer to.
-mapfile -t files < <(sources swim agent daemon cli tests)
-while IFS=: read -r file line target; do
-    if [ ! -e "$target" ]; then
-        complain link "$file" "$line" "$target does not exist" "name what is there"
-    fi
-done < <(grep -HnoP '\bdocs/[\w/-]+\.md\b' "${files[@]}" /dev/null)
-# Check references of the form docs/page.md, "Heading". The page must have that heading or bold text.
-while IFS=: read -r -d '' file cited; do
-    target=${cited%%,*}
-    heading=${cited#*\"}
-    heading=${heading%\"}
-    if [ -e "$target" ] && ! grep -qE "^#+ \`?$heading|\*\*$heading\*\*" "$target"; then
-        line=$(grep -nF "$target" "$file" | head -n 1)
-        complain link "$file" "${line%%:*}" "$target has no section \"$heading\"" "name one that is there"
-    fi
-done < <(grep -HozP 'docs/[\w/-]+\.md,\s+(// |# )?"[\w ,-]+"' "${files[@]}" /dev/null)
+problems=$(python3 -B "$lint_rules/pages.py") || exit 2
+while IFS=: read -r file line problem; do
+    [ -z "$file" ] || complain link "$file" "$line" "$problem" "name what is there"
+done <<<"$problems"
 verdict "${#pages[@]} pages lead somewhere"

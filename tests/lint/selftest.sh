@@ -123,13 +123,24 @@ plant README.md 'See [the wire](docs/protocol/none.md), [this](README.md), `test
 plant docs/page.md '[up](../README.md) and [nowhere](gone.md#part)'
 plant swim/page.cpp '// docs/nothing.md section 3'
 plant swim/section.cpp '// (docs/page.md, "Nowhere")'
+plant docs/anchors.md '## A `real` part'
+plant docs/anchors.md '[live](#a-real-part), [dead](#none) and [dead](page.md#absent)'
+plant swim/message.cpp 'return "see moved.md or anchors.md#a-real-part in the manual";'
+plant systemd/planted.service '# See docs/unit.md.'
+plant docs/internals/design.md '# Design'
+plant docs/planted.8 '.Pa /usr/share/doc/muster/internals/design.md'
 said=$(bash "$lints/links.sh" "$tree")
+expect "a dead anchor in the page" '^docs/anchors.md:2: \[link\] .* has no anchor #none' "$said"
+expect "a dead anchor in another page" '^docs/anchors.md:2: \[link\] page.md has no anchor #absent' "$said"
+expect "a page that a message names" '^swim/message.cpp:1: \[link\] moved.md' "$said"
+expect "a page that a unit names" '^systemd/planted.service:1: \[link\] docs/unit.md' "$said"
+expect "a page that is not installed" '^docs/planted.8:1: \[link\] /usr/share' "$said"
 expect "a page that a comment names" '^swim/page.cpp:1: \[link\] docs/nothing.md' "$said"
 expect "a dead link" '^README.md:1: \[link\] docs/protocol/none.md' "$said"
 expect "a dead path in code" '^README.md:1: \[link\] tests/none.sh' "$said"
 expect "a dead link beside it" '^docs/page.md:1: \[link\] gone.md' "$said"
 expect "a section that a comment names" '^swim/section.cpp:1: \[link\] docs/page.md has no section "Nowhere"' "$said"
-expect "no live link" '^5 found' "$said"
+expect "no live link" '^10 found' "$said"
 
 # ---- mutants ----
 clean
