@@ -38,6 +38,7 @@ public:
     // Returns the latest round trip, or zero if there is none.
     Duration round_trip() const { return round_trip_; }
     bool has_missed() const { return misses_ > 0; }
+    bool keeps_missing() const { return misses_ > 1; }
     // These two ignore the occasional lost or late packet.
     bool is_cut(TimePoint now) const {
         return misses_ == min_misses && now >= first_miss_ + window;

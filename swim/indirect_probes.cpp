@@ -34,14 +34,15 @@ IndirectProbes::IndirectProbes(const Config& config, const Delegate& delegate, S
     : config_(config), delegate_(delegate), sender_(sender), pinger_(pinger), slowdown_(slowdown) {}
 
 void IndirectProbes::request(TimePoint now, const Endpoint& from, const IndirectPing& request,
-                             Bytes verdict, Output& out) {
+                             Duration round_trip, Bytes verdict, Output& out) {
     const std::uint16_t port = request.target_port != 0 ? request.target_port : config_.bind_port;
     const auto target = Endpoint::from_bytes(request.target_ip, port);
     if (target && request.node.size() <= max_name) {
         start(now,
               {pinger_.next_sequence(), request.sequence, reply_address(request.source, from),
                request.nack, now + slowdown_.scale(nack_delay(config_)),
-               now + slowdown_.scale(config_.probe_timeout), std::move(verdict)},
+               now + std::max(slowdown_.scale(config_.probe_timeout), 2 * round_trip),
+               std::move(verdict)},
               request.node, *target, out);
     }
 }

@@ -25,8 +25,8 @@ public:
                    const Slowdown& slowdown);
 
     // Relays a probe. `verdict` is the dead message about its target, or empty if there is none.
-    void request(TimePoint now, const Endpoint& from, const IndirectPing& request, Bytes verdict,
-                 Output& out);
+    void request(TimePoint now, const Endpoint& from, const IndirectPing& request,
+                 Duration round_trip, Bytes verdict, Output& out);
     // Pings the member `name` at `target`, and sends `verdict` to `requester` unless it acks.
     void answer_suspicion(TimePoint now, const Endpoint& requester, BytesView name,
                           const Endpoint& target, Bytes verdict, Output& out);

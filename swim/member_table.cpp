@@ -42,7 +42,7 @@ const Member* MemberTable::find_by_address(const Endpoint& peer, BytesView self)
 
 Duration MemberTable::round_trip(BytesView name) const {
     const Member* member = find(name);
-    return member != nullptr ? member->path.round_trip() : Duration::zero();
+    return member != nullptr && member->is_live() ? member->path.round_trip() : Duration::zero();
 }
 
 Duration MemberTable::longest_round_trip() const {

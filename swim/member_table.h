@@ -73,7 +73,7 @@ public:
     // an address may have been reused.
     const Member* find_by_address(const Endpoint& peer, BytesView self) const;
 
-    // Returns the latest round trip to a member, or zero if it is unknown.
+    // Returns the latest round trip to a live member, or zero if it is unknown.
     Duration round_trip(BytesView name) const;
     // Returns the longest of those among the live members, or among a sample of a large table.
     // Timeouts between hosts are derived from these two.

@@ -121,6 +121,12 @@ void Prober::send_indirect_pings(TimePoint now, Probe& probe, Output& out) {
         probe.stream = pinger_.ping_stream(probe.sequence, probe.name, probe.endpoint,
                                            sender_.recent().offer(now), probe.expires, out);
     }
+    // The way around a cut takes two round trips, and this node can measure only the first.
+    const Member* target = table_.find(probe.name);
+    if (!chosen_.empty() && target != nullptr && target->state == State::Alive &&
+        target->path.keeps_missing()) {
+        probe.expires += config_.interval();
+    }
 }
 
 BytesView Prober::target_of(std::uint32_t sequence) const {

@@ -90,7 +90,8 @@ void Swim::dispatch(TimePoint now, const Endpoint& from, const Message& message,
         prober_.nack(*nack);
     } else if (const auto* request = std::get_if<IndirectPing>(&message)) {
         const auto target = Endpoint::from_bytes(request->target_ip, request->target_port);
-        indirect_probes_.request(now, from, *request, verdict_on(request->node, target), out);
+        indirect_probes_.request(now, from, *request, table_.round_trip(request->node),
+                                 verdict_on(request->node, target), out);
     } else if (const auto* alive = std::get_if<Alive>(&message)) {
         membership_.alive(now, *alive, origin, out);
     } else if (const auto* suspect = std::get_if<Suspect>(&message)) {
