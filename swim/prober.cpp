@@ -308,6 +308,18 @@ void Prober::abandon_probes(TimePoint until) {
     grace_until_ = until;
 }
 
+void Prober::make_up_probes(TimePoint now, Output& out) {
+    constexpr std::size_t max_members = 16;
+    if (!in_slots_ || table_.live() > max_members)
+        return;
+    for (const auto& member : table_.entries()) {
+        if (member->is_live() && member->name != config_.name) {
+            begin(now, member.get(), out);
+            probes_.back().expires = now + slowdown_.scale(config_.interval());
+        }
+    }
+}
+
 void Prober::refresh_schedule(TimePoint now) {
     if (in_slots_ && schedule_.stale())
         next_tick_ = schedule_.next(now, skipped_slots()).value_or(next_tick_);

@@ -55,6 +55,9 @@ public:
     // Abandons the probes in flight after a local stall. No probe raises a suspicion before
     // `until`.
     void abandon_probes(TimePoint until);
+    // Probes all members at once after a pause, in a cluster that is too small to rely on the other
+    // probers. Their acks also restore the awareness score.
+    void make_up_probes(TimePoint now, Output& out);
     // Returns true if a probe has succeeded or timed out since the last abandon_probes().
     bool has_verdict() const { return has_verdict_; }
 

@@ -50,10 +50,12 @@ void Slowdown::note_ack(TimePoint now, const Endpoint& from, Duration round_trip
 }
 
 // One pause, as for a snapshot of a virtual machine, says nothing about the time after it.
-void Slowdown::note_stall(TimePoint now, Duration lag) {
-    if (now - lag < last_stall_ + max_factor * config_.interval())
+bool Slowdown::note_stall(TimePoint now, Duration lag) {
+    const bool is_repeated = now - lag < last_stall_ + max_factor * config_.interval();
+    if (is_repeated)
         raise(now, lag);
     last_stall_ = now;
+    return is_repeated;
 }
 
 // Makes the probe timeout at least twice as long as `delay`.

@@ -28,8 +28,8 @@ public:
     std::optional<Duration> measure(TimePoint now, std::uint32_t sequence, const Endpoint& from);
     // Records a result of measure(). `peers` is the number of other live members.
     void note_ack(TimePoint now, const Endpoint& from, Duration round_trip, std::size_t peers);
-    // Records that this node ran a timer this much too late.
-    void note_stall(TimePoint now, Duration lag);
+    // Records that this node ran a timer this much too late. Returns true if it keeps stalling.
+    bool note_stall(TimePoint now, Duration lag);
     // Lowers the factor gradually. It needs no deadline, because the node ticks for each probe.
     void tick(TimePoint now);
 

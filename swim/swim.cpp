@@ -337,7 +337,7 @@ void Swim::detect_stall(TimePoint now, Output& out) {
         return;
     }
     ++stalls_;
-    slowdown_.note_stall(now, now - expected_tick_);
+    const bool keeps_stalling = slowdown_.note_stall(now, now - expected_tick_);
     if (now - expected_tick_ > config_.gossip_to_the_dead_time)
         membership_.mark_all_unverified();
     // This node may have missed verdicts, including its own.
@@ -350,6 +350,8 @@ void Swim::detect_stall(TimePoint now, Output& out) {
     prober_.abandon_probes(grace_until_);
     sweep_.abandon(now, out);
     postpone_suspicions(grace_until_);
+    if (!keeps_stalling)
+        prober_.make_up_probes(now, out);
 }
 
 void Swim::postpone_suspicions(TimePoint until) {
