@@ -1,0 +1,161 @@
+"""What a stop, a new label, a new name, another cluster and damage do to each stored file."""
+import json
+import shutil
+import signal
+
+from cases_backup import runs_job
+from harness.cases import case
+from harness.enrolment import Admin, data_of, form_enrolled, succeeds
+from harness.waiting import check, check_equal, wait_until
+
+VOTER = ["--voter", "--expect=1"]
+
+
+def findings(agent):
+    return json.dumps(json.loads(agent.cli("--format=json", "doctor").stdout)["findings"])
+
+
+def output(agent, *arguments):
+    return agent.cli(*arguments).stdout
+
+
+# Shows whether the agent still uses what fill() has put into each file.
+IS_IN_USE = {
+    "state.db": lambda agent: "blue" in output(agent, "members"),
+    "journal.db": lambda agent: "deployed" in output(agent, "history"),
+    "member-data": lambda agent: output(agent, "data", "get", "route") == "r1",
+    "election.state": lambda agent: "billing" in output(agent, "jobs"),
+    "kv": lambda agent: output(agent, "kv", "get", "release") == "v1",
+    "hosts": lambda agent: "invited-earlier" in output(agent, "hosts"),
+}
+
+
+def fill(cluster):
+    agent = cluster.add("muster", data=True, rpc=False, config="", extra=VOTER)
+    admin = Admin(agent)
+    agent.start()
+    check(runs_job(agent), "the first run of the job")
+    admin.invite(agent, "invited-earlier")
+    for command in ("tags set colour=blue", "event deployed", "data set route r1", "kv put release v1"):
+        succeeds(agent, *command.split())
+    return admin, agent
+
+
+def stop(cluster, admin, agent):
+    agent.terminate()
+
+
+def set_label(cluster, admin, agent):
+    agent.terminate()
+    with open(agent.config, "w") as file:
+        file.write('label = "production"\n')
+
+
+def rename(cluster, admin, agent):
+    directory = data_of(agent)
+    agent.name += "-new"
+    admin.enrol(agent, agent, "--force")
+    agent.terminate()
+    shutil.move(directory, data_of(agent))
+
+
+def move(cluster, admin, agent):
+    agent.terminate()
+    other = cluster.add("muster", data=True, rpc=False)
+    other_admin = form_enrolled([other])
+    succeeds(other, "kv", "put", "other", "value")
+    other_admin.enrol(other, agent, "--force").start()
+    wait_until(lambda: output(agent, "kv", "get", "other") == "value", 30, "the new cluster's settings")
+    succeeds(agent, "kv", "put", "marker", "1", "--wait")
+    succeeds(other, "kv", "get", "release", code=4)
+    agent.terminate()
+
+
+def damage(name):
+    def event(cluster, admin, agent):
+        agent.terminate()
+        (data_of(agent) / name).write_bytes(b"damage" * 2000)
+        agent.start().terminate()   # the report must survive a restart
+    return event
+
+
+# The files that each event sets aside, and part of what `muster doctor` then says. All others stay in use.
+POLICY = {
+    "a_stop": (stop, set(), ""),
+    "a_new_label": (set_label, set(), ""),
+    "a_new_name": (rename, {"election.state"}, "lost their election state"),
+    "another_cluster": (move, {"kv", "hosts"}, "former settings"),
+    "damage_to_state_db": (damage("state.db"), {"state.db"}, "state.db"),
+    "damage_to_journal_db": (damage("journal.db"), {"journal.db"}, "journal.db"),
+    "damage_to_member_data": (damage("member-data"), {"member-data"}, "member-data"),
+    "damage_to_election_state": (damage("election.state"), {"election.state"}, "election.state"),
+    "damage_to_kv": (damage("kv"), {"kv"}, "lost the shared settings"),
+    "damage_to_hosts": (damage("hosts"), {"hosts"}, "no host list"),
+}
+
+
+def add_policy_case(title, event, set_aside, report):
+    def follows_policy(run):
+        cluster = run.cluster()
+        admin, agent = fill(cluster)
+        event(cluster, admin, agent)
+        agent.start()
+        succeeds(agent, "wait", "--leader", "--timeout=60s")
+        check_equal({name for name, is_in_use in IS_IN_USE.items() if not is_in_use(agent)}, set_aside, "the lost files")
+        for name in set_aside:
+            check(list(data_of(agent).glob(f"{name}.*")), f"a copy of {name}")
+        said = findings(agent)
+        check(report in said if report else "lost" not in said, said)
+
+    follows_policy.__name__ = f"stored_files_follow_their_policy_after_{title}"
+    case(budget=120, needs="muster")(follows_policy)
+
+
+for title, row in POLICY.items():
+    add_policy_case(title, *row)
+
+
+@case(budget=90, needs="muster")
+def a_voter_returns_with_its_jobs_after_running_under_the_host_name(run):
+    agent = run.cluster().add("muster", data=True, extra=VOTER).start()
+    check(runs_job(agent), "the first run of the job")
+    agent.terminate(signal.SIGUSR1)
+    named = agent.command
+    agent.command = lambda seeds: [word for word in named(seeds) if not word.startswith("--node")]
+    for _ in range(2):
+        agent.start()
+        waited = succeeds(agent, "wait", "--leader", "--timeout=5s", code=3)
+        check("host name" in waited.stdout + waited.stderr, waited.stdout + waited.stderr)
+        check("host name has changed" in findings(agent), findings(agent))
+        agent.terminate(signal.SIGUSR1)
+    agent.command = named
+    check(not runs_job(agent.start()), "the job is still claimed")
+    check("host name" not in findings(agent), findings(agent))
+
+
+@case(budget=90, needs="muster")
+def a_clone_that_has_found_its_original_never_becomes_that_voter(run):
+    cluster = run.cluster()
+    original = cluster.add("muster", data=True, extra=VOTER).start()
+    succeeds(original, "wait", "--leader", "--timeout=60s")
+    original.terminate(signal.SIGUSR1)
+    clone = cluster.add("muster", data=True, extra=VOTER)
+    shutil.copytree(data_of(original), data_of(clone), dirs_exist_ok=True)
+    clone.start(original.start())
+    wait_until(lambda: list(data_of(clone).glob("election.state.former-*")), 30, "the retired copy")
+    check(not (data_of(clone) / "election.state.former").exists(), "the state that the old name would restore")
+
+
+@case(budget=90, needs="muster")
+def a_cluster_that_gets_a_label_keeps_the_settings_of_both_sides(run):
+    cluster = run.cluster()
+    agents = [cluster.add("muster", data=True, rpc=False, config="") for _ in range(2)]
+    admin = form_enrolled(agents)
+    succeeds(agents[0], "kv", "put", "release", "v1", "--wait")
+    for agent in agents:
+        succeeds(agent, "kv", "put", agent.name, "written")
+        set_label(cluster, admin, agent)
+        agent.start()
+    for agent in agents:
+        wait_until(lambda: len(agent.json("kv", "list")["entries"]) == 3, 60, f"all settings on {agent}")
+        check("lost" not in findings(agent), findings(agent))
