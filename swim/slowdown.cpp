@@ -15,17 +15,18 @@ void Slowdown::note_ping(TimePoint now, std::uint32_t sequence, const Endpoint& 
     pings_[sequence % pings_.size()] = {sequence, short_hash(to.plain()), now};
 }
 
-std::optional<Duration> Slowdown::measure(TimePoint now, std::uint32_t sequence,
-                                          const Endpoint& from) {
+std::optional<Duration> Slowdown::note_ack(TimePoint now, std::uint32_t sequence,
+                                           const Endpoint& from, std::size_t peers) {
     SentPing& ping = pings_[sequence % pings_.size()];
     if (ping.sequence != sequence || ping.member != short_hash(from.plain()))
         return std::nullopt;
     ping.sequence = 0;
+    note_round_trip(now, ping.member, now - ping.at, peers);
     return now - ping.at;
 }
 
-void Slowdown::note_ack(TimePoint now, const Endpoint& from, Duration round_trip,
-                        std::size_t peers) {
+void Slowdown::note_round_trip(TimePoint now, std::uint32_t member, Duration round_trip,
+                               std::size_t peers) {
     if (!config_.slow_down || round_trip <= config_.probe_timeout) {
         late_.clear();
         return;
@@ -33,7 +34,6 @@ void Slowdown::note_ack(TimePoint now, const Endpoint& from, Duration round_trip
     if (late_.empty())
         late_since_ = now;
     last_late_ = now;
-    const std::uint32_t member = short_hash(from.plain());
     std::erase_if(late_, [&](const LateAck& ack) { return ack.member == member; });
     if (late_.size() == late_members_needed)
         late_.erase(late_.begin());

@@ -24,10 +24,10 @@ public:
 
     // Records that a ping was sent. Its ack is measured even after the sender has given up on it.
     void note_ping(TimePoint now, std::uint32_t sequence, const Endpoint& to);
-    // Returns the round trip if the ack comes directly from the member that was pinged.
-    std::optional<Duration> measure(TimePoint now, std::uint32_t sequence, const Endpoint& from);
-    // Records a result of measure(). `peers` is the number of other live members.
-    void note_ack(TimePoint now, const Endpoint& from, Duration round_trip, std::size_t peers);
+    // Measures and returns the round trip if the ack comes directly from the member that was
+    // pinged. `peers` is the number of other live members.
+    std::optional<Duration> note_ack(TimePoint now, std::uint32_t sequence, const Endpoint& from,
+                                     std::size_t peers);
     // Records that this node ran a timer this much too late. Returns true if it keeps stalling.
     bool note_stall(TimePoint now, Duration lag);
     // Lowers the factor gradually. It needs no deadline, because the node ticks for each probe.
@@ -51,6 +51,8 @@ private:
         Duration round_trip{};
     };
 
+    void note_round_trip(TimePoint now, std::uint32_t member, Duration round_trip,
+                         std::size_t peers);
     void raise(TimePoint now, Duration delay);
 
     const Config& config_;

@@ -105,9 +105,8 @@ void Swim::dispatch(TimePoint now, const Endpoint& from, const Message& message,
 
 void Swim::handle_ack(TimePoint now, const Endpoint& from, const Ack& ack, Output& out) {
     Member* const probed = table_.find(prober_.target_of(ack.sequence));
-    const std::optional<Duration> round_trip = slowdown_.measure(now, ack.sequence, from);
-    if (round_trip)
-        slowdown_.note_ack(now, from, *round_trip, table_.live() - (self().is_live() ? 1 : 0));
+    const std::optional<Duration> round_trip =
+        slowdown_.note_ack(now, ack.sequence, from, table_.live() - (self().is_live() ? 1 : 0));
     apply_slowdown();
     // TCP pings have kept this node alive, but it has missed gossip for as long as a suspicion
     // lasts.
