@@ -159,3 +159,31 @@ def a_cluster_that_gets_a_label_keeps_the_settings_of_both_sides(run):
     for agent in agents:
         wait_until(lambda: len(agent.json("kv", "list")["entries"]) == 3, 60, f"all settings on {agent}")
         check("lost" not in findings(agent), findings(agent))
+
+
+@case(budget=120, needs="muster")
+def two_hosts_that_move_in_turn_bring_no_settings_to_a_new_cluster(run):
+    cluster = run.cluster()
+    production, *staging = [cluster.add("muster", data=True, rpc=False) for _ in range(3)]
+    form_enrolled(staging)
+    succeeds(staging[0], "kv", "put", "debug", "on", "--wait")
+    admin = form_enrolled([production])
+    for agent in staging:
+        agent.terminate()
+        admin.enrol(production, agent, "--force").start()
+        wait_until(lambda: "former settings" in findings(agent), 30, f"the report of {agent}")
+    for agent in (production, *staging):
+        succeeds(agent, "kv", "get", "debug", code=4)
+
+
+@case(budget=120, needs="muster")
+def a_readmitted_host_brings_no_settings_from_its_absence(run):
+    cluster = run.cluster()
+    first, second = [cluster.add("muster", data=True, rpc=False) for _ in range(2)]
+    admin = form_enrolled([first, second])
+    succeeds(first, "kv", "put", "release", "good", "--wait")
+    admin.run(first, "evict", second.name, "--yes")
+    succeeds(second, "kv", "put", "release", "bad")
+    second.terminate(signal.SIGUSR1)
+    admin.enrol(first, second, "--force").start()
+    wait_until(lambda: output(second, "kv", "get", "release") == "good", 30, "the cluster's value")

@@ -346,6 +346,8 @@ void HostDriver::adopt(TimePoint now, hosts::List next, Effects& effects) {
     for (const auto& [name, counter] : next.contents.counters)
         if (had_list && list()->contents.is_evicted(name) && next.contents.is_listed(name))
             effects.readmitted_hosts.push_back(name);
+    if (!had_list && has_foreign_list_ && next.contents.evictions(core_.name) > 0)
+        effects.readmitted_hosts.push_back(core_.name);
     const bool has_new_key = current_.adopt(std::move(next));
     const hosts::Contents& contents = list()->contents;
     reports_.on_adopted(*list());

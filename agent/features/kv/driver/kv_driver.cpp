@@ -8,6 +8,7 @@
 #include "agent/features/data/fetcher.h"
 #include "agent/features/data/tag.h"
 #include "agent/features/kv/messages.h"
+#include "swim/base/lookup.h"
 
 namespace muster {
 
@@ -42,13 +43,15 @@ KvDriver::KvDriver(const Core& core, BytesView saved, bool was_lost, kv::NewCred
 }
 
 // REQUIRES: first_peer_state_ is set.
-void KvDriver::check_for_move(Effects& effects) {
+void KvDriver::check_for_move(TimePoint now, Effects& effects) {
     const Bytes state = *std::exchange(first_peer_state_, std::nullopt);
     const std::optional<kv::ShownRoot> shown = kv::decode_root(state);
     const bool has_moved = move_detector_->has_moved(core_.swim.table(), core_.name, map_.root(),
                                                      shown ? shown->root : 0);
     move_detector_.reset();
-    effects.has_new_kv_records = true;  // the file gets the new label
+    next_announcement_ = now;
+    effects.has_new_kv_records = true;    // the file gets the new label
+    has_unannounced_write_ = !has_moved;  // the peers have not seen the root yet
     if (!has_moved)
         return;
     for (const auto& [hash, record] : map_.records())
@@ -56,12 +59,12 @@ void KvDriver::check_for_move(Effects& effects) {
             effects.kv_changes.push_back(record.entry->key);
     if (map_.key_count() > 0) {
         effects.losses.emplace_back(
-            "this host has joined another cluster, so its former settings were moved to the file "
-            "kv.former-TIME in its data directory");
+            "this host has joined another cluster, or was readmitted, so its former settings were "
+            "moved to kv.former-* in its data directory; if you intended that, nothing needs to be "
+            "restored");
     }
     effects.has_dropped_kv = true;
     map_ = {};
-    announced_root_ = 0;
     is_ready_ = false;
     knows_of_none_ = state.empty();
     core_.cluster.raise_index();
@@ -106,7 +109,7 @@ void KvDriver::merge(const std::vector<kv::Record>& records, Effects& effects) {
 // ---- announcing ----
 
 bool KvDriver::update_tags(TimePoint now) {
-    if (!has_unannounced_write_ || now < next_announcement_)
+    if (!has_unannounced_write_ || move_detector_ || now < next_announcement_)
         return false;
     has_unannounced_write_ = false;
     announced_root_ = map_.root();
@@ -131,7 +134,10 @@ bool KvDriver::can_announce() const {
 }
 
 // A node that is not ready shows the root that it awaits, or else 0, so that its peers wait too.
+// They must not await a map that may be another cluster's.
 Bytes KvDriver::sync_state() const {
+    if (move_detector_)
+        return kv::encode_root({core_.name, 0});
     const std::uint64_t root = is_ready_ ? map_.root() : awaited_root_;
     return is_ready_ && root == 0 ? Bytes() : kv::encode_root({core_.name, root});
 }
@@ -225,8 +231,10 @@ bool KvDriver::stream_failed(TimePoint now, swim::StreamId id, const std::string
 }
 
 void KvDriver::poll(TimePoint now, const std::vector<Bytes>& touched, Effects& effects) {
+    if (move_detector_ && is_in(core_.name, effects.readmitted_hosts))
+        move_detector_->note_readmission();
     if (first_peer_state_)
-        check_for_move(effects);
+        check_for_move(now, effects);
     for (const Bytes& name : touched)
         if (name != core_.name)
             update_member(now, name);
@@ -244,7 +252,8 @@ void KvDriver::save(Snapshot& snapshot) const {
 }
 
 TimePoint KvDriver::next_deadline() const {
-    return std::min(puller_.next_deadline(), has_unannounced_write_ ? next_announcement_ : never);
+    return std::min(puller_.next_deadline(),
+                    has_unannounced_write_ && !move_detector_ ? next_announcement_ : never);
 }
 
 }  // namespace muster

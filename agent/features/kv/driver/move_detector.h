@@ -24,6 +24,9 @@ public:
             former_members_.emplace(member.name, member.endpoint.plain());
     }
 
+    // What a host has written while it was evicted must not reach the cluster.
+    void note_readmission() { former_members_.clear(); }
+
     // Call after the first push/pull. The roots identify the settings of both sides, or are 0.
     bool has_moved(const swim::MemberTable& table, BytesView self, std::uint64_t own_root,
                    std::uint64_t peer_root) const {
