@@ -161,7 +161,7 @@ struct Agent::Impl {
     RegistrationController registrations{
         {loop, driver, checks, instances, snapshotter, barrier, notices.writer()},
         config.registration};
-    BackupController backups{loop, driver, snapshotter, journal};
+    BackupController backups{loop, driver, snapshotter, journal, data_writer, kv_writer};
     ConfigReloader reloader{checks,
                             dispatcher,
                             log,

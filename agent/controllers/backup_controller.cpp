@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "agent/core/election/election.h"
+#include "agent/features/kv/driver/kv_driver.h"
 #include "agent/platform/os/random.h"
 #include "agent/storage/backup/collect.h"
 #include "agent/storage/store/stored_files.h"
@@ -79,6 +80,16 @@ void BackupController::encode() {
             Error{"this voter lacks its annex, so the backup would have no jobs and kept holds: "
                   "keep the previous backup, and back up another voter or restore this one"});
     }
+    if (driver_.node().feature<KvDriver>().is_lost()) {
+        return fail(
+            Error{"this agent has lost the shared settings, so the backup would lack them: keep "
+                  "the previous backup, and see `muster doctor`"});
+    }
+    // These files may have been damaged or deleted since the agent wrote them.
+    if (Bytes content = settings_.copy(); !content.empty())
+        archive.files[store::files::settings] = std::move(content);
+    if (Bytes content = member_data_.copy(); !content.empty())
+        archive.files[store::files::member_data] = std::move(content);
     if (election != nullptr && election->stored_state().id != election::no_voter)
         backup::add_election_state(election->stored_state(), archive);
     try {

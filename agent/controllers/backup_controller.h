@@ -9,7 +9,9 @@
 
 #include "agent/frontends/api/backend/backup.h"
 #include "agent/platform/os/worker_thread.h"
+#include "agent/runtime/data_writer.h"
 #include "agent/runtime/event_loop.h"
+#include "agent/runtime/kv_writer.h"
 #include "agent/runtime/node_driver.h"
 #include "agent/storage/journal/journal.h"
 #include "agent/storage/store/snapshotter.h"
@@ -19,8 +21,14 @@ namespace muster {
 class BackupController final : public api::BackupBackend {
 public:
     BackupController(EventLoop& loop, const NodeDriver& driver, store::Snapshotter& snapshotter,
-                     journal::Journal& journal)
-        : loop_(loop), driver_(driver), snapshotter_(snapshotter), journal_(journal) {}
+                     journal::Journal& journal, const DataWriter& member_data,
+                     const KvWriter& settings)
+        : loop_(loop),
+          driver_(driver),
+          snapshotter_(snapshotter),
+          journal_(journal),
+          member_data_(member_data),
+          settings_(settings) {}
 
     void backup(const api::BackupRequest& request, Done done) override;
 
@@ -43,6 +51,8 @@ private:
     const NodeDriver& driver_;
     store::Snapshotter& snapshotter_;
     journal::Journal& journal_;
+    const DataWriter& member_data_;
+    const KvWriter& settings_;
     std::shared_ptr<Job> job_;   // null unless a backup is in progress
     Done on_created_;            // set until its archive is complete
     TimePoint expires_ = never;  // set from then on

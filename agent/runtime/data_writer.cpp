@@ -12,6 +12,11 @@ DataWriter::DataWriter(EventLoop& loop, NodeDriver& driver)
       driver_(driver),
       file_(loop.poster(), [this](const Result<void>& result) { on_written(result); }) {}
 
+Bytes DataWriter::copy() const {
+    const Bytes section(driver_.node().feature<Publication>().publisher().stored());
+    return section.empty() ? section : file_.encode(section);
+}
+
 void DataWriter::write(Bytes key, std::optional<Bytes> value, Done done) {
     if (const Result<void> valid = data::check_key(key); !valid)
         return done(valid.error());

@@ -35,6 +35,9 @@ public:
     // Returns why writes are failing or stalled, or an empty string if they succeed.
     const std::string& last_error() const { return file_.last_error(); }
 
+    // Returns what the file should contain, or nothing if no key was ever set.
+    Bytes copy() const;
+
     // Sets the key, or deletes it if `value` is nullopt. `done` may run during this call.
     void write(Bytes key, std::optional<Bytes> value, Done done);
 

@@ -103,6 +103,10 @@ void KvWriter::on_written(const Result<void>& result) {
         edit.done(result ? Result<kv::Stamp>(stamp) : result.error());
 }
 
+Bytes KvWriter::copy() const {
+    return stored_.root() != 0 ? file_.encode(kv::encode_stored(label_, stored_)) : Bytes();
+}
+
 void KvWriter::finish() {
     if (!file_.flush() || !is_dirty_)
         return;

@@ -32,6 +32,8 @@ public:
     const std::string& last_error() const { return file_.last_error(); }
     // Returns the map as it is on the disk.
     const kv::Map& stored() const { return stored_; }
+    // Returns what the file should contain, or nothing if there are no settings.
+    Bytes copy() const;
 
     // `edit.done` may run during this call.
     void write(Edit edit);

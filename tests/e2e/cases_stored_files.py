@@ -3,7 +3,7 @@ import json
 import shutil
 import signal
 
-from cases_backup import runs_job
+from cases_backup import back_up, restore, runs_job
 from harness.cases import case
 from harness.enrolment import Admin, data_of, form_enrolled, succeeds
 from harness.waiting import check, check_equal, wait_until
@@ -101,7 +101,7 @@ def add_policy_case(title, event, set_aside, report):
         event(cluster, admin, agent)
         agent.start()
         succeeds(agent, "wait", "--leader", "--timeout=60s")
-        check_equal({name for name, is_in_use in IS_IN_USE.items() if not is_in_use(agent)}, set_aside, "the lost files")
+        check_equal({name for name, is_in_use in IS_IN_USE.items() if not is_in_use(agent)}, set_aside, "lost files")
         for name in set_aside:
             check(list(data_of(agent).glob(f"{name}.*")), f"a copy of {name}")
         said = findings(agent)
@@ -187,3 +187,17 @@ def a_readmitted_host_brings_no_settings_from_its_absence(run):
     second.terminate(signal.SIGUSR1)
     admin.enrol(first, second, "--force").start()
     wait_until(lambda: output(second, "kv", "get", "release") == "good", 30, "the cluster's value")
+
+
+@case(budget=90, needs="muster")
+def a_backup_has_the_values_of_damaged_files_or_fails(run):
+    _, agent = fill(run.cluster())
+    for name in ("kv", "member-data"):
+        (data_of(agent) / name).write_text("damage")
+    backup = back_up(agent)
+    agent.terminate()
+    check("lost the shared settings" in succeeds(agent.start(), "backup", backup, code=1).stderr, "the refusal")
+    agent.terminate()
+    check_equal(restore(agent, backup).returncode, 0, "the restore")
+    agent.start()
+    check(IS_IN_USE["kv"](agent) and IS_IN_USE["member-data"](agent), "the restored values")

@@ -101,6 +101,10 @@ void DataFile::write(TimePoint now, const Bytes& section) {
     MUSTER_ASSERT(submitted);
 }
 
+Bytes DataFile::encode(const Bytes& section) const {
+    return data_file_content(kind_.magic, section);
+}
+
 bool DataFile::flush() {
     return !worker_ || worker_->flush(std::chrono::seconds(1));
 }

@@ -52,6 +52,9 @@ public:
     // Waits for the write in progress at shutdown. Returns false after a timeout.
     bool flush();
 
+    // Returns the content of a file with this section.
+    Bytes encode(const Bytes& section) const;
+
     // Returns true, once, when the write in progress has exceeded the timeout.
     bool check_stall(TimePoint now);
     TimePoint next_deadline() const { return stalls_at_; }
