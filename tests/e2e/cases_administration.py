@@ -44,6 +44,9 @@ def a_host_that_was_left_out_of_a_new_list_can_be_evicted(run):
     admin.run(other, "evict", "misspelled", code=1)
     admin.run(other, "evict", stolen.name)
     wait_until(lambda: list(other.table()) == [other.name], 30, "the removal")
+    admin = Admin(other, "--force")
+    refused = admin.run(restart(other), "invite", stolen.name, "--unless-evicted", code=1)
+    check("was evicted" in refused.stderr, refused.stderr)
 
 
 @case(budget=90, needs="muster")

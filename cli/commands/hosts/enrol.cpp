@@ -130,6 +130,10 @@ protected:
     SecretFile identity_file(const hosts::Identity& identity) const {
         return {identity_path_, hosts::write_identity(identity) + "\n", "--identity"};
     }
+    Result<hosts::Identity> stored_identity() const {
+        const Result<Bytes> text = os::read_file(identity_path_, hosts::max_identity_size);
+        return text ? hosts::read_identity(*text) : text.error();
+    }
     const std::string& identity_path() const { return identity_path_; }
     bool force() const { return force_; }
     const std::optional<RunningAgent>& agent() const { return agent_; }
@@ -178,8 +182,9 @@ private:
         if (!key)
             return key.error();
         const swim::Key admin_key = new_key();
-        const hosts::Contents contents{
-            .key = *key, .list_key = new_key(), .counters = {{*name, 1}}};
+        hosts::Contents contents{.key = *key, .list_key = new_key()};
+        copy_evictions(list_path, contents);
+        contents.counters[*name] = 1;
         if (auto result = write_secret_files(
                 {{admin_key_path_, admin_key.base64() + "\n", "--admin-key"},
                  identity_file({*name, hosts::derive_host_key(admin_key, *name, 1)}),
@@ -199,6 +204,19 @@ private:
             json.text_field("admin_key", admin_key_path_);
             json.text_field("identity", identity_path());
         });
+    }
+
+    // A new admin key must not undo the evictions of the old one.
+    void copy_evictions(const std::string& list_path, hosts::Contents& contents) const {
+        const Result<hosts::Identity> identity = stored_identity();
+        const Result<Bytes> sealed = os::read_file(list_path, hosts::max_list_size);
+        const std::optional<hosts::List> old =
+            identity && sealed ? hosts::open_list(*sealed, identity->host_key) : std::nullopt;
+        if (!old)
+            return;
+        for (const auto& [name, counter] : old->contents.counters)
+            if (old->contents.is_evicted(name))
+                contents.counters[name] = counter;
     }
 
     Result<Bytes> choose_name() const {
@@ -261,9 +279,7 @@ class EnrolHost final : public IdentityCommand {
         const Result<hosts::Identity> identity = text ? hosts::read_identity(*text) : text.error();
         if (!identity)
             return identity.error();
-        const Result<Bytes> stored_text = os::read_file(identity_path(), hosts::max_identity_size);
-        const Result<hosts::Identity> stored =
-            stored_text ? hosts::read_identity(*stored_text) : stored_text.error();
+        const Result<hosts::Identity> stored = stored_identity();
         const bool is_same = stored && stored->host_key == identity->host_key;
         if (auto result = check_with_seeds(context, *identity); !result)
             return result.error();
