@@ -41,7 +41,15 @@ std::vector<RecentSender> recent_senders(const DecryptFailures& failures, TimePo
         if (is_member && member->status == cluster::Status::Alive && member->since > sender.last)
             continue;  // it has joined since
         const std::string name = is_member ? " (" + events::quote_name(member->name) + ")" : "";
-        all.push_back({sender.from.ip_text() + name, sender.packets, is_member});
+        const std::string description = sender.from.ip_text() + name;
+        // A host's connections come from other ports than its datagrams.
+        const auto same = std::find_if(all.begin(), all.end(), [&](const RecentSender& each) {
+            return each.description == description;
+        });
+        if (same != all.end())
+            same->packets += sender.packets;
+        else
+            all.push_back({description, sender.packets, is_member});
     }
     return all;
 }
