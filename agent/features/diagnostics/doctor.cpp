@@ -397,14 +397,16 @@ void check_reload(const Facts& facts, Report& out) {
 
 void check_name_conflicts(const Facts& facts, Report& out) {
     for (const Facts::Conflict& conflict : facts.conflicts) {
-        out.add({conflict.own ? "another host uses this agent's name, " + conflict.name
-                              : "two hosts use the name " + conflict.name,
-                 conflict.other + " recently claimed the name of " + conflict.ours,
-                 conflict.own ? "rename one of the two hosts (musterd --node NAME)"
-                              : "if both hosts are running, rename one (musterd --node NAME); if "
-                                "the host moved or was "
-                                "replaced, wait: the new address is accepted about two minutes "
-                                "after the old one fails"});
+        out.add(
+            {conflict.own ? "another host uses this agent's name, " + conflict.name
+                          : "two hosts use the name " + conflict.name,
+             conflict.other + " recently claimed the name of " + conflict.ours,
+             conflict.own
+                 ? "rename one of the two hosts (musterd --node NAME), or enrol it under a new name"
+                 : "if both hosts are running, rename one (musterd --node NAME); if "
+                   "the host moved or was "
+                   "replaced, wait: the new address is accepted about two minutes "
+                   "after the old one fails"});
     }
 }
 
