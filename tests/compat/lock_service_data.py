@@ -49,7 +49,7 @@ def voter_on_copy(run: Run) -> MusterAgent:
                                      data=True, profile="lan",
                                      extra=["--voter", f"--advertise={ADDRESSES['voter']}:{PORT}"])
     if not may_test_db():
-        agent.extra.append("--connection-tests=false")
+        agent.under += ["env", "MUSTER_CONNECTION_TESTS=false"]
     copy_data(FIXTURE / "voter", agent)
     Clock(agent).step(CLOCK_OFFSET + 600)
     return agent.start()
