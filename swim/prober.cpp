@@ -91,6 +91,8 @@ void Prober::begin(TimePoint now, Member* target, Output& out) {
     const Duration length =
         std::max(awareness_.scale(config_.probe_interval), slowdown_.scale(config_.probe_interval));
     probe.expires = now + length - (slowdown_.scale(config_.probe_timeout) - direct);
+    if (target->path.is_slow(now))
+        probe.expires = std::max(probe.expires, now + 2 * target->path.round_trip());
 
     const BytesView have = sender_.recent().offer(now);
     // Lifeguard's buddy system: send the suspicion with the ping, so the target can refute at once.

@@ -30,6 +30,20 @@ TEST_CASE("Slow links: a host with a full uplink stays a member and keeps its lo
     CHECK(site.paths(0).slow.empty());
 }
 
+TEST_CASE("Slow links: a host that stays slow is not suspected, and can restart") {
+    Site site(GENERATE(from_range(seeds(2))), GENERATE(2U, 4U), 0);
+    site.set_uplink(1, 1500ms);
+    site.sim.run_for(1min);
+    const std::size_t suspicions = site.sim.count(1, MemberEvent::Kind::Suspect);
+    site.sim.run_for(1min);
+    CHECK(site.sim.count(1, MemberEvent::Kind::Suspect) == suspicions);
+    site.sim.stop_for_restart(1);
+    site.sim.run_for(1s);
+    site.sim.boot(1);
+    site.sim.run_for(30s);
+    CHECK(site.sim.count(1, Status::Failed) == 0);
+}
+
 TEST_CASE("Slow links: at most one failover in five needs a second election") {
     const std::size_t voters = GENERATE(3U, 5U);
     Site site(GENERATE(from_range(seeds(1))), voters, voters);
