@@ -159,7 +159,7 @@ struct WriteSetting final : Command {
                 name_list(stopped));
         }
         if (!stopped.empty() || !spread.failed.empty() || !spread.missing.empty()) {
-            context.warn("the change is stored on " +
+            context.warn("the change is confirmed on " +
                          format::pluralize(spread.copies, "host", "hosts"));
         }
         const auto write = [&](format::JsonEncoder& json) {

@@ -9,7 +9,7 @@ namespace muster::kv {
 
 namespace {
 
-// After that, push/pull spreads the writes of a member that is gone.
+// After that, push/pull spreads the writes of a member that is gone or unreachable.
 constexpr unsigned max_misses_for_lost_member = 4;
 
 }  // namespace
@@ -68,7 +68,7 @@ void Puller::finish(TimePoint now, const Pull& pull, const std::string& error) {
     --running_;
     if (!error.empty())
         last_error_ = pull.peer + ": " + error;
-    if (!error.empty() || pull.peer != pull.cause)
+    if (!error.empty() || (pull.peer != pull.cause && peer.misses < max_misses_for_lost_member))
         peer.due = std::min(peer.due, now + data::fetch_backoff(peer.misses++));
     else
         peer.wanted_since = peer.due == never ? never : now;

@@ -29,6 +29,8 @@ public:
     void observe(TimePoint now, const Bytes& member, std::uint64_t root, std::size_t members);
     // Records that a member is no longer live. Others are still asked for its root a few times.
     void lose(const Bytes& member);
+    // Adds a member that has shown no root, but can be asked instead of one that does not answer.
+    void add_relay(const Bytes& member) { peers_[member].is_live = true; }
 
     // Returns a pull that is due. Report its end with finish().
     std::optional<Pull> next(TimePoint now, std::uint64_t own_root);

@@ -1,6 +1,7 @@
 // One scenario for each rule about slow and cut links.
 #include "agent/core/election/election.h"
 #include "tests/sim/networks/site.h"
+#include "tests/sim/settings.h"
 
 namespace muster::sim {
 namespace {
@@ -129,11 +130,14 @@ TEST_CASE("Cut links: both ends name each other, and a voter names the leader") 
     CHECK(site.sim.node(voter).unconfirmed_members().empty());
 }
 
-TEST_CASE("Cut links: member data goes around the cut") {
+TEST_CASE("Cut links: member data and settings go around the cut") {
     Site site(1, 3, 0);
     site.cut(0, 2);
     REQUIRE(site.sim.set_data(2, {{"k", "v"}}));
-    site.sim.run_for(10s);
+    Settings settings(site.sim);
+    REQUIRE(settings.write(2, "release", "v1"));
+    site.sim.run_for(4s);
+    CHECK(settings.get(0, "release") == "v1");
     const data::Document* copy = site.sim.node(0).member(site.sim.name(2))->data;
     REQUIRE(copy != nullptr);
     CHECK(data::decode_values(copy->values.bytes())->values["k"] == "v");

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "agent/core/cluster/tags/muster_tag.h"
 #include "agent/core/node/join_coordinator.h"
 #include "agent/core/node/local_metadata.h"
 #include "agent/features/data/fetcher.h"
@@ -220,6 +221,18 @@ bool KvDriver::receive_stream(TimePoint now, swim::StreamId id, const swim::Stre
     return true;
 }
 
+void KvDriver::add_relays() {
+    constexpr std::size_t max_candidates = 16;  // the order is random
+    const auto& members = core_.swim.table().entries();
+    for (std::size_t i = 0; i < std::min(members.size(), max_candidates); ++i) {
+        const swim::Member& member = *members[i];
+        if (member.is_live() && member.name != core_.name &&
+            cluster::has_muster_tag(cluster::decode_tags(member.meta))) {
+            puller_.add_relay(member.name);
+        }
+    }
+}
+
 // A large map on a slow link needs more time.
 bool KvDriver::stream_failed(TimePoint now, swim::StreamId id, const std::string& error) {
     const auto stream = streams_.extract(id);
@@ -227,6 +240,9 @@ bool KvDriver::stream_failed(TimePoint now, swim::StreamId id, const std::string
         return false;
     timeout_ = std::min(2 * timeout_, data::max_fetch_timeout);
     puller_.finish(now, stream.mapped(), error);
+    // A relay may lack the settings, so it must not be the source of the first pull.
+    if (is_ready_)
+        add_relays();
     return true;
 }
 

@@ -52,6 +52,7 @@ private:
         return !is_ready_ && (was_lost_ || !knows_of_none_ || awaited_root_ != 0);
     }
     void check_for_move(TimePoint now, Effects& effects);
+    void add_relays();
     Bytes serve(BytesView payload);
     void merge(const std::vector<kv::Record>& records, Effects& effects);
     void observe(TimePoint now, const Bytes& member, std::uint64_t root);
