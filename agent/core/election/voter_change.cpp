@@ -263,7 +263,9 @@ std::optional<VoterId> preferred_successor(TimePoint now, const LeaderContext& c
         const bool steady = peer != nullptr && peer->ready && !peer->departing &&
                             peer->steady_since != never &&
                             now - peer->steady_since >= min_steady_time;
-        if (steady && voter.priority > priority && may_take_over(voter, *peer)) {
+        // A voter behind a slow link could not keep the lease.
+        const bool is_near = steady && 2 * peer->round_trip < milliseconds(context.record.lease_ms);
+        if (is_near && voter.priority > priority && may_take_over(voter, *peer)) {
             best = voter.id;
             priority = voter.priority;
         }

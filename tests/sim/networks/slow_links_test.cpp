@@ -80,13 +80,19 @@ TEST_CASE("Slow links: a distant member finds the leader, which can lengthen its
     CHECK(site.sim.leader(site.leader()).lease_ms > 3000);
 }
 
-TEST_CASE("Slow links: leadership moves to a distant voter with a higher priority") {
+TEST_CASE("Slow links: a preferred voter leads if it is distant, but not if it is too slow") {
     Site site(1, 3, 3);
     site.set_round_trips(250ms);
     const HostId preferred = (site.leader() + 1) % 3;
     site.sim.config(preferred).election->config.priority = 200;
     site.sim.restart(preferred);
     CHECK(site.sim.run_until([&] { return site.agents.leader() == preferred; }, 2min));
+
+    site.set_uplink(preferred, 1400ms);
+    site.sim.run_for(20s);
+    const election::Term term = site.sim.node(site.leader()).election()->lease_term();
+    site.sim.run_for(3min);
+    CHECK(site.sim.node(site.leader()).election()->lease_term() == term);
 }
 
 TEST_CASE("Slow links: one pause delays the detection of a crash by less than a second") {
