@@ -175,6 +175,12 @@ void LeaderController::add_findings(diagnostics::Report& report) const {
         const std::chrono::milliseconds actual(own->state().record->lease_ms);
         if (configured != actual && config_.timing.lease_ms != election::standard_timing.lease_ms)
             facts.unused_timing = {configured, actual};
+        facts.is_lease_short =
+            status.self && own->lease() &&
+            !election::majority(*own->state().record, [&](election::VoterId id) {
+                const election::LeaderLease::Peer* peer = own->lease()->peer(id);
+                return id == own->state().id || (peer != nullptr && 2 * peer->round_trip <= actual);
+            });
     }
     for (const election::StrandedStandby& standby : status.stranded) {
         facts.stranded_commands.push_back({events::quote_name(standby.name),

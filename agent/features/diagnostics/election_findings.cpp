@@ -112,6 +112,12 @@ void check_former_name(const ElectionFacts& facts, Report& out) {
 }
 
 void check_timing(const ElectionFacts& facts, Report& out) {
+    if (facts.is_lease_short) {
+        out.add(
+            {"the leader's lease is too short for the round trips between the voters",
+             "a renewal takes over half of the lease, which can stop the commands of muster run",
+             "run muster voters lease 5s --forward, after which a failover takes over 5 s"});
+    }
     if (!facts.unused_timing)
         return;
     const std::string configured = rounded(facts.unused_timing->configured);

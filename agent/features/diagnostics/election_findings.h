@@ -40,6 +40,7 @@ struct ElectionFacts {
         Duration actual;
     };
     std::optional<UnusedTiming> unused_timing;
+    bool is_lease_short = false;  // this agent leads, and a renewal takes over half of the lease
     // A command that has a standby, but that the leader does not run.
     struct StrandedCommand {
         std::string name;
