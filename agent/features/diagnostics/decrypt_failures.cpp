@@ -38,8 +38,15 @@ std::vector<RecentSender> recent_senders(const DecryptFailures& failures, TimePo
             members.begin(), members.end(),
             [&](const MemberView& view) { return view.endpoint.plain() == sender.from.plain(); });
         const bool is_member = member != members.end();
-        if (is_member && member->status == cluster::Status::Alive && member->since > sender.last)
-            continue;  // it has joined since
+        // The port of a connection does not identify the member.
+        const auto has_joined_since = [&](const MemberView& view) {
+            return (is_member
+                        ? &view == &*member
+                        : !view.self && view.endpoint.plain().same_host(sender.from.plain())) &&
+                   view.status == cluster::Status::Alive && view.since > sender.last;
+        };
+        if (std::any_of(members.begin(), members.end(), has_joined_since))
+            continue;
         const std::string name = is_member ? " (" + events::quote_name(member->name) + ")" : "";
         const std::string description = sender.from.ip_text() + name;
         // A host's connections come from other ports than its datagrams.
