@@ -134,6 +134,8 @@ std::string cluster_findings_text(const ClusterFindings& all) {
             rows.push_back({printable(each.member), "no answer: " + printable(each.error)});
         healthy += each.answered && each.findings.empty() ? 1U : 0U;
     }
+    if (healthy == 0)
+        return render_table(rows) + "every member has a problem\n";
     return (rows.size() > 1 ? render_table(rows) : "") + "no problems found on " +
            std::to_string(healthy) + " of " +
            format::pluralize(all.members.size(), "member\n", "members\n");
