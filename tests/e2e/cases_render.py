@@ -121,8 +121,10 @@ def render_keeps_its_file_through_an_isolation_and_a_restart(run):
 
     agent.terminate()
     wait_for_output(watch, "no agent answers")
+    world.block_gossip(world.hosts[0])  # or its peers may find it before the watch reconnects
     agent.start()       # without a seed, so it is alone at first
     wait_for_output(watch, "until the agent reaches other members")
+    world.heal()
     agent.cli("join", stays.ip)
     wait_until(lambda: watch.output().endswith("is up to date\n"), 60, watch.output)
     check_equal(file.stat().st_mtime_ns, written, "the time of the last write")
