@@ -49,13 +49,16 @@ void Slowdown::note_round_trip(TimePoint now, std::uint32_t member, Duration rou
     next_step_ = std::max(next_step_, now + scale(config_.interval()));
 }
 
-// One pause, as for a snapshot of a virtual machine, says nothing about the time after it.
+// One short pause, as for a snapshot of a virtual machine, says nothing about the time after it.
+// After a pause that outlasts a suspicion, this node has much to catch up on and must not flood the
+// link.
 bool Slowdown::note_stall(TimePoint now, Duration lag) {
     const bool is_repeated = now - lag < last_stall_ + max_factor * config_.interval();
-    if (is_repeated)
+    const bool slows_down = is_repeated || lag > config_.interval() * config_.suspicion_mult;
+    if (slows_down)
         raise(now, lag);
     last_stall_ = now;
-    return is_repeated;
+    return slows_down;
 }
 
 // Makes the probe timeout at least twice as long as `delay`.

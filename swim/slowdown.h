@@ -4,7 +4,7 @@
 //
 // Only a standing queue raises the factor: every ack for a whole probe interval was late, and they
 // came from several members. So one slow member, a burst of old acks after a pause, and silence all
-// leave it alone. Repeated stalls of this node raise it too. Pure.
+// leave it alone. Long or repeated stalls of this node raise it too. Pure.
 #pragma once
 
 #include <array>
@@ -28,7 +28,7 @@ public:
     // pinged. `peers` is the number of other live members.
     std::optional<Duration> note_ack(TimePoint now, std::uint32_t sequence, const Endpoint& from,
                                      std::size_t peers);
-    // Records that this node ran a timer this much too late. Returns true if it keeps stalling.
+    // Records that this node ran a timer this much too late. Returns true if it slows down.
     bool note_stall(TimePoint now, Duration lag);
     // Lowers the factor gradually. It needs no deadline, because the node ticks for each probe.
     void tick(TimePoint now);

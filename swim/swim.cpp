@@ -336,7 +336,7 @@ void Swim::detect_stall(TimePoint now, Output& out) {
         return;
     }
     ++stalls_;
-    const bool keeps_stalling = slowdown_.note_stall(now, now - expected_tick_);
+    const bool slows_down = slowdown_.note_stall(now, now - expected_tick_);
     if (now - expected_tick_ > config_.gossip_to_the_dead_time)
         membership_.mark_all_unverified();
     // This node may have missed verdicts, including its own.
@@ -349,7 +349,7 @@ void Swim::detect_stall(TimePoint now, Output& out) {
     prober_.abandon_probes(grace_until_);
     sweep_.abandon(now, out);
     postpone_suspicions(grace_until_);
-    if (!keeps_stalling)
+    if (!slows_down)
         prober_.make_up_probes(now, out);
 }
 
