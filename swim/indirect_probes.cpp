@@ -37,13 +37,14 @@ void IndirectProbes::request(TimePoint now, const Endpoint& from, const Indirect
                              Duration round_trip, Bytes verdict, Output& out) {
     const std::uint16_t port = request.target_port != 0 ? request.target_port : config_.bind_port;
     const auto target = Endpoint::from_bytes(request.target_ip, port);
+    const Duration measured = config_.measured_timeout ? 2 * round_trip : Duration::zero();
     if (target && request.node.size() <= max_name) {
-        start(now,
-              {pinger_.next_sequence(), request.sequence, reply_address(request.source, from),
-               request.nack, now + slowdown_.scale(nack_delay(config_)),
-               now + std::max(slowdown_.scale(config_.probe_timeout), 2 * round_trip),
-               std::move(verdict)},
-              request.node, *target, out);
+        start(
+            now,
+            {pinger_.next_sequence(), request.sequence, reply_address(request.source, from),
+             request.nack, now + slowdown_.scale(nack_delay(config_)),
+             now + std::max(slowdown_.scale(config_.probe_timeout), measured), std::move(verdict)},
+            request.node, *target, out);
     }
 }
 

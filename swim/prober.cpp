@@ -91,7 +91,7 @@ void Prober::begin(TimePoint now, Member* target, Output& out) {
     const Duration length =
         std::max(awareness_.scale(config_.probe_interval), slowdown_.scale(config_.probe_interval));
     probe.expires = now + length - (slowdown_.scale(config_.probe_timeout) - direct);
-    if (target->path.is_slow(now))
+    if (config_.measured_timeout && target->path.is_slow(now))
         probe.expires = std::max(probe.expires, now + 2 * target->path.round_trip());
 
     const BytesView have = sender_.recent().offer(now);
@@ -125,8 +125,8 @@ void Prober::send_indirect_pings(TimePoint now, Probe& probe, Output& out) {
     }
     // The way around a cut takes two round trips, and this node can measure only the first.
     const Member* target = table_.find(probe.name);
-    if (!chosen_.empty() && target != nullptr && target->state == State::Alive &&
-        target->path.keeps_missing()) {
+    if (config_.measured_timeout && !chosen_.empty() && target != nullptr &&
+        target->state == State::Alive && target->path.keeps_missing()) {
         probe.expires += config_.interval();
     }
 }
