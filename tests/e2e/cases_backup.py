@@ -3,6 +3,7 @@ import concurrent.futures
 import os
 import shutil
 import signal
+import time
 
 from cases_annex import start_voters
 from cases_data_loss import losses
@@ -41,6 +42,7 @@ def a_restored_host_has_its_data_and_resyncs_its_hooks(run):
     agent = run.cluster().add("muster", data=True, config=hook("table", "member-failed", run=recorder.words)).start()
     for number in range(400):
         agent.rpc.ask("event", {"Name": f"event-{number}", "Payload": os.urandom(400), "Coalesce": False})
+        time.sleep(0.005)   # the agent accepts 200 events a second
     agent.cli("data", "set", "route", "10.1.0.0/16")
     agent.cli("tags", "set", "role=db")
     path = back_up(agent)
