@@ -239,7 +239,10 @@ def a_hand_made_member_leaves_and_gossip_to_it_is_well_formed(run):
         packet, fields = peer.expect(agent, ALIVE, seconds=15, Node=agent.name.encode(), Incarnation=2)
         check_equal(set(fields), {"Incarnation", "Node", "Addr", "Port", "Meta", "Vsn"}, f"the fields of {agent}")
         check_equal(fields["Vsn"], wire.SERF_VERSIONS, f"the versions of {agent}")
-        check_equal(packet.layers[:2], ["crc", "compress"], f"the wrappers of a dull message from {agent}")
+        # The update may first arrive with a ping or an ack, which have no CRC.
+        is_piggybacked = any(kind in (wire.PING, wire.ACK) for kind, _, _ in packet.messages)
+        wrappers = ["compress", "compound"] if is_piggybacked else ["crc", "compress"]
+        check_equal(packet.layers[:2], wrappers, f"the wrappers of a dull message from {agent}")
     # A leave: Serf's intent first, then memberlist's own death certificate.
     clock = int(agents[0].rpc.stats()["serf"]["member_time"]) + 10
     intent = b"\x08\x00" + packing.encode({"LTime": clock, "Node": peer.name, "Prune": False}, old=True)
