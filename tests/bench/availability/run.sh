@@ -6,23 +6,6 @@
 # a trial cannot be completed, or the machine was too busy.
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../.." && pwd)
-export PYTHONDONTWRITEBYTECODE=1 PYTHONPATH="$root/tests/bench:$root/tests/interop"
-if [[ " $* " =~ " --list " || " $* " =~ " --help " || " $* " =~ " -h " ]]; then
-    exec python3 -m availability "$@"
-fi
-if [ "$(id -u)" != 0 ]; then
-    echo "this needs root, for network namespaces: sudo bash tests/bench/availability/run.sh" >&2
-    exit 2
-fi
-source "$root/tests/support/packages.sh"
-install_packages runner harness faults
-if [ -z "${MUSTERD:-}" ] || [ -z "${MUSTER:-}" ]; then
-    install_packages build unit
-    (cd "$root" && cmake --preset release && cmake --build --preset release --target musterd muster) >&2
-fi
-MUSTERD=$(realpath -e "${MUSTERD:-$root/build/release/daemon/musterd}")
-MUSTER=$(realpath -e "${MUSTER:-$root/build/release/cli/muster}")
-SERF=${SERF:-$("$root/tests/support/unpack.sh" serf)/serf}
-NGINX=${NGINX:-$("$root/tests/support/unpack.sh" nginx)/nginx}
-export MUSTERD MUSTER SERF NGINX
+source "$root/tests/bench/prepare_trials.sh"
+prepare_trials availability "$@"
 exec python3 -m availability "$@"
