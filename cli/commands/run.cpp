@@ -272,8 +272,8 @@ std::string LeaseGuard::loss_reason() {
         return std::to_string(leader->reachable) + " of " + std::to_string(leader->voters.size()) +
                " voters reachable (see `muster leader`)";
     }
-    return "the lease was not renewed in time (was this process suspended, or the host "
-           "overloaded?)";
+    return "the lease was not renewed in time (was this process suspended, the host "
+           "overloaded, or a link between voters slow? `muster voters lease` sets a longer lease)";
 }
 
 // Starts the command, and renews the lease until the command exits.

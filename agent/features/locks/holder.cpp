@@ -168,7 +168,7 @@ void Holder::on_failure(TimePoint now, const Error& error) {
 
 std::string Holder::loss_cause() const {
     return last_error_.empty() ? "the lease was not renewed in time (was this process suspended, "
-                                 "or the host overloaded?)"
+                                 "the host overloaded, or the link to the leader slow?)"
                                : last_error_;
 }
 
