@@ -313,7 +313,8 @@ void add_hook_commands(CommandTable& table) {
     table.add<HooksTest>(
         {"hooks test", topic, "Run a hook once with a synthetic event", "hooks test page",
          "Prints the hook's output. Exits with code 4 if the hook fails. A test ignores "
-         "the hook's filters and times out after at most a minute.\n\n"
+         "the hook's filters and times out after at most a minute. If a command works in your "
+         "shell but fails here, the likely cause is the sandbox of musterd.service.\n\n"
          R"(JSON: {"hook":"page", "ok":false, "status":3, "why":"...", "output":"..."})"});
 }
 

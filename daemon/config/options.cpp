@@ -854,8 +854,9 @@ std::vector<Option> all_options() {
          "The name of a tag, such as `zone`. Instances on members that share this host's value get "
          "its traffic while any of them is healthy. The others are backups."},
         {"", "connection_tests", bool_field<&services::RoutingConfig::connection_tests>(),
-         "While this agent is cut off from most members, keep routing to those of their instances "
-         "that accept a TCP connection."},
+         "Open TCP connections to the instances of members that this agent cannot reach, and route "
+         "by the result. This applies if the agent is cut off from half of the members or more, "
+         "and if a live member misses its probes."},
         {"", "untested_ports", ports_field<&services::RoutingConfig::untested_ports>(),
          "Ports that `connection_tests` must not connect to, such as those of MariaDB and of UDP "
          "services. While this agent is cut off, their instances are used only if no other can "
