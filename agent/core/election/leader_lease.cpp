@@ -58,6 +58,8 @@ void LeaderLease::on_sent(VoterId id, TimePoint now) {
 }
 
 bool LeaderLease::on_response(TimePoint now, VoterId id, const AppendResponse& response) {
+    if (response.seq == 0)
+        return false;  // rounds start at 1, so this would match an unused slot
     const auto known = peers_.find(id);
     const Round& round = rounds_[response.seq % rounds_kept];
     if (known == peers_.end() || round.seq != response.seq || response.seq > known->second.sent_seq)

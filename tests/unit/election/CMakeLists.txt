@@ -1,6 +1,7 @@
 muster_test(election_tests
     annex_test.cpp
     codec_test.cpp
+    leader_lease_test.cpp
     long_leadership_test.cpp
     lost_state_test.cpp
     missing_voters_test.cpp
