@@ -309,13 +309,17 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
     endif()
 endif()
 
-# Simulations under the sanitizers take three times as long unless these libraries are optimised.
-# The ThreadSanitizer build is exempt because its tests run no simulations.
-if(CMAKE_BUILD_TYPE STREQUAL "Debug" AND NOT MUSTER_SANITIZE STREQUAL "thread")
-    foreach(target muster_swim muster_cluster muster_election muster_ring muster_node muster_sim)
-        target_compile_options(${target} PRIVATE -O1)
-    endforeach()
-endif()
+# muster_simulated(LIBRARY...) optimises libraries that simulations run, even in a debug build. Under the
+# sanitizers they would otherwise take three times as long. The ThreadSanitizer build runs no simulations.
+function(muster_simulated)
+    if(CMAKE_BUILD_TYPE STREQUAL "Debug" AND NOT MUSTER_SANITIZE STREQUAL "thread")
+        foreach(target ${ARGN})
+            target_compile_options(${target} PRIVATE -O1)
+        endforeach()
+    endif()
+endfunction()
+muster_simulated(${protocol})
+
 add_subdirectory(systemd)
 add_subdirectory(docs)
 if(MUSTER_TESTS OR MUSTER_FUZZ)

@@ -46,7 +46,8 @@ muster_test(sim_tests
     updates_test.cpp
     LIBS muster_sim_vocabulary
     APART rules_test storm_test queries_test ring_test seal_test detection_test machine_test
-        snapshot_test gossip_test scenarios_test events_test join_test leave_test hold_test)
+        snapshot_test gossip_test scenarios_test events_test join_test leave_test hold_test
+        congestion_test heal_test event_loss_test)
 
 # Whole nodes that elect a leader.
 muster_test(leader_sim_tests leader_test.cpp leader_hook_storm_test.cpp leader_lost_test.cpp LIBS muster_sim_vocabulary muster_hooks)
@@ -69,3 +70,4 @@ add_subdirectory(locks)
 add_subdirectory(availability)
 muster_link_first(storms muster_swim muster_cluster muster_election muster_node muster_sim)
 add_subdirectory(networks)
+muster_simulated(muster_storm muster_lock_sim muster_availability_sim)
