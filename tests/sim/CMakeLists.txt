@@ -47,7 +47,7 @@ muster_test(sim_tests
     LIBS muster_sim_vocabulary
     APART rules_test storm_test queries_test ring_test seal_test detection_test machine_test
         snapshot_test gossip_test scenarios_test events_test join_test leave_test hold_test
-        congestion_test heal_test event_loss_test)
+        congestion_test heal_test event_loss_test minority_test repair_test restart_test)
 
 # Whole nodes that elect a leader.
 muster_test(leader_sim_tests leader_test.cpp leader_hook_storm_test.cpp leader_lost_test.cpp LIBS muster_sim_vocabulary muster_hooks)
