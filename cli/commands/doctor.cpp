@@ -54,7 +54,8 @@ void add_ring_findings(const Context& context, std::vector<api::Finding>& findin
             findings.push_back({"the members disagree about ring " + ring,
                                 "another ring than this agent's is in use on " + name_list(members),
                                 "see muster ring status --ring " + ring +
-                                    ", and give the ring the same settings on all hosts"});
+                                    "; the hosts must list the same members as alive, and have the "
+                                    "same settings for the ring"});
         }
     }
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "agent/features/events/log_lines.h"
+#include "agent/features/history/conflict_advice.h"
 #include "agent/platform/format/escape.h"
 
 namespace muster::diagnostics {
@@ -397,16 +398,10 @@ void check_reload(const Facts& facts, Report& out) {
 
 void check_name_conflicts(const Facts& facts, Report& out) {
     for (const Facts::Conflict& conflict : facts.conflicts) {
-        out.add(
-            {conflict.own ? "another host uses this agent's name, " + conflict.name
-                          : "two hosts use the name " + conflict.name,
-             conflict.other + " recently claimed the name of " + conflict.ours,
-             conflict.own
-                 ? "rename one of the two hosts (musterd --node NAME), or enrol it under a new name"
-                 : "if both hosts are running, rename one (musterd --node NAME); if "
-                   "the host moved or was "
-                   "replaced, wait: the new address is accepted about two minutes "
-                   "after the old one fails"});
+        out.add({conflict.own ? "another host uses this agent's name, " + conflict.name
+                              : "two hosts use the name " + conflict.name,
+                 conflict.other + " recently claimed the name of " + conflict.ours,
+                 history::name_conflict_advice});
     }
 }
 

@@ -111,7 +111,8 @@ std::string describe(const NameConflict& conflict, BytesView self) {
     if (conflict.name == self) {
         return "name conflict: the host at " + conflict.other.to_string() +
                " also uses this agent's name " + name + "; this agent is at " +
-               conflict.ours.to_string() + " (rename one of them with --node)";
+               conflict.ours.to_string() +
+               " (rename one of them with --node, or wait if this host replaces that one)";
     }
     return "name conflict: " + conflict.ours.to_string() + " and " + conflict.other.to_string() +
            " both use the name " + name +

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "agent/core/cluster/tags/muster_tag.h"
+#include "agent/features/history/conflict_advice.h"
 #include "agent/features/history/describe.h"
 #include "agent/platform/format/duration.h"
 #include "agent/platform/format/escape.h"
@@ -363,14 +364,8 @@ private:
     void add_advice() {
         const std::string port = std::to_string(live_.endpoint.port());
         const std::size_t count_before = explanation_.sentences.size();
-        if (is_contested()) {
-            add_sentence(
-                live_.self ? "What to do: give one of the two hosts another name (musterd --node)."
-                           : "What to do: if two hosts use this name, rename one (musterd --node). "
-                             "If the host "
-                             "moved or was replaced, wait: the new address is accepted about two "
-                             "minutes after the old one fails.");
-        }
+        if (is_contested())
+            add_sentence(fmt::format("What to do: {}.", name_conflict_advice));
         if (live_.decrypt_failures > 0) {
             add_sentence("What to do: compare the keys (muster keys status). " +
                          format::pluralize(live_.decrypt_failures, "packet", "packets") +

@@ -286,7 +286,8 @@ class EnrolHost final : public IdentityCommand {
         if (!force() && !is_same && path_exists(identity_path())) {
             return Error{"this host already has another identity" +
                          (stored ? ", as '" + stored->name + "'" : "") +
-                         " (to replace it, add --force)"};
+                         " (to replace it, add --force; if the new identity is from another "
+                         "cluster, that moves the host there)"};
         }
         if (!force() && agent() && agent()->has_peers && agent()->name != identity->name) {
             return Error{"the identity is for '" + identity->name +

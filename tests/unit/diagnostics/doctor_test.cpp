@@ -384,6 +384,7 @@ TEST_CASE("diagnose: reports name conflicts") {
     CHECK_THAT(only(facts).remedy, Contains("two minutes after the old one fails"));
     facts.conflicts[0].own = true;
     CHECK(only(facts).finding == "another host uses this agent's name, n3");
+    CHECK_THAT(only(facts).remedy, Contains("rename one") && Contains("was replaced, wait"));
 }
 
 TEST_CASE("diagnose: reports a wall clock step") {

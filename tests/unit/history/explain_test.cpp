@@ -399,13 +399,14 @@ TEST_CASE("explain: recoveries are a lower bound if the history was truncated") 
         "256 times in the last 24 hours."));
 }
 
-TEST_CASE("explain: a conflict over this agent's own name can only be solved by renaming") {
+TEST_CASE("explain: a conflict over this agent's own name may need a rename or only a wait") {
     Change claim = step(Kind::Conflict, MemberState::None, MemberState::None, "conflict", minute);
     claim.endpoint = *Endpoint::parse("10.0.0.9:7946", 0);
     LiveStatus self = is(MemberState::Alive);
     self.self = true;
-    CHECK(explain_n3({joined(hour), claim}, self)->sentences.back() ==
-          "What to do: give one of the two hosts another name (musterd --node).");
+    CHECK_THAT(
+        explain_n3({joined(hour), claim}, self)->sentences.back(),
+        Catch::Contains("rename one (musterd --node)") && Catch::Contains("was replaced, wait"));
 }
 
 TEST_CASE("explain: formats durations with a single unit") {

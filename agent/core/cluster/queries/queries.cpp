@@ -268,9 +268,9 @@ void Queries::finish_conflict_vote(Output& out) {
         return;
     }
     out.notices.push_back(
-        {Notice::Level::Warning,
-         claim + ": " + (vote.responses > 0 ? count : "no member voted") +
-             ", so the name is kept; give the other host a unique name (--node)"});
+        {Notice::Level::Warning, claim + ": " + (vote.responses > 0 ? count : "no member voted") +
+                                     ", so the name is kept; if the other host is running, give it "
+                                     "a unique name (--node)"});
 }
 
 // ---- incoming queries ----
