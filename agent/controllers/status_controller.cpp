@@ -65,15 +65,15 @@ diagnostics::Facts::Socket socket_facts(const GossipTransport& transport, std::s
     return socket;
 }
 
-// A name conflict is resolved once the member is at the claimant's address, which means that its
-// host was replaced, or once no member has the name.
+// A name conflict is resolved once the member has another address, which means that its host has
+// moved or was replaced, or once no member has the name.
 std::vector<diagnostics::Facts::Conflict> unresolved_conflicts(
     const Node& node, const std::vector<diagnostics::HealthWindow::Conflict>& conflicts) {
     std::vector<diagnostics::Facts::Conflict> unresolved;
     for (const auto& [at, claim] : conflicts) {
         const std::optional<MemberView> member = node.member(claim.name);
         if (member && member->status != cluster::Status::Left &&
-            member->endpoint.plain() != claim.other.plain()) {
+            member->endpoint.plain() == claim.ours.plain()) {
             unresolved.push_back({events::quote_name(claim.name), claim.ours.plain().to_string(),
                                   claim.other.plain().to_string(), claim.name == node.name()});
         }

@@ -154,3 +154,18 @@ def doctor_reports_a_stopped_hook_a_name_conflict_and_a_clock_step(run):
     diagnosed(agent, f"two hosts use the name {peer.name}", clone.ip)
     clock.step(3600)
     diagnosed(agent, "clock was stepped", "forward")
+
+
+@case(budget=120)
+def doctor_drops_a_name_conflict_when_the_member_moves(run):
+    cluster = run.cluster()
+    agent, peer = cluster.form("muster", "muster")
+    clone = cluster.add("muster", extra=[f"--node={peer.name}"]).start(agent, wait=False)
+    diagnosed(agent, "two hosts use the name", clone.ip)
+    clone.kill()
+    clone.status = "forgotten"
+    peer.leave()
+    peer.move_to(cluster.address())
+    peer.start(agent)
+    cluster.converge()
+    check_equal(finds(agent, "two hosts use the name"), [], "name conflicts")

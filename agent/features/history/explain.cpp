@@ -415,6 +415,13 @@ private:
                cluster::is_drained(cluster::decode_tags(last->tags));
     }
 
+    bool has_moved_since(std::int64_t wall_ns) const {
+        return std::any_of(changes_.begin(), changes_.end(), [&](const Change& change) {
+            return is_member_event(change.kind) && change.wall_ns > wall_ns &&
+                   change.endpoint.plain() != live_.endpoint.plain();
+        });
+    }
+
     // Returns whether the member still holds its name and a host at another address claims it.
     bool is_contested() const {
         if (live_.state == MemberState::None || live_.state == MemberState::Left)
@@ -422,7 +429,8 @@ private:
         return std::any_of(explanation_.evidence.begin(), explanation_.evidence.end(),
                            [this](const Change& change) {
                                return change.kind == Kind::Conflict &&
-                                      change.endpoint.plain() != live_.endpoint.plain();
+                                      change.endpoint.plain() != live_.endpoint.plain() &&
+                                      !has_moved_since(change.wall_ns);
                            });
     }
 

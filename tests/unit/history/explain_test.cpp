@@ -340,6 +340,15 @@ TEST_CASE("explain: a conflict is resolved once the new host takes over the name
         [](const auto& sentence) { return sentence.find("--node") != std::string::npos; }));
 }
 
+TEST_CASE("explain: a resolved conflict stays resolved when the new host moves") {
+    Change claimed = step(Kind::Conflict, MemberState::None, MemberState::None, "conflict", hour);
+    Change accepted = joined(minute);
+    claimed.endpoint = accepted.endpoint = *Endpoint::parse("10.0.0.9:7946", 0);
+    CHECK(
+        explain_n3({claimed, accepted, joined(second)}, is(MemberState::Alive))->sentences.back() ==
+        "What to do: nothing.");
+}
+
 TEST_CASE("explain: shortens a long episode to its first and last changes") {
     std::vector<Change> changes{joined(hour)};
     for (std::int64_t i = 0; i < 40; ++i) {
