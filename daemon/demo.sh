@@ -94,7 +94,7 @@ say "Install any missing Debian packages for the build"
 install_packages build || { echo "demo: failed"; exit 1; }
 echo "all packages are installed"
 
-say "Build musterd and muster (the first build takes about 9 CPU-minutes)"
+say "Build musterd and muster (the first build takes 12 to 17 CPU-minutes)"
 work=$(mktemp -d "${TMPDIR:-/tmp}/muster-demo.XXXXXX") || fail "cannot create a temporary directory"
 started=$SECONDS
 if [ ! -f build/quick/build.ninja ]; then
