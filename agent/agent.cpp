@@ -201,6 +201,8 @@ struct Agent::Impl {
     HttpFrontend http{config, loop, log, notices, routes};
 
     // Returns the parts that have tick(now) and next_deadline(), in the order in which they run.
+    // Work that is due at once has the deadline TimePoint{}. A new reading of the clock would be
+    // later than the tick's `now`, so the work would stay undone while the loop spins.
     auto timed_parts() {
         return std::tie(heap, data_writer, member_data, kv_writer, settings, host_list, hosts,
                         backups, lock_relay, journal, dispatcher, checks, routes, registrations,

@@ -161,7 +161,7 @@ void DataController::tick(TimePoint now) {
 TimePoint DataController::next_deadline() const {
     if (waits_.empty())
         return never;
-    return checked_index_ == driver_.node().index() ? waits_.front().deadline : loop_.now();
+    return checked_index_ == driver_.node().index() ? waits_.front().deadline : TimePoint{};
 }
 
 void DataController::add_stats(api::Stats& stats) const {

@@ -130,7 +130,7 @@ void KvWriter::tick(TimePoint now) {
 TimePoint KvWriter::next_deadline() const {
     if (active_)
         return file_.next_deadline();
-    return !queue_.empty() ? loop_.now() : is_dirty_ ? next_store_ : never;
+    return !queue_.empty() ? TimePoint{} : is_dirty_ ? next_store_ : never;
 }
 
 }  // namespace muster
