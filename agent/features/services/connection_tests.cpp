@@ -40,15 +40,17 @@ std::vector<Endpoint> ConnectionTests::start_due(TimePoint now) {
     due.resize(std::min(due.size(), max_running - running_.size()));
     std::vector<Endpoint> started;
     started.reserve(due.size());
-    for (const auto& each : due)
+    for (const auto& each : due) {
+        targets_.at(each.second).awaits_result = true;
         started.push_back(*running_.insert(each.second).first);
+    }
     return started;
 }
 
 bool ConnectionTests::finish(TimePoint now, const Endpoint& endpoint, TestResult outcome) {
     running_.erase(endpoint);
     const auto found = targets_.find(endpoint);
-    if (found == targets_.end())
+    if (found == targets_.end() || !std::exchange(found->second.awaits_result, false))
         return false;
     Target& target = found->second;
     const bool connected = outcome == TestResult::Connected;

@@ -25,7 +25,8 @@ public:
     void set_targets(const TestTargets& endpoints, TimePoint first_test);
     // Returns the endpoints to connect to now. The caller must call finish() for each.
     std::vector<Endpoint> start_due(TimePoint now);
-    // Returns true if results() or members_in_use() may have changed.
+    // Returns true if results() or members_in_use() may have changed. Ignores a test whose target
+    // was dropped meanwhile, even if it is a target again, because its member has responded since.
     bool finish(TimePoint now, const Endpoint& endpoint, TestResult outcome);
     TimePoint next_deadline() const;
 
@@ -42,6 +43,7 @@ private:
         TimePoint changed_at = {};  // when its result last changed
         Bytes failed_member = {};
         bool has_passed = false;
+        bool awaits_result = false;
     };
 
     std::map<Endpoint, Target> targets_;

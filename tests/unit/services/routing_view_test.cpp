@@ -124,6 +124,30 @@ TEST_CASE_METHOD(RoutedCluster,
     CHECK(view().next_deadline(state) == never);
 }
 
+TEST_CASE_METHOD(RoutedCluster,
+                 "RoutingView: a test from before a member's return does not count against it") {
+    state.unconfirmed = {"b"};
+    now += 5s;
+    const std::vector<Endpoint> old_tests = view().tick(now, state).tests;
+    REQUIRE(old_tests.size() == 2);
+    state.unconfirmed.clear();
+    run_for(500ms);
+    state.unconfirmed = {"b"};
+    run_for(1500ms);
+
+    for (const Endpoint& endpoint : old_tests)
+        view().on_test(now, endpoint, TestResult::Unreachable);
+    CHECK(healthy() == all);
+
+    // New tests start at once, and their results count.
+    const bool is_cut_again = GENERATE(false, true);
+    if (is_cut_again)
+        dead = {"10.0.0.2"};
+    run_for(1ms);
+    CHECK(connections == 2);
+    CHECK(picks() == (is_cut_again ? "ac" : "abc"));
+}
+
 TEST_CASE_METHOD(RoutedCluster, "RoutingView: a cut-off agent keeps the instances that answer") {
     lose_peers();
     run_for(1h);
