@@ -176,6 +176,8 @@ TEST_CASE("Awareness: an unhealthy prober waits longer and so finds a slow membe
     const auto seed = GENERATE(from_range(seeds(3)));
     Options options = lan();
     options.node.swim.stream_pings = false;
+    // A measured round trip also extends the probe, and would hide a fault in the awareness score.
+    options.node.swim.measured_timeout = GENERATE(true, false);
     Sim sim{seed, options};
     sim.start(2);
     // An ack takes 1.5 intervals, which is in time only for a prober with a raised awareness score.

@@ -34,6 +34,18 @@ TEST_CASE("Swim: acks a ping to its source address, falling back to the sender")
     CHECK(acks[2].first == endpoint(2));
 }
 
+TEST_CASE("Swim: an ack carries gossip only to a known member") {
+    Script s(quiet());
+    s.add_members(3);
+    s.receive(Ping{5, "n1", {endpoint(7).ip(), 7946, "n7"}}, 7);
+    const auto to_unknown = s.sent();
+    REQUIRE(to_unknown.size() == 1);
+    CHECK(std::holds_alternative<Ack>(to_unknown[0].message));
+
+    s.receive(Ping{6, "n1", {endpoint(2).ip(), 7946, "n2"}}, 2);
+    CHECK_FALSE(s.sent_of<Alive>().empty());
+}
+
 TEST_CASE("Swim: probes each live peer once per round, and no other member") {
     Script s(only_probes());
     s.add_members(6);
