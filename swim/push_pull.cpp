@@ -138,6 +138,7 @@ bool PushPull::handle_reply(TimePoint now, StreamId id, const PushPullMessage& r
                              "announced itself yet: try again in a few seconds"
                            : "that address leads back to this agent";
     } else {
+        update_name_holder(now, remote);
         const std::size_t before = pending_.size();
         if (auto merged = merge(now, id, remote, session.peer, /*our_join=*/session.join, out);
             !merged) {
@@ -151,6 +152,23 @@ bool PushPull::handle_reply(TimePoint now, StreamId id, const PushPullMessage& r
     if (name_taken)
         scheduler_.request_retry(now);
     return true;
+}
+
+// Only replies count, because a request can come from a host that has not joined. This node's own
+// previous address is not another host.
+void PushPull::update_name_holder(TimePoint now, const PushPullMessage& reply) {
+    for (const NodeState& node : reply.nodes) {
+        if (node.name != config_.name || node.state == static_cast<std::int64_t>(State::Left))
+            continue;
+        const auto address = Endpoint::from_bytes(node.ip, node.port);
+        if (address && address != membership_.old_endpoint() &&
+            address->plain() != membership_.local_endpoint().plain()) {
+            name_holder_ = NameHolder{address->plain(), std::nullopt};
+            return;
+        }
+    }
+    if (name_holder_ && !name_holder_->released_at)
+        name_holder_->released_at = now;
 }
 
 bool PushPull::failed(TimePoint now, StreamId id, const std::string& error, Output& out) {

@@ -16,6 +16,7 @@
 #include "swim/config.h"
 #include "swim/delegate.h"
 #include "swim/membership.h"
+#include "swim/name_holder.h"
 #include "swim/output.h"
 #include "swim/pending_merge.h"
 #include "swim/push_pull_scheduler.h"
@@ -47,6 +48,9 @@ public:
     // Records that a sweep has found this node cut off from most of `members`.
     void note_cut(TimePoint now, std::size_t members);
 
+    // Returns the last other host that a reply listed under this node's name, if there was one.
+    const std::optional<NameHolder>& name_holder() const { return name_holder_; }
+
     // Starts the push/pull that the scheduler has due, if any.
     void start_due(TimePoint now, Output& out);
     void tick(TimePoint now, Output& out);
@@ -67,6 +71,7 @@ private:
     StreamId start(TimePoint now, Session session, Output& out);
     void finish(TimePoint now, const Session& session, PushPullResult result,
                 std::size_t first_event, Output& out);
+    void update_name_holder(TimePoint now, const PushPullMessage& reply);
     void encode_state(bool join, bool accuses, Bytes& out) const;
     // Fails, and merges nothing, if the versions are incompatible.
     Result<void> merge(TimePoint now, StreamId id, const PushPullMessage& remote,
@@ -87,6 +92,7 @@ private:
     std::vector<Member*> chosen_;
     std::deque<PendingMerge> pending_;
     TimePoint next_batch_;  // when to merge the next batch
+    std::optional<NameHolder> name_holder_;
 };
 
 }  // namespace muster::swim

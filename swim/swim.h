@@ -117,6 +117,7 @@ public:
     // Returns the address at which this node is reachable. During an address change it differs from
     // the advertised one.
     const Endpoint& local_endpoint() const { return membership_.local_endpoint(); }
+    const std::optional<NameHolder>& name_holder() const { return push_pull_.name_holder(); }
     unsigned health() const { return awareness_.score(); }
     const Sender& sender() const { return sender_; }
     const Prober& prober() const { return prober_; }

@@ -38,6 +38,10 @@ history::LiveStatus HistoryController::live(const Bytes& member) const {
     facts.since_ns = clock_.wall(view->since);
     facts.incarnation = view->incarnation;
     facts.endpoint = view->endpoint;
+    if (const auto& holder = node.name_holder(); holder && view->self) {
+        facts.name_holder = holder->address;
+        facts.name_released_ns = wall(holder->released_at);
+    }
     if (view->held_until)
         facts.held_until_ns = *view->held_until == never ? 0 : clock_.wall(*view->held_until);
     const services::Host host = host_of(*view);

@@ -66,11 +66,17 @@ diagnostics::Facts::Socket socket_facts(const GossipTransport& transport, std::s
 }
 
 // A name conflict is resolved once the member has another address, which means that its host has
-// moved or was replaced, or once no member has the name.
+// moved or was replaced, or once no member has the name. A conflict with the previous holder of
+// this agent's name ends when the name is released, and Facts::name_holder reports it until then.
 std::vector<diagnostics::Facts::Conflict> unresolved_conflicts(
     const Node& node, const std::vector<diagnostics::HealthWindow::Conflict>& conflicts) {
     std::vector<diagnostics::Facts::Conflict> unresolved;
+    const std::optional<swim::NameHolder>& holder = node.name_holder();
     for (const auto& [at, claim] : conflicts) {
+        if (holder && claim.name == node.name() && claim.other.plain() == holder->address &&
+            at <= holder->released_at.value_or(never)) {
+            continue;
+        }
         const std::optional<MemberView> member = node.member(claim.name);
         if (member && member->status != cluster::Status::Left &&
             member->endpoint.plain() == claim.ours.plain()) {
@@ -274,6 +280,8 @@ void StatusController::add_network_facts(diagnostics::Facts& facts) const {
     facts.paths = node.probe_paths(now());
     facts.large_packet_loss = node.stats().repair.large_packet_loss;
     facts.conflicts = unresolved_conflicts(node, agent_.health.window().conflicts(now()));
+    if (const auto& holder = node.name_holder(); holder && !holder->released_at)
+        facts.name_holder = holder->address;
 }
 
 }  // namespace muster

@@ -169,3 +169,23 @@ def doctor_drops_a_name_conflict_when_the_member_moves(run):
     peer.start(agent)
     cluster.converge()
     check_equal(finds(agent, "two hosts use the name"), [], "name conflicts")
+
+
+@case(budget=240)
+def doctor_on_a_replacement_reports_the_wait_for_its_name_until_it_is_accepted(run):
+    cluster = run.cluster()
+    agent, old = cluster.form("muster", "muster")
+    old.kill()
+    old.status = "forgotten"
+    new = cluster.add("muster", extra=[f"--node={old.name}"]).start(agent, wait=False)
+    diagnosed(new, "have not accepted this agent", old.ip)
+    check(old.ip in new.cli("explain", old.name).stdout.partition("have not accepted it")[2],
+          "explain names the host that holds the name")
+
+    def is_accepted():
+        return new.ip in agent.cli("members").stdout
+
+    wait_until(is_accepted, 150, "the replacement's address in the member list", every=0.5)
+    wait_until(lambda: not finds(new, "have not accepted this agent"), 30, "the end of the finding", every=0.5)
+    check_equal(finds(new, "this agent's name"), [], "name conflicts")
+    check("rename one" not in new.cli("explain", old.name).stdout, "explain no longer advises renaming")

@@ -154,6 +154,57 @@ TEST_CASE("Restart: a failed member is accepted at a new address once SWIM has r
     CHECK(sim.sees(0, 4).endpoint == sim.endpoint(4));
 }
 
+TEST_CASE("Restart: a replacement at a new address knows when the members accept it") {
+    const auto seed = GENERATE(from_range(seeds(3)));
+    const auto last = GENERATE(as<HostId>{}, 1U, 4U);
+    const bool is_failure_detected = GENERATE(false, true);
+    CAPTURE(last, is_failure_detected);
+    Sim sim{seed};
+    sim.start(last + 1);
+    const Endpoint old = sim.endpoint(last);
+    sim.kill(last);
+    if (is_failure_detected)
+        REQUIRE(sim.run_until([&] { return sim.all_see(last, Status::Failed); }, 40s));
+    sim.move(last);
+    sim.boot(last);
+    sim.join(last, {0});
+    sim.run_for(10s);
+    const auto& holder = sim.node(last).name_holder();
+    REQUIRE(sim.sees(0, last).endpoint == old);
+    REQUIRE(holder);
+    CHECK(holder->address == old.plain());
+    CHECK_FALSE(holder->released_at);
+
+    sim.settle(repair);
+    sim.run_for(5s);
+    CHECK(holder->released_at);
+    CHECK_FALSE(sim.node(0).name_holder());
+}
+
+TEST_CASE("Restart: a member does not take its own previous run for another host") {
+    const auto seed = GENERATE(from_range(seeds(3)));
+    const std::string how = GENERATE("crash", "leave and move", "move while running");
+    CAPTURE(how);
+    Sim sim{seed};
+    sim.start(3);
+    if (how == "move while running") {
+        sim.set_advertise(2, sim.add_address(2));
+    } else {
+        if (how == "crash") {
+            sim.kill(2);
+        } else {
+            sim.leave(2);
+            sim.run_for(12s);
+            sim.move(2);
+        }
+        sim.boot(2);
+        sim.join(2, {0});
+    }
+    sim.settle(repair);
+    sim.run_for(60s);
+    CHECK_FALSE(sim.node(2).name_holder());
+}
+
 TEST_CASE("Restart: a failed member's name can be reused after the dead-node reclaim time") {
     const auto seed = GENERATE(from_range(seeds(3)));
     Options options = lan();

@@ -912,6 +912,10 @@ swim::Connectivity Node::connectivity() const {
     return impl_->connectivity();
 }
 
+const std::optional<swim::NameHolder>& Node::name_holder() const {
+    return impl_->swim.name_holder();
+}
+
 std::optional<TimePoint> Node::failures_settled_before() const {
     return impl_->missing.settled_before();
 }

@@ -39,6 +39,7 @@
 #include "swim/base/result.h"
 #include "swim/config.h"
 #include "swim/last_heard.h"
+#include "swim/name_holder.h"
 #include "swim/wire/packet.h"
 #include "swim/wire/stream.h"
 
@@ -241,6 +242,8 @@ public:
     // Returns this node's tags, without the muster tag and those of its features.
     const cluster::Tags& tags() const;
     swim::Connectivity connectivity() const;
+    // Returns the other host that holds or last held this node's name, if there was one.
+    const std::optional<swim::NameHolder>& name_holder() const;
     std::optional<TimePoint> failures_settled_before() const;  // see MissingMembers
     StartPhase start_phase() const;
     // Returns true if clients may use this node's view (see JoinCoordinator::serves_view()).

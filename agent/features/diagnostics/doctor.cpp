@@ -397,6 +397,12 @@ void check_reload(const Facts& facts, Report& out) {
 }
 
 void check_name_conflicts(const Facts& facts, Report& out) {
+    if (facts.name_holder) {
+        out.add({"the other members have not accepted this agent",
+                 "they list its name at " + facts.name_holder->to_string() + ", but it is at " +
+                     facts.advertise.plain().to_string(),
+                 history::name_conflict_advice});
+    }
     for (const Facts::Conflict& conflict : facts.conflicts) {
         out.add({conflict.own ? "another host uses this agent's name, " + conflict.name
                               : "two hosts use the name " + conflict.name,

@@ -102,6 +102,8 @@ struct Facts {
         bool own = false;  // the name is this agent's
     };
     std::vector<Conflict> conflicts;  // recent name conflicts
+    // The address of another host, while the members list this agent's name there.
+    std::optional<Endpoint> name_holder;
 };
 
 // Findings that can explain other findings come first.

@@ -89,6 +89,10 @@ public:
             add_sentence(timestamp_text(change.wall_ns) + ": " + describe(change) +
                          health_note(change) + ".");
         }
+        if (const std::optional<Endpoint> holder = current_name_holder()) {
+            add_sentence("The other members have not accepted it, because they list its name at " +
+                         holder->to_string() + ".");
+        }
         add_flaps();
         if (live_.state != MemberState::None && !live_.self) {
             add_probe_paths();
@@ -364,7 +368,7 @@ private:
     void add_advice() {
         const std::string port = std::to_string(live_.endpoint.port());
         const std::size_t count_before = explanation_.sentences.size();
-        if (is_contested())
+        if (current_name_holder() || is_contested())
             add_sentence(fmt::format("What to do: {}.", name_conflict_advice));
         if (live_.decrypt_failures > 0) {
             add_sentence("What to do: compare the keys (muster keys status). " +
@@ -422,6 +426,16 @@ private:
         });
     }
 
+    std::optional<Endpoint> current_name_holder() const {
+        return live_.name_released_ns ? std::nullopt : live_.name_holder;
+    }
+
+    // Returns whether this agent has taken over its name from the host that made the claim.
+    bool has_replaced(const Change& claim) const {
+        return claim.endpoint.plain() == live_.name_holder && live_.name_released_ns &&
+               claim.wall_ns <= *live_.name_released_ns;
+    }
+
     // Returns whether the member still holds its name and a host at another address claims it.
     bool is_contested() const {
         if (live_.state == MemberState::None || live_.state == MemberState::Left)
@@ -430,7 +444,7 @@ private:
                            [this](const Change& change) {
                                return change.kind == Kind::Conflict &&
                                       change.endpoint.plain() != live_.endpoint.plain() &&
-                                      !has_moved_since(change.wall_ns);
+                                      !has_moved_since(change.wall_ns) && !has_replaced(change);
                            });
     }
 

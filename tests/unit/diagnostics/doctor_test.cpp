@@ -387,6 +387,16 @@ TEST_CASE("diagnose: reports name conflicts") {
     CHECK_THAT(only(facts).remedy, Contains("rename one") && Contains("was replaced, wait"));
 }
 
+TEST_CASE("diagnose: reports that the members list this agent's name at another address") {
+    Facts facts = healthy();
+    facts.advertise = *Endpoint::parse("10.0.0.9:7946", 0);
+    facts.name_holder = *Endpoint::parse("10.0.0.3:7946", 0);
+    CHECK(only(facts).finding == "the other members have not accepted this agent");
+    CHECK(only(facts).evidence ==
+          "they list its name at 10.0.0.3:7946, but it is at 10.0.0.9:7946");
+    CHECK_THAT(only(facts).remedy, Contains("was replaced, wait"));
+}
+
 TEST_CASE("diagnose: reports a wall clock step") {
     Facts facts = healthy();
     facts.clock_step = 90s;

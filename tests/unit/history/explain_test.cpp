@@ -340,6 +340,28 @@ TEST_CASE("explain: a conflict is resolved once the new host takes over the name
         [](const auto& sentence) { return sentence.find("--node") != std::string::npos; }));
 }
 
+TEST_CASE("explain: a replacement reports the conflict over its name only until it is accepted") {
+    LiveStatus self = is(MemberState::Alive);
+    self.self = true;
+    self.name_holder = *Endpoint::parse("10.0.0.9:7946", 0);
+    Change claimed = step(Kind::Conflict, MemberState::None, MemberState::None, "conflict", minute);
+    claimed.endpoint = *self.name_holder;
+    const auto advises_renaming = [&](const std::vector<Change>& changes) {
+        return explain_n3(changes, self)->sentences.back().find("--node") != std::string::npos;
+    };
+    // A failed host makes no claim, so the history has no conflict.
+    CHECK(explain_n3({joined(hour)}, self)->sentences.at(2) ==
+          "The other members have not accepted it, because they list its name at 10.0.0.9:7946.");
+    CHECK(advises_renaming({joined(hour)}));
+    CHECK(advises_renaming({joined(hour), claimed}));
+
+    self.name_released_ns = claimed.wall_ns + second;
+    CHECK(explain_n3({joined(hour), claimed}, self)->sentences.back() == "What to do: nothing.");
+    // The old machine has come back.
+    claimed.wall_ns += 2 * second;
+    CHECK(advises_renaming({joined(hour), claimed}));
+}
+
 TEST_CASE("explain: a resolved conflict stays resolved when the new host moves") {
     Change claimed = step(Kind::Conflict, MemberState::None, MemberState::None, "conflict", hour);
     Change accepted = joined(minute);
