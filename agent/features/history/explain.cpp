@@ -51,6 +51,11 @@ bool is_relevant(const Change& change) {
     return is_member_event(change.kind) || change.kind == Kind::Conflict;
 }
 
+// A host repeats its claim to a name in every push/pull. The latest one is evidence enough.
+bool is_same_claim(const Change& a, const Change& b) {
+    return a.kind == Kind::Conflict && b.kind == Kind::Conflict && a.endpoint == b.endpoint;
+}
+
 bool is_recovery(const Change& change) {
     return is_member_event(change.kind) && change.to == MemberState::Alive &&
            (change.from == MemberState::Suspect || change.from == MemberState::Failed);
@@ -76,7 +81,11 @@ public:
           live_(live),
           explainer_(explainer),
           is_truncated_(changes.size() >= max_explained_changes) {
-        std::copy_if(changes.begin(), changes.end(), std::back_inserter(changes_), is_relevant);
+        for (const Change& change : changes)
+            if (!changes_.empty() && is_same_claim(changes_.back(), change))
+                changes_.back() = change;
+            else if (is_relevant(change))
+                changes_.push_back(change);
     }
 
     std::optional<Explanation> operator()() {

@@ -323,6 +323,22 @@ TEST_CASE("explain: reports a conflict from the last day despite later changes")
           "fails.");
 }
 
+TEST_CASE("explain: shows only the latest of the claims that one host repeats") {
+    const auto claim = [](const char* address, std::int64_t ago) {
+        Change change = step(Kind::Conflict, MemberState::None, MemberState::None, "conflict", ago);
+        change.endpoint = *Endpoint::parse(address, 7946);
+        return change;
+    };
+    const Change latest = claim("10.0.0.9", 2 * second);
+    const Change other = claim("10.0.0.8", second);
+    const auto explanation = explain_n3(
+        {joined(hour), claim("10.0.0.9", minute), claim("10.0.0.9", 9 * second), latest, other},
+        is(MemberState::Alive));
+    REQUIRE(explanation->evidence.size() == 3);
+    CHECK(explanation->evidence[1].wall_ns == latest.wall_ns);
+    CHECK(explanation->evidence[2].endpoint == other.endpoint);
+}
+
 TEST_CASE("explain: a conflict is resolved once the new host takes over the name") {
     const Change claimed =
         step(Kind::Conflict, MemberState::None, MemberState::None, "conflict", minute);
