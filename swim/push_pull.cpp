@@ -69,7 +69,21 @@ void PushPull::note_cut(TimePoint now, std::size_t members) {
     cut_expires_ = now + cut_memory;
 }
 
-void PushPull::encode_state(bool join, bool accuses, Bytes& out) const {
+// Returns the member whose name the requester uses at another address, or null. The requester must
+// see that entry to learn that it is not accepted yet, and to keep trying.
+const Member* PushPull::claimed_member(const PushPullMessage& request, const Endpoint& from) const {
+    for (const NodeState& node : request.nodes) {
+        const auto address = Endpoint::from_bytes(node.ip, node.port);
+        if (!address || !address->same_host(from))
+            continue;
+        const Member* member = table_.find(node.name);
+        if (member != nullptr && member->endpoint.plain() != address->plain())
+            return member;
+    }
+    return nullptr;
+}
+
+void PushPull::encode_state(bool join, bool accuses, Bytes& out, const Member* claimed) const {
     Bytes user_state;
     delegate_.append_user_state(join, user_state);
     Bytes plain;
@@ -77,6 +91,8 @@ void PushPull::encode_state(bool join, bool accuses, Bytes& out) const {
     const auto included = [&](const auto& member) {
         if (member.get() == &membership_.self())
             return !membership_.silent();
+        if (member.get() == claimed)
+            return true;
         if (member->state == State::Alive)
             return !member->unverified;
         return !member->silent && (accuses || member->state == State::Left);
@@ -102,7 +118,7 @@ void PushPull::handle_request(TimePoint now, StreamId id, const Endpoint& from,
                               const PushPullMessage& remote, Output& out) {
     StreamReply reply;
     reply.id = id;
-    encode_state(remote.join, /*accuses=*/true, reply.bytes);
+    encode_state(remote.join, /*accuses=*/true, reply.bytes, claimed_member(remote, from));
     out.replies.push_back(std::move(reply));
     if (remote.nodes.empty() && remote.user_state.empty())
         return;  // the peer only wants to see the members
@@ -138,7 +154,6 @@ bool PushPull::handle_reply(TimePoint now, StreamId id, const PushPullMessage& r
                              "announced itself yet: try again in a few seconds"
                            : "that address leads back to this agent";
     } else {
-        update_name_holder(now, remote);
         const std::size_t before = pending_.size();
         if (auto merged = merge(now, id, remote, session.peer, /*our_join=*/session.join, out);
             !merged) {
@@ -146,6 +161,8 @@ bool PushPull::handle_reply(TimePoint now, StreamId id, const PushPullMessage& r
         }
         result.rest_follows = pending_.size() > before;
     }
+    if (result.error.empty())
+        update_name_holder(now, remote);
     finish(now, session, std::move(result), first_event, out);
     // No gossip reaches this node while the peer has its name at another address. Keep trying, so
     // that the replacement of a dead host is accepted as soon as the name is free.

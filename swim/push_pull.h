@@ -72,7 +72,9 @@ private:
     void finish(TimePoint now, const Session& session, PushPullResult result,
                 std::size_t first_event, Output& out);
     void update_name_holder(TimePoint now, const PushPullMessage& reply);
-    void encode_state(bool join, bool accuses, Bytes& out) const;
+    const Member* claimed_member(const PushPullMessage& request, const Endpoint& from) const;
+    // `claimed` is listed even if it is silent or unverified.
+    void encode_state(bool join, bool accuses, Bytes& out, const Member* claimed = nullptr) const;
     // Fails, and merges nothing, if the versions are incompatible.
     Result<void> merge(TimePoint now, StreamId id, const PushPullMessage& remote,
                        const Endpoint& peer, bool our_join, Output& out);
