@@ -26,6 +26,7 @@ history::LiveStatus HistoryController::live(const Bytes& member) const {
     facts.health = node.health();
     facts.forget_after = forget_after_;
     facts.is_evicted = node.feature<HostDriver>().excludes(member);
+    facts.is_enrolled = node.feature<HostDriver>().has_identity();
     const std::optional<MemberView> view = node.member(member);
     if (!view)
         return facts;

@@ -401,13 +401,13 @@ void check_name_conflicts(const Facts& facts, Report& out) {
         out.add({"the other members have not accepted this agent",
                  "they list its name at " + facts.name_holder->to_string() + ", but it is at " +
                      facts.advertise.plain().to_string(),
-                 history::name_conflict_advice});
+                 history::name_conflict_advice(facts.is_enrolled)});
     }
     for (const Facts::Conflict& conflict : facts.conflicts) {
         out.add({conflict.own ? "another host uses this agent's name, " + conflict.name
                               : "two hosts use the name " + conflict.name,
                  conflict.other + " recently claimed the name of " + conflict.ours,
-                 history::name_conflict_advice});
+                 history::name_conflict_advice(facts.is_enrolled)});
     }
 }
 

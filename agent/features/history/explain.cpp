@@ -378,7 +378,7 @@ private:
         const std::string port = std::to_string(live_.endpoint.port());
         const std::size_t count_before = explanation_.sentences.size();
         if (current_name_holder() || is_contested())
-            add_sentence(fmt::format("What to do: {}.", name_conflict_advice));
+            add_sentence(fmt::format("What to do: {}.", name_conflict_advice(live_.is_enrolled)));
         if (live_.decrypt_failures > 0) {
             add_sentence("What to do: compare the keys (muster keys status). " +
                          format::pluralize(live_.decrypt_failures, "packet", "packets") +

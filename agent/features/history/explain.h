@@ -33,6 +33,7 @@ struct LiveStatus {
     bool self = false;  // the member is this agent
     bool is_voter = false;
     bool is_evicted = false;
+    bool is_enrolled = false;  // this agent has an identity
     std::int64_t since_ns = 0;
     std::uint32_t incarnation = 0;
     Endpoint endpoint;

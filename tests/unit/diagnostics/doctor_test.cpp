@@ -397,6 +397,13 @@ TEST_CASE("diagnose: reports that the members list this agent's name at another 
     CHECK_THAT(only(facts).remedy, Contains("was replaced, wait"));
 }
 
+TEST_CASE("diagnose: advises a new invitation for a name conflict among invited hosts") {
+    Facts facts = healthy();
+    facts.is_enrolled = true;
+    facts.conflicts = {{"n3", "10.0.0.3:7946", "10.0.0.9:7946", false}};
+    CHECK_THAT(only(facts).remedy, Contains("muster invite") && !Contains("--node"));
+}
+
 TEST_CASE("diagnose: reports a wall clock step") {
     Facts facts = healthy();
     facts.clock_step = 90s;

@@ -339,6 +339,16 @@ TEST_CASE("explain: shows only the latest of the claims that one host repeats") 
     CHECK(explanation->evidence[2].endpoint == other.endpoint);
 }
 
+TEST_CASE("explain: advises a new invitation for a name conflict among invited hosts") {
+    LiveStatus live = is(MemberState::Alive);
+    live.is_enrolled = true;
+    Change claimed = step(Kind::Conflict, MemberState::None, MemberState::None, "conflict", minute);
+    claimed.endpoint = *Endpoint::parse("10.0.0.9:7946", 0);
+    const std::string advice = explain_n3({joined(hour), claimed}, live)->sentences.back();
+    CHECK(advice.find("muster invite") != std::string::npos);
+    CHECK(advice.find("--node") == std::string::npos);
+}
+
 TEST_CASE("explain: a conflict is resolved once the new host takes over the name") {
     const Change claimed =
         step(Kind::Conflict, MemberState::None, MemberState::None, "conflict", minute);
