@@ -177,7 +177,7 @@ def doctor_on_a_replacement_reports_the_wait_for_its_name_until_it_is_accepted(r
     agent, old = cluster.form("muster", "muster")
     old.kill()
     old.status = "forgotten"
-    new = cluster.add("muster", extra=[f"--node={old.name}"]).start(agent, wait=False)
+    new = cluster.add("muster", extra=[f"--node={old.name}"]).start(agent)
     diagnosed(new, "have not accepted this agent", old.ip)
     check(old.ip in new.cli("explain", old.name).stdout.partition("have not accepted it")[2],
           "explain names the host that holds the name")
