@@ -587,7 +587,9 @@ def enrolled(w):
         each.run("muster", "init", f"--node={each.name}") if each is w.m1 else enrol(each)
         each.run("systemctl", "enable", "--now", "musterd")
     w.m1.run("muster", "wait", "--members", "3", "--timeout", "30s")
-    same([host["state"] for host in w.m1.json("muster", "hosts", "--json")["hosts"]], ["current"] * 3, "the hosts")
+    # A host that has just joined is "saving" until its disk has the list.
+    wait_until("all hosts have stored the list",
+               lambda: [host["state"] for host in w.m1.json("muster", "hosts", "--json")["hosts"]] == ["current"] * 3)
     w.m2.run("systemctl", "reload", "musterd")
     w.m1.run("muster", "evict", "m3")
     wait_until("m3 is pruned", lambda: seen(w.m2, "m3") == "unknown")
