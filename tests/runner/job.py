@@ -35,6 +35,7 @@ class Job:
         self.log = options.logs / f"{step.name}.log"
         self._started = time.monotonic()
         self._limit_minutes = step.limit_minutes * options.patience
+        self._deadline = self._started + self._limit_minutes * 60
         self._timed_out = False
         isolation = IN_NETWORK_NAMESPACE if options.use_namespaces and not step.online else ()
         command = ["nice", "-n", str(NICENESS.get(step.load, 0)), *isolation, *step.command]
@@ -50,10 +51,13 @@ class Job:
     def lines(self) -> list[str]:
         return self.log.read_text(errors="replace").splitlines()
 
+    def extend_limit(self, seconds: float) -> None:
+        self._deadline += seconds
+
     def poll(self) -> Result | None:
         """Returns the result once the step has exited. Stops the step if it has exceeded its limit."""
         if self._process.poll() is None:
-            if self.seconds < self._limit_minutes * 60:
+            if time.monotonic() < self._deadline:
                 return None
             self._timed_out = True
         self.stop()

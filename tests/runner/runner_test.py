@@ -69,6 +69,14 @@ class Counting(RunnerTest):
         self.assertEqual((result.status, result.failed), (Status.FAILED, 1))
         self.assertIn("stopped at its limit", output)
 
+    def test_the_limit_of_a_batch_step_runs_only_after_the_waiting_steps(self):
+        alive = self.folder / "alive"
+        batch = step("batch", f"sleep 2; touch {alive}; sleep 50 & wait", Load.BATCH, limit_minutes=0.02)
+        waiting = step("waiting", f"until [ -e {alive} ]; do sleep 0.1; done; echo 1 passed, 0 failed")
+        results, output = self.run_steps(waiting, batch)
+        self.assertEqual([result.status for result in results], [Status.PASSED, Status.FAILED])
+        self.assertIn("stopped at its limit", output)
+
     def test_the_summary_shows_why_a_step_failed(self):
         _, output = self.run_steps(step("a", "echo 'failed  the case'; seq 100; echo 0 passed, 1 failed"))
         self.assertIn("failed  the case", output)

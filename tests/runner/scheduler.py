@@ -7,6 +7,7 @@ from .report import Reporter
 from .step import Load, Result, Status, Step
 
 MAX_WAITING_STEPS = 2
+POLL_SECONDS = 0.1
 USES_ALL_CORES = (Load.BATCH, Load.BUSY)
 
 
@@ -19,6 +20,14 @@ def can_start(step: Step, running: Sequence[Step]) -> bool:
     if step.load in USES_ALL_CORES:
         return not any(other.load in USES_ALL_CORES for other in running)
     return sum(other.load is Load.WAITING for other in running) < MAX_WAITING_STEPS
+
+
+def _extend_starved(jobs: Sequence[Job], seconds: float) -> None:
+    """A batch step gets only the CPU time that waiting steps leave, so its limit does not run while they do."""
+    if any(job.step.load is Load.WAITING for job in jobs):
+        for job in jobs:
+            if job.step.load is Load.BATCH:
+                job.extend_limit(seconds)
 
 
 def _blocked_result(step: Step, results: Mapping[str, Result]) -> Result | None:
@@ -57,7 +66,8 @@ def run(steps: Sequence[Step], unavailable: Mapping[str, str], options: JobOptio
                 else:
                     continue
                 pending.remove(step)
-            time.sleep(0.1)
+            time.sleep(POLL_SECONDS)
+            _extend_starved(jobs, POLL_SECONDS)
             for job in list(jobs):
                 result = job.poll()
                 reporter.follow(job)
