@@ -158,6 +158,7 @@ struct Agent::Impl {
                               driver,
                               journal,
                               recorder,
+                              health,
                               transport.decrypt_failures(),
                               config.node.cluster.forget_after};
     HookController hooks{dispatcher, journal, driver};

@@ -1,6 +1,6 @@
-// NameHolder is another host for which the members have recorded this node's name. They ignore
-// this node until that host has left or was reaped (docs/protocol/memberlist.md section 7.2).
-// A machine that replaces a failed host at a new address is in this state when it joins.
+// NameHolder records that the other members list this node's name at another address. That happens
+// when a new machine replaces a failed host. They ignore this node until the old host has left or
+// was reaped (docs/protocol/memberlist.md section 7.2).
 #pragma once
 
 #include <optional>

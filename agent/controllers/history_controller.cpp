@@ -45,10 +45,10 @@ history::LiveStatus HistoryController::live(const Bytes& member) const {
     facts.since_ns = clock_.wall(view->since);
     facts.incarnation = view->incarnation;
     facts.endpoint = view->endpoint;
-    if (const auto& holder = node.name_holder(); holder && view->self) {
+    if (const auto& holder = node.name_holder(); holder && !holder->released_at && view->self)
         facts.name_holder = holder->address;
-        facts.name_released_ns = wall(holder->released_at);
-    }
+    for (const NameConflict& claim : health_.name_conflicts())
+        facts.has_name_conflict = facts.has_name_conflict || claim.name == member;
     if (view->held_until)
         facts.held_until_ns = *view->held_until == never ? 0 : clock_.wall(*view->held_until);
     const services::Host host = host_of(*view);

@@ -5,6 +5,7 @@
 #include "agent/frontends/api/backend/history.h"
 #include "agent/platform/os/clock.h"
 #include "agent/runtime/event_recorder.h"
+#include "agent/runtime/health_monitor.h"
 #include "agent/runtime/node_driver.h"
 #include "agent/storage/journal/journal.h"
 
@@ -13,12 +14,13 @@ namespace muster {
 class HistoryController final : public api::HistoryBackend {
 public:
     HistoryController(os::Clock& clock, const NodeDriver& driver, journal::Journal& journal,
-                      EventRecorder& recorder, const diagnostics::DecryptFailures& decrypt_failures,
-                      Duration forget_after)
+                      EventRecorder& recorder, const HealthMonitor& health,
+                      const diagnostics::DecryptFailures& decrypt_failures, Duration forget_after)
         : clock_(clock),
           driver_(driver),
           journal_(journal),
           recorder_(recorder),
+          health_(health),
           decrypt_failures_(decrypt_failures),
           forget_after_(forget_after) {}
 
@@ -35,6 +37,7 @@ private:
     const NodeDriver& driver_;
     journal::Journal& journal_;
     EventRecorder& recorder_;
+    const HealthMonitor& health_;
     const diagnostics::DecryptFailures& decrypt_failures_;
     Duration forget_after_;
 };

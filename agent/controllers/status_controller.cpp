@@ -65,28 +65,6 @@ diagnostics::Facts::Socket socket_facts(const GossipTransport& transport, std::s
     return socket;
 }
 
-// A name conflict is resolved once the member has another address, which means that its host has
-// moved or was replaced, or once no member has the name. A conflict with the previous holder of
-// this agent's name ends when the name is released, and Facts::name_holder reports it until then.
-std::vector<diagnostics::Facts::Conflict> unresolved_conflicts(
-    const Node& node, const std::vector<diagnostics::HealthWindow::Conflict>& conflicts) {
-    std::vector<diagnostics::Facts::Conflict> unresolved;
-    const std::optional<swim::NameHolder>& holder = node.name_holder();
-    for (const auto& [at, claim] : conflicts) {
-        if (holder && claim.name == node.name() && claim.other.plain() == holder->address &&
-            at <= holder->released_at.value_or(never)) {
-            continue;
-        }
-        const std::optional<MemberView> member = node.member(claim.name);
-        if (member && member->status != cluster::Status::Left &&
-            member->endpoint.plain() == claim.ours.plain()) {
-            unresolved.push_back({events::quote_name(claim.name), claim.ours.plain().to_string(),
-                                  claim.other.plain().to_string(), claim.name == node.name()});
-        }
-    }
-    return unresolved;
-}
-
 std::vector<diagnostics::Facts::Ring> ring_facts(const Node& node) {
     std::vector<diagnostics::Facts::Ring> rings;
     for (const ring::Tracker& tracker : node.rings().all()) {
@@ -279,7 +257,10 @@ void StatusController::add_network_facts(diagnostics::Facts& facts) const {
     facts.other_family_members = members_of_other_family(members, facts);
     facts.paths = node.probe_paths(now());
     facts.large_packet_loss = node.stats().repair.large_packet_loss;
-    facts.conflicts = unresolved_conflicts(node, agent_.health.window().conflicts(now()));
+    for (const NameConflict& claim : agent_.health.name_conflicts()) {
+        facts.conflicts.push_back({events::quote_name(claim.name), claim.ours.plain().to_string(),
+                                   claim.other.plain().to_string(), claim.name == node.name()});
+    }
     if (const auto& holder = node.name_holder(); holder && !holder->released_at)
         facts.name_holder = holder->address;
 }

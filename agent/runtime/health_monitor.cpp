@@ -33,6 +33,20 @@ std::vector<Bytes> unreachable_voters(const election::LeaderStatus& status, cons
     return names;
 }
 
+std::vector<NameConflict> HealthMonitor::name_conflicts() const {
+    const Node& node = driver_.node();
+    std::vector<NameConflict> unresolved;
+    for (const diagnostics::HealthWindow::Conflict& each : window_.conflicts(loop_.now())) {
+        const std::optional<MemberView> member = node.member(each.claim.name);
+        const bool has_name = member && member->status != cluster::Status::Left;
+        if (!each.is_resolved(has_name ? std::optional(member->endpoint) : std::nullopt,
+                              has_name && member->self ? node.name_holder() : std::nullopt)) {
+            unresolved.push_back(each.claim);
+        }
+    }
+    return unresolved;
+}
+
 void HealthMonitor::tick(TimePoint now) {
     const bool view_changed = driver_.node().index() != checked_index_;
     if (window_.due(now) || (view_changed && now >= next_reachability_check_))

@@ -51,6 +51,8 @@ public:
     }
 
     const diagnostics::HealthWindow& window() const { return window_; }
+    // Returns the recent name conflicts that are not resolved.
+    std::vector<NameConflict> name_conflicts() const;
     // Returns how much each counter has risen recently.
     diagnostics::HealthCounters recent_counters() const { return window_.recent(counters()); }
     // Returns since when fewer than half of the known members have been reachable.

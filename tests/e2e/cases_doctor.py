@@ -162,6 +162,7 @@ def doctor_drops_a_name_conflict_when_the_member_moves(run):
     agent, peer = cluster.form("muster", "muster")
     clone = cluster.add("muster", extra=[f"--node={peer.name}"]).start(agent, wait=False)
     diagnosed(agent, "two hosts use the name", clone.ip)
+    check("rename one" in agent.cli("explain", peer.name).stdout, "explain reports the conflict too")
     clone.kill()
     clone.status = "forgotten"
     peer.leave()
@@ -169,6 +170,7 @@ def doctor_drops_a_name_conflict_when_the_member_moves(run):
     peer.start(agent)
     cluster.converge()
     check_equal(finds(agent, "two hosts use the name"), [], "name conflicts")
+    check("rename one" not in agent.cli("explain", peer.name).stdout, "explain drops the conflict too")
 
 
 @case(budget=240)

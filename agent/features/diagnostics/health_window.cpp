@@ -38,6 +38,14 @@ void HealthWindow::sample(TimePoint now, std::int64_t wall_ns, const HealthCount
     last_sample_ = now;
 }
 
+bool HealthWindow::Conflict::is_resolved(const std::optional<Endpoint>& address,
+                                         const std::optional<swim::NameHolder>& holder) const {
+    if (!address || address->plain() != claim.ours.plain())
+        return true;
+    return holder && claim.other.plain() == holder->address &&
+           at <= holder->released_at.value_or(never);
+}
+
 void HealthWindow::record_conflict(TimePoint now, const NameConflict& conflict) {
     const auto same = std::find_if(conflicts_.begin(), conflicts_.end(), [&](const Conflict& each) {
         return each.claim.name == conflict.name;

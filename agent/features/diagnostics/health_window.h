@@ -16,6 +16,7 @@
 
 #include "agent/core/cluster/membership/events.h"
 #include "swim/base/time.h"
+#include "swim/name_holder.h"
 
 namespace muster::diagnostics {
 
@@ -52,6 +53,13 @@ public:
         Duration by{};  // positive if the wall clock jumped forward
     };
     struct Conflict {
+        // Returns true if the member has left, has moved or was replaced. `address` is its current
+        // address, or nullopt if its name is free. If the member is this agent, `holder` is the
+        // host that had its name before. That host's claims are expected until it releases the
+        // name.
+        bool is_resolved(const std::optional<Endpoint>& address,
+                         const std::optional<swim::NameHolder>& holder) const;
+
         TimePoint at;  // the most recent occurrence
         NameConflict claim;
     };

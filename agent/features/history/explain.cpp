@@ -98,9 +98,9 @@ public:
             add_sentence(timestamp_text(change.wall_ns) + ": " + describe(change) +
                          health_note(change) + ".");
         }
-        if (const std::optional<Endpoint> holder = current_name_holder()) {
+        if (live_.name_holder) {
             add_sentence("The other members have not accepted it, because they list its name at " +
-                         holder->to_string() + ".");
+                         live_.name_holder->to_string() + ".");
         }
         add_flaps();
         if (live_.state != MemberState::None && !live_.self) {
@@ -377,7 +377,7 @@ private:
     void add_advice() {
         const std::string port = std::to_string(live_.endpoint.port());
         const std::size_t count_before = explanation_.sentences.size();
-        if (current_name_holder() || is_contested())
+        if (live_.name_holder || live_.has_name_conflict)
             add_sentence(fmt::format("What to do: {}.", name_conflict_advice(live_.is_enrolled)));
         if (live_.decrypt_failures > 0) {
             add_sentence("What to do: compare the keys (muster keys status). " +
@@ -426,35 +426,6 @@ private:
         });
         return live_.state == MemberState::Alive && !live_.leaving && last != changes_.rend() &&
                cluster::is_drained(cluster::decode_tags(last->tags));
-    }
-
-    bool has_moved_since(std::int64_t wall_ns) const {
-        return std::any_of(changes_.begin(), changes_.end(), [&](const Change& change) {
-            return is_member_event(change.kind) && change.wall_ns > wall_ns &&
-                   change.endpoint.plain() != live_.endpoint.plain();
-        });
-    }
-
-    std::optional<Endpoint> current_name_holder() const {
-        return live_.name_released_ns ? std::nullopt : live_.name_holder;
-    }
-
-    // Returns whether this agent has taken over its name from the host that made the claim.
-    bool has_replaced(const Change& claim) const {
-        return claim.endpoint.plain() == live_.name_holder && live_.name_released_ns &&
-               claim.wall_ns <= *live_.name_released_ns;
-    }
-
-    // Returns whether the member still holds its name and a host at another address claims it.
-    bool is_contested() const {
-        if (live_.state == MemberState::None || live_.state == MemberState::Left)
-            return false;
-        return std::any_of(explanation_.evidence.begin(), explanation_.evidence.end(),
-                           [this](const Change& change) {
-                               return change.kind == Kind::Conflict &&
-                                      change.endpoint.plain() != live_.endpoint.plain() &&
-                                      !has_moved_since(change.wall_ns) && !has_replaced(change);
-                           });
     }
 
     // Adds the advice for the member's state. Omits "nothing to do" if other advice was given.

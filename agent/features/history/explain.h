@@ -52,9 +52,9 @@ struct LiveStatus {
     std::vector<std::string> failing;    // its instances that are down, as NAME or NAME.ID
     std::vector<std::string> drained;    // its instances that are drained one by one
     unsigned health = 0;                 // this agent's health score; 0 is healthy
-    // If the member is this agent: the other host that holds or held its name (swim::NameHolder).
+    // If the member is this agent: the other host that holds its name (swim::NameHolder).
     std::optional<Endpoint> name_holder;
-    std::optional<std::int64_t> name_released_ns;  // nullopt while that host holds the name
+    bool has_name_conflict = false;  // another host still claims its name
     // How long this agent tries to reconnect to a failed member.
     Duration forget_after = cluster::Config().forget_after;
 };

@@ -108,3 +108,23 @@ TEST_CASE("HealthWindow: name conflicts are deduplicated, bounded and expire") {
         window.record_conflict(at(10s), claim("m" + std::to_string(i)));
     CHECK(window.conflicts(at(11s)).size() == diagnostics::HealthWindow::max_conflicts);
 }
+
+TEST_CASE("HealthWindow: a name conflict lasts until the member leaves, moves or is replaced") {
+    const Endpoint ours = *Endpoint::parse("10.0.0.3", 7946);
+    const Endpoint other = *Endpoint::parse("10.0.0.9", 7946);
+    const Endpoint third = *Endpoint::parse("10.0.0.8", 7946);
+    const diagnostics::HealthWindow::Conflict conflict{at(10s), {"n3", ours, other}};
+    CHECK_FALSE(conflict.is_resolved(ours, std::nullopt));
+    CHECK(conflict.is_resolved(std::nullopt, std::nullopt));
+    CHECK(conflict.is_resolved(other, std::nullopt));
+    CHECK(conflict.is_resolved(third, std::nullopt));
+
+    SECTION("this agent replaces the host that made the claim") {
+        CHECK(conflict.is_resolved(ours, swim::NameHolder{other, std::nullopt}));
+        CHECK(conflict.is_resolved(ours, swim::NameHolder{other, at(11s)}));
+    }
+    SECTION("the replaced host has come back, or another host made the claim") {
+        CHECK_FALSE(conflict.is_resolved(ours, swim::NameHolder{other, at(9s)}));
+        CHECK_FALSE(conflict.is_resolved(ours, swim::NameHolder{third, at(11s)}));
+    }
+}

@@ -312,12 +312,14 @@ TEST_CASE("explain: reports a conflict from the last day despite later changes")
         step(Kind::Conflict, MemberState::None, MemberState::None, "conflict", 30 * hour);
     Change fresh = step(Kind::Conflict, MemberState::None, MemberState::None, "conflict", hour);
     fresh.endpoint = *Endpoint::parse("10.0.0.9:7946", 0);
-    const auto explanation =
-        explain_n3({joined(40 * hour), old, fresh, suspected(minute), cleared(second)},
-                   is(MemberState::Alive));
+    const std::vector changes{joined(40 * hour), old, fresh, suspected(minute), cleared(second)};
+    LiveStatus live = is(MemberState::Alive);
+    const auto explanation = explain_n3(changes, live);
     REQUIRE(explanation->evidence.size() == 3);
     CHECK(explanation->evidence[0].wall_ns == fresh.wall_ns);
-    CHECK(explanation->sentences.back() ==
+    CHECK(explanation->sentences.back() == "What to do: nothing.");
+    live.has_name_conflict = true;
+    CHECK(explain_n3(changes, live)->sentences.back() ==
           "What to do: if two hosts use this name, rename one (musterd --node). If the host moved "
           "or was replaced, wait: the new address is accepted about two minutes after the old one "
           "fails.");
@@ -341,29 +343,12 @@ TEST_CASE("explain: shows only the latest of the claims that one host repeats") 
 
 TEST_CASE("explain: advises a new invitation for a name conflict among invited hosts") {
     LiveStatus live = is(MemberState::Alive);
-    live.is_enrolled = true;
+    live.is_enrolled = live.has_name_conflict = true;
     Change claimed = step(Kind::Conflict, MemberState::None, MemberState::None, "conflict", minute);
     claimed.endpoint = *Endpoint::parse("10.0.0.9:7946", 0);
     const std::string advice = explain_n3({joined(hour), claimed}, live)->sentences.back();
     CHECK(advice.find("muster invite") != std::string::npos);
     CHECK(advice.find("--node") == std::string::npos);
-}
-
-TEST_CASE("explain: a conflict is resolved once the new host takes over the name") {
-    const Change claimed =
-        step(Kind::Conflict, MemberState::None, MemberState::None, "conflict", minute);
-    const auto explanation = explain_n3({joined(hour), failed(2 * minute), claimed, joined(second)},
-                                        is(MemberState::Alive));
-    REQUIRE(claimed.endpoint == is(MemberState::Alive).endpoint);
-    // A member that left has no conflict either, because its name is free.
-    Change other = claimed;
-    other.endpoint = *Endpoint::parse("10.0.0.9:7946", 0);
-    CHECK(explain_n3({joined(hour), other}, is(MemberState::Left))->sentences.back() ==
-          "What to do: nothing. To bring it back, start its agent and join it to the cluster.");
-    CHECK(explanation->sentences.back() == "What to do: nothing.");
-    CHECK(std::none_of(
-        explanation->sentences.begin(), explanation->sentences.end(),
-        [](const auto& sentence) { return sentence.find("--node") != std::string::npos; }));
 }
 
 TEST_CASE("explain: a replacement reports the conflict over its name only until it is accepted") {
@@ -381,20 +366,11 @@ TEST_CASE("explain: a replacement reports the conflict over its name only until 
     CHECK(advises_renaming({joined(hour)}));
     CHECK(advises_renaming({joined(hour), claimed}));
 
-    self.name_released_ns = claimed.wall_ns + second;
+    self.name_holder.reset();
     CHECK(explain_n3({joined(hour), claimed}, self)->sentences.back() == "What to do: nothing.");
     // The old machine has come back.
-    claimed.wall_ns += 2 * second;
+    self.has_name_conflict = true;
     CHECK(advises_renaming({joined(hour), claimed}));
-}
-
-TEST_CASE("explain: a resolved conflict stays resolved when the new host moves") {
-    Change claimed = step(Kind::Conflict, MemberState::None, MemberState::None, "conflict", hour);
-    Change accepted = joined(minute);
-    claimed.endpoint = accepted.endpoint = *Endpoint::parse("10.0.0.9:7946", 0);
-    CHECK(
-        explain_n3({claimed, accepted, joined(second)}, is(MemberState::Alive))->sentences.back() ==
-        "What to do: nothing.");
 }
 
 TEST_CASE("explain: shortens a long episode to its first and last changes") {
@@ -460,7 +436,7 @@ TEST_CASE("explain: a conflict over this agent's own name may need a rename or o
     Change claim = step(Kind::Conflict, MemberState::None, MemberState::None, "conflict", minute);
     claim.endpoint = *Endpoint::parse("10.0.0.9:7946", 0);
     LiveStatus self = is(MemberState::Alive);
-    self.self = true;
+    self.self = self.has_name_conflict = true;
     CHECK_THAT(
         explain_n3({joined(hour), claim}, self)->sentences.back(),
         Catch::Contains("rename one (musterd --node)") && Catch::Contains("was replaced, wait"));
