@@ -31,8 +31,10 @@ history::LiveStatus HistoryController::live(const Bytes& member) const {
     history::LiveStatus facts;
     facts.health = node.health();
     facts.forget_after = forget_after_;
-    facts.is_evicted = node.feature<HostDriver>().excludes(member);
-    facts.is_enrolled = node.feature<HostDriver>().has_identity();
+    const auto& hosts = node.feature<HostDriver>();
+    facts.is_invited = hosts.list() && hosts.list()->contents.is_listed(member);
+    facts.is_evicted = hosts.excludes(member);
+    facts.is_enrolled = hosts.has_identity();
     const std::optional<MemberView> view = node.member(member);
     if (!view)
         return facts;

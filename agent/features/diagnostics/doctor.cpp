@@ -29,9 +29,12 @@ constexpr char wan_advice[] =
     "crash then takes about 36 s to detect instead of 5 s";
 
 void check_connectivity(const Facts& facts, Report& out) {
+    const std::string removal = facts.is_enrolled ? "evict" : "force-leave";
     const std::string advice =
         "check for a network partition (run muster reachability here and on another host); "
-        "run muster force-leave NAME for members that are gone permanently, but look at "
+        "run muster " +
+        removal +
+        " NAME for members that are gone permanently, but look at "
         "muster services first, because instances that still accept connections get traffic "
         "until then";
     if (facts.missing_since) {

@@ -428,12 +428,30 @@ private:
                cluster::is_drained(cluster::decode_tags(last->tags));
     }
 
+    // An invited host keeps the cluster's key until it is evicted.
+    std::string removal_advice() const {
+        return std::string("If it is gone permanently, run muster ") +
+               (live_.is_invited ? "evict " : "force-leave ") + shell_quote(explanation_.member) +
+               ".";
+    }
+
+    std::string reconnect_period() const {
+        if (live_.is_invited)
+            return "for as long as the host is invited";
+        return "for at most " + period_text(live_.forget_after) +
+               " after a failure (cluster.forget_after)";
+    }
+
     // Adds the advice for the member's state. Omits "nothing to do" if other advice was given.
     void add_state_advice(const std::string& port, bool is_advised) {
         const bool needs_no_action =
             live_.state == MemberState::None || live_.leaving || live_.state == MemberState::Left;
         if (needs_no_action && is_advised)
             return;
+        if (needs_no_action && live_.is_invited) {
+            return add_sentence("What to do: to bring it back, start its agent. " +
+                                removal_advice());
+        }
         if (needs_no_action) {
             return add_sentence(
                 "What to do: nothing. To bring it back, start its agent and join it to the "
@@ -456,11 +474,8 @@ private:
         if (live_.state == MemberState::Failed) {
             return add_sentence(
                 "What to do: check that its host is up, its agent is running, and port " + port +
-                " is open for UDP and TCP. This agent tries to reconnect for at most " +
-                period_text(live_.forget_after) +
-                " after a failure (cluster.forget_after). If it is gone permanently, run muster "
-                "force-leave " +
-                shell_quote(explanation_.member) + ".");
+                " is open for UDP and TCP. This agent tries to reconnect " + reconnect_period() +
+                ". " + removal_advice());
         }
         if (count_recoveries(changes_, explainer_.now_ns - hour) >= flapping_threshold) {
             return add_sentence(

@@ -250,6 +250,8 @@ TEST_CASE("diagnose: reports that most members are unreachable") {
     CHECK(only(facts).finding == "fewer than half of the known members are reachable");
     CHECK(only(facts).evidence == "3 of 10 known members reachable since 03:12");
     CHECK_THAT(only(facts).remedy, Contains("muster force-leave"));
+    facts.is_enrolled = true;
+    CHECK_THAT(only(facts).remedy, Contains("muster evict") && !Contains("force-leave"));
 }
 
 TEST_CASE("diagnose: explains the connectivity before any member has failed") {

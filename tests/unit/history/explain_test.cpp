@@ -373,6 +373,15 @@ TEST_CASE("explain: a replacement reports the conflict over its name only until 
     CHECK(advises_renaming({joined(hour), claimed}));
 }
 
+TEST_CASE("explain: advises evicting an absent host only if it is invited") {
+    LiveStatus live = is(GENERATE(MemberState::Failed, MemberState::Left, MemberState::None));
+    live.is_enrolled = true;
+    CHECK_THAT(explain_n3({joined(hour)}, live)->sentences.back(), !Catch::Contains("evict"));
+    live.is_invited = true;
+    CHECK_THAT(explain_n3({joined(hour)}, live)->sentences.back(),
+               Catch::EndsWith("run muster evict n3.") && !Catch::Contains("at most"));
+}
+
 TEST_CASE("explain: shortens a long episode to its first and last changes") {
     std::vector<Change> changes{joined(hour)};
     for (std::int64_t i = 0; i < 40; ++i) {
