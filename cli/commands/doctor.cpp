@@ -112,7 +112,14 @@ std::string to_json(const ClusterFindings& all) {
     return api::to_json(all);
 }
 
+// The summary counts findings and not the members that report them, because a healthy member also
+// reports the cluster's problems, such as a missing voter.
 std::string cluster_findings_text(const ClusterFindings& all) {
+    const std::string members = format::pluralize(all.members.size(), "member", "members");
+    if (all.is_healthy()) {
+        return "no problems found on " + std::to_string(all.members.size()) + " of " + members +
+               "\n";
+    }
     std::vector<Row> rows{{"MEMBER", "FINDING"}};
     // Many members often report the same problem, which is then explained once.
     std::set<std::pair<std::string, std::string>> explained;
@@ -128,18 +135,20 @@ std::string cluster_findings_text(const ClusterFindings& all) {
         }
     };
     add({}, all.findings);
-    std::size_t healthy = 0;
+    std::vector<Bytes> silent;
     for (const MemberFindings& each : all.members) {
         add(each.member, each.findings);
-        if (!each.answered)
+        if (!each.answered) {
             rows.push_back({printable(each.member), "no answer: " + printable(each.error)});
-        healthy += each.answered && each.findings.empty() ? 1U : 0U;
+            silent.push_back(each.member);
+        }
     }
-    if (healthy == 0)
-        return render_table(rows) + "every member has a problem\n";
-    return (rows.size() > 1 ? render_table(rows) : "") + "no problems found on " +
-           std::to_string(healthy) + " of " +
-           format::pluralize(all.members.size(), "member\n", "members\n");
+    std::vector<std::string> summary;
+    if (!explained.empty())
+        summary.push_back(format::pluralize(explained.size(), "finding", "different findings"));
+    if (!silent.empty())
+        summary.push_back("no answer from " + printable(name_list(silent)));
+    return render_table(rows) + "asked " + members + ": " + format::join(summary, ", and ") + "\n";
 }
 
 Result<ClusterFindings> collect_findings(const Context& context) {

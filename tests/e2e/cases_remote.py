@@ -9,7 +9,7 @@ from cases_http_socket import call, with_socket
 from cases_leader import leader_of, voters_of
 from cases_member_data import wait_for_finding
 from harness.cases import case
-from harness.enrolment import data_of, succeeds
+from harness.enrolment import data_of, form_enrolled, succeeds
 from harness.recorder import hook
 from harness.waiting import check, check_equal, holds_for, wait_until
 
@@ -56,6 +56,23 @@ def another_hosts_failing_check_is_explained(run):
     there.kill()
     text = succeeds(here, "doctor", "--all", code=4).stdout
     check(any(line.startswith(there.name) and "no answer" in line for line in text.splitlines()), text)
+
+
+@case(budget=150, needs="muster")
+def a_failed_voter_is_not_blamed_on_the_members_that_report_it(run):
+    cluster = run.cluster()
+    agents = [cluster.add("muster", data=True, rpc=False, extra=["--voter", "--expect=3"]) for _ in range(3)]
+    form_enrolled(agents)
+    here, other, lost = agents
+    succeeds(here, "wait", "--leader", "--voters=3", "--timeout=60s")
+    lost.kill()
+    succeeds(here, "wait", f"--member={lost.name}=failed", "--timeout=60s")
+    for agent in here, other:
+        wait_until(lambda: "1 voter is unreachable" in agent.cli("doctor").stdout, 60, "the finding", every=1)
+    text = succeeds(here, "doctor", "--all", code=4).stdout
+    check(text.endswith(f", and no answer from {lost.name}\n") and "every member" not in text, text)
+    text = succeeds(here, "explain", lost.name).stdout
+    check(f"muster evict {lost.name}" in text and "force-leave" not in text, text)
 
 
 @case(needs="muster")
