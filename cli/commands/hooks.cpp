@@ -4,7 +4,7 @@
 #include <chrono>
 #include <sstream>
 
-#include "agent/features/hooks/scheduler.h"
+#include "agent/features/hooks/failure_advice.h"
 #include "agent/platform/format/duration.h"
 #include "agent/platform/format/suggest.h"
 #include "agent/platform/format/timestamp.h"
@@ -186,8 +186,10 @@ struct HooksTest final : Command {
         const ExitStatus status =
             context.print(context.json() ? api::json_object(write) : hook_test_text(*test),
                           ok ? ExitStatus::Done : ExitStatus::No);
-        if (!ok && !context.json())
-            context.warn("hook " + hook + " failed: " + test->why);
+        if (!ok && !context.json()) {
+            context.warn("hook " + hook + " failed: " + test->why +
+                         hooks::failure_advice(test->output));
+        }
         return status;
     }
 };

@@ -38,7 +38,9 @@ int check_program(const std::string& name, const std::string& search_path) {
     if (!search_path.empty())
         variables.push_back("PATH=" + search_path);
     const Result<process::Program> program = process::Program::prepare({name}, variables, "");
-    return program ? program->check_executable() : ENOENT;
+    if (!program)
+        return ENOENT;
+    return program->has_crlf_shebang() ? ENOEXEC : program->check_executable();
 }
 
 std::optional<std::uint32_t> uid_of(const std::string& name) {

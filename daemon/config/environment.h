@@ -29,7 +29,8 @@ struct Environment {
     // Returns the names of all environment variables. May be null.
     std::function<std::vector<std::string>()> variables = {};
     // Looks for a program as a hook's process would, in the directories of `search_path`. Returns 0
-    // if it can be executed, otherwise ENOENT or EACCES. May be null.
+    // if it can be executed, ENOEXEC if it has CRLF line ends, otherwise ENOENT or EACCES. May be
+    // null.
     std::function<int(const std::string& program, const std::string& search_path)> check_program =
         {};
     // Returns the uid of a user, or nullopt if there is no such user. May be null.

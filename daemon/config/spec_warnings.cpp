@@ -34,6 +34,8 @@ std::string program_problem(const std::string& program, const std::string& searc
     const int error = environment.check_program(program, search_path);
     if (error == 0)
         return "";
+    if (error == ENOEXEC)
+        return "the script '" + program + "' has CRLF line ends (convert it with dos2unix)";
     const char* const problem = error != ENOENT                          ? "is not executable"
                                 : program.find('/') == std::string::npos ? "is not in PATH"
                                                                          : "does not exist";

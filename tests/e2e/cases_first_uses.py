@@ -96,6 +96,26 @@ def a_failed_hook_shows_its_error_and_what_to_do_about_the_sandbox(run):
     warning = next(line for line in agent.log().splitlines() if "exit code 2" in line)
     for text in (warning, agent.cli("hooks", "status").stdout):
         check("/var/log/x" in text and "ReadWritePaths" in text and "a-secret" not in text, text)
+    check("ReadWritePaths" in succeeds(agent, "hooks", "test", "record", code=4).stderr, "the advice of hooks test")
+
+
+@case(needs="muster")
+def crlf_line_ends_are_named_only_for_a_script_that_has_them(run):
+    config = ""
+    for ending, newline in ("dos", "\r\n"), ("unix", "\n"):
+        for name, interpreter, command in (("direct", "/bin/sh", 'run = ["{}"]'), ("shell", "/bin/sh", 'shell = "{}"'),
+                                           ("env", "/usr/bin/env bash", 'run = ["{}"]'),
+                                           ("argument", "/bin/sh", 'run = ["sh", "{}"]')):
+            script = pathlib.Path(run.directory, f"{ending}-{name}")
+            script.write_text(f"#!{interpreter}\n\nprintf 'HTTP/1.1 500\\r\\n'; no-such-command\n", newline=newline)
+            script.chmod(0o755)
+            config += f'[[hook]]\nname = "{script.name}"\non = "user"\n{command.format(script)}\n'
+    agent = run.cluster().add("muster", config=config).start()
+    for name in "direct", "shell", "env", "argument":
+        for ending in "dos", "unix":
+            done = succeeds(agent, "hooks", "test", f"{ending}-{name}", code=4)
+            check_equal("CRLF" in done.stdout + done.stderr, ending == "dos", f"{ending}-{name}: {done}")
+    check("dos-env' has CRLF" in agent.log() and "unix-env' has" not in agent.log(), "the warnings at the start")
 
 
 def logging_hook(run, name, on, text, **keys):

@@ -5,6 +5,7 @@ add_library(muster_hooks STATIC
     delivery_queue.cpp
     down_repeats.cpp
     event_set.cpp
+    failure_advice.cpp
     filter.cpp
     invocation.cpp
     leader/backlog.cpp

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "agent/features/hooks/delivery_queue.h"
+#include "agent/features/hooks/failure_advice.h"
 #include "agent/features/hooks/leader/coordinator.h"
 #include "swim/base/assert.h"
 
@@ -85,22 +86,6 @@ constexpr std::size_t max_groups_examined = 32;
 
 bool may_run(Spec::Only only, const Conditions& conditions) {
     return evaluate(only, conditions, /*wait_expired=*/true) == Verdict::Run;
-}
-
-std::string describe_failure(const std::string& why, BytesView excerpt) {
-    if (excerpt.empty())
-        return why;
-    std::string text = why + "; its output ends with: " + Bytes(excerpt);
-    for (const char* symptom : {"Read-only file system", "ermission denied", "not permitted",
-                                "no new privileges", "Access denied", "authentication required"}) {
-        if (excerpt.find(symptom) != BytesView::npos) {
-            return text +
-                   " (under musterd.service, hooks run as the user muster and can write only to "
-                   "/var/lib/muster: add ReadWritePaths= with `systemctl edit musterd`, or run the "
-                   "hook as root with musterd-hook@NAME)";
-        }
-    }
-    return text;
 }
 
 Duration retry_delay(unsigned attempts, Random& random) {

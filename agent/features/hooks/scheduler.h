@@ -54,9 +54,6 @@ struct RunResult {
     Bytes excerpt = {};  // of a failed run's output: its end, on one line and without secrets
 };
 
-// Returns why a run has failed, with its excerpt and any advice, for this host's log.
-std::string describe_failure(const std::string& why, BytesView excerpt);
-
 struct HookStatus {
     std::string name;
     std::string on;

@@ -5,6 +5,8 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstring>
 #include <initializer_list>
@@ -56,6 +58,12 @@ bool contains_nul(const std::string& text) {
 bool should_try_next(int error) {
     return error == ENOENT || error == ENOTDIR || error == EACCES || error == ESTALE ||
            error == ENODEV || error == ETIMEDOUT;
+}
+
+bool is_executable_file(const std::string& path) {
+    struct stat file{};
+    return stat(path.c_str(), &file) == 0 && S_ISREG(file.st_mode) &&
+           faccessat(AT_FDCWD, path.c_str(), X_OK, AT_EACCESS) == 0;
 }
 
 // Avoids strerror(), which takes a lock to translate the message.
@@ -122,17 +130,28 @@ Result<Program> Program::prepare(std::vector<std::string> arguments,
 int Program::check_executable() const {
     int error = ENOENT;
     for (const std::string& path : paths_) {
-        struct stat file{};
-        if (stat(path.c_str(), &file) != 0)
-            continue;
-        if (S_ISREG(file.st_mode) && faccessat(AT_FDCWD, path.c_str(), X_OK, AT_EACCESS) == 0)
+        if (is_executable_file(path))
             return 0;
-        error = EACCES;
+        if (faccessat(AT_FDCWD, path.c_str(), F_OK, AT_EACCESS) == 0)
+            error = EACCES;
     }
     return error;
 }
 
 // The rest of this file may use only calls that are safe between fork() and exec.
+
+bool Program::has_crlf_shebang() const {
+    const auto path = std::find_if(paths_.begin(), paths_.end(), is_executable_file);
+    const int file = path == paths_.end() ? -1 : open(path->c_str(), O_RDONLY | O_CLOEXEC);
+    if (file < 0)
+        return false;
+    std::array<char, 256> buffer{};  // as much as the kernel reads
+    const ssize_t size = read(file, buffer.data(), buffer.size());
+    close(file);
+    const std::string_view start(buffer.data(), size < 0 ? 0 : static_cast<std::size_t>(size));
+    return start.starts_with("#!") && start.substr(0, start.find('\n')).ends_with('\r');
+}
+
 void Program::execute() {
     os::restore_descriptor_limit();
     if (!directory_.empty() && chdir(directory_.c_str()) != 0) {
@@ -153,7 +172,7 @@ void Program::execute() {
         if (!should_try_next(errno))
             break;
     }
-    if (error == ENOENT && !search_path_.empty()) {
+    if (error == ENOENT && !search_path_.empty() && hint(error).empty()) {
         write_stderr({"muster: cannot run ", arguments_.front(), ": ", text_of(error),
                       " (searched PATH: ", search_path_, ")\n"});
     } else {
@@ -166,7 +185,9 @@ void Program::execute() {
 std::string_view Program::hint(int error) const {
     if (error == EACCES)
         return " (check that it is a file that this user can execute)";
-    if (error == ENOENT && access(paths_.front().c_str(), F_OK) == 0)
+    if (error == ENOENT && has_crlf_shebang())
+        return " (the script has CRLF line ends: convert it with dos2unix)";
+    if (error == ENOENT && std::any_of(paths_.begin(), paths_.end(), is_executable_file))
         return " (the file exists, but its interpreter does not)";
     return "";
 }

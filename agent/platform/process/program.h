@@ -35,6 +35,9 @@ public:
     // Returns 0 if one of the candidate paths is an executable file, otherwise ENOENT or EACCES.
     // Lets the caller fail before it starts anything.
     int check_executable() const;
+    // Returns true if the program is a script whose #! line ends with a carriage return, which the
+    // kernel takes as a part of the interpreter's name or argument.
+    bool has_crlf_shebang() const;
 
     // Replaces the process with the program. Call in the child after fork(). On failure, writes a
     // message to standard error and exits with 126 or 127. The caller sets up signals and

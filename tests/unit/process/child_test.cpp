@@ -179,6 +179,8 @@ TEST_CASE("Child: an exec failure gives the shell's exit code and a message") {
         {"/", 126, "Permission denied (check that it is a file that this user can execute)"},
         {folder.put("script", "#!/nonexistent/shell\n", 0755), 127,
          "No such file or directory (the file exists, but its interpreter does not)"},
+        {folder.put("crlf", "#!/bin/sh\r\ntrue\r\n", 0755), 127,
+         "No such file or directory (the script has CRLF line ends: convert it with dos2unix)"},
         {"/bin/sh/x", 126, "Not a directory"},
     };
     for (const auto& [path, status, why] : cases) {

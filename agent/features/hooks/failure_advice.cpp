@@ -1,0 +1,45 @@
+#include "agent/features/hooks/failure_advice.h"
+
+#include <algorithm>
+#include <initializer_list>
+
+namespace muster::hooks {
+
+namespace {
+
+bool has_symptom(BytesView output, std::initializer_list<BytesView> symptoms) {
+    return std::any_of(symptoms.begin(), symptoms.end(),
+                       [output](BytesView each) { return output.find(each) != BytesView::npos; });
+}
+
+// dash prints "sh: 1: /path/script: not found" also if only the script's interpreter is missing.
+bool reports_missing_path(BytesView output) {
+    const std::size_t end = output.rfind(": not found");
+    const std::size_t start = output.rfind(' ', end);
+    return end != BytesView::npos && start != BytesView::npos && output[start + 1] == '/';
+}
+
+}  // namespace
+
+const char* failure_advice(BytesView output) {
+    // Shells and env quote a carriage return in different ways.
+    if (has_symptom(output, {"\r: ", "\\r': ", "\\r\u2019: ", "^M: "}))
+        return " (the script seems to have CRLF line ends: convert it with dos2unix)";
+    if (has_symptom(output, {"Read-only file system", "ermission denied", "not permitted",
+                             "no new privileges", "Access denied", "authentication required"})) {
+        return " (under musterd.service, hooks run as the user muster and can write only to "
+               "/var/lib/muster: add ReadWritePaths= with `systemctl edit musterd`, or run the "
+               "hook as root with musterd-hook@NAME)";
+    }
+    if (reports_missing_path(output) || has_symptom(output, {"required file not found"}))
+        return " (if that file exists, check it for CRLF line ends and for a wrong #! line)";
+    return "";
+}
+
+std::string describe_failure(const std::string& why, BytesView excerpt) {
+    if (excerpt.empty())
+        return why;
+    return why + "; its output ends with: " + Bytes(excerpt) + failure_advice(excerpt);
+}
+
+}  // namespace muster::hooks
