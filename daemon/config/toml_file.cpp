@@ -422,8 +422,14 @@ FileValues read_toml(std::string_view text, const std::string& name,
     const toml::parse_result parsed = toml::parse(source.ascii());
     if (!parsed) {
         const std::string error = format::printable(parsed.error().description());
-        reader.fail(static_cast<unsigned>(parsed.error().source().begin.line),
-                    "invalid TOML: " + error + syntax_hint(error, text));
+        const auto line = static_cast<unsigned>(parsed.error().source().begin.line);
+        if (line == source.line_of_unicode_space()) {
+            reader.fail(line,
+                        "invalid TOML: the line has a no-break space or another invisible "
+                        "character, as text from a web page often does (type the line again)");
+        } else {
+            reader.fail(line, "invalid TOML: " + error + syntax_hint(error, text));
+        }
         return reader.take();
     }
     reader.read(parsed.table(), "");

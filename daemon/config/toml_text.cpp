@@ -44,6 +44,17 @@ std::string to_basic_string(std::string_view literal) {
     return basic;
 }
 
+// Returns the code point of the non-ASCII character at the start of `text`, or 0 if there is none.
+unsigned leading_code_point(std::string_view text) {
+    const std::size_t size = format::utf8_length(text, 0);
+    if (size <= 1)
+        return 0;
+    unsigned code_point = octet(text[0]) & (0x7fU >> size);
+    for (const char byte : text.substr(1, size - 1))
+        code_point = (code_point << 6U) | (octet(byte) & 0x3fU);
+    return code_point;
+}
+
 // Returns true for the non-ASCII spaces that toml++ trims after a line-ending backslash.
 bool is_unicode_space(unsigned code_point) {
     constexpr std::u32string_view others = U"\u00a0\u1680\u180e\u202f\u205f\u2060\u3000\ufeff";
@@ -58,9 +69,7 @@ void append_as_ascii(std::string_view token, std::string& out) {
     bool is_trimming = false;  // only white space has followed a backslash
     for (std::size_t at = 0, size = 0; at < token.size(); at += size) {
         size = std::max<std::size_t>(format::utf8_length(token, at), 1);
-        unsigned code_point = octet(token[at]) & (0x7fU >> size);
-        for (const char byte : token.substr(at + 1, size - 1))
-            code_point = (code_point << 6U) | (octet(byte) & 0x3fU);
+        const unsigned code_point = leading_code_point(token.substr(at));
         if (is_trimming && is_unicode_space(code_point))
             continue;
         is_trimming = (is_trimming || follows_backslash) && octet(token[at]) <= ' ';
@@ -79,14 +88,19 @@ TomlText::TomlText(std::string_view text) {
     if (text.starts_with(byte_order_mark))
         text.remove_prefix(byte_order_mark.size());
     text_.reserve(2 * text.size());
+    const auto line = [this] {
+        return static_cast<unsigned>(std::count(text_.begin(), text_.end(), '\n') + 1);
+    };
     std::size_t parts = 1;
     while (!text.empty()) {
         // Outside strings and comments, only a key can have several dots between two separators.
         const char c = text[0];
         if (c == '.' && ++parts > max_key_parts && !overlong_key_)
-            overlong_key_ = static_cast<unsigned>(std::count(text_.begin(), text_.end(), '\n') + 1);
+            overlong_key_ = line();
         if (c == '=' || c == ',' || c == '\n')
             parts = 1;
+        if (!unicode_space_ && is_unicode_space(leading_code_point(text)))
+            unicode_space_ = line();
         const std::string_view token = text.substr(0, toml_token_size(text));
         text.remove_prefix(token.size());
         if (c == '\'' &&

@@ -22,6 +22,8 @@ public:
     std::string_view ascii() const { return text_; }
     // Returns the line of the first key with more than max_key_parts parts, or nullopt.
     std::optional<unsigned> line_of_overlong_key() const { return overlong_key_; }
+    // Returns the line of the first non-ASCII space outside strings and comments, or nullopt.
+    std::optional<unsigned> line_of_unicode_space() const { return unicode_space_; }
     // Returns the unquoted value that starts at this position of ascii(). Both numbers start at 1.
     std::string_view token_at(std::size_t line, std::size_t column) const;
 
@@ -29,6 +31,7 @@ private:
     std::string text_;
     std::vector<std::size_t> line_starts_{0};
     std::optional<unsigned> overlong_key_;
+    std::optional<unsigned> unicode_space_;
 };
 
 }  // namespace muster

@@ -334,6 +334,20 @@ literal = ''''é\
     CHECK_THAT(with_file("node = 'ä\xff'").errors(), Catch::Contains("invalid TOML"));
 }
 
+TEST_CASE("load: names a no-break space only if it causes the error") {
+    for (const std::string line : {"\u00a0node = 'a'", "node\u00a0= 'a'", "node =\u00a0'a'",
+                                   "node = 'a'\u200b", "expect = 3\u00a0", "\u00a0"}) {
+        CAPTURE(line);
+        CHECK_THAT(with_file("# \u00a0\n" + line + "\n").errors(),
+                   Catch::StartsWith("m.toml:2: invalid TOML: the line has a no-break space"));
+    }
+    for (const std::string text : {"node '\u00a0'", "node = # \u00a0", "node\n\u00a0"}) {
+        CAPTURE(text);
+        CHECK_THAT(with_file(text).errors(),
+                   Catch::Contains("invalid TOML") && !Catch::Contains("no-break"));
+    }
+}
+
 TEST_CASE("load: a line-ending backslash also trims non-ASCII spaces") {
     const World world = with_file("[tag]\na = \"\"\"x\\\r\n\u00a0 \u3000y\u00a0z\"\"\"");
     CHECK(world.settings().agent.node.tags == cluster::Tags{{"a", "xy\u00a0z"}});
