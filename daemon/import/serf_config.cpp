@@ -17,6 +17,19 @@ namespace {
 
 using SerfJson = nlohmann::json;
 
+// Returns the likely cause of a syntax error. `read` is the text up to and including the error.
+const char* json_error_cause(std::string_view text, std::string_view read) {
+    if (text.find('\0') != std::string_view::npos)
+        return "the file is in UTF-16 or is not text: save it as UTF-8";
+    if (text.find_first_not_of(" \t\r\n\xef\xbb\xbf") == std::string_view::npos)
+        return "the file is empty: remove it, or write {} into it";
+    if (read.ends_with('/') || read.ends_with('#'))
+        return "JSON has no comments: remove this one";
+    if (!read.empty() && octet(read.back()) > 127)
+        return "check for a no-break space or a curly quote";
+    return "check for an extra or missing comma";
+}
+
 // Parses JSON as Serf does: invalid UTF-8 is replaced, and text after the first value is ignored.
 Result<SerfJson> parse_serf_json(const std::string& name, const std::string& bytes) {
     std::string text;
@@ -26,10 +39,9 @@ Result<SerfJson> parse_serf_json(const std::string& name, const std::string& byt
     try {
         stream >> parsed;
     } catch (const SerfJson::parse_error& error) {
-        const auto end =
-            text.begin() + static_cast<std::ptrdiff_t>(std::min(error.byte, text.size()));
-        return Error{name + ":" + std::to_string(1 + std::count(text.begin(), end, '\n')) +
-                     ": invalid JSON (check for an extra or missing comma)"};
+        const std::string_view read = std::string_view(text).substr(0, error.byte);
+        return Error{name + ":" + std::to_string(1 + std::count(read.begin(), read.end(), '\n')) +
+                     ": invalid JSON (" + json_error_cause(text, read) + ")"};
     } catch (const SerfJson::out_of_range&) {
         return Error{name + ": invalid JSON (a number is too large)"};
     }
