@@ -3,6 +3,7 @@ import base64
 import concurrent.futures
 import json
 import os
+import shutil
 import signal
 
 from cases_http import answer
@@ -190,6 +191,25 @@ def an_encrypted_cluster_enrols_one_host_at_a_time_and_replaces_a_lost_admin_key
     admin.run(first, "keys", "rotate")
     check_no_failures(agents)
     check_equal(first.cli("doctor").returncode, 0, f"the exit code of doctor: {first.cli('doctor').stdout}")
+
+
+@case(budget=90, needs="muster")
+def init_on_a_cloned_disk_warns_and_its_advice_gives_a_separate_cluster(run):
+    first, second, clone = new_agents(run.cluster(), 3, rpc=False)
+    check_equal(form_enrolled([first, second]).warnings, "", "the warnings for a new cluster")
+    succeeds(first, "kv", "put", "release", "v1", "--wait")
+    second.kill()
+    shutil.copytree(data_of(second), data_of(clone), dirs_exist_ok=True)
+    shutil.copy(identity_of(second), identity_of(clone))
+    warning = Admin(clone, "--force").warnings
+    check("will join that cluster" in warning and f"delete everything in {data_of(clone)}" in warning, warning)
+
+    shutil.rmtree(data_of(clone))
+    check_equal(Admin(clone, "--force").warnings, "", "the warnings after following the advice")
+    succeeds(clone.start(), "kv", "put", "release", "v2")
+    succeeds(clone, "join", first.address, code=1)
+    check_equal(list(clone.table()), [clone.name], "the clone's members")
+    check_equal(succeeds(first, "kv", "get", "release").stdout.strip(), "v1", "the original setting")
 
 
 @case(needs="muster")

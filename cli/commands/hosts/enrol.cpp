@@ -174,11 +174,13 @@ private:
                 return Error{path +
                              " exists, so this host already belongs to a cluster (to add a host, "
                              "run `muster invite`; to replace a lost or stolen admin key, add "
-                             "--force)"};
+                             "--force; " +
+                             separate_cluster_advice() + ")"};
             }
         }
         const Result<Bytes> name = choose_name();
-        const Result<swim::Key> key = name ? choose_key(client) : name.error();
+        const swim::Key fresh_key = new_key();
+        const Result<swim::Key> key = name ? choose_key(client, fresh_key) : name.error();
         if (!key)
             return key.error();
         const swim::Key admin_key = new_key();
@@ -192,6 +194,13 @@ private:
             !result) {
             return result.error();
         }
+        if (force() && key->bytes() != fresh_key.bytes()) {
+            context.warn(
+                "warning: this host keeps the key of its existing cluster, so it will join that "
+                "cluster and can overwrite its shared settings. That is right if you are replacing "
+                "the admin key. On a cloned disk, or " +
+                separate_cluster_advice());
+        }
         const std::string fingerprint = swim::key_fingerprint(key->bytes());
         if (!context.json()) {
             return "started a host list with " + format::printable(*name) + " and the key " +
@@ -204,6 +213,11 @@ private:
             json.text_field("admin_key", admin_key_path_);
             json.text_field("identity", identity_path());
         });
+    }
+
+    std::string separate_cluster_advice() const {
+        return "to start a separate cluster, stop musterd, delete everything in " + data_dir_ +
+               ", remove `join` from the configuration, and then run `muster init --force`";
     }
 
     // A new admin key must not undo the evictions of the old one.
@@ -231,22 +245,22 @@ private:
     }
 
     // A cluster that exists keeps its key, so that its hosts can be enrolled one at a time.
-    Result<swim::Key> choose_key(Client* client) const {
+    Result<swim::Key> choose_key(Client* client, const swim::Key& fresh_key) const {
         const std::string keyring = data_dir_ + "/keyring";
         if (agent() ? agent()->is_enrolled : force() && path_exists(keyring)) {
             const Result<Bytes> text = os::read_file(keyring, swim::max_keyring_file_size);
             const Result<swim::Keyring> ring = text ? swim::read_keyring(*text) : text.error();
             if (!ring && agent() && !agent()->has_peers)
-                return new_key();
+                return fresh_key;
             return ring ? Result<swim::Key>(ring->keys().front()) : ring.error();
         }
         if (!agent()) {
             if (!force() && (path_exists(keyring) || path_exists(data_dir_ + "/state.db"))) {
                 return Error{"an agent has used " + data_dir_ +
-                             ": start it first, so that the cluster keeps its key (to start a new "
-                             "cluster here, add --force)"};
+                             ": start it first, so that the cluster keeps its key (" +
+                             separate_cluster_advice() + ")"};
             }
-            return new_key();
+            return fresh_key;
         }
         if (!agent()->is_encrypted && agent()->has_peers) {
             return Error{
@@ -254,7 +268,7 @@ private:
                 "encrypt it first (see security.md in the manual)"};
         }
         if (!agent()->is_encrypted)
-            return new_key();
+            return fresh_key;
         const Result<KeyOutcome> keys = request_keys(*client, nullptr, {});
         if (!keys)
             return keys.error();
@@ -324,6 +338,8 @@ void add_init_command(CommandTable& table) {
          "If the admin key is lost or stolen, run `muster init --force` and restart the agent. "
          "Then invite every host again, enrol it with --force, restart it, and finally run "
          "`muster keys rotate`. Leave a compromised host out, and evict it instead.\n\n"
+         "--force keeps the host in its cluster, also on a cloned disk. To start a separate "
+         "cluster, first stop the agent and empty its data directory.\n\n"
          R"(JSON: {"name":"n1", "key":"1a2b3c4d", "admin_key":"...", "identity":"..."})"});
 }
 

@@ -23,8 +23,8 @@ class Admin:
 
     def __init__(self, first, *arguments):
         self.key = Path(first.directory, f"{first.name}.admin-key")
-        succeeds(first, "init", f"--node={first.name}", f"--admin-key={self.key}", f"--identity={identity_of(first)}",
-                 f"--data-dir={data_of(first)}", *arguments)
+        self.warnings = succeeds(first, "init", f"--node={first.name}", f"--admin-key={self.key}",
+                                 f"--identity={identity_of(first)}", f"--data-dir={data_of(first)}", *arguments).stderr
         self.use_identity(first)
 
     @staticmethod
