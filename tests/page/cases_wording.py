@@ -89,3 +89,22 @@ def a_change_of_an_instance_s_tags_has_a_description(run):
     check_equal(browser.driver.execute_async_script(DESCRIBE, [change, change | {"id": "a", "change": "+x\n"}]),
                 ["service db on n2 changed its tags: +primary -replica",
                  "service db.a on n2 changed its tags: +x\\u000a"], "the descriptions")
+
+
+@case(budget=120)
+def the_history_describes_a_setting_and_omits_the_leaders_announcement(run):
+    cluster = run.cluster()
+    first = serving(cluster).start()
+    voter = cluster.add("muster", "web-1", extra=("--voter", "--expect=1"), data=True).start(first)
+    cluster.converge()
+    browser = run.closing(Browser()).open(first, members=2)
+    wait_until(lambda: "muster:new-leader" in str(ask(first, "v1/history")), 40, "the announcement in the API")
+    check_equal(voter.cli("event", "deploy").returncode, 0, "the exit code of event")
+    wait_for_change(browser, "user event deploy")
+    check_equal(voter.cli("kv", "put", "release", "v7").returncode, 0, "the exit code of kv put")
+    wait_for_change(browser, "shared settings changed: release")
+    wait_for_change(browser, "web-1 wrote a shared setting")
+    wait_for_change(browser, "web-1 became leader")
+    lines = browser.texts("#changes .what > bdi")
+    check(not re.search("kv-changed|was updated|muster:new-leader|announced itself", str(lines)), str(lines))
+    browser.check_sound()

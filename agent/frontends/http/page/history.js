@@ -5,7 +5,7 @@ import {id_of, state} from "./state.js";
 import {go_to_change, reload as reload_past} from "./time-travel.js";
 import {name_in, navigate, view} from "./view.js";
 import {bind_field} from "./widgets.js";
-import {events, is_trouble, kind, moment, plural, sentence, shown, status_of, why} from "./words.js";
+import {events, is_internal, is_trouble, kind, moment, plural, sentence, shown, status_of, why} from "./words.js";
 
 const page = 1000;    // changes in one answer, at most
 const first = 3000;   // of the newest, to begin with
@@ -171,9 +171,10 @@ function chosen() {
     const wanted = view.events;
     const words = view.find.toLowerCase().split(/\s+/).filter(Boolean);
     return state.changes.filter((change) => {
-        if (view.about && !is_about(change))
+        if (is_internal(change) || (view.about && !is_about(change)))
             return false;
-        if (wanted === "trouble" ? !is_trouble(change) : wanted && kind(change) !== wanted)
+        const is_of_kind = kind(change) === wanted || (wanted === "leader" && change.new_leader);
+        if (wanted === "trouble" ? !is_trouble(change) : wanted && !is_of_kind)
             return false;
         const text = words.length ? `${change.member ?? ""} ${sentence(change)} ${why(change)}`.toLowerCase() : "";
         return words.every((word) => text.includes(word));

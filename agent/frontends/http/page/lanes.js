@@ -1,7 +1,7 @@
 // Turns the history into the timeline's lanes. Pure.
 import {id_of, is_of_member} from "./state.js";
 import {is_drained} from "./tags.js";
-import {is_trouble} from "./words.js";
+import {is_internal, is_trouble} from "./words.js";
 
 /** @typedef {import("./types.js").Change} Change */
 /** @typedef {import("./types.js").Member} Member */
@@ -55,7 +55,7 @@ export function build_lanes(changes, period) {
     const lanes = new Map();
     for (const change of changes) {
         const mark = {change, time: Date.parse(change.time), kind: kind_of(change)};
-        if (mark.time < period.start || mark.time > period.end)
+        if (is_internal(change) || mark.time < period.start || mark.time > period.end)
             continue;
         if (change.member === undefined || change.event === "start") {
             cluster.push(mark);

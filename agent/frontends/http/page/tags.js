@@ -14,14 +14,20 @@ const data_tag = "muster.data";
 export const has_data_tag = (/** @type {?Object<string, string>} */ tags) =>
     Boolean(tags?.[reserved]) && /^1[A-Za-z0-9+/]{28}/.test(tags?.[data_tag] ?? "");
 
-// Returns the hash of the member's keys and values, which is all zeros if it has none.
-const values_hash = (/** @type {Object<string, string>} */ tags) =>
-    (has_data_tag(tags) ? atob(tags[data_tag].slice(1, 29)).slice(8, 16) : "\0".repeat(8));
+// Announces the shared settings after the member has written one.
+const settings_tag = "muster.kv";
+const has_settings_tag = (/** @type {?Object<string, string>} */ tags) =>
+    Boolean(tags?.[reserved]) && /^1[A-Za-z0-9+/]{28}$/.test(tags?.[settings_tag] ?? "");
+
+// Both announcements contain a hash of the keys and values, which is all zeros if there are none.
+const no_values = "\0".repeat(8);
+const hash_in = (/** @type {string} */ announcement) => atob(announcement.slice(1, 29)).slice(8, 16);
+const values_hash = (/** @type {Object<string, string>} */ tags) => (has_data_tag(tags) ? hash_in(tags[data_tag]) : no_values);
+const settings_hash = (/** @type {Object<string, string>} */ tags) => (has_settings_tag(tags) ? hash_in(tags[settings_tag]) : no_values);
 
 // Returns the [key, value] pairs that the operator has set, and those that announce services.
 export function user_tags(tags) {
-    const internal = [reserved, service_counter, has_data_tag(tags) ? data_tag : null,
-                      tags?.[reserved] && /^1[A-Za-z0-9+/]{28}$/.test(tags["muster.kv"] ?? "") ? "muster.kv" : null];
+    const internal = [reserved, service_counter, has_data_tag(tags) ? data_tag : null, has_settings_tag(tags) ? settings_tag : null];
     return Object.entries(tags ?? {}).filter(([key]) => !internal.includes(key));
 }
 
@@ -102,7 +108,12 @@ export function tag_changes(change) {
         phrases.push(after.drained ? "was drained" : "is no longer drained");
     if (values_hash(change.tags_before) !== values_hash(change.tags))
         phrases.push("changed its data");
-    return [...phrases, ...voter_changes(before.voter, after.voter), ...user_tag_changes(change.tags_before, change.tags)];
+    if (![no_values, settings_hash(change.tags_before)].includes(settings_hash(change.tags)))
+        phrases.push("wrote a shared setting");
+    phrases.push(...voter_changes(before.voter, after.voter), ...user_tag_changes(change.tags_before, change.tags));
+    if (phrases.length === 0 && change.tags[service_counter] && change.tags[service_counter] !== change.tags_before[service_counter])
+        phrases.push("announced its services");
+    return phrases;
 }
 
 // Returns true if the member enabled --voter in this change. The tag does not say whether it has a

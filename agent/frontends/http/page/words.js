@@ -68,7 +68,8 @@ export function why(change) {
     const words = causes[cause.kind]?.(cause) ?? "";
     const others = (cause.others ?? []).map(shown);
     const voter = became_voter(change) ? "it runs with --voter, and either votes or is a spare" : "";
-    return [words, others.length ? `confirmed by ${others.join(", ")}` : "", voter].filter(Boolean).join("; ");
+    const leader = change.new_leader ? `${shown(change.new_leader)} became leader` : "";
+    return [words, others.length ? `confirmed by ${others.join(", ")}` : "", voter, leader].filter(Boolean).join("; ");
 }
 
 // "web-1 rejoined (previous status: left) and became a voter"
@@ -98,6 +99,14 @@ function describe_gap(change) {
 const describe_lock = (change, verb) =>
     `a client of this agent ${verb} lock "${shown(change.lock)}" (token ${shown(change.token)}${change.reason ? `, ${shown(change.reason)}` : ""})`;
 
+function describe_settings(change) {
+    const keys = (change.keys ?? []).map(shown).join(", ");
+    return `shared settings changed${keys ? `: ${keys}` : ""}${change.omitted ? ` and ${change.omitted} more` : ""}`;
+}
+
+// A new leader announces itself with a user event. The event new-leader reports the same election.
+export const is_internal = (change) => change.event === "user" && change.name === "muster:new-leader";
+
 const sentences = {
     start: (c, name) => `${name} started${c.version ? `, version ${shown(c.version)}` : ""}`,
     "member-join": (c, name) => (c.from === "none" ? `${name} joined` : with_tags(c, name, `rejoined (previous status: ${c.from})`)),
@@ -108,10 +117,11 @@ const sentences = {
     "member-suspect": (_, name) => `${name} is suspected`,
     "member-cleared": (c, name) => with_tags(c, name, "is no longer suspected"),
     conflict: (c, name) => `name conflict: the host at ${shown(c.other)} also claims the name ${name}`,
-    user: (c) => `user event ${shown(c.name)}`,
+    user: (c) => (is_internal(c) ? "a new leader announced itself" : `user event ${shown(c.name)}`),
     "leader-acquired": (c) => `this agent became leader${term_of(c)}`,
     "leader-lost": (c) => `this agent is no longer leader${term_of(c)}`,
     "new-leader": (c) => `${shown(c.leader)} became leader${term_of(c)}`,
+    "unfenced-leader": (c) => `${shown(c.leader)} became leader in this agent's view`,
     "quorum-lost": () => "this agent lost the quorum",
     "quorum-regained": () => "this agent regained the quorum",
     "ring-changed": (c) => `ring "${shown(c.ring)}" changed${ring_diff(c)}`,
@@ -128,6 +138,8 @@ const sentences = {
     "lock-kept": (c) => describe_lock(c, "kept"),
     "job-claimed": (c, name) => `${name} claimed job ${shown(c.job)}`,
     "job-skipped": (c, name) => `${name} skipped job ${shown(c.job)}: its period was already claimed`,
+    "kv-changed": describe_settings,
+    "host-readmitted": (c) => `${shown(c.host)} was invited again after its eviction`,
 };
 export const events = Object.keys(sentences);
 
@@ -150,7 +162,9 @@ export function kind(change) {
         return "service";
     if (/^(lock|job)-/.test(change.event))
         return "lock";
-    if (/^(leader-|new-leader|quorum-)/.test(change.event))
+    if (change.event === "kv-changed")
+        return "setting";
+    if (/^(leader-|new-leader|unfenced-leader|quorum-)/.test(change.event))
         return "leader";
     return "member";
 }
