@@ -89,6 +89,7 @@ bool Sweep::ack(TimePoint now, std::uint32_t sequence, Output& out) {
     if (ping.empty())
         return false;
     ++acks_;
+    acked_.insert(ping.mapped());
     answered_.insert(silent_.extract(ping.mapped()));
     if (phase_ == Phase::Suspecting) {
         if (Member* const member = table_.find(ping.mapped())) {
@@ -178,9 +179,9 @@ void Sweep::start_suspecting(TimePoint now, Output& out) {
     if (4 * acks_ < 3 * rounds_per_phase * answered_.size())
         return stop();
     phase_ = Phase::Suspecting;
-    // A member that has acked a probe during this sweep has been silent only since the polling.
+    // A member that has acked a ping during this sweep has been silent only since the polling.
     const auto has_acked = [this](const Bytes& name) {
-        return table_.find(name)->last_heard.direct() > verdict_at_;
+        return acked_.contains(name) || table_.find(name)->last_heard.direct() > verdict_at_;
     };
     if (std::any_of(silent_.begin(), silent_.end(), has_acked))
         verdict_at_ = now - rounds_per_phase * config_.probe_timeout;
@@ -233,6 +234,7 @@ void Sweep::stop() {
     next_batch_ = never;
     answered_.clear();
     silent_.clear();
+    acked_.clear();
     missed_.clear();
     waiting_ = {};
     pings_.clear();

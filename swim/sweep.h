@@ -82,6 +82,7 @@ private:
     TimePoint next_batch_ = never;
     // After the sampling, each other member is in one of these two sets.
     std::set<Bytes, std::less<>> answered_, silent_;
+    std::set<Bytes, std::less<>> acked_;    // the members that have acked any ping
     std::set<Bytes, std::less<>> missed_;   // the members that missed a ping of the sampling
     std::vector<Bytes> waiting_;            // the members that this round has yet to ping
     std::map<std::uint32_t, Bytes> pings_;  // this round's unanswered pings, by sequence number

@@ -24,6 +24,33 @@ TEST_CASE("Sweep: fails the silent members only if the others answer every ping"
     CHECK(s.swim().table().live() == (is_lossy ? 10 : 2));
 }
 
+TEST_CASE("Sweep: a member that acks during the sampling gets the whole suspicion timeout") {
+    const bool acks = GENERATE(false, true);
+    Script s(only_probes());
+    s.add_members(10);
+    unsigned rounds = 0;
+    Duration since_third_round{};
+    for (int step = 0; step < 150 && s.swim().table().live() > 2; ++step) {
+        s.pass(100ms);
+        since_third_round += 100ms;
+        auto pings = s.sent_of<Ping>();
+        const bool is_third_round = pings.size() >= 5 && ++rounds == 3;
+        for (const auto& [to, ping] : pings)
+            if (to == endpoint(2) && s.swim().sweeps() > 0)
+                s.receive(Ack{ping.sequence, {}}, 2);
+        if (!is_third_round)
+            continue;
+        since_third_round = {};
+        std::erase_if(pings, [](const auto& each) { return each.first == endpoint(2); });
+        // The first or the last ping can be a probe.
+        for (unsigned member = 3; member <= 10; ++member)
+            if (acks && pings[1].first == endpoint(member))
+                s.receive(Ack{pings[1].second.sequence, {}}, member);
+    }
+    REQUIRE(s.swim().table().live() == 2);
+    CHECK((since_third_round >= 4s) == acks);
+}
+
 TEST_CASE("Slowdown: rises only after a whole interval of late acks (S25)") {
     const Config config;
     Slowdown slowdown(config);
