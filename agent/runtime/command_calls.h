@@ -20,7 +20,7 @@ public:
 
     // Call with each claim of a client. A waiting client repeats it, so no timer is needed.
     void on_claim(const election::LeaseClaim& claim);
-    // Returns false if the call is no such question.
+    // Answers another member's call. Returns false if the call is of another kind.
     bool serve(const remote::Incoming& call);
     // Returns the commands that run nowhere. REQUIRES: `status` is current, and in view mode.
     std::vector<election::StrandedStandby> stranded(const election::LeaderStatus& status) const;

@@ -26,7 +26,7 @@ public:
 
     Duration uptime() const { return loop_.now() - started_at_; }
     void ask(const hooks::Question& question);
-    // Returns false if the call is no such question.
+    // Answers another member's call. Returns false if the call is of another kind.
     bool serve(const remote::Incoming& call);
 
 private:
