@@ -338,9 +338,10 @@ void add_messaging_commands(CommandTable& table) {
     table.add<SendQuery>(
         {"query", Topic::Messages, "Send a query and print the responses",
          "query uptime\nquery load 15m --tag role=web --timeout 2s",
-         "Prints the responses as they arrive, and then why the other members sent none, with the "
-         "end of a failed hook's output. A hook that is still running at the timeout continues "
-         "until its own. Returns once every member that matches in this agent's "
+         "Prints the responses as they arrive, and then why the other members sent none. A failed "
+         "hook's output stays on its host, unless the hook sets `share_error_output`. A hook that "
+         "is still running at the timeout continues until its own. "
+         "Returns once every member that matches in this agent's "
          "list has answered. It waits for the timeout if none matches, or if a Serf agent, an "
          "older musterd or a client that streams the query stays silent. A missing tag counts as "
          "empty. Relays help to tolerate packet loss. JSON payloads are in base64.\n\n"

@@ -820,9 +820,11 @@ std::vector<Option> all_options() {
                    "serve metrics, JSON and the web page (default port: 7374)")},
         {"", "http_socket",
          text_field<&AgentConfig::http_socket, parse_short_string<max_socket_path>>(),
-         "Serve the API's commands and the routes of `http_addr` over HTTP on this Unix socket, "
-         "with the permissions of `api`. With the packaged unit, use `/run/muster/http.sock`.",
-         with_flag(FlagGroup::Clients, "PATH", "serve commands over HTTP on this Unix socket")},
+         "A second Unix socket that speaks only HTTP, with the permissions of `api`. Most programs "
+         "do not need it, because the main socket speaks HTTP too. With the packaged unit, use "
+         "`/run/muster/http.sock`.",
+         with_flag(FlagGroup::Clients, "PATH",
+                   "a second socket for HTTP, which --api also speaks")},
         {"", "http_origins", list_field<&AgentConfig::http_origins, parse_origins>(),
          "The web origins, such as `https://ops.example.org`, whose pages may post commands to "
          "`http_socket` through a proxy. A command with any other Origin header is refused."},
@@ -861,7 +863,8 @@ std::vector<Option> all_options() {
         {"", "connection_tests", bool_field<&services::RoutingConfig::connection_tests>(),
          "Open TCP connections to the instances of members that this agent cannot reach, and route "
          "by the result. This applies if the agent is cut off from half of the members or more, "
-         "and if a live member misses its probes."},
+         "and to a live member that is unreachable from this host, in clusters of up to 32 "
+         "members."},
         {"", "untested_ports", ports_field<&services::RoutingConfig::untested_ports>(),
          "Ports that `connection_tests` must not connect to, such as those of MariaDB and of UDP "
          "services. While this agent is cut off, their instances are used only if no other can "
@@ -987,8 +990,9 @@ std::vector<Option> all_options() {
          "every live agent has this key set."},
         {"election", "replace_after", duration_field<&ElectionConfig::replace_after>(),
          "Let the leader replace a failed voter with a spare once the voter has been silent for "
-         "this long. By default, silence alone never replaces a voter. leader.md lists the other "
-         "automatic replacements."},
+         "this long. By default, silence alone never replaces a voter. A spare also replaces a "
+         "voter that runs `muster leave --for-good`, or that has failed and is removed with "
+         "`muster force-leave`."},
         {"election", "cluster", text_field<&ElectionConfig::cluster, parse_cluster_id>(),
          "Accept only the voter set with this id: 16 hex digits, as shown by `muster leader`. An "
          "agent that already belongs to a voter set stays in it until `muster leader reset`."},
