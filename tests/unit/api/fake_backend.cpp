@@ -87,15 +87,16 @@ void FakeBackend::list(std::vector<MemberView>& out) const {
     for (const FakeMember& member : table)
         encoded_.push_back(*cluster::encode_tags(member.tags));
     for (std::size_t i = 0; i < table.size(); ++i) {
-        out.push_back({.name = table[i].name,
-                       .endpoint = table[i].endpoint,
-                       .tags = encoded_[i],
-                       .versions = versions,
-                       .status = table[i].status,
-                       .suspect = table[i].suspect,
-                       .incarnation = table[i].incarnation,
-                       .since = TimePoint(std::chrono::seconds(5)),
-                       .self = table[i].name == name});
+        MemberView& view = out.emplace_back();
+        view.name = table[i].name;
+        view.endpoint = table[i].endpoint;
+        view.tags = encoded_[i];
+        view.versions = versions;
+        view.status = table[i].status;
+        view.suspect = table[i].suspect;
+        view.incarnation = table[i].incarnation;
+        view.since = TimePoint(std::chrono::seconds(5));
+        view.self = table[i].name == name;
     }
 }
 
