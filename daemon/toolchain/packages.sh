@@ -15,6 +15,10 @@ declare -gA package_sets=(
     [demo]="util-linux"
     [quick]="clang"
     [deb]="dpkg-dev file"
+    [pip]="python3-pip python3-setuptools python3-venv python3-wheel"
+    [image]="umoci"
+    [cross-amd64]="g++-x86-64-linux-gnu"
+    [cross-arm64]="g++-aarch64-linux-gnu"
 )
 
 declare -gA oldest_versions=([cmake]=3.25 [g++]=12)

@@ -19,7 +19,7 @@ for arch; do
         exit 2
     fi
 done
-source tests/support/packages.sh
+source daemon/toolchain/packages.sh
 if ! debian_version >/dev/null; then
     echo "build.sh: run this on Debian 12 or 13, whose libraries go into the release files" >&2
     exit 1

@@ -3,13 +3,13 @@
 # into the dynamic or the static programs, from their Debian packages. Each FOLDER is the documentation
 # folder of a further package.
 set -euo pipefail
-# shellcheck source=tests/support/packages.sh
-source "$(dirname "$0")/../../tests/support/packages.sh"
+# shellcheck source=daemon/toolchain/packages.sh
+source "$(dirname "$0")/../../daemon/toolchain/packages.sh"
 
 compiled_in() {
     packages_in build | grep -e '-dev$' | grep -v boost
     printf '%s\n' libc6-dev libfmt-dev "libstdc++-$(g++ -dumpversion)-dev"
-    [ "$(debian_version)" != 13 ] || echo libabsl-dev
+    [[ $(dpkg-query -W -f '${Depends}' libre2-dev) != *libabsl-dev* ]] || echo libabsl-dev
 }
 
 section() {
