@@ -668,7 +668,7 @@ def _with_python_remedy(error: str) -> str:
 def lead(name, timeout=None, path=None, patience=10.0):
     """Waits until this host leads, and gives a Leadership. name: what for; one program at a time has it.
 
-    Raises TimeoutError if it did not lead for so long. Needs the right to change things (root, or the daemon's user).
+    Raises TimeoutError if it did not lead for so long. Needs root, the daemon's user or a user in app_users.
     """
     line, end, silence = _Line(path, patience), _end(timeout), _end(patience)
     answers_by = None if timeout is None else _end(max(timeout, 1))     # without any time: whether it leads now

@@ -84,12 +84,19 @@ def option_regions(option_tables: str) -> dict[str, list[str]]:
 
 def api_regions() -> dict[str, list[str]]:
     headers = "".join(path.read_text() for path in ROOT.glob("agent/frontends/api/protocol/*.h"))
+
+    def declared_as(permission: str) -> set[str]:
+        return set(re.findall(rf'\w+\{{\s*"([a-z-]+)",\s+{permission}\b', headers))
+
+    # The handlers of these commands check the permission, because it depends on the instance.
+    per_instance = {"service-attach", "service-drain", "service-report"}
     lines = []
-    for permission, label in (("Read", "all"), ("TakeLocks", "change, or a lock user"),
-                              ("App", "change, or an application user"),
-                              ("(?:Write|Register)", "change")):
-        names = sorted(re.findall(rf'\w+\{{\s*"([a-z-]+)",\s+{permission}\b', headers))
-        lines += textwrap.wrap(f"- *{label}*: " + ", ".join(f"`{name}`" for name in names), 120,
+    for label, names in (("all", declared_as("Read") - per_instance),
+                         ("change, or a lock user", declared_as("TakeLocks")),
+                         ("change, or an application user", declared_as("App")),
+                         ("change, an application user, or the instance's configured `user`", per_instance),
+                         ("change", declared_as("(?:Write|Register)"))):
+        lines += textwrap.wrap(f"- *{label}*: " + ", ".join(f"`{name}`" for name in sorted(names)), 120,
                                subsequent_indent="  ", break_on_hyphens=False)
     return {"permissions": lines}
 

@@ -398,7 +398,7 @@ public:
     // Waits until this host is the leader, and acquires `name`. The name identifies the job, and
     // only one program can hold it at a time. Returns nullopt if `patience` expires first. Even
     // with a shorter `patience`, the call may wait one second for a slow agent to respond. Requires
-    // write access to the agent (root or the daemon's user).
+    // root, the daemon's user or a user in app_users.
     static std::optional<Leadership> wait(const std::string& name, Duration patience = forever,
                                           const Options& options = {});
     Leadership(Leadership&&) noexcept;
@@ -440,7 +440,7 @@ class Lock {
 public:
     // Waits for a slot, first come first served. Returns nullopt if `patience` expires first.
     // With a `patience` of zero, it gives up at once if all slots are taken, and otherwise after a
-    // second. Requires write access to the agent (root or the daemon's user).
+    // second. Requires root, the daemon's user, or a user in app_users or lock_users.
     static std::optional<Lock> wait(const std::string& name, const LockOptions& lock = {},
                                     Duration patience = forever, const Options& options = {});
     Lock(Lock&&) noexcept;
