@@ -22,7 +22,7 @@ groups:
         annotations:
           summary: "{{ $value }} members of {{ $labels.job }} have failed"
           description: "Members stopped responding without leaving."
-          action: "Run `muster members --status failed` and `muster explain NAME`. If the host is permanently gone, run `muster force-leave NAME`."
+          action: "Run `muster members --status failed` and `muster explain NAME`, which also says how to remove a host that is gone."
 
       - alert: MusterMembersMissing
         # Members that left gracefully do not count as missing.
