@@ -14,9 +14,9 @@ package_sets+=(
     [format]="clang-format-19"
     [tidy]="clang-tidy"
     [python]="flake8 mypy"
-    [harness]="procps util-linux"
+    [harness]="curl procps util-linux"
     [faults]="iproute2 nftables"
-    [e2e]="curl golang-go jq nodejs curl openssl tmux tzdata python3-jsonschema python3-yaml"
+    [e2e]="golang-go jq nodejs openssl tmux tzdata python3-jsonschema python3-yaml"
     [monitoring]="python3-yaml"
     [proxies]="libpcre2-8-0 libssl3t64|libssl3 liblua5.3-0 liblua5.4-0 libjemalloc2
                libopentracing-c-wrapper0t64|libopentracing-c-wrapper0"
@@ -55,6 +55,7 @@ package_probes+=(
 # Only the packages of the quick suites.
 other_names+=(
     [binutils]="binutils binutils"
+    [curl]="curl curl"
     [git]="git git"
     [iproute2]="iproute iproute2"
     [libcatch2-dev]="catch-devel catch2"
