@@ -207,7 +207,7 @@ def init_on_a_cloned_disk_warns_and_its_advice_gives_a_separate_cluster(run):
     shutil.rmtree(data_of(clone))
     check_equal(Admin(clone, "--force").warnings, "", "the warnings after following the advice")
     succeeds(clone.start(), "kv", "put", "release", "v2")
-    succeeds(clone, "join", first.address, code=1)
+    succeeds(clone, "join", first.ip, code=1)
     check_equal(list(clone.table()), [clone.name], "the clone's members")
     check_equal(succeeds(first, "kv", "get", "release").stdout.strip(), "v1", "the original setting")
 
