@@ -115,7 +115,6 @@ def crlf_line_ends_are_named_only_for_a_script_that_has_them(run):
         for ending in "dos", "unix":
             done = succeeds(agent, "hooks", "test", f"{ending}-{name}", code=4)
             check_equal("CRLF" in done.stdout + done.stderr, ending == "dos", f"{ending}-{name}: {done}")
-    check("dos-env' has CRLF" in agent.log() and "unix-env' has" not in agent.log(), "the warnings at the start")
 
 
 def logging_hook(run, name, on, text, **keys):

@@ -2,6 +2,8 @@
 
 #include <catch2/catch.hpp>
 
+#include "tests/support/temp_dir.h"
+
 using namespace muster;
 
 namespace {
@@ -73,4 +75,13 @@ TEST_CASE("warn_about_event_names: a * after the colon is not a wildcard") {
     warn_about_event_names(spec, warnings);
     REQUIRE(warnings.size() == 1);
     CHECK_THAT(warnings[0], Catch::Contains("'user:deploy-*'"));
+}
+
+TEST_CASE("warn_about_program: reports a carriage return only in the #! line") {
+    const TempDir folder;
+    hooks::Spec spec;
+    spec.arguments = {folder.put("dos", "#!/usr/bin/env bash\r\ntrue\r\n", 0755)};
+    CHECK_THAT(program_warning(spec), Catch::Contains("has CRLF line ends"));
+    spec.arguments = {folder.put("unix", "#!/bin/sh\necho '\r\n'\n", 0755)};
+    CHECK(program_warning(spec).empty());
 }
