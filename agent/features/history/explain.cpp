@@ -388,7 +388,7 @@ private:
             add_sentence("What to do: check that UDP port " + port +
                          " is open in both directions between the two hosts.");
         }
-        if (live_.health > 0 && !live_.self) {
+        if (live_.health > 0 && !live_.self && !has_departed()) {
             add_sentence(
                 "What to do: check this agent first (muster doctor). Its health score is " +
                 std::to_string(live_.health) + " (0 is healthy), so the problem may be local.");
@@ -428,6 +428,11 @@ private:
                cluster::is_drained(cluster::decode_tags(last->tags));
     }
 
+    bool has_departed() const {
+        return live_.state == MemberState::None || live_.leaving ||
+               live_.state == MemberState::Left;
+    }
+
     // An invited host keeps the cluster's key until it is evicted.
     std::string removal_advice() const {
         return std::string("If it is gone permanently, run muster ") +
@@ -444,15 +449,13 @@ private:
 
     // Adds the advice for the member's state. Omits "nothing to do" if other advice was given.
     void add_state_advice(const std::string& port, bool is_advised) {
-        const bool needs_no_action =
-            live_.state == MemberState::None || live_.leaving || live_.state == MemberState::Left;
-        if (needs_no_action && is_advised)
+        if (has_departed() && is_advised)
             return;
-        if (needs_no_action && live_.is_invited) {
+        if (has_departed() && live_.is_invited) {
             return add_sentence("What to do: to bring it back, start its agent. " +
                                 removal_advice());
         }
-        if (needs_no_action) {
+        if (has_departed()) {
             return add_sentence(
                 "What to do: nothing. To bring it back, start its agent and join it to the "
                 "cluster.");

@@ -382,6 +382,13 @@ TEST_CASE("explain: advises evicting an absent host only if it is invited") {
                Catch::EndsWith("run muster evict n3.") && !Catch::Contains("at most"));
 }
 
+TEST_CASE("explain: does not blame a graceful leave on this agent's health") {
+    LiveStatus live = is(MemberState::Left);
+    live.health = 1;
+    CHECK_THAT(explain_n3({joined(hour)}, live)->sentences.back(),
+               Catch::StartsWith("What to do: nothing."));
+}
+
 TEST_CASE("explain: shortens a long episode to its first and last changes") {
     std::vector<Change> changes{joined(hour)};
     for (std::int64_t i = 0; i < 40; ++i) {
