@@ -509,8 +509,9 @@ void Agent::Impl::perform(Effects effects) {
         barrier.after_snapshot([this] { shutdown.on_left(); });
     if (has_lost_name) {
         // Exit without a leave, as Serf does. A leave would apply to the host that holds the name.
-        log.error("name conflict: most members know another host as " + driver.node().name() +
-                  ", so this agent is exiting (rename one of them with --node)");
+        log.error(
+            "name conflict: most members know another host as " + driver.node().name() +
+            ", so this agent is exiting (rename one of them with --node or a new invitation)");
         loop.post([this] { stop(exit_code_name_lost); });
     }
 }

@@ -410,7 +410,9 @@ void check_name_conflicts(const Facts& facts, Report& out) {
         out.add({conflict.own ? "another host uses this agent's name, " + conflict.name
                               : "two hosts use the name " + conflict.name,
                  conflict.other + " recently claimed the name of " + conflict.ours,
-                 history::name_conflict_advice(facts.is_enrolled)});
+                 history::name_conflict_advice(facts.is_enrolled) +
+                     (". This finding ends " + rounded(HealthWindow::conflict_ttl) +
+                      " after the last claim")});
     }
 }
 

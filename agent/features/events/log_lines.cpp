@@ -112,11 +112,13 @@ std::string describe(const NameConflict& conflict, BytesView self) {
         return "name conflict: the host at " + conflict.other.to_string() +
                " also uses this agent's name " + name + "; this agent is at " +
                conflict.ours.to_string() +
-               " (rename one of them with --node, or wait if this host replaces that one)";
+               " (rename one of them with --node or a new invitation, or wait if this host "
+               "replaces that one)";
     }
     return "name conflict: " + conflict.ours.to_string() + " and " + conflict.other.to_string() +
            " both use the name " + name +
-           "; ignoring the second (rename it with --node, or wait if it replaces the first)";
+           "; ignoring the second (rename it with --node or a new invitation, or wait if it "
+           "replaces the first)";
 }
 
 LogFields log_fields_of(const history::Change& change) {

@@ -95,11 +95,12 @@ TEST_CASE("describe: a name conflict gives both addresses and the fix") {
                           *Endpoint::parse("10.0.0.9:7946", 0)};
     CHECK(events::describe(conflict, "n1") ==
           "name conflict: the host at 10.0.0.9:7946 also uses this agent's name n1; this agent is "
-          "at 10.0.0.1:7946 (rename one of them with --node, or wait if this host replaces that "
+          "at 10.0.0.1:7946 (rename one of them with --node or a new invitation, or wait if this "
+          "host replaces that "
           "one)");
     CHECK(events::describe(conflict, "n2") ==
           "name conflict: 10.0.0.1:7946 and 10.0.0.9:7946 both use the name n1; ignoring the "
-          "second (rename it with --node, or wait if it replaces the first)");
+          "second (rename it with --node or a new invitation, or wait if it replaces the first)");
 }
 
 TEST_CASE("log_fields_of: returns the member, the old and new state, and the leader's term") {

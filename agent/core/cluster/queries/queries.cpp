@@ -262,15 +262,15 @@ void Queries::finish_conflict_vote(Output& out) {
     if (vote.lost()) {
         out.name_lost = true;
         out.notices.push_back(
-            {Notice::Level::Error,
-             claim + ": only " + count +
-                 ", so it exits without leaving; restart it with a unique name (--node)"});
+            {Notice::Level::Error, claim + ": only " + count +
+                                       ", so it exits without leaving; restart it with a unique "
+                                       "name (--node, or a new invitation)"});
         return;
     }
     out.notices.push_back(
         {Notice::Level::Warning, claim + ": " + (vote.responses > 0 ? count : "no member voted") +
                                      ", so the name is kept; if the other host is running, give it "
-                                     "a unique name (--node)"});
+                                     "a unique name (--node, or a new invitation)"});
 }
 
 // ---- incoming queries ----
