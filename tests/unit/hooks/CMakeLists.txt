@@ -1,6 +1,7 @@
 muster_test(hooks_tests
     down_repeats_test.cpp
     event_set_test.cpp
+    failure_advice_test.cpp
     filter_test.cpp
     hostile_test.cpp
     invocation_json_test.cpp
