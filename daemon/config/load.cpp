@@ -507,8 +507,11 @@ std::vector<std::string> changes_needing_restart(const LoadedConfig& before,
 LoadedConfig load(const std::vector<std::string>& arguments, const Environment& environment) {
     LoadedConfig loaded = Loader(arguments, environment).run();
     // Keep each error on one line, even if it quotes control characters from the file.
-    for (std::string& error : loaded.errors)
+    for (std::string& error : loaded.errors) {
+        if (error.find("\u00a0") != std::string::npos)
+            error += " (the text has a no-break space: type it again)";
         error = format::printable(error);
+    }
     for (std::string& warning : loaded.warnings)
         warning = format::printable(warning);
     return loaded;

@@ -335,6 +335,7 @@ literal = ''''é\
 }
 
 TEST_CASE("load: names a no-break space only if it causes the error") {
+    CHECK_THAT(with_file("profile = 'lan\u00a0'").errors(), Catch::Contains("no-break space"));
     for (const std::string line : {"\u00a0node = 'a'", "node\u00a0= 'a'", "node =\u00a0'a'",
                                    "node = 'a'\u200b", "expect = 3\u00a0", "\u00a0"}) {
         CAPTURE(line);
