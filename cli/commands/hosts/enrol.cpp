@@ -116,9 +116,10 @@ public:
         if (context.json())
             return context.print(*report);
         return context.print(*report + "Next: " +
-                             (!is_for_unit ? "start musterd with --identity " + identity_path_
-                              : agent_     ? "systemctl enable musterd && systemctl restart musterd"
-                                           : "systemctl enable --now musterd") +
+                             (!is_for_unit ? std::string(agent_ ? "restart" : "start") +
+                                                 " musterd with --identity " + identity_path_
+                              : agent_ ? "systemctl enable musterd && systemctl restart musterd"
+                                       : "systemctl enable --now musterd") +
                              "\n");
     }
 
@@ -217,7 +218,8 @@ private:
 
     std::string separate_cluster_advice() const {
         return "to start a separate cluster, stop musterd, delete everything in " + data_dir_ +
-               ", remove `join` from the configuration, and then run `muster init --force`";
+               ", remove `join`, `voter` and `expect` from the configuration, and then run `muster "
+               "init --force`";
     }
 
     // A new admin key must not undo the evictions of the old one.
