@@ -8,7 +8,7 @@ import socket
 
 from cases_member_data import wait_for_finding
 from harness.agents import run_in
-from harness.cases import case
+from harness.cases import Skipped, case
 from harness.enrolment import Admin, form_enrolled, succeeds
 from harness.recorder import hook
 from harness.services import call
@@ -36,7 +36,10 @@ def the_default_socket_serves_http_to_its_own_clients_only(run):
     check_equal(call(agent, "members")["Members"][0]["Tags"]["a"], "b", "JSON lines afterwards")
 
     # The agent passes these clients to its HTTP thread through a socket that has no file permissions.
-    links = {os.path.realpath(each) for each in pathlib.Path(f"/proc/{agent.process.pid}/fd").iterdir()}
+    try:
+        links = {os.path.realpath(each) for each in pathlib.Path(f"/proc/{agent.process.pid}/fd").iterdir()}
+    except PermissionError as error:
+        raise Skipped("HTTP works, but finding the agent's internal socket needs CAP_SYS_PTRACE") from error
     rows = [line.split() for line in pathlib.Path("/proc/net/unix").read_text().splitlines()]
     names = {row[7] for row in rows if row[-1].startswith("@") and any(f"[{row[6]}]" in link for link in links)}
     check_equal(len(names), 1, "the agent's abstract sockets")

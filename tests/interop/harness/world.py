@@ -62,7 +62,7 @@ class World:
         trial = subprocess.run(("unshare", "--net", "ip", "link", "add", "br0", "type", "bridge"),
                                capture_output=True, text=True)
         if "not permitted" in trial.stderr:
-            raise Skipped(f"no network of one's own here: {trial.stderr.strip()}")
+            raise Skipped(f"cannot create a network namespace: {trial.stderr.strip()}")
         self.prefix = f"mt{os.getpid()}-"
         self._sweep()
         self.network = network
