@@ -101,8 +101,8 @@ say "Build musterd and muster (the first build takes several minutes)"
 work=$(mktemp -d "${TMPDIR:-/tmp}/muster-demo.XXXXXX") || fail "cannot create a temporary directory"
 started=$SECONDS
 if [ ! -f build/quick/build.ninja ]; then
-    # Skip the tests, which need more packages.
-    cmake --preset quick -DMUSTER_TESTS=OFF >"$work/configure.log" 2>&1 ||
+    # Skip the tests, which need more packages. A failed attempt has cached its compiler, so start afresh.
+    cmake --fresh --preset quick -DMUSTER_TESTS=OFF >/dev/null 2>"$work/configure.log" ||
         fail "cmake failed to configure the build"
     rm "$work/configure.log"
 fi
