@@ -39,6 +39,7 @@ declare -gA package_probes=(
     [libxxhash-dev]="header xxhash.h"
     [libtsl-hopscotch-map-dev]="header tsl/bhopscotch_set.h"
     [libevent-dev]="header event2/http.h"
+    [dpkg-dev]="command dpkg-shlibdeps"
     [ninja-build]="command ninja"
     [util-linux]="command setpriv"
 )
