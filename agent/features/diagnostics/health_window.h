@@ -15,8 +15,8 @@
 #include <vector>
 
 #include "agent/core/cluster/membership/events.h"
+#include "agent/core/node/node.h"
 #include "swim/base/time.h"
-#include "swim/name_holder.h"
 
 namespace muster::diagnostics {
 
