@@ -3,6 +3,11 @@
 set(for_contributors "(internals/[a-z_-]+|protocol/[a-z_-]+|architecture|contributing|dependencies)\\.md")
 cmake_path(ABSOLUTE_PATH manual_destination BASE_DIRECTORY "${CMAKE_INSTALL_PREFIX}/")
 
+# The project's README is not installed, so its table of contents replaces the line that links to it.
+file(READ "${manual_source}/../README.md" readme)
+string(REGEX MATCH "\\| Page \\| Tasks \\|(\n\\|[^\n]*)+" contents "${readme}")
+string(REPLACE "](docs/" "](" contents "${contents}")
+
 file(GLOB_RECURSE pages RELATIVE "${manual_source}" "${manual_source}/*")
 list(FILTER pages EXCLUDE REGEX
     "^(${for_contributors}|examples/|CMakeLists\\.txt|install\\.cmake|page\\.png)|(^|/)\\.")
@@ -11,6 +16,7 @@ foreach(page IN LISTS pages)
     file(INSTALL "${manual_source}/${page}" DESTINATION "${manual_destination}/${folder}")
     if(page MATCHES "\\.md$")
         file(READ "${manual_source}/${page}" text)
+        string(REGEX REPLACE "The \\[table of contents\\][^\n]*" "${contents}" text "${text}")
         string(REGEX REPLACE "<!--([^-]+|-[^-]|--[^>])*-->\n" "" text "${text}")
         string(REGEX REPLACE "(```[a-z]+) [^\n]*" "\\1" text "${text}")
         string(REGEX REPLACE "\\[([^]]*)\\]\\([./]*${for_contributors}[^)]*\\)"

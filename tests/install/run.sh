@@ -60,6 +60,7 @@ dead_links() {
     done
 }
 expect "the installed manual has no dead links" diff /dev/null <(dead_links)
+expect "the installed manual has a table of contents" grep -qF '| [Hooks](hooks.md) |' "$root/share/doc/muster/README.md"
 expect "the installed manual has no test markers" \
     diff /dev/null <(grep -rE --include='*.md' '<!--|```[a-z]+ ' "$root/share/doc/muster")
 
