@@ -134,6 +134,9 @@ struct HalfDown {
         sim.block(0, 1, Traffic::Streams);
         sim.block(1, 0, Traffic::Streams);
         sim.filter([this](const SentDatagram& sent) {
+            const std::uint64_t begun = sim.node(0).stats().probes.begun;
+            if (std::exchange(probes, begun) != begun)
+                probed_at = sim.now();
             if (sent.to == HostId{1})
                 answer(sent.packet);
             return true;
@@ -144,7 +147,7 @@ struct HalfDown {
     void answer(BytesView packet) {
         carries<swim::Ping>(packet, [this](const swim::Ping& ping) {
             const std::uint64_t count = sim.node(0).stats().sweeps;
-            if (std::exchange(sweeps, count) == count || !is_lossy)
+            if (!is_lossy || sim.now() == probed_at || std::exchange(sweeps, count) == count)
                 deliver(swim::Ack{ping.sequence, {}});
             return true;
         });
@@ -163,7 +166,10 @@ struct HalfDown {
     }
 
     Sim sim;
-    bool is_lossy = false;  // the first ping of each sweep is lost
+    // One ping of each sweep is lost. A lost probe would make n1 a suspect, and hide the rule.
+    bool is_lossy = false;
+    std::uint64_t probes = 0;
+    TimePoint probed_at;
     std::uint64_t sweeps = 0;
 };
 
