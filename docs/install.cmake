@@ -4,7 +4,8 @@ set(for_contributors "(internals/[a-z_-]+|protocol/[a-z_-]+|architecture|contrib
 cmake_path(ABSOLUTE_PATH manual_destination BASE_DIRECTORY "${CMAKE_INSTALL_PREFIX}/")
 
 # The project's README is not installed, so its table of contents replaces the line that links to it.
-file(READ "${manual_source}/../README.md" readme)
+cmake_path(REPLACE_FILENAME manual_source README.md OUTPUT_VARIABLE readme_path)
+file(READ "${readme_path}" readme)
 string(REGEX MATCH "\\| Page \\| Tasks \\|(\n\\|[^\n]*)+" contents "${readme}")
 string(REPLACE "](docs/" "](" contents "${contents}")
 
