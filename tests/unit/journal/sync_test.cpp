@@ -2,6 +2,7 @@
 #include <sqlite3.h>
 
 #include <catch2/catch.hpp>
+#include <map>
 
 #include "tests/support/temp_dir.h"
 #include "tests/unit/journal/outbox_steps.h"
@@ -13,7 +14,8 @@ namespace {
 int syncs = 0;
 sqlite3_vfs* base = nullptr;
 const sqlite3_io_methods* real_methods = nullptr;
-sqlite3_io_methods methods;
+// A database and its log sync alike, but only the database's methods release its lock on closing.
+std::map<const sqlite3_io_methods*, sqlite3_io_methods> counting_methods;
 
 int count_sync(sqlite3_file* file, int flags) {
     ++syncs;
@@ -25,7 +27,7 @@ int open_counted(sqlite3_vfs* /*vfs*/, const char* name, sqlite3_file* file, int
     const int code = base->xOpen(base, name, file, flags, out_flags);
     if (code == SQLITE_OK) {
         real_methods = file->pMethods;
-        methods = *real_methods;
+        sqlite3_io_methods& methods = counting_methods[real_methods] = *real_methods;
         methods.xSync = &count_sync;
         file->pMethods = &methods;
     }
