@@ -1,5 +1,5 @@
 #!/bin/bash
-# run.sh install|build|test: the three steps of the suite `latest`, which tests muster with the newest
+# run.sh install|build|unit|cases: the steps of the suite `latest`, which tests muster with the newest
 # g++, CMake and libraries of conda-forge. Exits with 77 (skipped) without micromamba.
 #
 # The build is a packager's: it has no preset, its type is None, and its libraries are in another prefix.
@@ -38,11 +38,10 @@ build_programs() {
     cmake --build "$build" --parallel "$(nproc)" --target musterd muster muster_client_shared unit_tests
 }
 
-run_parts() {
+run_cases() {
     local status=0
     PATH=$prefix/bin:$PATH  # a case links an example with the client library, and needs the same compiler
     export MUSTERD=$build/daemon/musterd MUSTER=$build/cli/muster
-    bash tests/support/ctest.sh latest -L '^unit-' || status=1
     bash tests/support/main_cases.sh e2e || status=1
     bash tests/support/main_cases.sh interop || status=1
     return "$status"
@@ -57,6 +56,7 @@ add_totals() {
 case "$*" in
     install) install_libraries ;;
     build) build_programs ;;
-    test) run_parts 2>&1 | add_totals ;;
-    *) echo "usage: tests/latest/run.sh install|build|test" >&2 && exit 2 ;;
+    unit) PATH=$prefix/bin:$PATH bash tests/support/ctest.sh latest -L '^unit-' ;;
+    cases) run_cases 2>&1 | add_totals ;;
+    *) echo "usage: tests/latest/run.sh install|build|unit|cases" >&2 && exit 2 ;;
 esac

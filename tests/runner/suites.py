@@ -140,8 +140,10 @@ STEPS = (
          Load.WAITING, 15, packages=("build",), is_setup=True, online=True),
     Step("latest-build", "build with the newest compiler and libraries", bash("tests/latest/run.sh build"), Load.BATCH,
          45, needs=("latest-install",), is_setup=True),
-    Step("latest", "unit tests and main cases with the newest compiler and libraries", bash("tests/latest/run.sh test"),
-         Load.BUSY, 30, needs=("latest-build", "serf"), packages=("unit", "harness", "faults"), counts_cases=True),
+    Step("latest-unit", "the unit tests with the newest compiler and libraries", bash("tests/latest/run.sh unit"),
+         Load.BUSY, 30, needs=("latest-build",), packages=("unit",), counts_cases=True),
+    Step("latest", "the same, and then the main cases", bash("tests/latest/run.sh cases"), Load.WAITING, 15,
+         needs=("latest-unit", "serf"), packages=("harness", "faults"), counts_cases=True),
 
     # Unit tests and the simulator.
     catch2("unit", "unit tests, simulator scenarios and the fuzz corpus", "quick -LE lint", "quick-tests"),
@@ -206,6 +208,6 @@ EVERY_CHANGE = ("storms-rest", "tidy")
 # `compat-release`, `e2e`, `interop`, `asan` and `storms-full` include all cases of their quick counterparts.
 FULL = ("compat-release", "e2e", "interop", "systemd", "package", "upgrade", "page", "monitoring", "services", "docs",
         "install", "pip", "lint", "storms-full", "asan", "tsan", "determinism", "gate", "portable", "consul", "bench",
-        "released", "e2e-main-asan", "unprivileged", "latest", *STYLE)
+        "released", "e2e-main-asan", "unprivileged", "latest-unit", "latest", *STYLE)
 DEEP = (*FULL, "e2e-long", "interop-long", "e2e-asan", "soak", "storms-deep", "tsan-all", "mutants",
         "fuzz", "tidy-all")
