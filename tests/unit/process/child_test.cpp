@@ -73,6 +73,10 @@ Command shell(const std::string& script) {
     return words({"/bin/sh", "-c", script});
 }
 
+std::ptrdiff_t open_descriptors() {
+    return std::distance(std::filesystem::directory_iterator("/proc/self/fd"), {});
+}
+
 // Makes pidfd_open() fail with `error` in the calling thread.
 bool forbid_pidfd_open(unsigned error) {
     sock_filter rules[] = {{BPF_LD | BPF_W | BPF_ABS, 0, 0, offsetof(seccomp_data, nr)},
@@ -86,6 +90,7 @@ bool forbid_pidfd_open(unsigned error) {
 
 TEST_CASE("Child: the exit is noticed where pidfd_open is missing or forbidden") {
     const int error = GENERATE(ENOSYS, EPERM);
+    const std::ptrdiff_t before = open_descriptors();
     Command command = shell("sleep 0.1; exit 7");
     command.capture_output = false;  // so that only the exit can wake the caller
     std::optional<Result<Child>> child;
@@ -95,6 +100,12 @@ TEST_CASE("Child: the exit is noticed where pidfd_open is missing or forbidden")
     }).join();
     REQUIRE((child && *child));
     CHECK(ended(**child).status == 7);
+
+    // The thread that replaces the pidfd closes its descriptor after it has reported the exit.
+    child.reset();
+    for (int waited_ms = 0; waited_ms < deadline_ms && open_descriptors() != before; ++waited_ms)
+        poll(nullptr, 0, 1);
+    CHECK(open_descriptors() == before);
 }
 
 void wait_for(int descriptor) {
@@ -117,10 +128,6 @@ void wait_until_gone(pid_t pid) {
     wait_for(gone);
     close(gone);
     waitpid(pid, nullptr, 0);
-}
-
-std::ptrdiff_t open_descriptors() {
-    return std::distance(std::filesystem::directory_iterator("/proc/self/fd"), {});
 }
 
 TEST_CASE("Child: passes arguments without shell expansion") {
