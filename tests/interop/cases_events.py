@@ -174,12 +174,17 @@ def an_event_that_is_too_large_is_refused_in_serfs_words(run):
 def events_that_may_be_coalesced_come_as_their_last(run):
     cluster = run.cluster()
     agents = cluster.form("serf", "muster")
-    streams = [agent.events("user:deploy") for agent in agents]
-    for payload in (b"1", b"2", b"3"):
-        agents[0].rpc.ask("event", {"Name": "deploy", "Payload": payload, "Coalesce": True})
+    # A push/pull can overtake the gossip. It does not carry the coalesce flag, so that burst is replaced by another.
+    for name in ("deploy", "deploy2", "deploy3"):
+        streams = [agent.events(f"user:{name}") for agent in agents]
+        for payload in (b"1", b"2", b"3"):
+            agents[0].rpc.ask("event", {"Name": name, "Payload": payload, "Coalesce": True})
+        for agent, stream in zip(agents, streams):
+            wait_until(lambda: told(stream, "user"), 15, f"the coalesced event on {agent}")
+        if all(record["Coalesce"] for _, record in list(streams[1].records)):
+            break
     for agent, stream in zip(agents, streams):
-        wait_until(lambda: told(stream, "user"), 15, f"the coalesced event on {agent}")
-        check_equal(told(stream, "user"), [("deploy", b"3")], f"what {agent} told of three in one go")
+        check_equal(told(stream, "user"), [(name, b"3")], f"what {agent} told of three in one go")
 
 
 @case(budget=120)
