@@ -12,7 +12,7 @@ class Load(enum.Enum):
     BATCH = enum.auto()    # Uses every core and does not depend on timing. Runs at the lowest priority.
     BUSY = enum.auto()     # Uses every core and has real timeouts, so it must not be starved.
     WAITING = enum.auto()  # Mostly waits for agents and timers.
-    ALONE = enum.auto()    # Takes measurements, so nothing else may run.
+    ALONE = enum.auto()    # Takes measurements or needs whole cores, so nothing else may run.
 
 
 @dataclass(frozen=True)

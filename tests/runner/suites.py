@@ -41,8 +41,9 @@ def agents(name: str, summary: str, command: str, limit_minutes: float, *, needs
                 packages=("harness", *packages), counts_cases=True, pattern="part of a case's name", paths=paths)
 
 
-def catch2(name: str, summary: str, command: str, needs: str, *, paths: tuple[str, ...] = ()) -> Step:
-    return Step(name, summary, bash(f"tests/support/ctest.sh {command}"), Load.BUSY, 30, needs=(needs,),
+def catch2(name: str, summary: str, command: str, needs: str, *, load: Load = Load.BUSY,
+           paths: tuple[str, ...] = ()) -> Step:
+    return Step(name, summary, bash(f"tests/support/ctest.sh {command}"), load, 30, needs=(needs,),
                 counts_cases=True, pattern="a program, or part of a case's name", paths=paths)
 
 
@@ -159,7 +160,8 @@ STEPS = (
          15, needs=("quick-storms",), counts_cases=True),
     Step("storms-full", "1,200 storms in the release build", bash("tests/sim/run.sh --full"), Load.BATCH, 15,
          needs=("release-storms",), counts_cases=True),
-    catch2("asan", "the unit suite with ASan and UBSan", "dev -LE lint", "dev"),
+    # Under a sanitizer, some scenarios need almost half of ctest's time limit with a core to themselves.
+    catch2("asan", "the unit suite with ASan and UBSan", "dev -LE lint", "dev", load=Load.ALONE),
     Step("asan-changed", "the unit tests of the changed libraries, with ASan and UBSan",
          bash("tests/support/asan_changed.sh test"), Load.BUSY, 15, needs=("dev-changed",), counts_cases=True,
          paths=UNIT_TESTED),
@@ -185,7 +187,7 @@ STEPS = (
          Load.WAITING, 45, needs=("release", "serf"), packages=("harness",), counts_cases=True),
     Step("storms-deep", "12,000 storms, and 2,000 of each election storm", bash("tests/sim/run.sh --deep"), Load.BATCH,
          90, needs=("release-tests",), counts_cases=True),
-    catch2("tsan-all", "the whole unit suite with TSan", "tsan -LE lint", "tsan-tests"),
+    catch2("tsan-all", "the whole unit suite with TSan", "tsan -LE lint", "tsan-tests", load=Load.ALONE),
     Step("mutants", "every planted fault must fail a test", bash("tests/mutants/run.sh --jobs 2"), Load.BATCH, 40,
          needs=("release-tests",), packages=("build", "unit", "git"), builds="release"),
     Step("fuzz", "libFuzzer on every target, for 20 minutes in all", bash("tests/fuzz/run.sh 1200"), Load.BUSY, 60,
