@@ -136,9 +136,10 @@ def an_event_that_a_musterd_takes_reaches_everybody_however_many_are_fired(run):
 def a_join_with_replay_hears_what_happened_before_it_and_one_without_does_not(run):
     cluster = run.cluster()
     first = cluster.form("serf", "muster")
+    streams = [agent.events("user") for agent in first]
     for i, agent in enumerate(first):
         agent.rpc.ask("event", {"Name": f"before{i}", "Payload": b"", "Coalesce": False})
-    streams = [agent.events("user") for agent in first]
+    wait_until(lambda: all(len(told(stream, "user")) >= 2 for stream in streams), cluster.mended(), "both events on both agents")
     newcomers = [(cluster.add(kind), replay) for kind in ("serf", "muster") for replay in (False, True)]
     for agent, replay in newcomers:
         agent.start()
@@ -151,7 +152,8 @@ def a_join_with_replay_hears_what_happened_before_it_and_one_without_does_not(ru
         check_equal([name for name, _ in told(stream, "user") if name.startswith("before")],
                     ["before0", "before1"] if replay else [], f"what {agent} heard of the past, replay {replay}")
     for agent, stream in zip(first, streams):
-        check(not any(name.startswith("before") for name, _ in told(stream, "user")[2:]), f"{agent} was told twice")
+        check_equal(sorted(name for name, _ in told(stream, "user") if name.startswith("before")), ["before0", "before1"],
+                    f"the earlier events that {agent} delivered")
 
 
 @case(budget=60, provoking=[r"agent: failed to send user event"])
