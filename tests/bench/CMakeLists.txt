@@ -1,7 +1,5 @@
 # Build benchmarks by name (`ninja -C build/release ring_bench`). Only a release build gives
 # meaningful figures.
-add_executable(ring_lateness EXCLUDE_FROM_ALL ring_lateness.cpp)
-target_link_libraries(ring_lateness PRIVATE muster_agent muster_asio muster_options)
 add_executable(journal_bench EXCLUDE_FROM_ALL journal_bench.cpp)
 target_link_libraries(journal_bench PRIVATE muster_journal muster_options)
 add_executable(round_trips EXCLUDE_FROM_ALL round_trips.cpp)
