@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # run.sh [--seconds N] [--only-muster] [--json FILE] [--logs FOLDER] [--list] [NETWORK...]:
-# Compares musterd with Serf and etcd on slow and partly broken networks (docs/benchmarks.md).
+# Compares musterd with Serf and etcd on slow and partly broken networks (tests/bench/results.md).
 #
 # Requires root and TUN. Builds the release programs unless MUSTERD and MUSTER name others. Exits with 1 if a target is
 # missed, a trial cannot be completed, or the machine was too busy.

@@ -119,7 +119,7 @@ TEST_CASE("Search: a host returns over any link that is fast enough for a join")
     fleet.reunite(1min);
 }
 
-// Prints the rows of docs/benchmarks.md, "Finding absent hosts".
+// Prints the rows of tests/bench/results.md, "Finding absent hosts".
 TEST_CASE("Search: figures", "[.figures]") {
     std::vector<Duration> starts;
     std::vector<Duration> repairs;
