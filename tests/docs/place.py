@@ -73,6 +73,7 @@ class Place:
         for program in ("musterd", "muster", "serf"):
             shutil.copy(BINARIES[program], self.shared)
         shutil.copy(os.path.join(HERE, "stand_in.sh"), self.shared)
+        shutil.copy(os.path.join(HERE, "mail_server.py"), self.shared)
         build = os.path.dirname(os.path.dirname(os.path.abspath(BINARIES["muster"])))
         subprocess.run(["cmake", "--install", build, "--component", "client", "--prefix", f"{self.shared}/client"],
                        check=True, capture_output=True)
