@@ -1318,7 +1318,7 @@ def lock(name: str, limit: int = 1, ttl: "int | None" = None, timeout: "float | 
 
     ttl: the lease in whole seconds, from 2 to 60; None selects the cluster's default.
     Raises TimeoutError after `timeout` seconds. With timeout=0, it does so at once if all slots are taken, and otherwise after
-    a second. Works on any member of a cluster with voters. Needs the right to change things (root, or the daemon's user).
+    a second. Works on any member of a cluster with voters. Needs root, the daemon's user or a user in app_users or lock_users.
     """
     if limit < 1:
         raise RefusedError(f"invalid limit {limit}: a lock needs at least one slot")
