@@ -75,6 +75,11 @@ def public_surface_http_on_the_socket_owners_addresses_and_leases(run):
     check_area(run, "applications")
 
 
+@case(budget=120)
+def public_surface_hooks_and_watches_without_voters(run):
+    check_area(run, "leader_hooks")
+
+
 @case()
 def public_surface_commands_and_flags(run):
     check_area(run, "flags")

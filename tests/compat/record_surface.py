@@ -3,7 +3,7 @@
     MUSTERD=BUILD/daemon/musterd MUSTER=BUILD/cli/muster PYTHONPATH=tests/interop \\
         python3 tests/compat/record_surface.py [AREA...]
 
-First add the commit to RELEASES in surface/items.py, and probes for its new features to the areas.
+First add the commit to tests/upgrade/releases.txt, and probes for its new features to the areas.
 BUILD is a release build of that commit. The client libraries' sources are read from the current tree, so
 record the area `clients` only while they equal the release. Each area is collected several times, and nothing is
 written for an area whose results differ.

@@ -8,5 +8,7 @@
 #
 # Exits with 77 (skipped) without the releases' git history.
 set -euo pipefail
-export PYTHONDONTWRITEBYTECODE=1
-exec python3 "$(dirname "${BASH_SOURCE[0]}")/suite.py" "$@"
+here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+# Each release's own run.sh replaces this path with that of its harness.
+export PYTHONPATH="$here/../interop" PYTHONDONTWRITEBYTECODE=1
+exec python3 "$here/suite.py" "$@"

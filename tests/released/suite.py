@@ -12,10 +12,10 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from differences import FILE, Difference, Differences, read_differences
+from harness.release_list import read_releases
 
 ROOT = Path(__file__).resolve().parents[2]
-RELEASES = {"0.2.0": "b63fd8314cffe0dda083c27aca9a0b8df23dbe62", "0.3.0": "14c4a1090901ce8d46624a833ea358e80f94971a",
-            "0.4.0": "1867bfe63998c8860b9cd3e2e7976393d5f85b6e"}
+RELEASES = {release.version: release.commit for release in read_releases() if release.version != "0.1.0"}
 # No case reads these, and they have most of the files.
 UNUSED_FOLDERS = ("tests/compat", "tests/fuzz", "tests/mutants", "tests/unit")
 SKIP_EXIT_CODE = 77

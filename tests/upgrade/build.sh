@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds the released versions that are not built yet, and prints the folder of each one's programs.
-# The file `previous` beside this script lists their commits, oldest first. The programs are cached,
+# releases.txt beside this script lists their commits, oldest first. The programs are cached,
 # for all clones, in ~/.cache/muster/releases.
 #
 # Exits with 77 (skipped) if this clone lacks such a commit, or this system cannot build it.
@@ -51,7 +51,7 @@ if ! grep -qx VERSION_CODENAME=bookworm /etc/os-release; then
     echo "the first release builds only on Debian 12" >&2
     exit 77
 fi
-mapfile -t commits <tests/upgrade/previous
+mapfile -t commits < <(grep -oE '^[0-9a-f]+' tests/upgrade/releases.txt)
 for commit in "${commits[@]}"; do
     programs=$PWD/build/previous/$commit
     cache=${XDG_CACHE_HOME:-$HOME/.cache}/muster/releases/$commit-$(uname -m)

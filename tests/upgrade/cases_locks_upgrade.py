@@ -8,7 +8,7 @@ from harness.agents import ROOT
 from harness.cases import case
 from harness.lock_api import LockApi
 from harness.waiting import check, check_equal, wait_until
-from releases import FIFTH, FIRST, FOURTH, SECOND, THIRD, case_for_each_release
+from releases import FIRST, SECOND, case_for_each_release, since
 
 sys.path.insert(0, os.path.join(ROOT, "agent/client"))
 import muster  # noqa: E402
@@ -45,7 +45,7 @@ def the_python_client_asks_for_an_upgrade_of_an_agent_that_lacks_a_request(run):
         check("upgrade it" in str(outcome), outcome)
 
 
-@case_for_each_release((SECOND, THIRD, FOURTH, FIFTH), budget=400)
+@case_for_each_release(since(SECOND), budget=400)
 def locks_stay_held_through_a_rolling_upgrade_and_downgrade_of_three_voters(run, previous):
     cluster = run.cluster()
     workers = [use(cluster.add("muster", profile="lan"), programs) for programs in (previous, TODAY)]

@@ -6,7 +6,7 @@ import pathlib
 from cases_upgrade import KEY, TODAY, use
 from harness.waiting import check, check_equal, holds_for, wait_until
 from harness.world import World
-from releases import FIFTH, FIRST, FOURTH, SECOND, THIRD, case_for_each_release
+from releases import FIRST, SECOND, THIRD, case_for_each_release, since
 
 
 def keyring_of(run, agent):
@@ -45,7 +45,7 @@ def the_first_two_releases_exchange_no_query_outcomes(run, previous):
     check(f"ack from {serf.name}" in text and old.name not in text, text)
 
 
-@case_for_each_release((THIRD, FOURTH, FIFTH), budget=90)
+@case_for_each_release(since(THIRD), budget=90)
 def later_releases_exchange_query_outcomes(run, previous):
     new, old, serf = mixed_cluster(run, previous)
     use(new, TODAY)

@@ -7,10 +7,10 @@ from harness.cases import Run
 from harness.lock_api import SECOND as ONE_SECOND, LockApi
 from harness.services import call, provide
 from harness.waiting import check, check_equal, wait_until
-from releases import FIFTH, FOURTH, THIRD, Programs, case_for_each_release
+from releases import THIRD, Programs, case_for_each_release, since
 
 
-@case_for_each_release((THIRD, FOURTH, FIFTH), budget=240)
+@case_for_each_release(since(THIRD), budget=240)
 def the_annex_stays_enabled_through_a_rolling_upgrade_and_downgrade(run: Run, previous: Programs) -> None:
     cluster = run.cluster()
     voters = [use(cluster.add("muster", data=True, profile="lan", extra=["--voter", "--expect=3"]), previous)
@@ -37,7 +37,7 @@ def the_annex_stays_enabled_through_a_rolling_upgrade_and_downgrade(run: Run, pr
                     check(asked(leader, "locks", name)[1]["locks"][0]["holders"][0]["kept"], f"the kept hold {name}")
 
 
-@case_for_each_release((THIRD, FOURTH, FIFTH), budget=180)
+@case_for_each_release(since(THIRD), budget=180)
 def member_data_and_registrations_survive_an_upgrade_and_a_downgrade(run: Run, previous: Programs) -> None:
     cluster = run.cluster()
     readers = [use(cluster.add("muster"), programs) for programs in (previous, TODAY)]

@@ -8,13 +8,18 @@ from harness.cases import Run, case
 Programs = dict[str, str]
 ReleaseCase = Callable[[Run, Programs], None]
 
-# By the first seven digits of the commit.
+# By the first seven digits of the commit, in the order of releases.txt.
 RELEASES = {os.path.basename(folder)[:7]: {name: os.path.join(folder, name) for name in ("musterd", "muster")}
             for folder in os.environ["PREVIOUS"].splitlines()}
 # The second release added locks and services. The third added the annex, member data and registrations.
 # The fourth added invitations, settings, backups and commands on other members. The fifth added standbys for hooks.
-FIRST, SECOND, THIRD, FOURTH = RELEASES["8f1928d"], RELEASES["fb553be"], RELEASES["b63fd83"], RELEASES["14c4a10"]
-FIFTH = RELEASES["1867bfe"]
+FIRST, SECOND, THIRD, FOURTH, FIFTH, *_ = RELEASES.values()
+
+
+def since(oldest: Programs) -> tuple[Programs, ...]:
+    """Returns this release and all later ones."""
+    releases = tuple(RELEASES.values())
+    return releases[releases.index(oldest):]
 
 
 def case_for_each_release(among: tuple[Programs, ...] = tuple(RELEASES.values()),

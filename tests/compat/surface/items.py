@@ -3,9 +3,11 @@ import collections
 import pathlib
 from typing import Any
 
+from harness.release_list import read_releases
+
 RELEASED = pathlib.Path(__file__).resolve().parent.parent / "released"
 # Oldest first. The folder of each has the items that it added, or whose type it showed for the first time.
-RELEASES = ("8f1928d", "fb553bee", "b63fd831", "14c4a109", "1867bfe6")
+RELEASES = [release.folder for release in read_releases()]
 
 # The type of a field that was present but always null. Any type is compatible with it.
 ANY = "any"
