@@ -18,16 +18,10 @@ inline Bytes hide_secrets(std::span<const Spec> specs, BytesView output) {
     // Only the end of a long output is kept, and that may begin in the middle of a secret.
     const bool is_cut = output.size() >= process::Command().output_limit;
     std::vector<BytesView> secrets;
-    for (const Spec& spec : specs) {
-        for (const auto& [name, value] : spec.environment) {
+    for (const Spec& spec : specs)
+        for (const auto& [name, value] : spec.environment)
             secrets.emplace_back(value);
-            BytesView rest = is_cut ? BytesView(value) : BytesView();
-            while (!output.starts_with(rest))
-                rest.remove_prefix(1);
-            secrets.push_back(rest);
-        }
-    }
-    return format::hide_secrets(secrets, output);
+    return format::hide_secrets(secrets, output, is_cut);
 }
 
 inline Bytes hide_secrets(const Spec& spec, BytesView output) {
