@@ -73,13 +73,27 @@ void set_common(Environment& environment, std::string_view event, const Spec& sp
     environment.set("MUSTER_HOOK", spec.name);
     environment.set("MUSTER_SELF", caller.name);
     environment.set("MUSTER_API", caller.api);
-    environment.set("MUSTER_QUORUM", !caller.quorum ? "none" : *caller.quorum ? "yes" : "no");
 }
 
-void set_leader(Environment& environment, BytesView leader, std::optional<std::uint64_t> term) {
-    environment.set("MUSTER_LEADER", leader);
-    if (term)
-        environment.set("MUSTER_TERM", *term);
+void set_leadership(Environment& environment, const Caller& caller) {
+    environment.set("MUSTER_QUORUM", !caller.quorum ? "none" : *caller.quorum ? "yes" : "no");
+    environment.set("MUSTER_LEADER", caller.leader);
+    if (caller.term)
+        environment.set("MUSTER_TERM", *caller.term);
+}
+
+// Replaces what the agent knows now with what a leader or quorum event says itself.
+Caller as_of_event(Caller caller, const Change& change) {
+    const bool is_regained = change.kind == Kind::QuorumRegained;
+    if (is_regained || change.kind == Kind::QuorumLost)
+        caller.quorum = is_regained;
+    // A voter regains the quorum before it learns of the leader, so that event names none.
+    if (is_regained && !caller.leader.empty() && caller.term >= change.term())
+        return caller;
+    // The term is a fencing token. The hook must not use that of a leader that was elected since.
+    caller.leader = change.subject;
+    caller.term = change.term();
+    return caller;
 }
 
 void set_configured(Environment& environment, const Spec& spec) {
@@ -231,12 +245,8 @@ Invocation make_invocation(const Call& call, const Spec& spec, const Caller& cal
     environment.set("MUSTER_KEY", idempotency_key(call, spec.name));
     environment.set("MUSTER_ATTEMPT", call.attempt);
     environment.set("MUSTER_COUNT", call.changes.size());
-    // The term is a fencing token, so a leader event reports its own. The hook must not use the
-    // term of a leader that was elected since.
-    if (history::is_leader_event(last.kind))
-        set_leader(environment, last.subject, last.term());
-    else
-        set_leader(environment, caller.leader, caller.term);
+    set_leadership(environment,
+                   history::is_leader_event(last.kind) ? as_of_event(caller, last) : caller);
     if (call.changes.size() == 1)
         set_change(environment, last);
     set_configured(environment, spec);
@@ -259,7 +269,7 @@ Invocation make_invocation(const QueryCall& call, const Spec& spec, const Caller
     environment.set("MUSTER_QUERY_FROM", call.source);
     environment.set("MUSTER_QUERY_LEFT_MS",
                     static_cast<std::uint64_t>(std::max<std::int64_t>(left_ms, 0)));
-    set_leader(environment, caller.leader, caller.term);
+    set_leadership(environment, caller);
     set_configured(environment, spec);
 
     Invocation invocation{.environment = environment.take(), .input = {}, .fd3_input = {}};

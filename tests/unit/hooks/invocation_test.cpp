@@ -161,6 +161,27 @@ TEST_CASE("make_invocation: uses the event's leader, or else the known leader") 
     CHECK(have.at("MUSTER_QUORUM") == "no");
 }
 
+TEST_CASE("make_invocation: the variables of a quorum event agree with the event") {
+    Caller now = caller();  // n2 leads in term 7
+    const auto leadership = [&](Kind kind, const Bytes& leader, std::uint64_t term) {
+        history::Change event = change(kind, leader);
+        event.number = term;
+        const Variables have = variables(make_invocation(call_of({event}), spec("h"), now));
+        return have.at("MUSTER_QUORUM") + "," + have.at("MUSTER_LEADER") + "," +
+               have.at("MUSTER_TERM");
+    };
+    CHECK(leadership(Kind::QuorumLost, "", 6) == "no,,6");
+    CHECK(leadership(Kind::LeaderLost, "n1", 6) == "yes,n1,6");
+    now.quorum = false;
+    CHECK(leadership(Kind::LeaderAcquired, "n1", 6) == "no,n1,6");
+    CHECK(leadership(Kind::QuorumRegained, "", 6) == "yes,n2,7");
+    CHECK(leadership(Kind::QuorumRegained, "", 7) == "yes,n2,7");
+    CHECK(leadership(Kind::QuorumRegained, "", 8) == "yes,,8");
+    now.leader.clear();
+    now.term.reset();
+    CHECK(leadership(Kind::QuorumRegained, "", 6) == "yes,,6");
+}
+
 TEST_CASE("make_invocation: sets the variables specific to each other event") {
     history::Change ring = change(Kind::Ring, "cache");
     ring.number_before = 0x11;
