@@ -84,6 +84,7 @@ void EventRecorder::publish_own_move(const MemberEvent& event) {
     const Endpoint before = std::exchange(own_address_, event.endpoint);
     if (event.kind != MemberEvent::Kind::Update || before.plain() == event.endpoint.plain())
         return;
+    journal_.expedite();  // an update may be deferred, but a leave and a join may not
     MemberEvent leave = event;
     leave.kind = MemberEvent::Kind::Leave;
     leave.to = cluster::Status::Left;

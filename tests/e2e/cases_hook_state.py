@@ -265,3 +265,16 @@ def a_hosts_file_loses_its_own_old_address_and_its_former_peers(run: Run) -> Non
     peer.kill()
     agent.start()
     wait_until(lambda: lines_of(file) == lines[:1], 30, lambda: lines_of(file))
+
+
+@case(budget=90, needs=("muster", "root"))
+def the_journal_does_not_defer_the_leave_and_join_of_its_own_move(run: Run) -> None:
+    file, world = Path(run.directory, "edited"), run.closing(World(1))
+    agent = run.cluster().add("muster", host=world.hosts[0], bind="0.0.0.0", data=True,
+                              config=hook("edited", ON, shell=edit(file))).start()
+    # The write at the end of the start-up period could hide the deferral of one move, but not of two.
+    for ip in (f"{world.network}.98", f"{world.network}.99"):
+        agent.ip = ip
+        world.change_address(world.hosts[0], ip)
+        wait_until(lambda: agent.table()[agent.name][0] == ip, 30, "the move")
+        wait_until(lambda: lines_of(file) == [f"{agent.name} {ip}:{PORT}"], 7, "the calls before a deferral would end")
