@@ -144,7 +144,8 @@ struct Agent::Impl {
     HealthMonitor health{loop, driver, recorder, log, journal, transport};
     ServiceMonitor checks{loop, driver, snapshotter, notices.writer(), os::random_number()};
     RouteMonitor routes{loop, driver};
-    Shutdown shutdown{loop, driver, dispatcher, log, config.node.cluster, [this] { stop(0); }};
+    Shutdown shutdown{
+        loop, driver, dispatcher, journal, log, config.node.cluster, [this] { stop(0); }};
 
     MemberController members{loop, driver, discovery, shutdown, snapshotter, barrier};
     DataController member_data{loop, driver, data_writer, snapshotter};

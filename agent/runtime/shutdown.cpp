@@ -13,14 +13,19 @@ constexpr Duration leave_grace = std::chrono::seconds(2);
 constexpr Duration for_good_grace = std::chrono::seconds(5);
 // How long hooks may keep running after the leave.
 constexpr Duration hooks_grace = std::chrono::seconds(5);
+// How long the journal may take to write the last events, and to read them for the watches.
+constexpr Duration watches_grace = std::chrono::seconds(2);
+constexpr Duration watches_poll_interval = std::chrono::milliseconds(5);
 
 }  // namespace
 
-Shutdown::Shutdown(EventLoop& loop, NodeDriver& driver, hooks::Dispatcher& hooks, Log& log,
-                   const cluster::Config& timing, std::function<void()> on_exit)
+Shutdown::Shutdown(EventLoop& loop, NodeDriver& driver, hooks::Dispatcher& hooks,
+                   const journal::Journal& journal, Log& log, const cluster::Config& timing,
+                   std::function<void()> on_exit)
     : loop_(loop),
       driver_(driver),
       hooks_(hooks),
+      journal_(journal),
       log_(log),
       broadcast_time_(2 * timing.broadcast_timeout + timing.leave_propagate_delay),
       on_exit_(std::move(on_exit)) {}
@@ -72,6 +77,7 @@ void Shutdown::on_left() {
 void Shutdown::wait_for_hooks() {
     leave_deadline_ = never;
     hook_deadline_ = loop_.now() + hooks_grace;
+    watch_deadline_ = loop_.now() + watches_grace;
     hooks_.stop_batching();
     // The client that requested the shutdown must get its reply first.
     maybe_exit_later();
@@ -86,9 +92,19 @@ bool Shutdown::exit_if_overdue(TimePoint now) {
     return true;
 }
 
+// A watch reads an event such as `leader-lost` from the journal as soon as it is written there.
+bool Shutdown::are_watches_behind() const {
+    return journal_.last_error().empty() && (!journal_.is_idle() || journal_.has_watch_reads());
+}
+
 void Shutdown::maybe_exit(TimePoint now) {
+    next_poll_ = never;
     if (hook_deadline_ == never || (hooks_.is_busy() && now < hook_deadline_))
         return;
+    if (now < watch_deadline_ && are_watches_behind()) {
+        next_poll_ = now + watches_poll_interval;
+        return;
+    }
     hook_deadline_ = never;
     on_exit_();
 }

@@ -12,14 +12,16 @@
 #include "agent/platform/log/log.h"
 #include "agent/runtime/event_loop.h"
 #include "agent/runtime/node_driver.h"
+#include "agent/storage/journal/journal.h"
 
 namespace muster {
 
 class Shutdown {
 public:
     // `on_exit` stops the agent.
-    Shutdown(EventLoop& loop, NodeDriver& driver, hooks::Dispatcher& hooks, Log& log,
-             const cluster::Config& timing, std::function<void()> on_exit);
+    Shutdown(EventLoop& loop, NodeDriver& driver, hooks::Dispatcher& hooks,
+             const journal::Journal& journal, Log& log, const cluster::Config& timing,
+             std::function<void()> on_exit);
 
     // Starts a graceful leave. `reason` is logged. With `for_good`, a voter asks to be replaced.
     void leave(const char* reason, bool for_good, NodeDriver::Done done);
@@ -30,13 +32,15 @@ public:
 
     // Exits if the leave or the resignation has timed out. Returns whether it did.
     bool exit_if_overdue(TimePoint now);
-    // Exits once all hooks have finished or their grace period has expired. Unfinished deliveries
-    // stay in the outbox and run after the next start. Does nothing unless shutdown waits for
-    // hooks.
+    // Exits once all hooks have finished and the watches have been sent the last events, or their
+    // grace periods have expired. Unfinished deliveries stay in the outbox and run after the next
+    // start. Does nothing unless shutdown waits for hooks.
     void maybe_exit(TimePoint now);
     // Calls maybe_exit() in a later iteration of the loop.
     void maybe_exit_later();
-    TimePoint next_deadline() const { return std::min(leave_deadline_, hook_deadline_); }
+    TimePoint next_deadline() const {
+        return std::min({leave_deadline_, hook_deadline_, next_poll_});
+    }
 
     bool in_progress() const { return leaving_ || restarting_; }
     // Returns the longest that a leave can take, not counting hooks.
@@ -45,10 +49,12 @@ public:
 private:
     Duration lease() const;
     void wait_for_hooks();
+    bool are_watches_behind() const;
 
     EventLoop& loop_;
     NodeDriver& driver_;
     hooks::Dispatcher& hooks_;
+    const journal::Journal& journal_;
     Log& log_;
     const Duration broadcast_time_;  // the longest that the node needs to announce a leave
     const std::function<void()> on_exit_;
@@ -57,6 +63,8 @@ private:
     bool restarting_ = false;
     TimePoint leave_deadline_ = never;
     TimePoint hook_deadline_ = never;
+    TimePoint watch_deadline_ = never;
+    TimePoint next_poll_ = never;  // of the journal, while watches are behind
 };
 
 }  // namespace muster

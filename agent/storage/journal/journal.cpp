@@ -507,6 +507,11 @@ void Journal::submit_read(Reader reader, Callback<T> done,
         start_read(last_ticket_);
 }
 
+bool Journal::has_watch_reads() const {
+    return std::any_of(pending_reads_.begin(), pending_reads_.end(),
+                       [](const auto& each) { return each.second.reader == Reader::Watches; });
+}
+
 void Journal::start_read(std::uint64_t ticket) {
     if (!worker_->submit(ticket, std::exchange(pending_reads_.at(ticket).job, nullptr)))
         pending_reads_.extract(ticket).mapped().fail(too_many_reads());

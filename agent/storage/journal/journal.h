@@ -111,6 +111,9 @@ public:
     void tick(TimePoint now);
     // Returns true if everything recorded is written, deferred, or waiting for a retry.
     bool is_idle() const { return !writing_ && (!has_work() || retry_at_ != never); }
+    // Returns true while a watch waits for a page. A watch whose client is not reading asks for
+    // none.
+    bool has_watch_reads() const;
     // Writes the remaining work at shutdown, and waits for it with a timeout.
     void finish();
 

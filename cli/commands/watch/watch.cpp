@@ -89,11 +89,24 @@ struct WatchCommand final : Command {
     ExitStatus run(const Context& context) override;
 };
 
+bool is_leader_lost(const api::WatchRecord& record) {
+    return record.change && record.change->event == history::to_string(history::Kind::LeaderLost);
+}
+
+// Returns the next record if it has already arrived.
+std::optional<api::WatchRecord> take_received_record(Client& client) {
+    const auto value = client.next_record(Clock::now());
+    if (!value || !*value)
+        return std::nullopt;
+    const auto record = api::decode<api::WatchRecord>(**value, "watch record");
+    return record ? std::optional(*record) : std::nullopt;
+}
+
 // Follows the journal in order, across restarts of the agent. The position advances only after an
 // event has been handled, so the command runs at least once for each event.
 class Watcher {
 public:
-    // REQUIRES: both arguments outlive the watcher.
+    // REQUIRES: both arguments outlive the watcher, and `options` have been validated.
     Watcher(const Context& context, const WatchCommand& options)
         : context_(context), options_(options), position_{{}, options.from} {
         if (!options.command.empty())
@@ -115,14 +128,16 @@ private:
 
     // These return errors that a new connection may fix. Fatal errors are printed and set exit_.
     Result<void> follow(Client& client);
+    Result<void> refresh_caller(Client& client);
     Result<void> start_page(Client& client);
     Result<void> handle(Client& client, const api::WatchRecord& record);
     Result<void> handle_change(Client& client, const history::ChangeRecord& change);
     Result<void> handle_gap(Client& client, std::uint64_t from, std::optional<std::uint64_t> to);
     Result<void> deliver(Client& client, history::Change change);
 
+    void finish_leadership(Client& client, const api::WatchRecord& unhandled);
     Result<std::optional<api::Value>> next_record(Client& client);
-    bool attempt(hooks::Call& call, const hooks::Caller& caller, unsigned& failures);
+    bool attempt(hooks::Call& call, unsigned& failures);
     void pause(Clock::time_point until);
     void advance();
     void save();
@@ -131,7 +146,12 @@ private:
     const Context& context_;
     const WatchCommand& options_;
     std::optional<EventCommand> command_;  // nullopt if events are printed
+    const bool handles_leader_lost_ =
+        !options_.command.empty() &&
+        api::watched_events(options_.on)->contains(history::Kind::LeaderLost, {});
     hooks::Spec spec_;
+    hooks::Caller caller_;        // as last fetched
+    bool is_agent_gone_ = false;  // set during finish_leadership()
     Random random_{random_seed()};
 
     api::ReconnectingClient link_{context_.target(), backoff};
@@ -202,14 +222,25 @@ ExitStatus Watcher::run() {
 Result<void> Watcher::follow(Client& client) {
     if (auto result = require_musterd(client); !result)
         return result;
+    if (handles_leader_lost_) {
+        if (auto result = refresh_caller(client); !result)
+            return result;
+    }
     for (;;) {
         if (auto result = start_page(client); !result)
             return result;
-        for (bool done = false; !done;) {
+        std::uint64_t received = 0;
+        for (bool done = false; !done; ++received) {
             if (exit_ || must_reconnect_)
                 return {};
             if (dirty_ && !client.has_record())
                 save();
+            // The agent may exit while the command runs, and can send `leader-lost` only if the
+            // page has room. So an idle watch starts a new page early.
+            if (handles_leader_lost_ && received >= api::watch_page_size / 2 &&
+                !client.has_record()) {
+                return {};
+            }
             const auto value = next_record(client);
             if (!value)
                 return value.error();
@@ -218,11 +249,43 @@ Result<void> Watcher::follow(Client& client) {
             const auto record = api::decode<api::WatchRecord>(**value, "watch record");
             if (!record)
                 return record.error();
-            if (auto result = handle(client, *record); !result)
+            if (auto result = handle(client, *record); !result) {
+                if (handles_leader_lost_)
+                    finish_leadership(client, *record);
                 return result;
+            }
             done = record->is_done();
         }
     }
+}
+
+Result<void> Watcher::refresh_caller(Client& client) {
+    Result<hooks::Caller> caller = fetch_caller(client);
+    if (!caller)
+        return caller.error();
+    caller_ = *std::move(caller);
+    if (!context_.target().rpc_addr.empty())
+        caller_.api.clear();  // a TCP address is not a socket path
+    return {};
+}
+
+// Once the agent is gone, events wait for its return, because their command may need it. But
+// another host is taking over, so this handles the received records up to the last `leader-lost` at
+// once.
+void Watcher::finish_leadership(Client& client, const api::WatchRecord& unhandled) {
+    std::vector<api::WatchRecord> records{unhandled};
+    while (std::optional<api::WatchRecord> record = take_received_record(client))
+        records.push_back(*std::move(record));
+    while (!records.empty() && !is_leader_lost(records.back()))
+        records.pop_back();
+    caller_.leader.clear();
+    caller_.term.reset();
+    caller_.quorum = false;
+    is_agent_gone_ = true;
+    for (const api::WatchRecord& record : records)
+        if (exit_ || command_->stop_requested() || !handle(client, record))
+            break;
+    is_agent_gone_ = false;
 }
 
 // Returns nullopt after a termination signal.
@@ -330,11 +393,10 @@ Result<void> Watcher::handle_gap(Client& client, std::uint64_t from,
 
 // Runs the command for one change until it succeeds, is skipped, or the watch must exit.
 Result<void> Watcher::deliver(Client& client, history::Change change) {
-    Result<hooks::Caller> caller = fetch_caller(client);
-    if (!caller)
-        return caller.error();
-    if (!context_.target().rpc_addr.empty())
-        caller->api.clear();  // a TCP address is not a socket path
+    if (!is_agent_gone_) {
+        if (auto result = refresh_caller(client); !result)
+            return result;
+    }
     hooks::Call call;
     if (change.kind == history::Kind::Start || change.kind == history::Kind::Gap) {
         Result<history::MemberSnapshot> members = fetch_member_snapshot(client);
@@ -345,19 +407,22 @@ Result<void> Watcher::deliver(Client& client, history::Change change) {
     call.changes = {std::move(change)};
     call.journal_id = pending_.journal;
     unsigned failures = 0;
-    while (!attempt(call, *caller, failures))
+    while (!attempt(call, failures)) {
         if (exit_ || command_->stop_requested())
             return {};
+        if (failures > spec_.retries)
+            return Error{"the command fails without the agent"};
+    }
     advance();
     save();
     return {};
 }
 
 // Runs the command once. Returns true if it succeeded or the event is skipped. Otherwise waits for
-// the retry delay, unless the watch must exit.
-bool Watcher::attempt(hooks::Call& call, const hooks::Caller& caller, unsigned& failures) {
+// the retry delay, unless this was the last attempt.
+bool Watcher::attempt(hooks::Call& call, unsigned& failures) {
     call.attempt = failures + 1;
-    hooks::Invocation invocation = hooks::make_invocation(call, spec_, caller);
+    hooks::Invocation invocation = hooks::make_invocation(call, spec_, caller_);
     process::Command command;
     command.arguments = options_.command;
     command.environment = inherited_environment();
@@ -375,6 +440,10 @@ bool Watcher::attempt(hooks::Call& call, const hooks::Caller& caller, unsigned& 
                        outcome.result.error().text + ")";
     if (outcome.started && ++failures > spec_.retries) {
         text += " after " + std::to_string(failures) + (failures == 1 ? " attempt" : " attempts");
+        if (is_agent_gone_) {
+            context_.warn(text + "; it will run again when the agent is back");
+            return false;
+        }
         if (options_.on_failure == "skip") {
             context_.warn(text + "; skipping it");
             return true;
