@@ -331,6 +331,8 @@ class Watch:
             self._next = record["Gap"]["To"] + 1
             return {"Gap": record["Gap"]}
         change = record.get("Change")
+        if change and change["Seq"] + 1 == self._next and change.get("Event") == "unfenced-leader":
+            return change       # the current leader, with which a new watch begins
         if change and change["Seq"] >= self._next:
             self._next = change["Seq"] + 1
             return change

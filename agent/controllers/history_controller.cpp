@@ -20,10 +20,21 @@ void HistoryController::members_at(const history::PointInTime& when,
     journal_.read(when, std::move(done));
 }
 
-void HistoryController::request_unfenced_leader() {
-    recorder_.leader_tracker().request();
+std::optional<history::Change> HistoryController::request_unfenced_leader() {
+    history::LeaderTracker& tracker = recorder_.leader_tracker();
+    const Bytes leader = tracker.recorded();
+    tracker.request();
     recorder_.record_leader();
-    journal_.flush(clock_.now());
+    const TimePoint now = clock_.now();
+    journal_.flush(now);
+    if (leader.empty() || leader != tracker.recorded())
+        return std::nullopt;
+    history::Change change;
+    change.kind = history::Kind::UnfencedLeader;
+    change.subject = leader;
+    change.clock_ns = now.time_since_epoch().count();
+    change.wall_ns = clock_.wall(now);
+    return change;
 }
 
 history::LiveStatus HistoryController::live(const Bytes& member) const {

@@ -30,7 +30,7 @@ public:
                     std::function<void(const Result<history::PastSnapshot>&)> done) override;
     history::LiveStatus live(const Bytes& member) const override;
     bool has_view() const override { return journal_.has_view(); }
-    void request_unfenced_leader() override;
+    std::optional<history::Change> request_unfenced_leader() override;
 
 private:
     os::Clock& clock_;

@@ -1,6 +1,9 @@
 """The leader of a cluster without voters: its events, priorities and commands."""
+import re
 from pathlib import Path
 
+from cases_clients import muster
+from cases_hook_state import lines_of
 from cases_member_data import wait_for_finding
 from harness.agents import MusterAgent
 from harness.background import Background
@@ -46,6 +49,50 @@ def watches_and_the_history_show_the_leader_without_voters(run: Run) -> None:
     c.terminate()
     c.start()
     wait_until(lambda: recorded_leaders(c) == [*before, "a"], 20, "the event after a restart, without a watch")
+
+
+@case(budget=90, needs="muster")
+def every_new_watch_learns_the_leader_without_voters_and_no_other_hears_it_again(run: Run) -> None:
+    cluster, calls = run.cluster(), Path(run.directory, "calls")
+    agent = cluster.add("muster", "b", data=True,
+                        config=hook("float", "unfenced-leader", shell=f"echo $MUSTER_LEADER >>{calls}")).start()
+    wait_until(lambda: lines_of(calls), 20, "the hook")
+    succeeds(agent, "event", "earlier")
+    on = "unfenced-leader,user"
+    commands, streams = [], []
+
+    def heard() -> list[list[str]]:
+        return [lines_of(calls), *(each.output().split() for each in commands),
+                *(re.findall(r'"leader":"(.)"|earlier', each.output()) for each in streams)]
+
+    for _ in range(2):
+        commands.append(Background.muster(run, agent, "watch", f"--on={on}", "--", "printenv", "MUSTER_LEADER"))
+        streams.append(http_watch(run, agent, on))
+        wait_until(lambda: all(each == ["b"] for each in heard()), 20, lambda: f"b in {heard()}")
+    library = muster.Watch(on, path=agent.socket)
+    check_equal(library.next(20)["Subject"], "b", "the Python client's first event")
+    resumed = muster.Watch(on, after=library.cursor, path=agent.socket)
+    resumed_stream = http_watch(run, agent, f"{on}&from={history(agent)[-1]['seq'] + 1}")
+
+    cluster.add("muster", "a").start(agent)
+    wait_until(lambda: all(each == ["b", "a"] for each in heard()), 20, lambda: f"b and a in {heard()}")
+    check_equal(resumed.next(20)["Subject"], "a", "the first event of a resumed watch")
+    wait_until(lambda: re.findall(r'"leader":"(.)"', resumed_stream.output()) == ["a"], 20, resumed_stream.output)
+    check_equal(recorded_leaders(agent), ["b", "a"], "the history")
+
+
+@case(needs="muster")
+def a_new_watch_learns_the_leader_without_voters_until_its_command_succeeds(run: Run) -> None:
+    agent = run.cluster().add("muster", "a", data=True, config=hook("float", "unfenced-leader", shell="true")).start()
+    wait_until(lambda: recorded_leaders(agent), 20, "the hook's event")
+    cursor = Path(run.directory, "cursor")
+    watch = ("watch", "--on=unfenced-leader", f"--cursor={cursor}", "--retries=0", "--")
+    succeeds(agent, *watch, "false", code=1)
+    command = Background.muster(run, agent, *watch, "printenv", "MUSTER_LEADER")
+    wait_until(lambda: command.output() == "a\n" and cursor.exists(), 20, "the call and the cursor")
+    command.close()
+    command = Background.muster(run, agent, *watch, "printenv", "MUSTER_LEADER")
+    holds_for(lambda: not command.output(), 1, "no repeat after the success")
 
 
 @case(budget=120, needs=("muster", "root"))

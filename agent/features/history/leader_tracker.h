@@ -25,6 +25,8 @@ public:
     void request() { is_requested_ = true; }
     // Like request(), but records the current leader even if it has been recorded before.
     void request_again();
+    // Returns the leader that poll() has last reported, or an empty string if there is none now.
+    const Bytes& recorded() const { return recorded_; }
 
     // Takes the member changes of one input of the node, which have led to `view`. If the leader is
     // new, names it in one of them.

@@ -124,9 +124,23 @@ void Routes::watch_unfenced_leader() {
     start_watch();
 }
 
+void Routes::on_watched(const history::ChangeRecord& change) {
+    BufferedChange buffered = to_buffered_change(change);
+    if (buffered.kind == history::Kind::UnfencedLeader) {
+        unfenced_leader_ = change;
+        if (change.seq < next_change_)
+            return;  // the watch begins with the current leader, which is not in the history
+    } else if (history::is_leader_event(change)) {
+        unfenced_leader_.reset();
+    }
+    change_buffer_.add(std::move(buffered));
+    next_change_ = change.seq + 1;
+}
+
 // Starts a watch for all future changes, which fills the change buffer.
 void Routes::start_watch() {
     watching_ = true;
+    unfenced_leader_.reset();
     constexpr Duration retry_interval = std::chrono::seconds(5);
     retry_watch_at_ = clock_.now() + retry_interval;
     connections_.changes.watch(
@@ -159,8 +173,7 @@ void Routes::start_watch() {
                 change_buffer_.clear();
                 next_change_ = watched->gap->to + 1;
             } else if (watched->change) {
-                change_buffer_.add(to_buffered_change(*watched->change));
-                next_change_ = watched->change->seq + 1;
+                on_watched(*watched->change);
             }
             on_changes_();
         });

@@ -13,6 +13,7 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -87,6 +88,8 @@ public:
     void set_watch_needed(bool needed);
     // Adds `unfenced-leader` to the watch, which makes the agent record it.
     void watch_unfenced_leader();
+    // Returns the watch's latest `unfenced-leader`, unless voters have taken over since.
+    const std::optional<history::ChangeRecord>& unfenced_leader() const { return unfenced_leader_; }
     // Returns true until the first attempt to start the watch has succeeded or failed.
     bool is_watch_starting() const { return watch_starting_; }
     // See api::WatchReply::paused.
@@ -220,6 +223,7 @@ private:
     void on_view(api::MembersReply members);
     std::list<LongPoll> take_long_polls(const std::function<bool(const LongPoll&)>& is_due);
     void start_watch();
+    void on_watched(const history::ChangeRecord& change);
 
     os::Clock& clock_;
     Connections connections_;
@@ -234,6 +238,7 @@ private:
     TimePoint next_poll_at_{};
     std::uint64_t seen_index_ = 0;  // the highest index that a reply has had
     ChangeBuffer change_buffer_;
+    std::optional<history::ChangeRecord> unfenced_leader_;
     Bytes journal_;
     std::uint64_t journal_oldest_ = 1;
     std::uint64_t next_change_ = 0;

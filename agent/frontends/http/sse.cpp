@@ -37,6 +37,7 @@ struct SseStreams::Stream : std::enable_shared_from_this<Stream> {
     bool sending = false;
     bool catching_up = false;  // a journal read is in flight
     bool has_sent_id = false;
+    bool needs_leader = false;  // the stream is new, and has had no `unfenced-leader` yet
     TimePoint sent_at{};
     TimePoint retry_at = never;  // set after a failed journal read
     SseStreams* owner = nullptr;
@@ -49,6 +50,7 @@ struct SseStreams::Stream : std::enable_shared_from_this<Stream> {
         text.append("\nevent: ").append(change.event);
         text.append("\ndata: ").append(change.json).append("\n\n");
         has_sent_id = true;
+        needs_leader = needs_leader && change.kind != history::Kind::UnfencedLeader;
     }
     // Appends an ID without an event. A client that reconnects with it resumes at `next`.
     // REQUIRES: `positioned`
@@ -89,8 +91,10 @@ void SseStreams::add(Exchange& exchange, WatchQuery query) {
                       "no");
     // For a proxy that asks for keep-alive in HTTP/1.0, evhttp would announce a length of 0.
     evhttp_remove_header(evhttp_request_get_input_headers(stream->request), "Connection");
-    if (stream->event_set.contains(history::Kind::UnfencedLeader, {}))
+    if (stream->event_set.contains(history::Kind::UnfencedLeader, {})) {
+        stream->needs_leader = !query.from;
         routes_.watch_unfenced_leader();
+    }
     routes_.set_watch_needed(true);
     advance(stream);
 }
@@ -151,6 +155,12 @@ void SseStreams::advance(const std::shared_ptr<Stream>& stream) {
         return catch_up(stream);
     }
     stream->positioned = true;
+    if (const auto& leader = routes_.unfenced_leader();
+        stream->needs_leader && leader && leader->seq < stream->next) {
+        history::ChangeRecord current = *leader;
+        current.seq = stream->next - 1;
+        stream->append_change(to_buffered_change(current), text);
+    }
     while (text.size() < chunk_size) {
         const BufferedChange* const change = buffer.find(stream->next);
         if (change == nullptr)

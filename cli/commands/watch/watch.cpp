@@ -1,6 +1,7 @@
 #include "cli/commands/watch/watch.h"
 
 #include <sys/random.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
@@ -364,6 +365,10 @@ Result<void> Watcher::handle_change(Client& client, const history::ChangeRecord&
         print(context_.json() ? history::to_json(change) + '\n' : change_text(change));
         return {};
     }
+    // The current leader of a new watch is not in the journal, so no cursor leads back to it. A
+    // watch that has no other events to lose stays new until the command has handled this one.
+    if (change.seq < position_.next && options_.on == change.event && !options_.cursor.empty())
+        ::unlink(options_.cursor.c_str());
     if (std::optional<history::Change> event = history::change_from(change))
         return deliver(client, *std::move(event));
     context_.warn("skipping change " + std::to_string(change.seq) +
@@ -448,8 +453,12 @@ bool Watcher::attempt(hooks::Call& call, unsigned& failures) {
             context_.warn(text + "; skipping it");
             return true;
         }
-        exit_ = context_.fail(text + "; exiting (restart the watch" +
-                              (options_.cursor.empty() ? " with --from " + seq : "") +
+        std::string how = options_.cursor.empty() ? " with --from " + seq : "";
+        if (const history::Change& change = call.changes.back();
+            change.kind == history::Kind::UnfencedLeader && change.seq < position_.next) {
+            how = " without a saved position";
+        }
+        exit_ = context_.fail(text + "; exiting (restart the watch" + how +
                               " to retry this change, or see --on-failure)");
         return false;
     }

@@ -87,6 +87,7 @@ public:
     std::uint64_t view_index = 1;
     bool has_reached_members = true;
     bool records_leader = false;
+    std::optional<history::Change> unfenced_leader;
     Stats sections;
     std::vector<std::string> warning_texts;
     Bytes name = "node-a";
@@ -217,7 +218,10 @@ public:
                     std::function<void(const Result<history::PastSnapshot>&)> done) override;
     history::LiveStatus live(const Bytes& member) const override;
     bool has_view() const override { return has_reached_members; }
-    void request_unfenced_leader() override { records_leader = true; }
+    std::optional<history::Change> request_unfenced_leader() override {
+        records_leader = true;
+        return unfenced_leader;
+    }
     std::vector<Finding> findings() const override;
     const ring::Rings& rings() const override;
     // Runs the job at once, or adds it to `pending`.

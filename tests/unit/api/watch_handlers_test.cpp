@@ -396,3 +396,30 @@ TEST_CASE("watch: only a watch that names unfenced-leader makes the agent record
     fixture.watch({.on = "unfenced-leader"}, 3);
     CHECK(fixture.backend.records_leader);
 }
+
+TEST_CASE("watch: only a new watch on unfenced-leader begins with the current leader") {
+    WatchFixture fixture;
+    fixture.fake_journal.newest = 7;
+    fixture.backend.unfenced_leader.emplace().kind = Kind::UnfencedLeader;
+    SECTION("once, and without older changes") {
+        CHECK(fixture.watch({.on = "unfenced-leader,user"}) == Summaries{"j1 from 8", "7"});
+        CHECK(fixture.watch({.on = "unfenced-leader"}, 3) == Summaries{"j1 from 8", "7"});
+        fixture.write(8);
+        CHECK(fixture.take_output() == Summaries{"8"});
+    }
+    SECTION("not a watch that resumes or has other events") {
+        CHECK(fixture.watch({.from = 8, .on = "unfenced-leader"}) == Summaries{"j1 from 8"});
+        CHECK(fixture.watch({.on = "all"}, 3) == Summaries{"j1 from 8"});
+    }
+    SECTION("within its limit") {
+        CHECK(fixture.watch({.on = "unfenced-leader", .limit = 1}) ==
+              Summaries{"j1 from 8", "7", "done, next 8"});
+    }
+    SECTION("after its pause") {
+        fixture.backend.has_reached_members = false;
+        CHECK(fixture.watch({.on = "unfenced-leader,member-failed"}) == Summaries{"j1 from 8"});
+        fixture.backend.has_reached_members = true;
+        fixture.write(10);
+        CHECK(fixture.take_output() == Summaries{"7", "10"});
+    }
+}

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 
 #include "agent/features/history/explain.h"
 #include "agent/features/history/query.h"
@@ -24,8 +25,9 @@ public:
     virtual history::LiveStatus live(const Bytes& member) const = 0;
     // Returns false while there are history::UnreachedMembers. A write follows when that ends.
     virtual bool has_view() const = 0;
-    // Makes the history record `unfenced-leader` from now on.
-    virtual void request_unfenced_leader() = 0;
+    // Makes the history record `unfenced-leader` from now on. Returns an event that names the
+    // current leader, unless there is none or this call has recorded it.
+    virtual std::optional<history::Change> request_unfenced_leader() = 0;
 };
 
 }  // namespace muster::api

@@ -42,6 +42,11 @@ std::optional<std::uint64_t> WatchCursor::on_started(const WatchReply& reply) {
 }
 
 bool WatchCursor::on_record(const WatchRecord& record) {
+    // The current leader, with which a new watch begins, has the number of the preceding change.
+    if (record.change && record.change->event == "unfenced-leader" &&
+        record.change->seq + 1 == next) {
+        return true;
+    }
     if (record.gap || (record.change && record.change->seq >= next.value_or(0))) {
         next = (record.gap ? record.gap->to : record.change->seq) + 1;
         return true;

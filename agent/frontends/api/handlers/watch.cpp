@@ -1,6 +1,9 @@
 // A watch sends each change once and in order. It queues nothing: it keeps only its position, and
 // reads the next page of the journal when the client has room for it. If retention overtakes a slow
 // client, the client is told which changes it missed.
+//
+// A new watch on `unfenced-leader` first gets the current leader. Recording that event again would
+// run every other hook and watch, so it is only sent, with the number of the preceding change.
 #include "agent/frontends/api/protocol/watch.h"
 
 #include <algorithm>
@@ -29,6 +32,7 @@ public:
         std::uint64_t remaining = 0;  // changes until it ends; 0 for no limit
         std::uint64_t reported = 1;   // the position that the client knows
         bool reading = false;
+        std::optional<history::Change> current_leader = {};  // until it has been sent
     };
 
     Watches(ReadLimiter& reader, Caller& caller) : reader_(&reader), caller_(&caller) {}
@@ -76,6 +80,8 @@ private:
 
     void read_page(const std::shared_ptr<Watch>& watch);
     void send_page(const std::shared_ptr<Watch>& watch, const Result<history::Page>& page);
+    // Returns false if the watch has reached its limit and ended.
+    bool send_change(Watch& watch, const history::Change& change);
     // Sends a record, after which the client knows that the watch continues at `next`.
     void send(Watch& watch, const WatchRecord& record, std::uint64_t next) {
         caller_->send_record(watch.seq, encode(record, caller_->encoding()), {});
@@ -92,11 +98,27 @@ private:
     std::uint64_t newest_ = 0;
 };
 
+bool Watches::send_change(Watch& watch, const history::Change& change) {
+    send(watch, {.change = record_of(change)}, change.seq + 1);
+    if (watch.remaining == 0 || --watch.remaining != 0)
+        return true;
+    send(watch, {.next = watch.next, .done = true}, watch.next);
+    stop(watch.seq);
+    return false;
+}
+
 void Watches::read_page(const std::shared_ptr<Watch>& watch) {
-    if (watch->reading || watch->next > newest_ || caller_->sink().congested() ||
+    if (watch->reading || caller_->sink().congested() ||
         is_watch_paused(reader_->backend(), watch->events)) {
         return;
     }
+    if (auto leader = std::exchange(watch->current_leader, std::nullopt)) {
+        leader->seq = watch->next - 1;
+        if (!send_change(*watch, *leader))
+            return;
+    }
+    if (watch->next > newest_)
+        return;
     watch->reading = true;
     history::Query query;
     query.from = watch->next;
@@ -120,15 +142,9 @@ void Watches::send_page(const std::shared_ptr<Watch>& watch, const Result<histor
     newest_ = page->newest;
     if (watch->next < page->oldest)
         send(*watch, {.gap = WatchRecord::Gap{watch->next, page->oldest - 1}}, page->oldest);
-    for (const history::Change& change : page->changes) {
-        if (!watch->events.contains(change.kind, change.subject))
-            continue;
-        send(*watch, {.change = record_of(change)}, change.seq + 1);
-        if (watch->remaining != 0 && --watch->remaining == 0) {
-            send(*watch, {.next = watch->next, .done = true}, watch->next);
-            return stop(watch->seq);
-        }
-    }
+    for (const history::Change& change : page->changes)
+        if (watch->events.contains(change.kind, change.subject) && !send_change(*watch, change))
+            return;
     watch->next = std::max(watch->next, page->next);
     if (watch->next - watch->reported >= report_interval)
         send(*watch, {.next = watch->next, .done = false}, watch->next);
@@ -160,9 +176,13 @@ void start_watch(ReadLimiter& reader, const WatchRequest& request, const Call<Wa
         const std::uint64_t from = first_change(request.from, *page);
         call.reply({page->journal, from, page->oldest_under_id, page->newest,
                     is_watch_paused(reader.backend(), *events)});
-        watches.add({seq, *events, page->journal, from, request.limit}, page->newest);
-        if (events->contains(history::Kind::UnfencedLeader, {}))
-            reader.backend().request_unfenced_leader();
+        Watches::Watch watch{seq, *events, page->journal, from, request.limit};
+        if (events->contains(history::Kind::UnfencedLeader, {})) {
+            std::optional<history::Change> leader = reader.backend().request_unfenced_leader();
+            if (!request.from)
+                watch.current_leader = std::move(leader);
+        }
+        watches.add(std::move(watch), page->newest);
     }));
 }
 
