@@ -92,8 +92,8 @@ struct Overflow {
 // The last call that any host has made about one subject (agent/features/hooks/leader/call_log.h).
 struct CallEntry {
     std::uint64_t value = 0;
-    std::int64_t stamp = 0;  // about the call's Unix time; 0 if the value is only presumed
-    Bytes host = {};         // empty if it is unknown
+    std::int64_t stamp = 0;  // about the call's Unix time; 0 if the value is only assumed
+    Bytes host = {};         // the host that made the call; empty if none did
 
     bool operator==(const CallEntry&) const = default;
 };
@@ -109,7 +109,8 @@ struct CallLogWrite {
 struct CallHistory {
     std::map<std::string, CallEntries> logs;  // by hook
     std::vector<Change> queued;               // the changes of all pending deliveries, in order
-    // Changes that would lead to the recorded members, instances, rings and settings.
+    // Changes that would lead to the recorded members, instances, rings and settings, and the
+    // latest user events.
     std::vector<Change> current;
 };
 

@@ -8,6 +8,7 @@ add_library(muster_hooks STATIC
     failure_advice.cpp
     filter.cpp
     invocation.cpp
+    leader/assumptions.cpp
     leader/backlog.cpp
     leader/call_log.cpp
     leader/claims.cpp

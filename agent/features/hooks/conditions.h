@@ -33,6 +33,7 @@ struct Conditions {
     bool is_leaving = false;
     bool journal_fails = false;
     Line line = {};
+    Duration uptime{};  // how long this agent has been a member
 };
 
 }  // namespace muster::hooks

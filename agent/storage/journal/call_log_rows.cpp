@@ -82,6 +82,16 @@ bool read_current_state(Database& db, std::uint64_t newest, std::vector<history:
         out);
 }
 
+// Reads twice as many as a returning host catches up on.
+bool read_latest_user_events(Database& db, std::vector<history::Change>& out) {
+    static_assert(static_cast<int>(history::Kind::UserEvent) == 10);
+    return read_selected_changes(
+        db,
+        "SELECT seq FROM (SELECT seq FROM changes WHERE kind = 10 ORDER BY seq DESC LIMIT 1024)"
+        " ORDER BY seq",
+        out);
+}
+
 }  // namespace
 
 bool write_call_logs(Database& db, const Batch& batch) {
@@ -106,7 +116,7 @@ bool read_call_history(Database& db, std::uint64_t newest, history::CallHistory&
                           add_entry) &&
            read_selected_changes(db, "SELECT DISTINCT seq FROM deliveries ORDER BY seq",
                                  out.queued) &&
-           read_current_state(db, newest, out.current);
+           read_current_state(db, newest, out.current) && read_latest_user_events(db, out.current);
 }
 
 }  // namespace muster::journal

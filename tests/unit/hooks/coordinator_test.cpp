@@ -3,63 +3,11 @@
 
 #include <catch2/catch.hpp>
 
-#include "agent/core/cluster/tags/tags.h"
 #include "agent/features/remote/call.h"
-#include "tests/unit/hooks/line_script.h"
+#include "tests/unit/hooks/line_events.h"
 
 namespace muster::hooks {
 namespace {
-
-using namespace std::chrono_literals;
-using history::Change;
-using history::Kind;
-using history::MemberState;
-using Calls = std::vector<std::string>;
-
-Spec on_leader(const std::string& on = "member-join,member-leave,member-failed,user") {
-    Spec spec;
-    spec.name = "h";
-    spec.on = *EventSet::parse(on);
-    spec.only = Spec::Only::Leader;
-    return spec;
-}
-
-Change about(Kind kind, const Bytes& subject, std::uint64_t number = 0) {
-    Change change;
-    change.kind = kind;
-    change.subject = subject;
-    (kind == Kind::KvChanged ? change.number_before : change.number) = number;
-    return change;
-}
-
-Change about_x(Kind kind, MemberState to, const Bytes& role = "web", std::uint16_t port = 1) {
-    Change change = about(kind, "x");
-    change.to = to;
-    change.tags = *cluster::encode_tags({{"role", role}});
-    change.endpoint = *Endpoint::from_bytes("\x7f\1\1\1", port);
-    return change;
-}
-
-Change x_joins(const Bytes& role = "web", std::uint16_t port = 1) {
-    return about_x(Kind::MemberJoin, MemberState::Alive, role, port);
-}
-Change x_fails() {
-    return about_x(Kind::MemberFailed, MemberState::Failed);
-}
-Change x_leaves() {
-    return about_x(Kind::MemberLeave, MemberState::Left);
-}
-Change deploy(std::uint64_t ltime = 1) {
-    return about(Kind::UserEvent, "deploy", ltime);
-}
-
-// Three hosts that have finished with the join of x.
-struct Settled : LineScript {
-    explicit Settled(const Spec& hook = on_leader()) : LineScript(hook, "abc") {
-        see("abc", x_joins());
-        run_for(15s);
-    }
-};
 
 TEST_CASE("Coordinator: the leader calls after one round of questions, and then all are idle") {
     Settled line;
@@ -448,7 +396,7 @@ TEST_CASE("CallLog: removing the hook deletes the stored log") {
     journal::JournalDb& db = *line['a'].db;
     line.write('a', {.changes = {}, .prune_hooks = true});
     CHECK(db.call_history()->logs.at("h").size() == 1);
-    line.spec.name = "other";
+    line['a'].spec.name = "other";
     line.write('a', {.changes = {}, .prune_hooks = true});
     CHECK(db.call_history()->logs.empty());
 }

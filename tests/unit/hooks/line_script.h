@@ -22,6 +22,10 @@ public:
         bool is_listed = true;     // as a live member of the line
         bool is_reachable = true;  // over TCP
         bool has_majority = true;
+        bool has_quorum = false;
+        Spec spec;
+        Duration clock_error{};
+        TimePoint started;
         bool is_frozen = false;
         bool hook_fails = false;
         bool hook_hangs = false;
@@ -45,11 +49,29 @@ public:
     // Also restarts a host after a crash.
     void start(char name) {
         Host& host = hosts_[name];
+        host.spec = spec;
+        host.started = now_;
         host.runs.clear();
         host.questions.clear();
         host.scheduler.emplace(1).configure({spec}, Bytes(1, name));
-        apply(name, host.scheduler->restore(now(), conditions(name), *host.db->call_history(),
+        apply(name, host.scheduler->restore(now(name), conditions(name), *host.db->call_history(),
                                             *host.db->waiting()));
+    }
+    void boot(char name) {
+        hosts_[name].is_frozen = false;
+        hosts_[name].is_listed = true;
+        start(name);
+    }
+    // Gives these hosts another hook. The others get it when they start.
+    void reload(const std::string& names, const Spec& hook) {
+        spec = hook;
+        for (const char name : names) {
+            Host& host = hosts_[name];
+            host.spec = spec;
+            host.scheduler->configure({spec}, Bytes(1, name));
+            apply(name, host.scheduler->restore(now(name), conditions(name),
+                                                *host.db->call_history(), {}));
+        }
     }
     void kill(char name) {
         hosts_[name].is_frozen = true;
@@ -58,19 +80,20 @@ public:
 
     // Without `has_hook`, the journal records the change as if the hook did not exist.
     void see(const std::string& names, history::Change change, bool has_hook = true) {
-        change.wall_ns = now().wall_ns;
         change.clock_ns = now_.time_since_epoch().count();
-        for (const char name : names)
+        for (const char name : names) {
+            change.wall_ns = now(name).wall_ns;
             write(name, {.changes = {change}}, has_hook);
+        }
     }
     void write(char name, journal::Batch batch, bool has_hook = true) {
+        Host& host = hosts_[name];
         if (has_hook) {
             batch.routes = std::make_shared<history::HookRoutes>(
-                1, route_of(spec, *Filter::compile(spec, Bytes(1, name))));
+                1, route_of(host.spec, *Filter::compile(host.spec, Bytes(1, name))));
         }
-        Host& host = hosts_[name];
         const history::AppendResult written = *host.db->append(batch);
-        apply(name, host.scheduler->on_written(now(), conditions(name), written));
+        apply(name, host.scheduler->on_written(now(name), conditions(name), written));
     }
 
     // Returns the successful calls that start meanwhile.
@@ -90,14 +113,16 @@ public:
         if (host.older)
             return question.starts_with(progress_question) ? encode(*host.older) : "{}";
         Scheduler::Actions out;
-        Bytes body = host.scheduler->answer(now(), conditions(name), Bytes(1, from), question,
+        Bytes body = host.scheduler->answer(now(name), conditions(name), Bytes(1, from), question,
                                             std::chrono::hours(1), /*is_behind=*/false, out);
         apply(name, out);
         return body;
     }
 
 private:
-    Timestamp now() const { return {now_, now_.time_since_epoch().count()}; }
+    Timestamp now(char name) {
+        return {now_, (now_ + hosts_[name].clock_error).time_since_epoch().count()};
+    }
 
     Conditions conditions(char self) {
         Line line{.leader = leader, .includes_self = hosts_[self].is_listed};
@@ -106,8 +131,10 @@ private:
                 line.peers.emplace_back(1, name);
         return {.is_leader = leader == Bytes(1, self),
                 .leader_known = !leader.empty(),
+                .quorum = hosts_[self].has_quorum,
                 .majority = hosts_[self].has_majority,
-                .line = line};
+                .line = line,
+                .uptime = now_ - hosts_[self].started};
     }
 
     void step(char name, Host& host) {
@@ -121,13 +148,16 @@ private:
                 }
                 body = answer(question.member[0], name, question.body);
             }
-            apply(name, host.scheduler->on_reply(now(), conditions(name), question, body));
+            apply(name, host.scheduler->on_reply(now(name), conditions(name), question, body));
         }
-        if (!host.hook_hangs)
-            for (const Scheduler::RunId run : std::exchange(host.runs, {}))
-                apply(name, host.scheduler->on_run_finished(now(), run, {.ok = !host.hook_fails}));
+        if (!host.hook_hangs) {
+            for (const Scheduler::RunId run : std::exchange(host.runs, {})) {
+                apply(name,
+                      host.scheduler->on_run_finished(now(name), run, {.ok = !host.hook_fails}));
+            }
+        }
         if (host.scheduler->has_work())
-            apply(name, host.scheduler->tick(now(), conditions(name)));
+            apply(name, host.scheduler->tick(now(name), conditions(name)));
     }
 
     void apply(char name, const Scheduler::Actions& actions) {

@@ -81,6 +81,7 @@ Conditions conditions_of(const Node& node, TimePoint now, Duration uptime, bool 
     conditions.majority = !reachability.fewer_than_half();
     conditions.isolated = stats.connectivity == swim::Connectivity::Checking;
     conditions.is_leaving = node.leaving();
+    conditions.uptime = uptime;
     return conditions;
 }
 

@@ -51,6 +51,15 @@ const Backlog::Item* Backlog::find_user_event(std::uint64_t subject) const {
     return found == user_events_.end() ? nullptr : &at(found->second);
 }
 
+const Backlog::Item* Backlog::find_reported_by(std::uint64_t subject, std::uint64_t logged) const {
+    if (const Topic* const topic = find_topic(subject)) {
+        for (const std::uint64_t seq : topic->seqs)
+            if (at(seq).is_reported_by(logged))
+                return &at(seq);
+    }
+    return nullptr;
+}
+
 const Backlog::Topic* Backlog::find_topic(std::uint64_t topic) const {
     const auto found = topics_.find(topic);
     return found == topics_.end() ? nullptr : &found->second;

@@ -19,6 +19,8 @@ public:
         std::int64_t wall_ns = 0;  // of the change
         bool needs_call = false;   // false if it has no delivery, and only has to be logged
         bool is_about_self = false;
+        bool may_be_old = false;  // the change may be older than the hook (assumptions.h)
+        TimePoint observed{};     // earlier than `added` if the journal was slow
     };
     struct Topic {
         std::set<std::uint64_t> seqs;  // never empty
@@ -36,6 +38,7 @@ public:
     // These return null if there is no such item or topic.
     Item* find(std::uint64_t seq);
     const Item* find_user_event(std::uint64_t subject) const;
+    const Item* find_reported_by(std::uint64_t subject, std::uint64_t logged) const;  // the first
     const Topic* find_topic(std::uint64_t topic) const;
 
     bool is_superseded(const Item& item) const;

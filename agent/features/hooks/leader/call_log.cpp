@@ -14,9 +14,9 @@ std::optional<CallLog::Entry> CallLog::find(std::uint64_t subject) const {
     return found == entries_.end() ? std::nullopt : std::optional(found->second);
 }
 
-bool CallLog::merge(std::uint64_t subject, const Entry& entry) {
+bool CallLog::merge(std::uint64_t subject, const Entry& entry, bool wins_tie) {
     const std::optional<Entry> known = find(subject);
-    if (known && known->stamp >= entry.stamp)
+    if (known && (wins_tie ? known->stamp > entry.stamp : known->stamp >= entry.stamp))
         return false;
     overwrite(subject, entry);
     return true;
@@ -60,6 +60,10 @@ void CallLog::evict_oldest(bool user_events) {
         entries_.erase(by_age[i].second);
         writes_[by_age[i].second].reset();
     }
+}
+
+bool is_assumed(const CallLog::Entry& entry) {
+    return entry.host.empty() && entry.value != value::unknown;
 }
 
 }  // namespace muster::hooks

@@ -20,12 +20,14 @@ public:
     static constexpr std::size_t min_retained = 16384;
 
     std::optional<Entry> find(std::uint64_t subject) const;
-    // Takes an entry unless the log has one that is at least as new. Returns whether it did.
-    bool merge(std::uint64_t subject, const Entry& entry);
+    // Takes an entry if it is newer than the log's. Returns whether it did.
+    bool merge(std::uint64_t subject, const Entry& entry, bool wins_tie = false);
     // Like merge(), for an entry that is already stored.
     void restore(std::uint64_t subject, const Entry& entry);
     // Logs a call. Its stamp is raised above the previous one, so a slow clock cannot lose it.
     void append(std::uint64_t subject, Entry entry);
+    // Replaces the entry with a value that no host has reported. Any call wins over it.
+    void assume(std::uint64_t subject, std::uint64_t value) { overwrite(subject, {value}); }
     // Sets an entry whatever its stamp.
     void overwrite(std::uint64_t subject, const Entry& entry);
 
@@ -45,5 +47,8 @@ private:
     Writes writes_;
     std::size_t evict_at_ = min_retained;  // the size at which old entries are next looked for
 };
+
+// Returns true if no host has reported the entry's value (assumptions.h).
+bool is_assumed(const CallLog::Entry& entry);
 
 }  // namespace muster::hooks

@@ -32,6 +32,7 @@ void Coordinator::configure(const Spec& spec, const Filter& filter) {
 
 void Coordinator::update(Timestamp now, const Conditions& conditions, Health health) {
     now_ = now;
+    assumptions_.update(now, conditions.uptime);
     const Conditions before = std::exchange(conditions_, conditions);
     const Bytes& former = before.line.leader;
     const bool has_new_leader = former != conditions.line.leader;
@@ -88,23 +89,28 @@ void Coordinator::restore(const history::CallEntries& entries,
             entry->value != seen->value) {
             log_.append(seen->subject, {value::unknown});
         }
-        seen->is_doubtful = !seen->is_user_event();  // anything may have happened since
         enqueue(*change, *seen, /*needs_call=*/true);
+        if (Item* const item = backlog_.find(change->seq)) {
+            item->is_doubtful = !item->is_user_event();  // anything may have happened since
+            item->may_be_old = item->may_be_old && !item->is_user_event();
+            item->observed = now_.monotonic;
+        }
         regroup();
     }
+    assumptions_.begin_load();
     for (const history::Change& change : current)
-        reconcile(change);
+        load(change);
 }
 
-// Brings the log up to date with a state that the journal has recorded. The log lacks it if the
-// hook is new, if an older version has run meanwhile, or if it needed no call.
-void Coordinator::reconcile(const history::Change& current) {
-    const std::optional<Observation> seen = observe(current, filter_);
-    if (!seen)
+void Coordinator::load(const history::Change& recorded) {
+    const std::optional<Observation> seen = observe(recorded, filter_);
+    if (!seen || backlog_.find_user_event(seen->subject) != nullptr)
         return;
-    view_[seen->subject] = seen->value;
-    const bool is_selected = filter_.matches(current);
-    while (const Backlog::Topic* topic = backlog_.find_topic(seen->topic)) {
+    if (!seen->is_user_event())
+        view_[seen->subject] = seen->value;
+    const bool is_selected = filter_.matches(recorded);
+    // A change that the hook does not select was not restored, but it still replaces earlier ones.
+    while (const Backlog::Topic* topic = backlog_.find_topic(seen->subject)) {
         const Item& last = backlog_.last_of(*topic);
         if (is_selected || !seen->replaces_earlier || last.value == seen->value ||
             topic->is_running || !is_old(last)) {
@@ -112,11 +118,7 @@ void Coordinator::reconcile(const history::Change& current) {
         }
         skip(backlog_.first_of(*topic), superseded_text);
     }
-    const std::optional<CallLog::Entry> entry = log_.find(seen->subject);
-    if (!entry)
-        log_.overwrite(seen->subject, {seen->value});
-    else if (!seen->is_reported_by(entry->value) && entry->stamp < current.wall_ns)
-        log_.append(seen->subject, {is_selected ? value::unknown : seen->value});
+    assumptions_.seed(recorded, *seen, is_selected);
 }
 
 void Coordinator::add(const history::Change& change, bool has_delivery) {
@@ -137,13 +139,12 @@ void Coordinator::add(const history::Change& change, bool has_delivery) {
             view_.clear();  // this only stops the leader from confirming entries
         // The log cannot tell a detail from an equal one before it, so only the leader reports it.
         const bool is_detail = !seen->replaces_earlier && change.kind != history::Kind::KvChanged;
-        if (std::exchange(view_[seen->subject], seen->value) == seen->value &&
-            (is_detail || !has_delivery)) {
+        const bool is_same = std::exchange(view_[seen->subject], seen->value) == seen->value;
+        if (has_delivery ? is_same && is_detail : is_same || seen->is_local)
             return;
-        }
     }
     enqueue(change, *seen, has_delivery);
-    if (now_.monotonic > TimePoint(Duration(change.clock_ns)) + standby_delay)
+    if (has_delivery && now_.monotonic > TimePoint(Duration(change.clock_ns)) + standby_delay)
         regroup();  // the journal was failing or stalled
 }
 
@@ -153,8 +154,10 @@ void Coordinator::enqueue(const history::Change& change, const Observation& seen
         last_skipped_ = label_of(change) + " " + logged_text(seen.subject);
         return skipped_.push_back(change.seq);
     }
+    const bool may_be_old =
+        assumptions_.on_observed(change, seen, backlog_.find_topic(seen.topic) == nullptr);
     backlog_.add({seen, change.seq, label_of(change), now_.monotonic, change.wall_ns, needs_call,
-                  change.subject == self_});
+                  change.subject == self_, may_be_old, TimePoint(Duration(change.clock_ns))});
 }
 
 void Coordinator::on_dropped(std::uint64_t seq) {
@@ -344,7 +347,7 @@ void Coordinator::settle(const Item& item, const Decision& decision) {
         case Decision::LeaveToLine:
             // A stale entry could suppress a call if this agent joins the line later.
             if (log_.find(item.subject))
-                log_.overwrite(item.subject, {item.value});
+                log_.assume(item.subject, item.value);
             return skip(item, decision.why);
         case Decision::LeaveToLeader:
             if (!item.is_user_event())
@@ -451,7 +454,8 @@ void Coordinator::ask() {
 
 void Coordinator::on_started(std::uint64_t run, const std::vector<std::uint64_t>& seqs) {
     for (const std::uint64_t seq : seqs) {
-        if (const Item* const item = backlog_.find(seq)) {
+        if (Item* const item = backlog_.find(seq)) {
+            assumptions_.on_tried(*item);
             runs_[run].push_back(*item);
             backlog_.topic(item->topic).is_running = true;
             if (!item->is_user_event())
@@ -501,6 +505,7 @@ Exchange::Describe Coordinator::describer() const {
         const auto seen = view_.find(subject);
         report.is_confirmed = conditions_.is_leader && !conditions_.journal_fails && report.entry &&
                               seen != view_.end() && seen->second == report.entry->value;
+        report.assumed_for = assumptions_.age_of(subject);
         return report;
     };
 }
@@ -519,8 +524,7 @@ void Coordinator::on_reply(const Question& question, const std::optional<Bytes>&
 
 void Coordinator::receive(const Bytes& from, const LogMessage& message) {
     for (const Report& report : message.reports) {
-        if (report.entry && log_.merge(report.subject, *report.entry))
-            on_new_entry(report.subject, *report.entry);
+        const bool counts = take_entry(report);
         const auto polled = exchange_.poll().topics.find(report.topic);
         if (!claims_.update(now_.monotonic, from, message.serial, report) ||
             polled == exchange_.poll().topics.end()) {
@@ -530,8 +534,26 @@ void Coordinator::receive(const Bytes& from, const LogMessage& message) {
         if (report.claim && (!topic.claim || precedes(*report.claim, from, *topic.claim, self_)))
             topic.rival = from;
         if (from == conditions_.line.leader)
-            topic.is_confirmed = report.is_confirmed;
+            topic.is_confirmed = report.is_confirmed && counts;
     }
+}
+
+// Returns false for an assumption that would suppress a call which this host owes.
+bool Coordinator::take_entry(const Report& report) {
+    if (!report.entry) {
+        const Item* const event = backlog_.find_user_event(report.subject);
+        if (event != nullptr && assumptions_.excuses(report, *event))
+            skip(*event, logged_text(report.subject));
+        return true;
+    }
+    const CallLog::Entry& entry = *report.entry;
+    const Item* const excused =
+        is_assumed(entry) ? backlog_.find_reported_by(report.subject, entry.value) : nullptr;
+    if (excused != nullptr && !assumptions_.excuses(report, *excused))
+        return false;
+    if (log_.merge(report.subject, entry, /*wins_tie=*/excused != nullptr))
+        on_new_entry(report.subject, entry);
+    return true;
 }
 
 void Coordinator::on_new_entry(std::uint64_t subject, const CallLog::Entry& entry) {
@@ -549,17 +571,15 @@ void Coordinator::on_new_entry(std::uint64_t subject, const CallLog::Entry& entr
     Backlog::Topic& topic = backlog_.topic(subject);
     const Item& last = backlog_.last_of(topic);
     topic.old_through = last.seq;
-    const auto reported = std::find_if(topic.seqs.begin(), topic.seqs.end(), [&](auto seq) {
-        return backlog_.at(seq).is_reported_by(entry.value);
-    });
-    if (reported == topic.seqs.end()) {
+    const Item* const reported = backlog_.find_reported_by(subject, entry.value);
+    if (reported == nullptr) {
         // The other host may have seen a later change that has not arrived here yet.
         if (entry.stamp > last.wall_ns && !last.is_about_self)
             topic.held_until = now_.monotonic + settle_time;
         return;
     }
     // The last item stays until a poll shows that no call with another value is to follow.
-    const std::uint64_t through = std::min(*reported, last.seq - 1);
+    const std::uint64_t through = std::min(reported->seq, last.seq - 1);
     while (!topic.is_running && backlog_.first_of(topic).seq <= through)
         skip(backlog_.first_of(topic), logged_text(subject));
 }

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "agent/features/hooks/conditions.h"
+#include "agent/features/hooks/leader/assumptions.h"
 #include "agent/features/hooks/leader/backlog.h"
 #include "agent/features/hooks/leader/call_log.h"
 #include "agent/features/hooks/leader/claims.h"
@@ -27,7 +28,7 @@ namespace muster::hooks {
 class Coordinator {
 public:
     // The leader usually learns of an event at most this long after a standby.
-    static constexpr Duration standby_delay = std::chrono::seconds(3);
+    static constexpr Duration standby_delay = Assumptions::gossip_time;
     // Gossip gets this long to correct the view of an agent that was out of touch.
     static constexpr Duration settle_time = std::chrono::seconds(10);
     // A leader that stays in office for this long without answering has its TCP port blocked.
@@ -117,12 +118,13 @@ private:
     std::string logged_text(std::uint64_t subject) const;
 
     void enqueue(const history::Change& change, const Observation& seen, bool needs_call);
-    void reconcile(const history::Change& current);
+    void load(const history::Change& recorded);
     void regroup();
     void settle(const Item& item, const Decision& decision);
     void skip(const Item& item, const std::string& why);
     void log_call(const Item& item);
     void receive(const Bytes& from, const LogMessage& message);
+    bool take_entry(const Report& report);
     void on_new_entry(std::uint64_t subject, const CallLog::Entry& entry);
     Exchange::Describe describer() const;
 
@@ -135,6 +137,7 @@ private:
     Health health_ = Health::Stopped;
 
     CallLog log_;
+    Assumptions assumptions_{log_, self_};
     Backlog backlog_;
     ClaimTable claims_;
     Exchange exchange_;

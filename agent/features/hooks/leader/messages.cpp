@@ -13,6 +13,8 @@ namespace {
 constexpr BytesView log_prefix = "hook-log ";
 constexpr std::uint64_t any_number = std::numeric_limits<std::uint64_t>::max();
 constexpr Duration progress_unit = std::chrono::milliseconds(1);
+constexpr Duration age_unit = std::chrono::milliseconds(1);
+constexpr std::uint64_t max_age = std::numeric_limits<std::uint32_t>::max();
 
 void write_report(const Report& report, Bytes& out) {
     swim::write_uint(report.subject, out);
@@ -68,6 +70,14 @@ Bytes encode(const LogMessage& message) {
     swim::write_uint(message.reports.size(), out);
     for (const Report& report : message.reports)
         write_report(report, out);
+    // The ages come last, where version 0.5.0 ignores them.
+    const auto has_age = [](const Report& each) { return each.assumed_for > Duration::zero(); };
+    if (std::any_of(message.reports.begin(), message.reports.end(), has_age)) {
+        for (const Report& report : message.reports) {
+            const auto age = static_cast<std::uint64_t>(report.assumed_for / age_unit);
+            swim::write_uint(std::min(age, max_age), out);
+        }
+    }
     return out;
 }
 
@@ -88,6 +98,9 @@ std::optional<LogMessage> decode_log_message(BytesView body) {
         message.reports.push_back(read_report(in));
     if (in.failed())
         return std::nullopt;
+    for (Report& report : message.reports)
+        if (std::uint64_t age = 0; in.read_uint(age, max_age))
+            report.assumed_for = age_unit * static_cast<Duration::rep>(age);
     return message;
 }
 

@@ -30,6 +30,8 @@ struct Report {
     std::optional<history::CallEntry> entry = {};
     std::optional<Claim> claim = {};
     bool is_confirmed = false;  // the sender leads, and `entry` matches its own view
+    // If the sender only assumes that the subject needs no call, how long it has known its value.
+    Duration assumed_for{};
 
     bool operator==(const Report&) const = default;
 };

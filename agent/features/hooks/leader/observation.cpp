@@ -36,15 +36,20 @@ std::optional<Observation> observe_member(const Change& change, const Filter& fi
         selects_any(filter, {Kind::MemberJoin, Kind::MemberLeave, Kind::MemberFailed});
     const bool is_presence = change.kind == Kind::MemberJoin || change.kind == Kind::MemberLeave ||
                              change.kind == Kind::MemberFailed;
+    const bool changes_selection = change.tags_before && filter.matches_tags(*change.tags_before) !=
+                                                             filter.matches_tags(change.tags);
+    const bool is_update = change.kind == Kind::MemberUpdate;
     const bool matters =
         is_presence || (change.kind == Kind::MemberReap
                             ? sees_reaps || history::is_live(change.from)
-                            : sees_suspicions || (sees_tags && change.kind == Kind::MemberUpdate));
+                            : sees_suspicions || (is_update && (sees_tags || changes_selection)));
     if (!sees_members || !matters || !filter.matches_name(change.subject))
         return std::nullopt;
 
     Observation seen = state_of({"member", change.subject}, value::absent);
     seen.address = change.endpoint.plain();
+    // An update that a restarted agent finds may have been a join.
+    seen.is_local = is_update && change.cause == history::cause_restart;
     if (change.to == MemberState::None || !filter.matches_tags(change.tags))
         return seen;
     const bool is_suspect = sees_suspicions && change.to == MemberState::Suspect;

@@ -37,6 +37,7 @@ struct Observation {
     bool replaces_earlier = false;
     bool is_doubtful = false;  // a fault of this agent's own link could have caused it
     bool is_inferred = false;  // a failure that may have been a leave while this agent was down
+    bool is_local = false;     // other hosts may see another event, so only a call is logged
 
     bool is_user_event() const { return value == value::done; }
     bool is_reported_by(std::uint64_t logged) const {
