@@ -42,6 +42,22 @@ TEST_CASE("Coordinator: a failure from before the election is reported only if i
     CHECK(line.run_for(20s) == (has_ended ? Calls() : Calls{"a: member-failed x"}));
 }
 
+TEST_CASE("Coordinator: an election delays a failure only on a voter that had lost its quorum") {
+    Settled line;
+    const bool was_cut_off = GENERATE(false, true);
+    line['b'].has_quorum = !was_cut_off;
+    line.kill('a');
+    line.leader = "";
+    line.see("b", x_fails());
+    line.run_for(2s);
+    line['b'].has_quorum = true;
+    line.run_for(1s);
+    line.leader = "b";
+    CHECK(line.run_for(1s) == (was_cut_off ? Calls() : Calls{"b: member-failed x"}));
+    line.see("b", x_joins());
+    CHECK(line.run_for(20s) == (was_cut_off ? Calls() : Calls{"b: member-join x"}));
+}
+
 TEST_CASE("Coordinator: a standby reports what the leader has missed, but not what it denies") {
     Settled line;
     line.see("bc", deploy());

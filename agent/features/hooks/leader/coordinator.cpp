@@ -36,13 +36,15 @@ void Coordinator::update(Timestamp now, const Conditions& conditions, Health hea
     const Conditions before = std::exchange(conditions_, conditions);
     const Bytes& former = before.line.leader;
     const bool has_new_leader = former != conditions.line.leader;
-    // Replacing a leader that is gone does not suggest that this agent was out of touch.
-    const bool is_succession = !former.empty() && !before.is_leader && conditions.majority &&
-                               !is_in(former, conditions.line.peers);
-    if ((has_new_leader && !is_succession) || (conditions.majority && !before.majority) ||
-        (before.journal_fails && !conditions.journal_fails)) {
+    // A standby was in touch all along if it has kept its quorum, or if the former leader is gone.
+    const bool is_former_gone = !former.empty() && !is_in(former, conditions.line.peers);
+    const bool is_succession =
+        !before.is_leader && conditions.majority && (conditions.quorum || is_former_gone);
+    const bool has_recovered = (conditions.majority && !before.majority) ||
+                               (conditions.quorum && !before.quorum) ||
+                               (before.journal_fails && !conditions.journal_fails);
+    if (has_recovered || (has_new_leader && !is_succession))
         regroup();
-    }
     seems_cut_off_ = seems_cut_off_ && !conditions.majority;
     if (!before.is_leader || !before.majority)
         old_through_ = backlog_.last_seq();
