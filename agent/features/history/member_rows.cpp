@@ -32,10 +32,12 @@ std::vector<Change> member_rows(const MemberEntry* before, Change change) {
     std::vector<Change> rows;
     if (!is_new(before, change) || (before == nullptr && change.to == MemberState::None))
         return rows;
+    const Change observed = change;
     fill_previous(before, change);
     if (before != nullptr && is_live(before->state)) {
         if (change.to == MemberState::None) {
             rows = {implied_leave(*before, change)};
+            mark_if_forgotten(observed, rows.front());
             change.from = MemberState::Left;
         } else if (is_live(change.to) && before->endpoint.plain() != change.endpoint.plain()) {
             rows = {implied_leave(*before, change), implied_join(change)};
@@ -44,6 +46,19 @@ std::vector<Change> member_rows(const MemberEntry* before, Change change) {
     }
     rows.push_back(std::move(change));
     return rows;
+}
+
+// The member list has an unreached member as failed, while the history still has it as live.
+void mark_if_forgotten(const Change& reap, Change& row) {
+    if (reap.to == MemberState::None &&
+        (reap.cause == cause_restart || reap.from == MemberState::Failed)) {
+        row.number_before = 1;
+    }
+}
+
+bool is_forgotten(const Change& row) {
+    return (row.kind == Kind::MemberLeave || row.kind == Kind::ServiceDown) &&
+           row.number_before == 1;
 }
 
 }  // namespace muster::history

@@ -17,4 +17,11 @@ namespace muster::history {
 // REQUIRES: is_member_event(change.kind)
 std::vector<Change> member_rows(const MemberEntry* before, Change change);
 
+// A restarted agent *forgets* a member that it removes without having reached it, as after a move
+// to another cluster. That member may well be running.
+//
+// Marks `row`, a leave or service-down that `reap` implies, if `reap` forgets a member.
+void mark_if_forgotten(const Change& reap, Change& row);
+bool is_forgotten(const Change& row);
+
 }  // namespace muster::history

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "agent/features/history/member_rows.h"
 #include "agent/features/services/marks.h"
 #include "agent/features/services/published.h"
 
@@ -114,6 +115,7 @@ std::vector<Change> service_changes(const MemberEntry* before, const Change& cha
                 continue;
             changes.push_back(service_change(Kind::ServiceDown, change, instance, before->tags));
             changes.back().cause = reason_for_down(change, find_named(current, instance));
+            mark_if_forgotten(change, changes.back());
             const Bytes counter =
                 services::split_tags({change.subject, change.endpoint, change.tags}).counter;
             if (services::has_mark(counter, services::Mark::Drained, instance.name))

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "agent/features/history/member_rows.h"
 #include "agent/platform/format/escape.h"
 #include "agent/platform/format/input.h"
 #include "agent/platform/format/suggest.h"
@@ -112,6 +113,15 @@ bool EventSet::contains(history::Kind kind, BytesView subject) const {
     if (kind == Kind::UserEvent)
         return user_events_.contains(subject);
     return (kinds_ & history::bit_of(kind)) != 0;
+}
+
+bool EventSet::selects(history::Kind kind, BytesView subject, bool is_forgotten) const {
+    return contains(kind, subject) &&
+           (kind != Kind::MemberLeave || !is_forgotten || contains(Kind::MemberFailed, {}));
+}
+
+bool EventSet::selects(const history::Change& change) const {
+    return selects(change.kind, change.subject, history::is_forgotten(change));
 }
 
 bool EventSet::awaits(const history::Change& change) const {

@@ -29,6 +29,10 @@ public:
     static Result<EventSet> parse(const std::vector<std::string>& filters);
 
     bool contains(history::Kind kind, BytesView subject) const;
+    // Like contains(), for a recorded change. The leave of a member that history::is_forgotten() is
+    // selected only together with member-failed, which also reports hosts that may be running.
+    bool selects(history::Kind kind, BytesView subject, bool is_forgotten) const;
+    bool selects(const history::Change& change) const;
     // Returns true if the set contains this change, or an event that the journal derives from it.
     bool awaits(const history::Change& change) const;
     // Returns true if it has member or service events, and so waits for history::UnreachedMembers.

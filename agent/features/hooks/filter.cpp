@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "agent/core/cluster/tags/tags.h"
+#include "agent/features/history/member_rows.h"
 #include "agent/features/history/member_snapshot.h"
 #include "agent/platform/format/escape.h"
 #include "agent/platform/format/utf8_regex.h"
@@ -30,6 +31,7 @@ struct Filter::Expressions {
     std::optional<std::vector<std::string>> serf_filters;
     Spec::Whose whose = Spec::Whose::Anybody;
     Bytes self;
+    bool acts_for_cluster = false;
     std::optional<Utf8Regex> member;  // nullopt matches any name
     std::vector<std::pair<Bytes, Utf8Regex>> tags;
 
@@ -70,6 +72,7 @@ Result<Filter> Filter::compile(const Spec& spec, Bytes self) {
     if (spec.serf)
         expressions->serf_filters = EventSet::split(spec.on_text);
     expressions->whose = spec.whose;
+    expressions->acts_for_cluster = has_standbys(spec);
     expressions->self = std::move(self);
     if (!spec.member.empty()) {
         Result<Utf8Regex> compiled = Utf8Regex::compile("the name", spec.member, full_match);
@@ -89,7 +92,8 @@ Result<Filter> Filter::compile(const Spec& spec, Bytes self) {
 
 bool Filter::matches(const Change& change) const {
     const Expressions& rules = *expressions_;
-    if (!rules.on.contains(change.kind, change.subject))
+    // What this host has forgotten must not be removed from what its former cluster shares.
+    if (!rules.on.selects(change) || (rules.acts_for_cluster && history::is_forgotten(change)))
         return false;
     if (change.kind == Kind::UserEvent)
         return rules.matches_user_event(change.subject);

@@ -2,13 +2,17 @@
 
 #include <utility>
 
+#include "agent/features/history/member_rows.h"
+
 namespace muster::http {
 
 BufferedChange to_buffered_change(const history::ChangeRecord& change) {
     BufferedChange out;
     out.seq = change.seq;
-    if (const auto known = history::change_from(change))
+    if (const auto known = history::change_from(change)) {
         out.kind = known->kind;
+        out.is_forgotten = history::is_forgotten(*known);
+    }
     out.subject = change.subject;
     out.event = change.event;
     out.json = history::to_json(change);

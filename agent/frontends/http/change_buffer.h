@@ -20,6 +20,7 @@ struct BufferedChange {
     Bytes subject;
     std::string event;  // "member-failed"
     std::string json;   // no trailing newline
+    bool is_forgotten = false;
 };
 BufferedChange to_buffered_change(const history::ChangeRecord& change);
 

@@ -185,6 +185,33 @@ TEST_CASE("Coordinator: a restarted host does not report what it has only inferr
     CHECK(line.run_for(20s).empty());
 }
 
+TEST_CASE("Hooks: a forgotten member's leave reaches only a local hook that also takes failures") {
+    const bool takes_failures = GENERATE(false, true);
+    const bool is_local = GENERATE(false, true);
+    Spec spec = on_leader(takes_failures ? "member-leave,member-failed" : "member-leave");
+    spec.only = is_local ? Spec::Only::Always : Spec::Only::Leader;
+    Settled line(spec);
+    const Calls leave{"a: member-leave x"};
+    Calls expected = is_local && takes_failures ? leave : Calls();
+    Change change = about_x(Kind::MemberReap, MemberState::None);
+    SECTION("this host has started without seeds") {
+        change = after_restart(change);
+    }
+    SECTION("this host has joined another cluster") {
+        change.from = MemberState::Failed;
+    }
+    SECTION("but the eviction of a live host reaches all hooks") {
+        change.from = MemberState::Alive;
+        expected = leave;
+    }
+    SECTION("but a leave or a move that this host has missed reaches all hooks") {
+        change = GENERATE(after_restart(x_leaves()), x_joins("web", 2));
+        expected = leave;
+    }
+    line.see("a", change);
+    CHECK(line.run_for(20s) == expected);
+}
+
 TEST_CASE("Coordinator: each change of the settings is reported unless a later one was") {
     LineScript line(on_leader("kv-changed"), "abc");
     line.see("bc", about(Kind::KvChanged, "kv", 1));

@@ -124,15 +124,6 @@ void Coordinator::load(const history::Change& recorded) {
 }
 
 void Coordinator::add(const history::Change& change, bool has_delivery) {
-    // An agent that starts without its former peers records a leave and a reap for each. Their
-    // cluster may well be running, so it must not remove them from what that cluster shares.
-    if (change.kind == history::Kind::MemberReap && change.cause == history::cause_restart) {
-        const Item* const leave = backlog_.find(change.seq - 1);
-        if (leave != nullptr && leave->value == value::left &&
-            leave->address == change.endpoint.plain()) {
-            skip(*leave, "concerns only this host, which has started without that member");
-        }
-    }
     const std::optional<Observation> seen = observe(change, filter_);
     if (!seen || (seen->is_user_event() && !has_delivery))
         return;

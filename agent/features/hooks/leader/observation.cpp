@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "agent/features/history/member_rows.h"
 #include "agent/features/history/member_snapshot.h"
 #include "swim/base/hash.h"
 
@@ -49,7 +50,8 @@ std::optional<Observation> observe_member(const Change& change, const Filter& fi
     Observation seen = state_of({"member", change.subject}, value::absent);
     seen.address = change.endpoint.plain();
     // An update that a restarted agent finds may have been a join.
-    seen.is_local = is_update && change.cause == history::cause_restart;
+    seen.is_local =
+        history::is_forgotten(change) || (is_update && change.cause == history::cause_restart);
     if (change.to == MemberState::None || !filter.matches_tags(change.tags))
         return seen;
     const bool is_suspect = sees_suspicions && change.to == MemberState::Suspect;
@@ -74,6 +76,7 @@ std::optional<Observation> observe_instance(const Change& change, const Filter& 
     Observation seen =
         state_of({"instance", change.subject, change.payload, change.endpoint.plain().to_string()},
                  value::absent);
+    seen.is_local = history::is_forgotten(change);
     if (filter.matches_tags(change.tags)) {
         seen.value = change.kind == Kind::ServiceUp ? value::up : value::down;
         seen.replaces_earlier = true;
