@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <sstream>
 
 #include "agent/features/hooks/failure_advice.h"
@@ -54,6 +55,25 @@ std::string last_output_line(const Bytes& output) {
     while (cut <= end && cut > start && (static_cast<unsigned char>(output[cut]) & 0xC0U) == 0x80U)
         --cut;
     return printable(output.substr(start, cut - start)) + (cut <= end ? "..." : "");
+}
+
+// Returns the commands that remove the overtaken letters, or an empty string if there are none.
+std::string overtaken_advice(const std::vector<api::DeadLetterInfo>& letters) {
+    std::map<Bytes, std::string> seqs;  // by hook
+    bool has_user_events = false;
+    for (const api::DeadLetterInfo& letter : letters) {
+        if (!letter.overtaken_by.empty())
+            seqs[letter.hook] += " " + std::to_string(letter.seq);
+        has_user_events = has_user_events || letter.overtaken_by == "user";
+    }
+    if (seqs.empty())
+        return "";
+    std::string text = "\nAn overtaken letter is out of date. Remove it instead of replaying it:\n";
+    for (const auto& [hook, numbers] : seqs)
+        text.append("  muster hooks remove ").append(printable(hook)).append(numbers).append("\n");
+    if (has_user_events)
+        text += "Replay an overtaken user event only if the later one does not replace it.\n";
+    return text;
 }
 
 // `hooks list` and `hooks status`.
@@ -272,12 +292,15 @@ std::string dead_letters_text(const std::vector<api::DeadLetterInfo>& letters) {
     std::vector<Row> rows{
         {"HOOK", "SEQ", "EVENT", "SUBJECT", "FAILED AT", "ATTEMPTS", "REASON", "OUTPUT"}};
     for (const api::DeadLetterInfo& letter : letters) {
-        rows.push_back({printable(letter.hook), std::to_string(letter.seq), printable(letter.event),
+        const std::string mark =
+            letter.overtaken_by.empty() ? "" : " (overtaken by " + letter.overtaken_by + ")";
+        rows.push_back({printable(letter.hook), std::to_string(letter.seq),
+                        printable(letter.event + mark),
                         letter.subject.empty() ? "-" : printable(letter.subject),
                         format::to_rfc3339(letter.at_ns), std::to_string(letter.attempts),
                         printable(letter.why), last_output_line(letter.output)});
     }
-    return render_table(rows);
+    return render_table(rows) + overtaken_advice(letters);
 }
 
 std::string hook_test_text(const api::HookTestReply& test) {
@@ -296,7 +319,8 @@ void add_hook_commands(CommandTable& table) {
     table.add<HooksShow, HooksShow::List>(
         {"hooks list", topic, "List the hooks, or their dead letters",
          "hooks list\nhooks list --dead page",
-         "A dead letter has the reason and the end of the hook's output.\n\n"
+         "A dead letter has the reason and the end of the hook's output. It is marked if a later "
+         "event has overtaken it, in JSON with `overtaken_by`.\n\n"
          R"(JSON: {"name":"page", "on":"member-failed", "run":["/bin/page"], "shell":false, )"
          R"("waiting":0, "running":0, "done":3, "failed":1, "dead":1, "breaker":"closed", )"
          R"("last_status":3, "last_why":"...", ...}, or with --dead {"hook":"page", )"
@@ -313,7 +337,8 @@ void add_hook_commands(CommandTable& table) {
          "Exits with code 4 if one of the numbers is not a dead letter. Replayed events "
          "ignore `only`, get a full set of retries, and run one by one ahead of queued "
          "events about the same member. With `debounce`, a later event about that member "
-         "replaces them.\n\n"
+         "replaces them. After an overtaken letter, the hook gets the latest event about its "
+         "subject again, unless that is a user event.\n\n"
          R"(JSON: {"hook":"page", "replayed":1, "not_dead":[]})"});
     table.add<HooksChangeLetters, HooksChangeLetters::Drop>(
         {"hooks remove", topic, "Discard dead letters or queued events",

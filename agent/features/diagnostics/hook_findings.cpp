@@ -7,6 +7,21 @@
 namespace muster::diagnostics {
 namespace {
 
+api::Finding dead_letter_finding(const hooks::HookStatus& hook) {
+    std::string evidence =
+        format::pluralize(hook.dead, "event", "events") + " failed on every attempt";
+    std::string remedy = "list them with muster hooks list --dead " + hook.name;
+    if (hook.overtaken > 0) {
+        evidence += ", and later events have overtaken " + std::to_string(hook.overtaken);
+        remedy += ", and discard the overtaken ones with muster hooks remove " + hook.name + " SEQ";
+    }
+    if (hook.overtaken < hook.dead)
+        remedy += "; fix the hook, then run muster hooks replay " + hook.name + " --all";
+    if (!hook.last_why.empty())
+        evidence += "; last error: " + hook.last_why;
+    return {"hook " + hook.name + " has dead letters", evidence, remedy};
+}
+
 void check_hooks(const HookFacts& facts, Report& out) {
     for (const hooks::HookStatus& hook : facts.hooks) {
         if (hook.breaker != hooks::CircuitBreaker::State::Closed) {
@@ -24,11 +39,7 @@ void check_hooks(const HookFacts& facts, Report& out) {
             out.warn(Rank::Hooks, "hook " + hook.name + " has " +
                                       format::pluralize(hook.dead, "dead letter", "dead letters") +
                                       " (see `muster hooks list --dead`)");
-            out.add({"hook " + hook.name + " has dead letters",
-                     format::pluralize(hook.dead, "event", "events") + " failed on every attempt" +
-                         (hook.last_why.empty() ? "" : "; last error: " + hook.last_why),
-                     "list them with muster hooks list --dead " + hook.name +
-                         ", fix the hook, then run muster hooks replay " + hook.name + " --all"});
+            out.add(dead_letter_finding(hook));
         }
         if (hook.unreported > 0) {
             out.add({"hook " + hook.name + " has missed events",

@@ -9,6 +9,7 @@ add_library(muster_history STATIC
     lock_tracker.cpp
     member_rows.cpp
     member_snapshot.cpp
+    overtaking.cpp
     retention.cpp
     ring_diff.cpp
     instance_tags.cpp

@@ -58,7 +58,7 @@ struct DeliveryOutcome {
         Retry,     // store attempts and next_ns, before an attempt and after it has failed
         Dead,      // make it a dead letter; uses attempts, status, why and output
         Dropped,   // the operator discarded a dead or pending delivery
-        Replayed,  // the operator replayed a dead letter; resets attempts and runs immediately
+        Replayed,  // the operator replayed a dead letter; it runs at once, before repeats_after()
         Repeated,  // deliver a finished change again, if the history still has it
     };
     std::string hook;
@@ -77,8 +77,9 @@ struct DeadLetter {
     Delivery delivery;
     int status = 0;
     std::string why;
-    Bytes output;            // kept only for the newest max_outputs dead letters
-    std::int64_t at_ns = 0;  // when it became a dead letter
+    Bytes output;                           // kept only for the newest max_outputs dead letters
+    std::int64_t at_ns = 0;                 // when it became a dead letter
+    std::optional<Kind> overtaken_by = {};  // see overtaker_of()
 };
 inline constexpr std::size_t max_dead_letters = 1000;  // per hook; the oldest are deleted
 inline constexpr std::size_t max_outputs = 100;        // outputs take most of the space
@@ -121,7 +122,8 @@ struct AppendResult {
     // The new total of each hook that lost changes in this append. An entry with a total of 0 means
     // that the hook is being notified of its earlier losses, and precedes any new total.
     std::vector<Overflow> overflows;
-    std::vector<Change> changes = {};  // all that hooks could select, if any hook keeps a call log
+    std::vector<Change> changes = {};   // all that hooks could select, if any hook keeps a call log
+    std::vector<Change> replayed = {};  // of the deliveries that are replays
 };
 
 }  // namespace muster::history

@@ -90,6 +90,20 @@ void DeliveryQueue::add(TimePoint now, const history::Delivery& delivery, Durati
     enqueue(std::move(group));
 }
 
+void DeliveryQueue::add_replay(const history::Delivery& delivery) {
+    (void)drop(delivery.seq);
+    replays_.emplace(delivery.seq, delivery);
+}
+
+// A replay has to wait while a group still has its number as id.
+void DeliveryQueue::admit_replays(TimePoint now, std::vector<std::uint64_t>& replaced) {
+    for (auto& [seq, delivery] : std::exchange(replays_, {}))
+        if (groups_.contains(seq))
+            replays_.emplace(seq, std::move(delivery));
+        else
+            add(now, delivery, {}, replaced);
+}
+
 // Delays `group`, which holds only `item`, and merges the member's waiting group into it. Returns
 // false if `item` is a replay that a newer event supersedes.
 bool DeliveryQueue::debounce(const BatchItem& item, Group& group,
@@ -327,6 +341,8 @@ void DeliveryQueue::schedule_fronts(const std::vector<Bytes>& subjects) {
 }
 
 bool DeliveryQueue::drop(std::uint64_t seq) {
+    if (replays_.erase(seq) > 0)
+        return true;
     const auto batched = std::find_if(batch_.begin(), batch_.end(),
                                       [&](const BatchItem& item) { return item.seq == seq; });
     if (batched != batch_.end()) {

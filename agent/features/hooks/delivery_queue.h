@@ -49,6 +49,10 @@ public:
     // superseded by Spec::debounce to `replaced`.
     void add(TimePoint now, const history::Delivery& delivery, Duration delay,
              std::vector<std::uint64_t>& replaced);
+    // Adds a replay in place of any pending delivery of its change. If that is running, the replay
+    // runs afterwards. Call admit_replays() before next().
+    void add_replay(const history::Delivery& delivery);
+    void admit_replays(TimePoint now, std::vector<std::uint64_t>& replaced);
     // Makes the current batch and all later ones close without waiting.
     void stop_batching() { batching_stopped_ = true; }
     // Turns the current batch into groups if its window has ended. Appends the sequence numbers of
@@ -83,7 +87,9 @@ public:
     // Returns when the next group becomes due or the batch window ends. Ignores groups that are
     // already runnable.
     TimePoint next_deadline() const;
-    std::size_t waiting() const { return deliveries_; }  // includes running deliveries
+    std::size_t waiting() const {
+        return deliveries_ + replays_.size();
+    }  // includes running deliveries
     std::size_t running() const { return running_; }
     std::optional<TimePoint> oldest() const;
 
@@ -104,6 +110,7 @@ private:
     // Idle groups that are first for all their subjects, by due time. TimePoint::min() marks those
     // that promote_due() has made runnable.
     std::set<std::pair<TimePoint, GroupId>> startable_;
+    std::map<std::uint64_t, history::Delivery> replays_;  // not yet admitted, by number
     std::vector<BatchItem> batch_;
     std::map<Bytes, std::uint64_t> batch_last_seq_;  // per name in batch_
     TimePoint batch_first_at_{};

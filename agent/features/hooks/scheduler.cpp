@@ -235,6 +235,9 @@ Scheduler::Actions Scheduler::on_written(Timestamp timestamp, const Conditions& 
         const std::set<std::uint64_t> own = seqs_for(hook->stats.name, written.deliveries);
         for (const history::Change& change : written.changes)
             hook->coordinator->add(change, own.contains(change.seq));
+        for (const history::Change& change : written.replayed)
+            if (own.contains(change.seq))
+                hook->coordinator->add_replay(change);
     }
     for (const history::Overflow& each : written.overflows)
         set_lost_count(each.hook, each.lost);
@@ -252,6 +255,8 @@ void Scheduler::add(Timestamp timestamp, const history::Delivery& delivery, Acti
     if (is_interrupted_for_good(delivery, hook->queue.spec())) {
         const std::string why = "the agent exited while the hook was running";
         ++hook->stats.given_up;
+        if (hook->coordinator)
+            hook->coordinator->on_dead_letters({delivery.seq});
         hook->on_dropped(delivery.seq);
         out.outcomes.push_back({.hook = delivery.hook,
                                 .seq = delivery.seq,
@@ -272,7 +277,12 @@ void Scheduler::add(Timestamp timestamp, const history::Delivery& delivery, Acti
                                : std::clamp(Duration(delivery.next_ns - timestamp.wall_ns),
                                             Duration::zero(), max_delay);
     std::vector<std::uint64_t> replaced;
-    hook->queue.add(timestamp.monotonic, delivery, delay, replaced);
+    if (delivery.is_replay) {
+        hook->queue.add_replay(delivery);
+        hook->queue.admit_replays(timestamp.monotonic, replaced);
+    } else {
+        hook->queue.add(timestamp.monotonic, delivery, delay, replaced);
+    }
     skip(*hook, replaced, timestamp, out);
 }
 
@@ -374,7 +384,8 @@ void Scheduler::tick_hook(Timestamp timestamp, const Conditions& conditions, Hoo
         if (!id || passed_over.contains(*id) || passed_over.size() == Coordinator::max_examined)
             break;
         const DeliveryQueue::Group& group = hook.queue.group(*id);
-        const bool is_shared = hook.coordinator && hook.coordinator->handles(group.seqs);
+        const bool is_shared =
+            !group.is_replay && hook.coordinator && hook.coordinator->handles(group.seqs);
         if (is_shared && !hook.coordinator->may_run(group.seqs)) {
             hook.wait_deadline = timestamp.monotonic + Poll::validity;
             passed_over.insert(after = *id);
@@ -415,6 +426,7 @@ Scheduler::Actions Scheduler::tick(Timestamp timestamp, const Conditions& condit
     // Close all batches first, because a skipped event may unblock another handler.
     for (const auto& hook : hooks_) {
         std::vector<std::uint64_t> coalesced;
+        hook->queue.admit_replays(timestamp.monotonic, coalesced);
         hook->queue.close_batch(timestamp.monotonic, coalesced);
         skip(*hook, coalesced, timestamp, out);
     }
@@ -509,11 +521,17 @@ Scheduler::Actions Scheduler::on_run_finished(Timestamp timestamp, RunId run,
     HookState* const hook = find(entry.hook);
     MUSTER_ASSERT(hook != nullptr);
     const std::uint64_t given_up = hook->stats.given_up;
+    const std::vector<std::uint64_t> seqs = hook->queue.group(entry.group).seqs;
     end_run(timestamp, *hook, entry.group, result, out);
     hook->cannot_start = !result.ok && !result.ran;
     update(timestamp, *hook);
-    if (hook->coordinator)
+    if (hook->coordinator) {
+        if (hook->stats.given_up > given_up)
+            hook->coordinator->on_dead_letters(seqs);
         hook->coordinator->on_finished(run, result.ok || hook->stats.given_up > given_up);
+        if (result.ok)
+            hook->coordinator->on_replayed(seqs);
+    }
     collect(timestamp, *hook, out);
     return out;
 }

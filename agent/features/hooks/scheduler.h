@@ -77,6 +77,7 @@ struct HookStatus {
     // Sentences about the oldest event that waits for other hosts, and the last one left to them.
     std::string waiting_reason = {};
     std::string last_skipped = {};
+    std::size_t overtaken = 0;  // those of `dead` that a later event has overtaken
 };
 
 class Scheduler {

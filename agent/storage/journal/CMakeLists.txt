@@ -7,5 +7,6 @@ add_library(muster_journal STATIC
     journal_db.cpp
     journal_rows.cpp
     journal_schema.cpp
+    letter_rows.cpp
     outbox_rows.cpp)
 target_link_libraries(muster_journal PUBLIC muster_history muster_store PRIVATE muster_sqlite)

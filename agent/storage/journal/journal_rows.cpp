@@ -296,7 +296,7 @@ bool write_batch(Database& db, const Batch& batch, Counters& counters, history::
         !prune_hooks(db, *batch.routes, batch.removed_hooks, counters.hook_counts)) {
         return false;
     }
-    if (!apply_outcomes(db, batch.outcomes, counters.hook_counts, put))
+    if (!apply_outcomes(db, batch.outcomes, batch.routes.get(), counters.hook_counts, put))
         return false;
     DeliveryWriter deliveries(db, batch.routes.get(), counters.hook_counts, put);
     Writer writer(db, counters.next, deliveries);

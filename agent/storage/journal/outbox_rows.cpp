@@ -1,10 +1,14 @@
 #include "agent/storage/journal/outbox_rows.h"
-#include "agent/storage/journal/journal_schema.h"
 
 #include <sqlite3.h>
 
 #include <algorithm>
 #include <utility>
+
+#include "agent/features/history/overtaking.h"
+#include "agent/storage/journal/journal_rows.h"
+#include "agent/storage/journal/journal_schema.h"
+#include "agent/storage/journal/letter_rows.h"
 
 namespace muster::journal {
 
@@ -23,12 +27,21 @@ constexpr char insert_delivery[] =
 static_assert(static_cast<int>(history::Kind::Ring) == 16);
 #define LAST_OF_RINGS(table, condition) \
     "SELECT max(seq) FROM " table " WHERE kind = 16" condition " GROUP BY subject"
-// True if a delivery or dead letter refers to this row of `held`, or it is a ring's last change.
-#define IS_NEEDED(seq)                                          \
-    "(EXISTS (SELECT 1 FROM deliveries AS d WHERE d.seq = " seq \
-    ") OR EXISTS (SELECT 1 FROM dead AS l WHERE l.seq = " seq   \
-    ") OR"                                                      \
-    " (held.kind = 16 AND " seq " IN (" LAST_OF_RINGS("held", "") ")))"
+// Selects the last change of each kind about a member that has a dead letter, and about each of its
+// instances. A letter can outlive the history, and must still be known as overtaken.
+static_assert(static_cast<int>(history::Kind::MemberJoin) == 2 &&
+              static_cast<int>(history::Kind::MemberReap) == 6 &&
+              static_cast<int>(history::Kind::ServiceUp) == 20 &&
+              static_cast<int>(history::Kind::ServiceDown) == 21);
+#define LAST_AFTER_LETTERS(table, condition)                                                    \
+    "SELECT max(seq) FROM " table " WHERE (kind BETWEEN 2 AND 6 OR kind IN (20, 21))" condition \
+    " AND subject IN (SELECT subject FROM dead) GROUP BY subject, kind, payload"
+// True if a delivery or dead letter refers to this row of `held`, or one of the above selects it.
+#define IS_NEEDED(seq)                                                                             \
+    "(EXISTS (SELECT 1 FROM deliveries AS d WHERE d.seq = " seq                                    \
+    ") OR EXISTS (SELECT 1 FROM dead AS l WHERE l.seq = " seq ") OR (held.kind = 16 AND " seq      \
+    " IN (" LAST_OF_RINGS("held", "") ")) OR (held.subject IN (SELECT subject FROM dead) AND " seq \
+                                      " IN (" LAST_AFTER_LETTERS("held", "") ")))"
 
 bool insert(Statement& row, const history::Delivery& delivery) {
     row.bind(1, to_column(delivery.seq)).bind(2, delivery.hook);
@@ -55,8 +68,10 @@ std::optional<history::Delivery> delivery_from(const Statement& row) {
 // Applies the outcomes of one batch, preparing each statement once.
 class OutcomeWriter {
 public:
-    OutcomeWriter(Database& db, HookCountMap& hook_counts, history::AppendResult& put)
+    OutcomeWriter(Database& db, const history::HookRoutes* routes, HookCountMap& hook_counts,
+                  history::AppendResult& put)
         : db_(db),
+          routes_(routes),
           hook_counts_(hook_counts),
           put_(put),
           insert_(db.get(), insert_delivery),
@@ -69,8 +84,6 @@ public:
               "INSERT OR REPLACE INTO dead (seq, hook, kind, subject, event, attempts, at,"
               " status, why, output) SELECT seq, hook, kind, subject, event, ?3, ?4, ?5, ?6, ?7"
               " FROM deliveries WHERE seq = ?1 AND hook = ?2"),
-          find_dead_(db.get(),
-                     "SELECT " DELIVERY_COLUMNS " FROM dead WHERE seq = ?1 AND hook = ?2"),
           remove_dead_(db.get(), "DELETE FROM dead WHERE seq = ?1 AND hook = ?2"),
           // A future timestamp predates a backward clock step, so such rows count as oldest.
           oldest_dead_(db.get(),
@@ -97,7 +110,7 @@ public:
                 return remove(outcome, counts) && remove_dead(outcome.hook, outcome.seq, counts) &&
                        release(outcome.seq);
             case history::DeliveryOutcome::Type::Replayed:
-                return revive(outcome, counts);
+                return replay(outcome, counts);
             case history::DeliveryOutcome::Type::Repeated:
                 return repeat(outcome, counts);
         }
@@ -153,22 +166,42 @@ private:
         return true;
     }
 
-    bool revive(const history::DeliveryOutcome& outcome, HookCounts& counts) {
-        std::optional<history::Delivery> delivery;
-        if (bind_key(find_dead_, outcome).step())
-            delivery = delivery_from(find_dead_);
-        if (find_dead_.failed())
+    bool replay(const history::DeliveryOutcome& outcome, HookCounts& counts) {
+        if (!remove_dead(outcome.hook, outcome.seq, counts))
             return false;
-        find_dead_.reset();
-        if (!delivery)
+        std::optional<LetterReader::Letter> letter;
+        if (changed() > 0 && !letters_.read(outcome.seq, letter))
+            return false;
+        if (!letter)
             return true;
-        delivery->attempts = 0;
-        if (!remove_dead(outcome.hook, outcome.seq, counts) || !insert(insert_, *delivery))
+        std::vector<Change> changes{letter->change};
+        for (std::size_t i = 0; routes_ != nullptr && i < routes_->size(); ++i) {
+            const history::HookRoute& route = (*routes_)[i];
+            if (route.hook == outcome.hook && route.matches(letter->change) &&
+                !read_by_seq(db_, repeats_after(letter->change, *letter->related, route),
+                             changes)) {
+                return false;
+            }
+        }
+        return std::all_of(changes.begin(), changes.end(), [&](const Change& change) {
+            return add_replay(outcome.hook, change, counts);
+        });
+    }
+
+    // The change may be finished, pending or a dead letter.
+    bool add_replay(const std::string& hook, const Change& change, HookCounts& counts) {
+        const history::Delivery delivery{.hook = hook,
+                                         .seq = change.seq,
+                                         .kind = change.kind,
+                                         .subject = change.subject,
+                                         .event_ns = change.wall_ns,
+                                         .is_replay = true};
+        if (!remove({hook, change.seq}, counts) || !remove_dead(hook, change.seq, counts))
             return false;
         ++counts.waiting;
-        delivery->is_replay = true;
-        put_.deliveries.push_back(*std::move(delivery));
-        return true;
+        put_.deliveries.push_back(delivery);
+        put_.replayed.push_back(change);
+        return insert(insert_, delivery);
     }
 
     bool repeat(const history::DeliveryOutcome& outcome, HookCounts& counts) {
@@ -188,13 +221,14 @@ private:
     bool release(std::uint64_t seq) { return release_.bind(1, to_column(seq)).run(); }
 
     Database& db_;
+    const history::HookRoutes* routes_;
+    LetterReader letters_{db_};
     HookCountMap& hook_counts_;
     history::AppendResult& put_;
     Statement insert_;
     Statement remove_;
     Statement reschedule_;
     Statement insert_dead_;
-    Statement find_dead_;
     Statement remove_dead_;
     Statement oldest_dead_;
     Statement clear_output_;
@@ -246,10 +280,11 @@ bool prune_hooks(Database& db, const history::HookRoutes& routes,
 }
 
 bool apply_outcomes(Database& db, const std::vector<history::DeliveryOutcome>& outcomes,
-                    HookCountMap& hook_counts, history::AppendResult& put) {
+                    const history::HookRoutes* routes, HookCountMap& hook_counts,
+                    history::AppendResult& put) {
     if (outcomes.empty())
         return true;
-    OutcomeWriter writer(db, hook_counts, put);
+    OutcomeWriter writer(db, routes, hook_counts, put);
     return std::all_of(
         outcomes.begin(), outcomes.end(),
         [&](const history::DeliveryOutcome& outcome) { return writer.apply(outcome); });
@@ -325,11 +360,13 @@ bool DeliveryWriter::write_lost_counts() {
 
 // Copying a change twice is harmless, because changes are immutable.
 bool hold_needed(Database& db, std::uint64_t last) {
-    Statement row(db.get(),
-                  "INSERT OR REPLACE INTO held SELECT * FROM changes WHERE seq IN"
-                  " (SELECT seq FROM deliveries WHERE seq <= ?1"
-                  "  UNION SELECT seq FROM dead WHERE seq <= ?1"
-                  "  UNION " LAST_OF_RINGS("changes", " AND seq <= ?1") ")");
+    Statement row(
+        db.get(),
+        "INSERT OR REPLACE INTO held SELECT * FROM changes WHERE seq IN"
+        " (SELECT seq FROM deliveries WHERE seq <= ?1"
+        "  UNION SELECT seq FROM dead WHERE seq <= ?1"
+        "  UNION " LAST_OF_RINGS("changes", " AND seq <= ?1") "  UNION " LAST_AFTER_LETTERS(
+            "changes", " AND seq <= ?1") ")");
     return row.bind(1, to_column(last)).run() &&
            db.run("DELETE FROM held WHERE NOT " IS_NEEDED("held.seq"));
 }
@@ -350,6 +387,7 @@ bool read_dead(Database& db, const std::string& hook, std::vector<history::DeadL
                             ", at, status, why, output FROM dead"
                             " WHERE ?1 = x'' OR hook = ?1 ORDER BY seq, hook");
     row.bind(1, hook);
+    LetterReader reader(db);
     while (row.step()) {
         std::optional<history::Delivery> delivery = delivery_from(row);
         if (!delivery)
@@ -360,6 +398,11 @@ bool read_dead(Database& db, const std::string& hook, std::vector<history::DeadL
         letter.status = static_cast<int>(row.number(7));
         letter.why = row.bytes(8);
         letter.output = row.bytes(9);
+        std::optional<LetterReader::Letter> stored;
+        if (!reader.read(letter.delivery.seq, stored))
+            return false;
+        if (const Change* later = stored ? overtaker_of(stored->change, *stored->related) : nullptr)
+            letter.overtaken_by = later->kind;
         out.push_back(std::move(letter));
     }
     return !row.failed();

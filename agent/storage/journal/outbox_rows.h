@@ -33,9 +33,10 @@ bool read_hook_counts(store::Database& db, HookCountMap& hook_counts);
 bool prune_hooks(store::Database& db, const history::HookRoutes& routes,
                  const std::set<std::string>& removed, HookCountMap& hook_counts);
 
-// Applies `outcomes`. Replayed dead letters are added to `put`.
+// Applies `outcomes`. Replays and repeats are added to `put`. `routes` may be null.
 bool apply_outcomes(store::Database& db, const std::vector<history::DeliveryOutcome>& outcomes,
-                    HookCountMap& hook_counts, history::AppendResult& put);
+                    const history::HookRoutes* routes, HookCountMap& hook_counts,
+                    history::AppendResult& put);
 
 // Creates the deliveries for the changes of one batch.
 class DeliveryWriter {
@@ -70,7 +71,7 @@ private:
 };
 
 // Copies to `held` the changes up to `last` that are still needed: those of a delivery or dead
-// letter, and the latest of each ring.
+// letter, those that may have overtaken a letter, and the latest of each ring.
 bool hold_needed(store::Database& db, std::uint64_t last);
 
 // These append rows in sequence order, skipping rows of an unknown kind.

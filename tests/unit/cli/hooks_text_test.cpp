@@ -118,6 +118,16 @@ TEST_CASE("dead_letters_text: shows the last line of the output, escaped and tru
     CHECK(output_column(Bytes(98, 'x') + "\xC3\xA4y") == Bytes(98, 'x') + "\xC3\xA4...");
 }
 
+TEST_CASE("dead_letters_text: marks an overtaken letter, and advises removing only that one") {
+    api::DeadLetterInfo overtaken = letter("");
+    overtaken.seq = 5;
+    overtaken.overtaken_by = "member-join";
+    const std::string text = dead_letters_text({overtaken, letter("")});
+    CHECK(text.find("5    member-failed (overtaken by member-join)") != std::string::npos);
+    CHECK_THAT(text, EndsWith("  muster hooks remove page 5\n"));
+    CHECK_THAT(api::to_json(overtaken), EndsWith("\"overtaken_by\":\"member-join\"}\n"));
+}
+
 TEST_CASE("dead letter JSON: has the full output") {
     CHECK(api::to_json(letter("a\n\xff")) ==
           "{\"hook\":\"page\",\"seq\":7,\"event\":\"member-failed\",\"subject\":\"n\\u001b[31m\","

@@ -12,4 +12,4 @@ muster_test(hooks_tests
     LIBS muster_hooks muster_json)
 
 muster_test(hook_runner_tests dispatcher_test.cpp member_table_test.cpp secrets_test.cpp LIBS muster_hook_runner THREADED)
-muster_test(leader_hook_tests assumptions_test.cpp coordinator_test.cpp LIBS muster_hooks muster_journal)
+muster_test(leader_hook_tests assumptions_test.cpp coordinator_test.cpp dead_letter_test.cpp LIBS muster_hooks muster_journal)

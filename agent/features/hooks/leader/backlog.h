@@ -21,6 +21,7 @@ public:
         bool is_about_self = false;
         bool may_be_old = false;  // the change may be older than the hook (assumptions.h)
         TimePoint observed{};     // earlier than `added` if the journal was slow
+        bool is_dead_letter = false;
     };
     struct Topic {
         std::set<std::uint64_t> seqs;  // never empty

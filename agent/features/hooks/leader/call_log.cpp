@@ -5,9 +5,16 @@
 #include <limits>
 #include <vector>
 
+#include "agent/features/hooks/leader/messages.h"
 #include "agent/features/hooks/leader/observation.h"
 
 namespace muster::hooks {
+
+namespace {
+
+constexpr BytesView dead_letter_note = " (as a dead letter)";
+
+}  // namespace
 
 std::optional<CallLog::Entry> CallLog::find(std::uint64_t subject) const {
     const auto found = entries_.find(subject);
@@ -60,6 +67,25 @@ void CallLog::evict_oldest(bool user_events) {
         entries_.erase(by_age[i].second);
         writes_[by_age[i].second].reset();
     }
+}
+
+Bytes with_dead_letter_note(BytesView host) {
+    return Bytes(host.substr(0, max_logged_name - dead_letter_note.size()))
+        .append(dead_letter_note);
+}
+
+BytesView caller_of(const CallLog::Entry& entry) {
+    BytesView host = entry.host;
+    if (host.ends_with(dead_letter_note))
+        host.remove_suffix(dead_letter_note.size());
+    return host;
+}
+
+std::string outcome_text(const CallLog::Entry& entry) {
+    if (entry.host.empty())
+        return "was already known when the hook was loaded";
+    const Bytes caller(caller_of(entry));
+    return (caller == entry.host ? "was handled by " : "became a dead letter on ") + caller;
 }
 
 bool is_assumed(const CallLog::Entry& entry) {

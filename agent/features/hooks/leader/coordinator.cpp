@@ -81,7 +81,7 @@ void Coordinator::restore(const history::CallEntries& entries,
             continue;
         // If this agent has already finished the change, the delivery is a replay or a repeat.
         const std::optional<CallLog::Entry> entry = log_.find(seen->subject);
-        if (entry && entry->host == self_ && entry->value == seen->value &&
+        if (entry && caller_of(*entry) == self_ && entry->value == seen->value &&
             entry->stamp >= change->wall_ns && backlog_.find_topic(seen->subject) == nullptr) {
             continue;
         }
@@ -153,7 +153,24 @@ void Coordinator::enqueue(const history::Change& change, const Observation& seen
                   change.subject == self_, may_be_old, TimePoint(Duration(change.clock_ns))});
 }
 
+// An old state undoes the last call, so the log must not excuse the call that corrects it.
+void Coordinator::add_replay(const history::Change& change) {
+    const std::optional<Observation> seen = observe(change, filter_);
+    if (!seen)
+        return;
+    on_dropped(change.seq);
+    replays_[change.seq] = *seen;
+    if (!is_current(*seen))
+        log_.append(seen->subject, {value::unknown, now_.wall_ns});
+}
+
+bool Coordinator::is_current(const Observation& seen) const {
+    const auto latest = view_.find(seen.subject);
+    return latest == view_.end() || latest->second == seen.value;
+}
+
 void Coordinator::on_dropped(std::uint64_t seq) {
+    replays_.erase(seq);
     if (Item* const item = backlog_.find(seq))
         item->needs_call = false;
 }
@@ -168,7 +185,7 @@ Coordinator::Decision Coordinator::decide(const Item& item) const {
     // A host that has led one side of a partition must correct its own calls afterwards.
     const std::optional<CallLog::Entry> entry = log_.find(item.subject);
     const bool takes_part =
-        line.includes_self || (!line.leader.empty() && entry && entry->host == self_);
+        line.includes_self || (!line.leader.empty() && entry && caller_of(*entry) == self_);
     if (!takes_part &&
         (conditions_.leader_known || now_.monotonic >= item.added + max_wait_for_leader)) {
         return {Decision::LeaveToLine, "was left to the leader and its standbys"};
@@ -306,8 +323,7 @@ Bytes Coordinator::rival_for(const Item& item) const {
 }
 
 std::string Coordinator::logged_text(std::uint64_t subject) const {
-    const Bytes host = log_.find(subject).value_or(CallLog::Entry()).host;
-    return host.empty() ? "was already known when the hook was loaded" : "was handled by " + host;
+    return outcome_text(log_.find(subject).value_or(CallLog::Entry()));
 }
 
 // ---- calls ----
@@ -335,7 +351,7 @@ void Coordinator::settle(const Item& item, const Decision& decision) {
         case Decision::Run:
             if (item.needs_call)
                 break;
-            log_call(item);
+            log_call(item, item.is_dead_letter);
             return skip(item, {});
         case Decision::LeaveToLine:
             // A stale entry could suppress a call if this agent joins the line later.
@@ -372,9 +388,10 @@ void Coordinator::skip(const Item& item, const std::string& why) {
     backlog_.remove(item.seq);
 }
 
-void Coordinator::log_call(const Item& item) {
-    log_.append(item.subject, {item.value, now_.wall_ns, self_});
-    exchange_.announce(item.subject, item.topic);
+void Coordinator::log_call(const Observation& seen, bool is_dead_letter) {
+    const Bytes host = is_dead_letter ? with_dead_letter_note(self_) : self_;
+    log_.append(seen.subject, {seen.value, now_.wall_ns, host});
+    exchange_.announce(seen.subject, seen.topic);
 }
 
 bool Coordinator::handles(const std::vector<std::uint64_t>& seqs) const {
@@ -476,9 +493,10 @@ void Coordinator::on_finished(std::uint64_t run, bool is_final) {
             log_.cancel_call(item.subject);
             continue;
         }
-        log_call(item);
+        const Item* const queued = backlog_.find(item.seq);
+        log_call(item, queued != nullptr && queued->is_dead_letter);
         has_progressed_ = true;
-        if (backlog_.find(item.seq) != nullptr)
+        if (queued != nullptr)
             backlog_.remove(item.seq);
         // The call has overtaken the earlier states that only had to be logged.
         while (const Backlog::Topic* topic = backlog_.find_topic(item.subject)) {
@@ -487,6 +505,26 @@ void Coordinator::on_finished(std::uint64_t run, bool is_final) {
                 break;
             backlog_.remove(first.seq);
         }
+    }
+}
+
+void Coordinator::on_dead_letters(const std::vector<std::uint64_t>& seqs) {
+    for (const std::uint64_t seq : seqs) {
+        replays_.erase(seq);
+        if (Item* const item = backlog_.find(seq))
+            item->is_dead_letter = true;
+    }
+}
+
+void Coordinator::on_replayed(const std::vector<std::uint64_t>& seqs) {
+    for (const std::uint64_t seq : seqs) {
+        const auto replay = replays_.extract(seq);
+        if (!replay)
+            continue;
+        if (is_current(replay.mapped()))
+            log_call(replay.mapped(), /*is_dead_letter=*/false);
+        else
+            log_.append(replay.mapped().subject, {value::unknown, now_.wall_ns});
     }
 }
 

@@ -61,6 +61,8 @@ public:
                  const std::vector<history::Change>& current);
     // Takes every change that the journal writes, in order.
     void add(const history::Change& change, bool has_delivery);
+    // Takes the change of a replay, which runs on this host whatever the log says.
+    void add_replay(const history::Change& change);
     // Notes that a delivery was dropped or merged away. No other host will make its call.
     void on_dropped(std::uint64_t seq);
 
@@ -76,6 +78,10 @@ public:
     void on_started(std::uint64_t run, const std::vector<std::uint64_t>& seqs);
     // `is_final` is true after a success and for a dead letter.
     void on_finished(std::uint64_t run, bool is_final);
+    // Call before on_finished() or on_dropped().
+    void on_dead_letters(const std::vector<std::uint64_t>& seqs);
+    // Call after a success. Ignores the deliveries that are not replays.
+    void on_replayed(const std::vector<std::uint64_t>& seqs);
 
     // ---- remote calls ----
 
@@ -122,7 +128,8 @@ private:
     void regroup();
     void settle(const Item& item, const Decision& decision);
     void skip(const Item& item, const std::string& why);
-    void log_call(const Item& item);
+    void log_call(const Observation& seen, bool is_dead_letter);
+    bool is_current(const Observation& seen) const;
     void receive(const Bytes& from, const LogMessage& message);
     bool take_entry(const Report& report);
     void on_new_entry(std::uint64_t subject, const CallLog::Entry& entry);
@@ -143,6 +150,7 @@ private:
     Exchange exchange_;
     std::map<std::uint64_t, std::uint64_t> view_;      // this agent's latest value of each subject
     std::map<std::uint64_t, std::vector<Item>> runs_;  // the items of each running call
+    std::map<std::uint64_t, Observation> replays_;     // by the numbers of their changes
 
     std::uint64_t old_through_ = 0;   // the last item from before this agent led undisturbed
     std::uint64_t held_through_ = 0;  // the last item from before it regrouped

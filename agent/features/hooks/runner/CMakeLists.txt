@@ -1,5 +1,6 @@
 # Runs hooks as child processes.
 add_library(muster_hook_runner STATIC
     command.cpp
-    dispatcher.cpp)
+    dispatcher.cpp
+    overtaken_letters.cpp)
 target_link_libraries(muster_hook_runner PUBLIC muster_hooks muster_journal muster_process)

@@ -223,6 +223,7 @@ void Dispatcher::tick(TimePoint now) {
         return;
     processes_.tick(now);
     report_progress(now);
+    overtaken_.tick(now, specs_);
     if (now >= repeats_due_) {
         queue_repeats(*deps_.catalog());
         repeats_due_ = repeats_.empty() ? never : now + repeat_check_interval;
@@ -589,6 +590,7 @@ std::vector<HookStatus> Dispatcher::status() const {
     std::vector<HookStatus> all = scheduler_.status(clock_.now());
     for (HookStatus& hook : all) {
         hook.dead = journal_.dead_letters(hook.name);
+        hook.overtaken = overtaken_.count(hook.name);
         hook.running += hooks_.at(hook.name).running_queries;
     }
     return all;

@@ -20,6 +20,7 @@
 #include "agent/features/hooks/down_repeats.h"
 #include "agent/features/hooks/filter.h"
 #include "agent/features/hooks/invocation.h"
+#include "agent/features/hooks/runner/overtaken_letters.h"
 #include "agent/features/hooks/scheduler.h"
 #include "agent/features/hooks/spec.h"
 #include "agent/platform/os/clock.h"
@@ -130,6 +131,7 @@ private:
     journal::Journal& journal_;
     const Dependencies deps_;
     Scheduler scheduler_;
+    OvertakenLetters overtaken_{journal_};
     DownRepeats repeats_;
     TimePoint repeats_due_ = never;
     process::ProcessPool processes_;

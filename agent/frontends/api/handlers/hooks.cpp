@@ -79,7 +79,8 @@ DeadLettersReply letters_page(const std::vector<history::DeadLetter>& letters,
             break;
         page.letters.push_back({delivery.hook, delivery.seq, Bytes(to_string(delivery.kind)),
                                 delivery.subject, delivery.event_ns, delivery.attempts,
-                                letter.status, letter.why, letter.output, letter.at_ns});
+                                letter.status, letter.why, letter.output, letter.at_ns,
+                                letter.overtaken_by ? to_string(*letter.overtaken_by) : ""});
         page.next = delivery.seq + 1;
     }
     return page;

@@ -89,7 +89,8 @@ struct DeadLetterInfo {
     std::int64_t status = 0;
     Bytes why = {};
     Bytes output = {};
-    std::int64_t at_ns = 0;  // when it became a dead letter
+    std::int64_t at_ns = 0;   // when it became a dead letter
+    Bytes overtaken_by = {};  // the type of a later event that replaces this one, if any
 
     Fields fields() {
         return {{"Hook", "hook", hook},
@@ -101,7 +102,8 @@ struct DeadLetterInfo {
                 {"Status", "status", status},
                 {"Why", "why", why},
                 {"Output", "output", output, Field::Payload},
-                {"At", "at", at_ns, Field::Timestamp}};
+                {"At", "at", at_ns, Field::Timestamp},
+                {"OvertakenBy", "overtaken_by", overtaken_by, Field::OmitIfEmpty}};
     }
 };
 
