@@ -52,11 +52,13 @@ public:
         diagnose(diagnostics::HookFacts{.hooks = hook_status()}, report);
     }
     void add_findings(diagnostics::Report& report) const override {
-        const election::Mode mode = driver_.leader().mode;
+        const election::LeaderStatus status = driver_.leader();
+        const election::Mode mode = status.mode;
         diagnose(diagnostics::HookFacts{hook_status(), hook_specs(),
                                         mode == election::Mode::View &&
                                             knows_cluster(driver_.node().start_phase()),
-                                        mode == election::Mode::Off},
+                                        mode == election::Mode::Off, mode == election::Mode::Quorum,
+                                        status.leader.value_or("")},
                  report);
     }
 

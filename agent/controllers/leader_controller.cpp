@@ -37,10 +37,12 @@ void add_priority_facts(const std::vector<MemberView>& members, diagnostics::Ele
         const cluster::Tags tags = cluster::decode_tags(member.tags);
         if (!is_present(member.status) || !cluster::has_muster_tag(tags))
             continue;
-        if (cluster::announced_priority(tags))
+        if (const auto priority = cluster::announced_priority(tags)) {
             facts.has_priorities = true;
-        else
+            facts.has_priority_above_zero = facts.has_priority_above_zero || *priority > 0;
+        } else {
             facts.without_priority.push_back(events::quote_name(member.name));
+        }
     }
 }
 

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <thread>
 
@@ -83,6 +84,7 @@ struct MemberFindings {
     bool answered = false;
     Bytes error = {};
     std::vector<api::Finding> findings = {};
+    std::vector<std::string> notes = {};  // only in the text, like those of one agent
 
     api::Fields fields() {
         return {{"Member", "member", member},
@@ -112,13 +114,25 @@ std::string to_json(const ClusterFindings& all) {
     return api::to_json(all);
 }
 
+// Prints each note once, with the members that have it.
+std::string cluster_notes_text(const ClusterFindings& all) {
+    std::map<std::string, std::vector<Bytes>> members;
+    for (const MemberFindings& each : all.members)
+        for (const std::string& note : each.notes)
+            members[note].push_back(each.member);
+    std::string text;
+    for (const auto& [note, names] : members)
+        text += "note from " + printable(name_list(names)) + ": " + printable(note) + "\n";
+    return text;
+}
+
 // The summary counts findings and not the members that report them, because a healthy member also
 // reports the cluster's problems, such as a missing voter.
 std::string cluster_findings_text(const ClusterFindings& all) {
     const std::string members = format::pluralize(all.members.size(), "member", "members");
     if (all.is_healthy()) {
         return "no problems found on " + std::to_string(all.members.size()) + " of " + members +
-               "\n";
+               "\n" + cluster_notes_text(all);
     }
     std::vector<Row> rows{{"MEMBER", "FINDING"}};
     // Many members often report the same problem, which is then explained once.
@@ -148,7 +162,8 @@ std::string cluster_findings_text(const ClusterFindings& all) {
         summary.push_back(format::pluralize(explained.size(), "finding", "different findings"));
     if (!silent.empty())
         summary.push_back("no answer from " + printable(name_list(silent)));
-    return render_table(rows) + "asked " + members + ": " + format::join(summary, ", and ") + "\n";
+    return render_table(rows) + cluster_notes_text(all) + "asked " + members + ": " +
+           format::join(summary, ", and ") + "\n";
 }
 
 Result<ClusterFindings> collect_findings(const Context& context) {
@@ -158,8 +173,9 @@ Result<ClusterFindings> collect_findings(const Context& context) {
     ClusterFindings all;
     for (const api::ForwardedReply& each : forwarded->replies) {
         const Result<api::DoctorReply> reply = each.as<api::DoctorReply>();
-        all.members.push_back(reply ? MemberFindings{each.member, true, {}, reply->findings}
-                                    : MemberFindings{each.member, false, reply.error().text});
+        all.members.push_back(
+            reply ? MemberFindings{each.member, true, {}, reply->findings, reply->notes}
+                  : MemberFindings{each.member, false, reply.error().text});
     }
     add_ring_findings(context, all.findings);
     return all;

@@ -85,8 +85,17 @@ void check_stranded_commands(const ElectionFacts& facts, Report& out) {
 }
 
 void check_priorities(const ElectionFacts& facts, Report& out) {
-    if (!facts.has_priorities || facts.without_priority.empty())
+    if (!facts.has_priorities)
         return;
+    if (facts.without_priority.empty()) {
+        if (!facts.has_priority_above_zero) {
+            out.add({"there is no leader: every live agent has priority 0",
+                     R"(such a host never leads, so hooks with only = "leader" do not run)",
+                     "start a host that has a priority above 0, or raise election.priority on a "
+                     "live host and restart musterd"});
+        }
+        return;
+    }
     constexpr std::size_t max_named = 10;
     std::vector<std::string> names = facts.without_priority;
     if (names.size() > max_named) {

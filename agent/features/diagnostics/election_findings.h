@@ -56,6 +56,7 @@ struct ElectionFacts {
     // In view mode: whether any live agent announces a priority, and those that do not.
     bool has_priorities = false;
     std::vector<std::string> without_priority;
+    bool has_priority_above_zero = false;
 };
 
 void diagnose(const ElectionFacts& facts, Report& out);

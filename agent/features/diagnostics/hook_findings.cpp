@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "agent/platform/format/escape.h"
+#include "swim/base/lookup.h"
 
 namespace muster::diagnostics {
 namespace {
@@ -41,6 +42,13 @@ void check_hooks(const HookFacts& facts, Report& out) {
                                       " (see `muster hooks list --dead`)");
             out.add(dead_letter_finding(hook));
         }
+        if (hook.delays_leader_change && !hook.last_why.empty()) {
+            out.add({"hook " + hook.name + " has not run for a change of leader",
+                     "that event waits behind an earlier one that is being retried; last error: " +
+                         hook.last_why,
+                     "make the hook succeed when it has nothing to do, as in docs/leader.md; "
+                     "changing its configuration and running muster reload retries it at once"});
+        }
         if (hook.unreported > 0) {
             out.add({"hook " + hook.name + " has missed events",
                      format::pluralize(hook.unreported, "event", "events") +
@@ -61,6 +69,12 @@ bool awaits_elected_leader(const hooks::Spec& spec) {
            std::any_of(filters.begin(), filters.end(), is_leader_filter);
 }
 
+bool awaits_only_unfenced_leader(const hooks::Spec& spec) {
+    using history::Kind;
+    return spec.on.contains(Kind::UnfencedLeader, {}) &&
+           !spec.on.contains(Kind::LeaderAcquired, {}) && !spec.on.contains(Kind::NewLeader, {});
+}
+
 void check_hook_conditions(const HookFacts& facts, Report& out) {
     using Only = hooks::Spec::Only;
     for (const hooks::Spec& spec : facts.hook_specs) {
@@ -76,6 +90,28 @@ void check_hook_conditions(const HookFacts& facts, Report& out) {
             out.notes.push_back("hook " + spec.name +
                                 " gets no leader events, because the cluster has no voters: add "
                                 "voters, or use the event unfenced-leader");
+        }
+        if (facts.has_voters && awaits_only_unfenced_leader(spec)) {
+            out.notes.push_back("hook " + spec.name +
+                                " gets no unfenced-leader events, because the cluster has voters: "
+                                "use leader-acquired and leader-lost, or new-leader");
+        }
+    }
+}
+
+void check_missing_copies(const HookFacts& facts, Report& out) {
+    for (const hooks::HookStatus& hook : facts.hooks) {
+        if (hook.missing_on.empty())
+            continue;
+        const std::string hosts = format::printable(format::join(hook.missing_on));
+        const std::string remedy = "copy the hook to " + hosts + ", and run muster reload there";
+        if (is_in(facts.leader, hook.missing_on)) {
+            out.add({"hook " + hook.name + " runs nowhere, because the leader " +
+                         format::printable(facts.leader) + " lacks it",
+                     R"(it has only = "leader", so the other hosts skip its events)", remedy});
+        } else {
+            out.notes.push_back("hook " + hook.name +
+                                " runs nowhere if a host without it leads: " + remedy);
         }
     }
 }
@@ -105,6 +141,7 @@ void check_hook_backlogs(const HookFacts& facts, Report& out) {
 
 void diagnose(const HookFacts& facts, Report& out) {
     check_hook_conditions(facts, out);
+    check_missing_copies(facts, out);
     check_hook_backlogs(facts, out);
     check_hooks(facts, out);
 }

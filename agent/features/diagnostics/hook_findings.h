@@ -11,6 +11,8 @@ struct HookFacts {
     std::vector<hooks::Spec> hook_specs = {};  // in the same order
     bool lacks_voters = false;
     bool election_is_off = false;
+    bool has_voters = false;
+    Bytes leader = {};  // empty if none is known
 };
 
 void diagnose(const HookFacts& facts, Report& out);

@@ -16,6 +16,7 @@ add_library(muster_hooks STATIC
     leader/exchange.cpp
     leader/messages.cpp
     leader/observation.cpp
+    leader/survey.cpp
     net_change.cpp
     scheduler.cpp)
 target_link_libraries(muster_hooks PUBLIC muster_format muster_history muster_ring)

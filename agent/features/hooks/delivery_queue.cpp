@@ -195,6 +195,18 @@ bool DeliveryQueue::has_service_event(const Bytes& member) const {
     return by_subject_.contains(subject_of(history::Kind::ServiceDown, member));
 }
 
+bool DeliveryQueue::delays_leader_change() const {
+    using history::Kind;
+    const auto queue = by_subject_.find(subject_of(Kind::LeaderAcquired, {}));
+    if (queue == by_subject_.end() || groups_.at(queue->second.front()).attempts == 0)
+        return false;
+    return std::any_of(queue->second.begin() + 1, queue->second.end(), [this](GroupId id) {
+        const Kind kind = groups_.at(id).kind;
+        return kind == Kind::LeaderAcquired || kind == Kind::LeaderLost ||
+               kind == Kind::UnfencedLeader;
+    });
+}
+
 DeliveryQueue::GroupId DeliveryQueue::split_off(GroupId id, const std::vector<Bytes>& members) {
     unschedule(id);
     Group rest = std::move(groups_.extract(id).mapped());

@@ -65,6 +65,8 @@ public:
     // `seq`.
     bool has_event_before(const Bytes& member, std::uint64_t seq) const;
     bool has_service_event(const Bytes& member) const;
+    // Returns true if a change of this host's role waits behind a delivery that has failed.
+    bool delays_leader_change() const;
     // Moves `members` from a runnable group to a new one, and returns the group of the others.
     // REQUIRES: `members` are some, but not all, of the keys of Group::merged.
     GroupId split_off(GroupId id, const std::vector<Bytes>& members);

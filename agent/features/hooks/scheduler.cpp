@@ -7,6 +7,8 @@
 #include "agent/features/hooks/delivery_queue.h"
 #include "agent/features/hooks/failure_advice.h"
 #include "agent/features/hooks/leader/coordinator.h"
+#include "agent/features/hooks/leader/survey.h"
+#include "agent/platform/format/escape.h"
 #include "swim/base/assert.h"
 
 namespace muster::hooks {
@@ -54,6 +56,14 @@ std::string dead_letter_text(std::uint64_t seq, unsigned attempts) {
            " (see `muster hooks list --dead`, then `muster hooks replay`)";
 }
 
+Notice missing_hook_warning(const std::string& hook, const Bytes& host) {
+    return {Notice::Level::Warning,
+            "hook " + hook + " is missing on " + format::printable(host) +
+                ", so it runs nowhere while that host leads: copy the hook to it, and run `muster "
+                "reload` there",
+            hook + ":missing:" + host};
+}
+
 // Returns whether all Serf handlers for member events handle the same ones. If not, one handler may
 // act on a failure, so another must not skip the recovery.
 bool handlers_share_member_events(const std::vector<Spec>& specs) {
@@ -98,7 +108,9 @@ Duration retry_delay(unsigned attempts, Random& random) {
 }
 
 struct Scheduler::HookState {
-    explicit HookState(const Spec& spec) : queue(spec) { stats.name = spec.name; }
+    explicit HookState(const Spec& spec) : queue(spec), survey(spec.name) {
+        stats.name = spec.name;
+    }
 
     bool awaits_view(const Conditions& conditions) const {
         return !conditions.has_view && queue.spec().on.needs_view();
@@ -111,6 +123,7 @@ struct Scheduler::HookState {
     DeliveryQueue queue;
     CircuitBreaker breaker;
     std::optional<Coordinator> coordinator;  // set if the hook has standbys
+    Survey survey;
     HookStatus stats;
     DeliveryQueue::GroupId last_trial = 0;
     DeliveryQueue::GroupId on_trial = 0;         // the running trial, or 0
@@ -573,6 +586,16 @@ void Scheduler::end_run(Timestamp timestamp, HookState& hook, std::uint64_t id,
     hook.queue.finish(id);
 }
 
+Scheduler::Actions Scheduler::survey(TimePoint now, const Line& line) {
+    Actions out;
+    for (const auto& hook : hooks_) {
+        if (hook->coordinator)
+            for (Question& question : hook->survey.tick(now, line))
+                out.questions.push_back(std::move(question));
+    }
+    return out;
+}
+
 Bytes Scheduler::answer(Timestamp timestamp, const Conditions& conditions, const Bytes& from,
                         BytesView question, Duration uptime, bool is_behind, Actions& out) {
     update_all(timestamp, conditions);
@@ -584,6 +607,7 @@ Bytes Scheduler::answer(Timestamp timestamp, const Conditions& conditions, const
     HookState* const hook = message ? find(message->hook) : nullptr;
     if (hook == nullptr || !hook->coordinator)
         return Bytes(no_such_hook);
+    hook->survey.note(timestamp.monotonic, from, /*has_hook=*/true);
     Bytes body = hook->coordinator->answer(from, *message);
     collect(timestamp, *hook, out);
     return body;
@@ -606,6 +630,10 @@ Scheduler::Actions Scheduler::on_reply(Timestamp timestamp, const Conditions& co
     Actions out;
     update_all(timestamp, conditions);
     if (HookState* const hook = find(question.hook); hook != nullptr && hook->coordinator) {
+        if (body && !question.body.starts_with(progress_question) &&
+            hook->survey.note(timestamp.monotonic, question.member, *body != no_such_hook)) {
+            out.warnings.push_back(missing_hook_warning(question.hook, question.member));
+        }
         hook->coordinator->on_reply(question, body);
         collect(timestamp, *hook, out);
     }
@@ -691,6 +719,7 @@ std::vector<HookStatus> Scheduler::status(TimePoint now) const {
         one.on = hook->queue.spec().on_text;
         one.waiting = hook->queue.waiting();
         one.running = hook->queue.running();
+        one.delays_leader_change = hook->queue.delays_leader_change();
         one.breaker = hook->breaker.state(now);
         if (one.breaker == CircuitBreaker::State::Open)
             one.opens_in = hook->breaker.open_until() - now;
@@ -703,6 +732,7 @@ std::vector<HookStatus> Scheduler::status(TimePoint now) const {
                 one.waiting_reason =
                     "the next retry or delayed call is due in " + seconds_text(due - now);
             }
+            one.missing_on = hook->survey.hosts_without_hook();
             one.last_skipped = hook->coordinator->last_skipped();
         }
         all.push_back(std::move(one));

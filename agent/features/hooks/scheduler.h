@@ -77,7 +77,9 @@ struct HookStatus {
     // Sentences about the oldest event that waits for other hosts, and the last one left to them.
     std::string waiting_reason = {};
     std::string last_skipped = {};
-    std::size_t overtaken = 0;  // those of `dead` that a later event has overtaken
+    std::size_t overtaken = 0;           // those of `dead` that a later event has overtaken
+    std::vector<Bytes> missing_on = {};  // see Survey
+    bool delays_leader_change = false;   // such an event waits behind a run that has failed
 };
 
 class Scheduler {
@@ -135,6 +137,9 @@ public:
 
     [[nodiscard]] Actions tick(Timestamp timestamp, const Conditions& conditions);
     [[nodiscard]] Actions on_run_finished(Timestamp timestamp, RunId run, const RunResult& result);
+    // Asks the line whether it has the hooks on the leader. Call about every second, also when
+    // idle.
+    [[nodiscard]] Actions survey(TimePoint now, const Line& line);
     // Answers another host's Question. `uptime` is how long this agent has been a member, and
     // `is_behind` is true if the journal has changes that on_written() has not seen.
     Bytes answer(Timestamp timestamp, const Conditions& conditions, const Bytes& from,

@@ -9,6 +9,7 @@ muster_test(hooks_tests
     net_change_test.cpp
     replay_test.cpp
     scheduler_test.cpp
+    survey_test.cpp
     LIBS muster_hooks muster_json)
 
 muster_test(hook_runner_tests dispatcher_test.cpp member_table_test.cpp secrets_test.cpp LIBS muster_hook_runner THREADED)

@@ -19,6 +19,7 @@ constexpr std::size_t min_query_concurrency = 16;
 // Must stay below the journal's limit on pending reads.
 constexpr std::size_t max_concurrent_reads = 16;
 constexpr Duration max_test_timeout = std::chrono::seconds(60);
+constexpr Duration survey_interval = std::chrono::seconds(1);
 constexpr Duration repeat_check_interval = std::chrono::seconds(1);
 
 std::string failure_reason(const process::ProcessPool::Completion& completion, Duration timeout) {
@@ -224,6 +225,11 @@ void Dispatcher::tick(TimePoint now) {
     processes_.tick(now);
     report_progress(now);
     overtaken_.tick(now, specs_);
+    if (now >= next_survey_ && loading_ == Loading::Done &&
+        std::any_of(specs_.begin(), specs_.end(), has_standbys)) {
+        next_survey_ = now + survey_interval;
+        apply(scheduler_.survey(now, deps_.conditions().line));
+    }
     if (now >= repeats_due_) {
         queue_repeats(*deps_.catalog());
         repeats_due_ = repeats_.empty() ? never : now + repeat_check_interval;

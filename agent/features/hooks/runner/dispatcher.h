@@ -134,6 +134,7 @@ private:
     OvertakenLetters overtaken_{journal_};
     DownRepeats repeats_;
     TimePoint repeats_due_ = never;
+    TimePoint next_survey_ = TimePoint::min();  // not a deadline: probes cause enough ticks
     process::ProcessPool processes_;
     std::deque<Scheduler::Start> starts_;  // runs whose changes are not yet read
     std::size_t pending_reads_ = 0;
