@@ -59,8 +59,22 @@ hooks::Conditions HookAgents::conditions(HostId host) const {
 
 void HookAgents::configure(const std::vector<hooks::Spec>& specs) {
     specs_ = specs;
-    for (const auto& [host, agent] : agents_)
-        load(host, /*is_reload=*/true);
+    for (const auto& [host, agent] : agents_) {
+        if (sim_.running(host)) {
+            load(host, /*is_reload=*/true);
+            step(host);
+        }
+    }
+}
+
+std::size_t HookAgents::replay_dead_letters(HostId host) {
+    const std::vector<history::DeadLetter> letters = *agents_.at(host)->db->dead("");
+    for (const history::DeadLetter& letter : letters) {
+        run(host).batch.outcomes.push_back(
+            {letter.delivery.hook, letter.delivery.seq, history::DeliveryOutcome::Type::Replayed});
+    }
+    step(host);
+    return letters.size();
 }
 
 void HookAgents::wipe(HostId host) {
@@ -107,6 +121,7 @@ void HookAgents::load(HostId host, bool is_reload) {
         own.filters.insert_or_assign(spec.name, filter);
         own.routes->push_back(route_of(spec, filter));
     }
+    own.batch.prune_hooks = true;
     own.scheduler.configure(specs_, sim_.name(host));
     journal::JournalDb& db = *agents_.at(host)->db;
     apply(host,
@@ -179,7 +194,7 @@ void HookAgents::write(HostId host) {
         own.unreached.clear();
     }
     const history::AppendResult written = *agents_.at(host)->db->append(batch);
-    if (!batch.changes.empty() || batch.full_view)
+    if (!batch.changes.empty() || batch.full_view || !written.deliveries.empty())
         apply(host, own.scheduler.on_written(timestamp(host), conditions(host), written));
 }
 

@@ -22,8 +22,10 @@ public:
     HookAgents(Sim& sim, Process process);
     ~HookAgents();
 
-    void configure(const std::vector<hooks::Spec>& specs);  // on every host, as a reload does
-    void wipe(HostId host);                                 // REQUIRES: it is stopped
+    // Reloads the running hosts. The others get the hooks when they start.
+    void configure(const std::vector<hooks::Spec>& specs);
+    std::size_t replay_dead_letters(HostId host);  // returns their number
+    void wipe(HostId host);                        // REQUIRES: it is stopped
     void set_disk_full(HostId host, bool is_full);
     bool is_idle(HostId host) const;
 

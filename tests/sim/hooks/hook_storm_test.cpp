@@ -1,5 +1,6 @@
 // A storm in which 2 to 10 hosts with default settings keep a shared pool, page a team, deploy and
-// publish a ring with hooks on the leader. Each host also keeps its own hosts file.
+// publish a ring with hooks on the leader. Each host also keeps its own hosts file. The operator
+// changes the hooks and the tags, and replays dead letters, while hosts are down.
 #include "swim/base/lookup.h"
 #include "tests/sim/hooks/hook_agents.h"
 #include "tests/sim/hooks/receiver.h"
@@ -73,6 +74,7 @@ private:
         const std::pair<const char*, const char*> table[] = {{"hosts", presence},
                                                              {"pool", presence},
                                                              {"page", "member-failed"},
+                                                             {"tagged", "member-failed"},
                                                              {"deploy", "user:a,user:b,user:c"},
                                                              {"ring", "ring-changed"}};
         std::vector<hooks::Spec> all;
@@ -87,6 +89,16 @@ private:
             spec.batch = variant_ == Variant::Batch ? 2s : 0s;
             spec.debounce = variant_ == Variant::Debounce ? 5s : 0s;
             spec.concurrency = variant_ == Variant::Concurrency ? 4 : 1;
+            if (spec.name == "tagged")
+                spec.tags = {{"role", paged_roles_}};
+            if (spec.name == "pool" && is_pool_down_)
+                spec.retries = 0;
+            spec.name += "." + std::to_string(renames_);
+        }
+        if (added_) {
+            hooks::Spec& spec = all.emplace_back(all.back());
+            spec.name = "added";
+            spec.on = *hooks::EventSet::parse("member-join,user:a");
         }
         return all;
     }
@@ -94,12 +106,15 @@ private:
         return variant_ != Variant::Filter || !name.starts_with("n2");
     }
 
-    bool run_hook(HostId host, const std::string& hook, const std::vector<history::Change>& changes,
+    bool run_hook(HostId host, const std::string& name, const std::vector<history::Change>& changes,
                   Duration length) {
-        if (hook != "hosts" && failing_.contains(host))
+        const std::string hook = name.substr(0, name.find('.'));
+        if ((hook != "hosts" && failing_.contains(host)) || (hook == "pool" && is_pool_down_))
             return false;
         for (const history::Change& change : changes)
-            if (hook != "hosts")
+            if (hook == "added")
+                check_is_new(change);
+            else if (hook != "hosts")
                 receiver_.on_call(host, hook, change, length);
             else if (change.kind == Kind::MemberJoin)
                 files_[host][change.subject] = change.endpoint.plain();
@@ -127,7 +142,12 @@ private:
             {"slow link", &HookStorm::slow_link},
             {"receiver down", &HookStorm::stop_receiver},
             {"broken hook", &HookStorm::break_hook},
-            {"full disk", &HookStorm::fill_disk}};
+            {"full disk", &HookStorm::fill_disk},
+            {"add hook", &HookStorm::add_hook},
+            {"rename hooks", &HookStorm::rename_hooks},
+            {"select", &HookStorm::select_then_cut_power},
+            {"deselect", &HookStorm::deselect},
+            {"replay", &HookStorm::replay}};
         Hosts free = hosts();
         std::erase_if(free, [this](HostId host) { return busy_.contains(host); });
         while (!free.empty()) {
@@ -328,6 +348,135 @@ private:
         return with_restart(host, [this, host] { agents_.set_disk_full(host, false); });
     }
 
+    // ---- changes by the operator, which each need an otherwise healthy cluster ----
+
+    // Renaming a hook deletes its queue, so the operator waits until that is empty.
+    void drain_queues() {
+        run_for(30s);
+        const auto is_drained = [this] {
+            const Hosts up = fleet_->running();
+            return std::all_of(up.begin(), up.end(),
+                               [this](HostId host) { return agents_.is_idle(host); });
+        };
+        REQUIRE(sim_.run_until(is_drained, 10min));
+    }
+
+    // Takes a host down, and lets it miss some events.
+    Repair leave_behind(HostId host) {
+        drain_queues();
+        Repair boot = take_down(host, coin());
+        work_for(length());
+        drain_queues();
+        return boot;
+    }
+
+    void set_role(HostId host, const Bytes& role) {
+        REQUIRE(sim_.set_tags(host, {{"role", role}}));
+        drain_queues();
+    }
+
+    Repair add_hook(HostId host) {
+        if (overlaps_)
+            return nullptr;
+        const Repair boot = leave_behind(host);
+        added_ = {sim_.name(host), releases_};
+        agents_.configure(specs());
+        return [this, boot] {
+            boot();
+            drain_queues();
+            added_.reset();
+            agents_.configure(specs());
+        };
+    }
+
+    // The host may crash again as soon as the others have seen it.
+    Repair rename_hooks(HostId host) {
+        if (overlaps_)
+            return nullptr;
+        const Repair boot = leave_behind(host);
+        ++renames_;
+        agents_.configure(specs());
+        return [this, host, boot] {
+            boot();
+            fleet_->reunite(5min);
+            run_for(coin() ? 2s : length());
+            if (coin() && sim_.sees(others({host}).front(), host, Status::Alive)) {
+                const Repair boot_again = crash(host);
+                work_for(50s);
+                boot_again();
+            }
+        };
+    }
+
+    // The pager selects a host only after its join. That host then stays off after a power cut.
+    Repair select_then_cut_power(HostId host) {
+        if (overlaps_)
+            return nullptr;
+        const bool is_widened = coin();
+        const Bytes role = is_widened ? "role" + std::to_string(releases_) : "web";
+        set_role(host, role);
+        if (hosts().size() > 2 && coin())
+            (void)leave_behind(one(others({host})));
+        paged_roles_ += "|" + role;
+        agents_.configure(specs());
+        for (const HostId each : fleet_->running())
+            (void)crash(each);
+        run_for(5s);
+        for (const HostId each : others({host}))
+            sim_.boot(each);
+        const std::size_t pages = receiver_.calls("tagged", sim_.name(host)).size();
+        drain_queues();
+        if (is_selected(sim_.name(host)) &&
+            receiver_.calls("tagged", sim_.name(host)).size() == pages) {
+            receiver_.add_fault("lost", "the page for the tagged " + sim_.name(host));
+        }
+        return [this, host] { sim_.boot(host); };
+    }
+
+    // While the host is down, another one loses its tag and then fails.
+    Repair deselect(HostId host) {
+        const HostId other = one(others({host}));
+        if (overlaps_ || hosts().size() < 3 || (voters_ > 0 && receiver_.is_in_line(other)))
+            return nullptr;
+        set_role(other, "web");
+        const Repair boot = leave_behind(host);
+        set_role(other, "none");
+        const std::size_t pages = receiver_.calls("tagged", sim_.name(other)).size();
+        Repair boot_other = crash(other);
+        drain_queues();
+        boot();
+        drain_queues();
+        if (receiver_.calls("tagged", sim_.name(other)).size() != pages)
+            receiver_.add_fault("false", "a page for the untagged " + sim_.name(other));
+        return boot_other;
+    }
+
+    // The host's outage becomes a dead letter, which is replayed before or after its return.
+    Repair replay(HostId host) {
+        if (overlaps_ || !is_selected(sim_.name(host)))
+            return nullptr;
+        is_pool_down_ = true;
+        agents_.configure(specs());
+        (void)leave_behind(host);
+        is_pool_down_ = false;
+        agents_.configure(specs());
+        const bool is_overtaken = coin();
+        if (is_overtaken) {
+            sim_.boot(host);
+            run_for(length());
+        }
+        receiver_.begin_outage({host}, hosts());
+        std::size_t letters = 0;
+        for (const HostId each : fleet_->running())
+            letters += agents_.replay_dead_letters(each);
+        if (letters == 0)
+            receiver_.add_fault("lost", "the dead letter about " + sim_.name(host));
+        return [this, host, is_overtaken] {
+            if (!is_overtaken)
+                sim_.boot(host);
+        };
+    }
+
     // ---- time and choices ----
 
     void run_for(Duration time) {
@@ -372,6 +521,17 @@ private:
                 calls.back().change.kind == Kind::MemberJoin) {
                 receiver_.add_fault("lost", hook + (" outage of " + name));
             }
+        }
+    }
+
+    void check_is_new(const history::Change& change) {
+        const bool is_new = change.kind == Kind::UserEvent
+                                ? std::stoull(change.payload.substr(change.payload.find(' '))) >
+                                      added_->last_release
+                                : change.subject == added_->absent;
+        if (!is_new) {
+            receiver_.add_fault(
+                "false", "a call older than its hook: " + change.subject + " " + change.payload);
         }
     }
 
@@ -457,6 +617,14 @@ private:
     std::set<Bytes> founders_;       // the members that are older than those hooks
     std::set<Bytes> removed_;
     std::uint64_t releases_ = 0;
+    unsigned renames_ = 0;
+    std::string paged_roles_ = "web";
+    bool is_pool_down_ = false;
+    struct AddedHook {
+        Bytes absent;  // the host that was down then
+        std::uint64_t last_release;
+    };
+    std::optional<AddedHook> added_;
     std::map<HostId, std::set<Bytes>> received_;  // user events since the last check
     std::map<HostId, std::map<Bytes, Endpoint>> files_;
     std::map<HostId, std::uint64_t> rings_;
