@@ -43,11 +43,11 @@ TEST_CASE("Assumptions: a returning host does not page for a member that is no l
     line.run_for(15s);
     line.kill('a');
     line.leader = "b";
-    SECTION("it has lost its tag") {
+    const bool loses_tag = GENERATE(false, true);
+    if (loses_tag) {
         line.see("b", x_gets_role("none"));
         line.see("b", about_x(Kind::MemberFailed, MemberState::Failed, "none"));
-    }
-    SECTION("it was reaped") {
+    } else {
         line.see("b", x_leaves());
         line.see("b", about_x(Kind::MemberReap, MemberState::None));
     }

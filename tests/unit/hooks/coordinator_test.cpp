@@ -192,24 +192,29 @@ TEST_CASE("Hooks: a forgotten member's leave reaches only a local hook that also
     spec.only = is_local ? Spec::Only::Always : Spec::Only::Leader;
     Settled line(spec);
     const Calls leave{"a: member-leave x"};
-    Calls expected = is_local && takes_failures ? leave : Calls();
-    Change change = about_x(Kind::MemberReap, MemberState::None);
+    const Calls if_forgotten = is_local && takes_failures ? leave : Calls();
+    const auto calls_for = [&](const Change& change) {
+        line.see("a", change);
+        return line.run_for(20s);
+    };
+    Change reap = about_x(Kind::MemberReap, MemberState::None);
     SECTION("this host has started without seeds") {
-        change = after_restart(change);
+        CHECK(calls_for(after_restart(reap)) == if_forgotten);
     }
     SECTION("this host has joined another cluster") {
-        change.from = MemberState::Failed;
+        reap.from = MemberState::Failed;
+        CHECK(calls_for(reap) == if_forgotten);
     }
     SECTION("but the eviction of a live host reaches all hooks") {
-        change.from = MemberState::Alive;
-        expected = leave;
+        reap.from = MemberState::Alive;
+        CHECK(calls_for(reap) == leave);
     }
-    SECTION("but a leave or a move that this host has missed reaches all hooks") {
-        change = GENERATE(after_restart(x_leaves()), x_joins("web", 2));
-        expected = leave;
+    SECTION("but a leave that this host has missed reaches all hooks") {
+        CHECK(calls_for(after_restart(x_leaves())) == leave);
     }
-    line.see("a", change);
-    CHECK(line.run_for(20s) == expected);
+    SECTION("but a move that this host has missed reaches all hooks") {
+        CHECK(calls_for(x_joins("web", 2)) == leave);
+    }
 }
 
 TEST_CASE("Coordinator: each change of the settings is reported unless a later one was") {
