@@ -176,7 +176,7 @@ groups:
         annotations:
           summary: "Hook {{ $labels.hook }} on {{ $labels.instance }} did not handle {{ $value }} events"
           description: "Events used up their retries or were dropped from a full queue."
-          action: "Run `muster hooks list --dead`, fix the command, then run `muster hooks replay HOOK --all`."
+          action: "Run `muster hooks list --dead`, remove overtaken letters, fix the command, then run `muster hooks replay HOOK --all`."
 
       - alert: MusterHookLate
         expr: muster_hook_oldest_seconds > 300
