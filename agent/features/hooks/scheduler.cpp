@@ -231,9 +231,12 @@ Scheduler::Actions Scheduler::restore(Timestamp timestamp, const Conditions& con
         for (const history::Change& change : history.queued)
             if (own.contains(change.seq))
                 queued.push_back(&change);
+        const bool has_tried = std::any_of(waiting.begin(), waiting.end(), [&](const auto& each) {
+            return each.hook == hook->stats.name && each.attempts > 0;
+        });
         const auto log = history.logs.find(hook->stats.name);
         hook->coordinator->restore(log == history.logs.end() ? history::CallEntries() : log->second,
-                                   queued, history.current);
+                                   queued, history.current, has_tried);
     }
     return on_written(timestamp, conditions, {.deliveries = waiting, .overflows = {}});
 }

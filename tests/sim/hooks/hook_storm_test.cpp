@@ -464,8 +464,8 @@ private:
         if (is_overtaken) {
             sim_.boot(host);
             run_for(length());
+            receiver_.on_replay(sim_.name(host));
         }
-        receiver_.begin_outage({host}, hosts());
         std::size_t letters = 0;
         for (const HostId each : fleet_->running())
             letters += agents_.replay_dead_letters(each);

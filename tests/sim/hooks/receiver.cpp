@@ -102,7 +102,8 @@ void Receiver::on_call(HostId host, const std::string& hook, const history::Chan
         return other.change.kind != Kind::MemberJoin && other.end > same->start;
     };
     if (change.kind != Kind::Ring && same != all.rend() && is_repeated(*same) &&
-        (change.kind != Kind::MemberJoin || std::none_of(all.begin(), all.end(), undoes_join))) {
+        (change.kind != Kind::MemberJoin || std::none_of(all.begin(), all.end(), undoes_join)) &&
+        replayed_.erase(subject) == 0) {
         add_fault("repeated", text + " on " + sim_.name(host));
     }
     Call& call = all.emplace_back(Call{host, change, sim_.now(), sim_.now() + length});

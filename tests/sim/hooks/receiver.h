@@ -33,7 +33,12 @@ public:
     void sample_links();
     // From now on, `observers` may report `members` as gone, and then as back, once more.
     void begin_outage(const Hosts& members, const Hosts& observers);
-    void end_outages() { may_report_.clear(); }
+    void end_outages() {
+        may_report_.clear();
+        replayed_.clear();
+    }
+    // After a replay, the hook may get the latest event about `member` once more.
+    void on_replay(const Bytes& member) { replayed_.insert(member); }
     void on_wiped(HostId host);
     void set_message_time(Duration time) { message_time_ = time; }
 
@@ -64,6 +69,7 @@ private:
     std::map<std::pair<HostId, HostId>, TimePoint> linked_since_;
     std::map<Bytes, TimePoint> last_outage_;
     std::set<std::pair<HostId, Bytes>> may_report_;
+    std::set<Bytes> replayed_;
     std::map<std::pair<std::string, Bytes>, std::deque<Call>> calls_;
     std::map<std::string, std::string> faults_;
 };

@@ -117,6 +117,8 @@ TEST_CASE("Assumptions: a returning host repeats nothing that is older than the 
     line.leader = GENERATE("a", "b");
     line.boot('a');
     line.see("a", missed);
+    if (missed.kind == Kind::UserEvent && GENERATE(false, true))
+        line.start('a');
     CHECK(line.run_for(90s).empty());
     CHECK(line.status('a').last_skipped.ends_with("was already known when the hook was loaded"));
     line.see("a", deploy(2));
@@ -147,6 +149,8 @@ TEST_CASE("Assumptions: a step of a standby's clock does not end the leader's re
     line.run_for(2s);
     line.reload("b", on_leader());
     line['b'].clock_error = 5h;
+    if (GENERATE(false, true))
+        line.start('a');
     line['a'].hook_fails = false;
     CHECK(line.run_for(30s) == Calls{"a: user deploy"});
 }

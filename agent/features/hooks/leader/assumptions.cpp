@@ -47,11 +47,11 @@ bool Assumptions::on_observed(const history::Change& change, const Observation& 
     return seed && seed.mapped().is_stale && is_catching_up;
 }
 
-// The entry makes this last through a restart. A restored user event is never old.
-void Assumptions::on_tried(Backlog::Item& item) {
-    item.may_be_old = false;
-    if (!item.is_user_event() && !log_.find(item.subject))
-        log_.assume(item.subject, value::unknown);
+// Only the wall clock spans a reboot.
+void Assumptions::on_restored(Backlog::Item& item, bool has_tried) const {
+    const Duration age(now_.wall_ns - item.wall_ns);
+    item.observed = now_.monotonic - age;
+    item.may_be_old = item.may_be_old && !has_tried && age >= Duration::zero();
 }
 
 Duration Assumptions::age_of(std::uint64_t subject) const {

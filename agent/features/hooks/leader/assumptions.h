@@ -37,8 +37,8 @@ public:
     // Ends an assumption that a new change disproves. Returns the value of Item::may_be_old.
     // `is_first` is false if an earlier change of the subject is queued.
     bool on_observed(const history::Change& change, const Observation& seen, bool is_first);
-    // Call when this host starts the call.
-    void on_tried(Backlog::Item& item);
+    // Call for an item of the previous run. See Coordinator::restore() for `has_tried`.
+    void on_restored(Backlog::Item& item, bool has_tried) const;
 
     // Returns the value of Report::assumed_for.
     Duration age_of(std::uint64_t subject) const;

@@ -19,7 +19,7 @@ public:
         std::int64_t wall_ns = 0;  // of the change
         bool needs_call = false;   // false if it has no delivery, and only has to be logged
         bool is_about_self = false;
-        bool may_be_old = false;  // the change may be older than the hook (assumptions.h)
+        bool may_be_old = false;  // it is untried, and may be older than the hook (assumptions.h)
         TimePoint observed{};     // earlier than `added` if the journal was slow
         bool is_dead_letter = false;
     };

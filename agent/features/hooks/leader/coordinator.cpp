@@ -72,7 +72,7 @@ Coordinator::Output Coordinator::take_output() {
 
 void Coordinator::restore(const history::CallEntries& entries,
                           const std::vector<const history::Change*>& queued,
-                          const std::vector<history::Change>& current) {
+                          const std::vector<history::Change>& current, bool has_tried) {
     for (const auto& [subject, entry] : entries)
         log_.restore(subject, entry);
     for (const history::Change* change : queued) {
@@ -94,8 +94,7 @@ void Coordinator::restore(const history::CallEntries& entries,
         enqueue(*change, *seen, /*needs_call=*/true);
         if (Item* const item = backlog_.find(change->seq)) {
             item->is_doubtful = !item->is_user_event();  // anything may have happened since
-            item->may_be_old = item->may_be_old && !item->is_user_event();
-            item->observed = now_.monotonic;
+            assumptions_.on_restored(*item, has_tried);
         }
         regroup();
     }
@@ -465,7 +464,7 @@ void Coordinator::ask() {
 void Coordinator::on_started(std::uint64_t run, const std::vector<std::uint64_t>& seqs) {
     for (const std::uint64_t seq : seqs) {
         if (Item* const item = backlog_.find(seq)) {
-            assumptions_.on_tried(*item);
+            item->may_be_old = false;
             runs_[run].push_back(*item);
             backlog_.topic(item->topic).is_running = true;
             if (!item->is_user_event())

@@ -55,10 +55,11 @@ public:
 
     // ---- events ----
 
-    // Loads the stored log. `queued` has the changes that were waiting when the agent exited.
+    // Loads the stored log. `queued` has the changes that were waiting when the agent exited, and
+    // `has_tried` is true if the hook has been started for any of them.
     void restore(const history::CallEntries& entries,
                  const std::vector<const history::Change*>& queued,
-                 const std::vector<history::Change>& current);
+                 const std::vector<history::Change>& current, bool has_tried);
     // Takes every change that the journal writes, in order.
     void add(const history::Change& change, bool has_delivery);
     // Takes the change of a replay, which runs on this host whatever the log says.
