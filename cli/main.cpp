@@ -40,8 +40,9 @@ public:
     muster::Result<std::string> in(std::size_t limit) override {
         std::string text;
         char buffer[4096];
-        for (std::size_t size = 0; (size = std::fread(buffer, 1, sizeof buffer, stdin)) > 0;) {
-            text.append(buffer, size);
+        // At a terminal, another read after the end would wait for a second Ctrl-D.
+        while (std::feof(stdin) == 0 && std::ferror(stdin) == 0) {
+            text.append(buffer, std::fread(buffer, 1, sizeof buffer, stdin));
             if (text.size() > limit) {
                 return muster::Error{"standard input has more than " + std::to_string(limit) +
                                      " bytes"};

@@ -89,8 +89,9 @@ Result<std::string> read_whole_file(const std::string& path) {
         return cannot_read(path);
     std::string text;
     char buffer[4096];
-    while (const std::size_t size = std::fread(buffer, 1, sizeof buffer, file.get())) {
-        text.append(buffer, size);
+    // At a terminal, another read after the end would wait for a second Ctrl-D.
+    while (std::feof(file.get()) == 0 && std::ferror(file.get()) == 0) {
+        text.append(buffer, std::fread(buffer, 1, sizeof buffer, file.get()));
         if (text.size() > max_file_size)
             return Error{path + " exceeds the 1 MiB limit for configuration files"};
     }
