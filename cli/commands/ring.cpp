@@ -7,6 +7,7 @@
 #include "agent/frontends/api/protocol/ring.h"
 #include "agent/platform/format/duration.h"
 #include "agent/platform/format/escape.h"
+#include "agent/platform/format/saved_text.h"
 #include "agent/platform/format/timestamp.h"
 #include "cli/table.h"
 
@@ -56,9 +57,7 @@ struct RingOwners final : Command {
             const Result<std::string> input = context.terminal().in(max_input);
             if (!input)
                 return context.fail(input.error());
-            keys.clear();
-            for (std::size_t start = 0; start < input->size(); start += keys.back().size() + 1)
-                keys.push_back(input->substr(start, input->find('\n', start) - start));
+            keys = format::split_lines(format::decode_saved_text(*input));
         }
         Result<Client> client = context.connect_to_musterd();
         if (!client)
@@ -323,6 +322,8 @@ void add_ring_commands(CommandTable& table) {
          "ring owners user:42\nring owners -n 2 --distinct-zones user:42 user:43",
          "Exits with code 4 if a key has no owner. The first owner is the primary. Agents "
          "with the same ring fingerprint give the same result.\n\n"
+         "Standard input may have CRLF line ends, and may be UTF-8 or UTF-16 with a byte order "
+         "mark. Spaces are a part of the key. Arguments are used byte for byte.\n\n"
          R"(JSON: {"ring":"default", "fingerprint":"9f0c3d2a51b87e64", "key":"user:42", )"
          R"("owners":["n2", "n5"]})"});
     table.add<RingShow>(

@@ -6,6 +6,7 @@ add_library(muster_format STATIC
     input.cpp
     msgpack_encoder.cpp
     regex.cpp
+    saved_text.cpp
     secrets.cpp
     suggest.cpp
     timestamp.cpp

@@ -4,6 +4,7 @@
 
 #include "agent/features/hosts/identity.h"
 #include "agent/frontends/api/protocol/status.h"
+#include "agent/platform/format/saved_text.h"
 #include "agent/platform/os/read_file.h"
 #include "cli/commands/keys/keygen.h"
 
@@ -20,9 +21,7 @@ Result<swim::Key> read_admin_key(const Context& context, const std::string& path
                      " (this command needs the admin key that `muster init` wrote: run it as root "
                      "on that host, or pass the key with --admin-key)"};
     }
-    std::string_view line = *text;
-    if (line.starts_with("\xef\xbb\xbf"))
-        line.remove_prefix(3);
+    const std::string line = format::decode_saved_text(*text);
     Result<swim::Key> key = swim::Key::from_base64(format::trim(line));
     if (!key) {
         return Error{(path == "-" ? "standard input" : path) +

@@ -8,6 +8,7 @@
 
 #include "agent/features/hosts/identity.h"
 #include "agent/frontends/api/protocol/status.h"
+#include "agent/platform/format/saved_text.h"
 #include "agent/platform/os/directories.h"
 #include "agent/platform/os/read_file.h"
 #include "agent/platform/os/replace_file.h"
@@ -292,7 +293,8 @@ class EnrolHost final : public IdentityCommand {
         if (::isatty(STDIN_FILENO) == 1)
             context.warn("paste the line from `muster invite`, and press Enter and Ctrl-D");
         const Result<std::string> text = context.terminal().in(hosts::max_identity_size);
-        const Result<hosts::Identity> identity = text ? hosts::read_identity(*text) : text.error();
+        const Result<hosts::Identity> identity =
+            text ? hosts::read_identity(format::decode_saved_text(*text)) : text.error();
         if (!identity)
             return identity.error();
         const Result<hosts::Identity> stored = stored_identity();

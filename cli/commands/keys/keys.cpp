@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "agent/platform/format/saved_text.h"
 #include "cli/commands/hosts/admin.h"
 #include "cli/commands/hosts/hosts.h"
 #include "cli/commands/keys/fingerprint.h"
@@ -62,8 +63,7 @@ struct KeyOperation final : Command {
         Result<std::string> text = key == "-" ? context.terminal().in(max_input) : key;
         if (!text)
             return context.fail(text.error());
-        text->erase(0, text->find_first_not_of(" \t\r\n"));
-        text->erase(text->find_last_not_of(" \t\r\n") + 1);
+        *text = format::trim(format::decode_saved_text(*text));
         Result<Client> client = context.connect();
         if (!client)
             return context.fail(client.error());

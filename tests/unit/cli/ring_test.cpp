@@ -216,3 +216,14 @@ TEST_CASE("ring, drain: invalid arguments are usage errors") {
     CAPTURE(arguments);
     CHECK(muster_at(agent, arguments).status == ExitStatus::Usage);
 }
+
+TEST_CASE("ring owners: a list from Windows has the same owners, and arguments stay exact") {
+    Agent agent;
+    fill(agent, {"n1", "n2", "n3"});
+    agent.start();
+    const std::string clean = muster_at(agent, {"ring", "owners", "k", "l"}).output;
+    CHECK(muster_at(agent, {"ring", "owners", "-"}, "\ufeffk\r\nl\r\n").output == clean);
+    const std::string utf16("\xff\xfek\0\r\0\n\0l\0", 10);
+    CHECK(muster_at(agent, {"ring", "owners", "-"}, utf16).output == clean);
+    CHECK_THAT(muster_at(agent, {"ring", "owners", "k\r"}).output, StartsWith("k\\x0d: "));
+}

@@ -2,6 +2,7 @@ muster_test(format_tests
     duration_test.cpp
     escape_test.cpp
     input_test.cpp
+    saved_text_test.cpp
     suggest_test.cpp
     timestamp_test.cpp
     LIBS muster_format muster_json)
