@@ -10,6 +10,7 @@
 
 #include "agent/platform/format/escape.h"
 #include "agent/platform/format/suggest.h"
+#include "agent/platform/format/typography.h"
 #include "cli/help.h"
 #include "swim/base/lookup.h"
 
@@ -392,7 +393,13 @@ void GlobalOptions::declare(FlagSet& flags) {
 
 std::variant<Invocation, Usage> parse_command_line(const CommandTable& table,
                                                    const std::vector<std::string>& arguments) {
-    return Parser(table, arguments).parse();
+    std::variant<Invocation, Usage> parsed = Parser(table, arguments).parse();
+    for (const std::string& advice : format::typography_advice(arguments))
+        if (auto* invocation = std::get_if<Invocation>(&parsed))
+            invocation->warnings.push_back(advice);
+        else if (auto& usage = std::get<Usage>(parsed); usage.status != ExitStatus::Done)
+            usage.text += "muster: " + advice + "\n";
+    return parsed;
 }
 
 }  // namespace muster::cli

@@ -7,6 +7,7 @@
 
 #include "agent/platform/format/input.h"
 #include "agent/platform/format/suggest.h"
+#include "agent/platform/format/typography.h"
 #include "daemon/config/flag_hints.h"
 #include "daemon/config/help.h"
 
@@ -50,6 +51,11 @@ std::vector<std::string> unknown_argument_errors(const std::vector<std::string>&
     std::vector<std::string> errors;
     bool may_be_value = false;
     for (std::string argument : unknown) {
+        if (const std::string advice = format::dash_advice(argument); !advice.empty()) {
+            errors.push_back(advice);
+            may_be_value = argument.find('=') == std::string::npos;
+            continue;
+        }
         // CLI11 reads -http-port as -h followed by -ttp-port.
         if (!format::option_name(argument).empty() &&
             std::count(arguments.begin(), arguments.end(), "-h" + argument.substr(1)) > 0) {

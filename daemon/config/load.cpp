@@ -8,6 +8,7 @@
 #include "agent/platform/format/escape.h"
 #include "agent/platform/format/input.h"
 #include "agent/platform/format/suggest.h"
+#include "agent/platform/format/typography.h"
 #include "agent/platform/net/host_port.h"
 #include "agent/platform/net/seed.h"
 #include "daemon/config/effective.h"
@@ -189,6 +190,8 @@ private:
                     name.empty() ? nullptr : environment_.variable(name.c_str());
                 if (value == nullptr || is_unset(option, value))
                     continue;
+                if (std::string advice = format::quote_advice(value); !advice.empty())
+                    out_.warnings.push_back(advice.insert(0, name + ": "));
                 if (std::exchange(is_set, true))
                     out_.warnings.push_back(name + " is ignored: " + option.variable() + " is set");
                 else
@@ -506,6 +509,11 @@ std::vector<std::string> changes_needing_restart(const LoadedConfig& before,
 
 LoadedConfig load(const std::vector<std::string>& arguments, const Environment& environment) {
     LoadedConfig loaded = Loader(arguments, environment).run();
+    // Warnings are not shown after an error, which the advice may explain.
+    std::vector<std::string>& shown = loaded.errors.empty() ? loaded.warnings : loaded.errors;
+    for (const std::string& advice : format::typography_advice(arguments))
+        if (!is_in(advice, shown))
+            shown.push_back(advice);
     // Keep each error on one line, even if it quotes control characters from the file.
     for (std::string& error : loaded.errors) {
         if (error.find("\u00a0") != std::string::npos)

@@ -10,6 +10,7 @@ add_library(muster_format STATIC
     secrets.cpp
     suggest.cpp
     timestamp.cpp
+    typography.cpp
     utf8_regex.cpp)
 target_link_libraries(muster_format PUBLIC muster_swim PRIVATE muster_msgpack muster_re2)
 # The purity lint allows RE2 only in this object.

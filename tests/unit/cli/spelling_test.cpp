@@ -93,5 +93,20 @@ TEST_CASE("Spelling: a regex is warned about where a tag must match exactly") {
     CHECK(warnings("pick", "version=1.2") == 0);
 }
 
+// Returns the warnings about a command line that must be accepted.
+std::string spelling_warnings(const std::vector<std::string>& arguments) {
+    const auto outcome = parse_command_line(all_commands(), arguments);
+    REQUIRE(std::holds_alternative<Invocation>(outcome));
+    return format::join(std::get<Invocation>(outcome).warnings, "\n");
+}
+
+TEST_CASE("Spelling: typographic dashes and quotes are named, and cause no new error") {
+    CHECK_THAT(spelling_error({"members", "–status", "alive"}), Contains("type --status"));
+    CHECK_THAT(spelling_error({"members", "--format", "“json”"}), Contains("curly quotes"));
+    CHECK_THAT(spelling_warnings({"event", "deploy", "–coalesce"}), Contains("type --coalesce"));
+    CHECK_THAT(spelling_warnings({"tags", "set", "role=“web”"}), Contains("curly quotes"));
+    CHECK(spelling_warnings({"lock", "a", "--", "echo", "–n", "“a”"}).empty());
+}
+
 }  // namespace
 }  // namespace muster::cli

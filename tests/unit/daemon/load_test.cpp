@@ -648,3 +648,16 @@ TEST_CASE("load: a key with too many dotted parts is refused before it is parsed
               .errors()
               .empty());
 }
+
+TEST_CASE("load: names typographic dashes and quotes in flags and variables") {
+    CHECK(World{}.errors({"–rpc-auth", "secret"}) ==
+          "'–rpc-auth' has a typographic dash (type --rpc-auth with the hyphen key)");
+    CHECK_THAT(World{}.errors({"--profile", "“lan”"}), Catch::Contains("curly quotes"));
+    World world;
+    world.variables["MUSTER_NODE"] = "“n2”";
+    const LoadedConfig loaded = world.load({"--tag", "role=“web”"});
+    CHECK(loaded.errors.empty());
+    REQUIRE(loaded.warnings.size() == 2);
+    CHECK_THAT(loaded.warnings[0], Catch::StartsWith("MUSTER_NODE: curly quotes"));
+    CHECK(World{}.load({"--tag", "hours=9–17"}).warnings.empty());
+}

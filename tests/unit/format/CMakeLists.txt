@@ -5,4 +5,5 @@ muster_test(format_tests
     saved_text_test.cpp
     suggest_test.cpp
     timestamp_test.cpp
+    typography_test.cpp
     LIBS muster_format muster_json)
