@@ -5,6 +5,8 @@
 #include <algorithm>
 
 #include "agent/platform/format/escape.h"
+#include "agent/platform/format/input.h"
+#include "agent/platform/format/typography.h"
 #include "swim/wire/keyring.h"
 
 namespace muster {
@@ -81,6 +83,15 @@ void append_as_ascii(std::string_view token, std::string& out) {
     }
 }
 
+// A curly quote is ordinary text in a comment, and in a string that ends properly.
+bool has_misplaced_curly_quote(std::string_view token) {
+    if (token[0] == '#' || token.starts_with(R"(""")") || token.starts_with("'''"))
+        return false;
+    const std::string_view first_line = token.substr(0, token.find('\n'));
+    const bool is_whole_string = first_line == token && token.back() == token[0];
+    return !is_whole_string && format::has_curly_quote(first_line);
+}
+
 }  // namespace
 
 TomlText::TomlText(std::string_view text) {
@@ -103,6 +114,8 @@ TomlText::TomlText(std::string_view text) {
             unicode_space_ = line();
         const std::string_view token = text.substr(0, toml_token_size(text));
         text.remove_prefix(token.size());
+        if (!curly_quote_ && has_misplaced_curly_quote(token))
+            curly_quote_ = line();
         if (c == '\'' &&
             std::any_of(token.begin(), token.end(), [](char b) { return octet(b) > 127; })) {
             append_as_ascii(to_basic_string(token), text_);
@@ -117,6 +130,44 @@ TomlText::TomlText(std::string_view text) {
 
 TomlText::~TomlText() {
     swim::wipe(text_);
+}
+
+std::vector<BareValue> TomlText::bare_values(std::size_t line) const {
+    const auto start_of = [this](std::size_t number) {
+        return number - 1 < line_starts_.size() ? line_starts_[number - 1] : text_.size();
+    };
+    std::vector<BareValue> values;
+    std::string brackets;  // the open lists and inline tables
+    std::string_view key;
+    std::size_t key_start = 0;
+    bool expects_value = false;
+    for (std::size_t at = 0, size = 0; at < start_of(line + 1); at += size) {
+        const std::string_view rest = ascii().substr(at);
+        size = std::min(toml_token_size(rest), rest.size());
+        const char c = rest[0];
+        if (c == '=') {
+            key = format::trim(ascii().substr(key_start, at - key_start));
+            expects_value = true;
+        } else if (c == ',' || c == '\n' || (expects_value && (c == '[' || c == '{'))) {
+            if (c == '[' || c == '{')
+                brackets += c;
+            expects_value = brackets.ends_with('[');
+            key_start = at + 1;
+        } else if ((c == ']' || c == '}') && !brackets.empty()) {
+            brackets.pop_back();
+            expects_value = false;
+        } else if (c == '"' || c == '\'') {
+            expects_value = false;
+        } else if (expects_value && c != '#' && octet(c) > ' ') {
+            const std::string_view text =
+                rest.substr(0, rest.find_first_of(brackets.empty() ? "#\n" : "#\n,]}"));
+            if (at >= start_of(line))
+                values.push_back({key, format::trim(text), brackets.ends_with('[')});
+            size = text.size();
+            expects_value = false;
+        }
+    }
+    return values;
 }
 
 std::string_view TomlText::token_at(std::size_t line, std::size_t column) const {

@@ -11,6 +11,13 @@ namespace muster {
 // toml++ recurses once for each part of a dotted key, without a limit of its own.
 inline constexpr std::size_t max_key_parts = 8;
 
+// A value that does not start with a quote or a bracket. It may be valid, like a number.
+struct BareValue {
+    std::string_view key;
+    std::string_view text;
+    bool is_in_list = false;
+};
+
 class TomlText {
 public:
     // `text` need not be valid TOML.
@@ -24,6 +31,10 @@ public:
     std::optional<unsigned> line_of_overlong_key() const { return overlong_key_; }
     // Returns the line of the first non-ASCII space outside strings and comments, or nullopt.
     std::optional<unsigned> line_of_unicode_space() const { return unicode_space_; }
+    // Returns the line of the first curly quote that takes the place of a straight one, or nullopt.
+    std::optional<unsigned> line_of_curly_quote() const { return curly_quote_; }
+    // Returns the bare values on a line. They refer to ascii().
+    std::vector<BareValue> bare_values(std::size_t line) const;
     // Returns the unquoted value that starts at this position of ascii(). Both numbers start at 1.
     std::string_view token_at(std::size_t line, std::size_t column) const;
 
@@ -32,6 +43,7 @@ private:
     std::vector<std::size_t> line_starts_{0};
     std::optional<unsigned> overlong_key_;
     std::optional<unsigned> unicode_space_;
+    std::optional<unsigned> curly_quote_;
 };
 
 }  // namespace muster

@@ -308,7 +308,37 @@ TEST_CASE("load: rejects an unreadable file and invalid TOML") {
     CHECK(World{}.errors({"--config=other.toml"}) == "cannot read other.toml (see --config)");
     CHECK_THAT(with_file("node = \n").errors(), Catch::StartsWith("m.toml:1: invalid TOML: "));
     CHECK_THAT(with_file("\n\n[swim\n").errors(), Catch::StartsWith("m.toml:3: invalid TOML: "));
-    CHECK_THAT(with_file("bind = i\n").errors(), Catch::EndsWith("saw 'i\\x0a'"));
+    CHECK_THAT(with_file("bind = i\ti\n").errors(), Catch::Contains("i\\x09i"));
+}
+
+TEST_CASE("load: shows the right form of a value without straight quotes") {
+    const auto [file, advice] = GENERATE(table<std::string, std::string>({
+        {"node = n2", R"(m.toml:1: invalid TOML: text needs quotes (write node = "n2"))"},
+        {"voter = true\r\nnode=test # a note\r\n", R"(write node = "test")"},
+        {"bind = 10.0.0.1:7946\n", R"(write bind = "10.0.0.1:7946")"},
+        {"bind = [::1]:7946\n", R"(write bind = "...")"},
+        {"[swim]\nprobe_interval = 5s\n", R"(write probe_interval = "5s")"},
+        {"join = [\n  'a',\n  b,\n]", R"(write join = ["...", "..."])"},
+        {"tag = { rack = 7, role = web }", R"(write role = "...")"},
+        {"encrypt_key = secret", R"(write encrypt_key = "...")"},
+        {"voter = yes", "write voter = true"},
+        {"voter = False", "write voter = false"},
+        {"node = “n2”", "curly quotes"},
+        {"node = \"n2”\nbind = \"a\"", "curly quotes"},
+        {"node = 'n2’", "curly quotes"},
+    }));
+    CHECK_THAT(with_file(file).errors(), Catch::Contains(advice));
+}
+
+TEST_CASE("load: does not blame quotes for other syntax errors") {
+    for (const char* file :
+         {"voter = true\nvoter = true", "voter = true;", "expect = 03", "join = ['a',\nnode = 'b'",
+          "node '“a”' # “b”", "node =\nbind", "[swim"}) {
+        CAPTURE(file);
+        CHECK_THAT(with_file(file).errors(),
+                   Catch::Contains("invalid TOML") && !Catch::Contains("quotes"));
+    }
+    CHECK(with_file("tag = { a = '“b”' } # it’s c = d").errors().empty());
 }
 
 TEST_CASE("load: non-ASCII text keeps its meaning in every kind of TOML string") {
