@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "agent/platform/format/escape.h"
+#include "agent/platform/format/filter_warnings.h"
 #include "agent/platform/format/suggest.h"
 #include "agent/platform/format/typography.h"
 #include "cli/help.h"
@@ -157,8 +158,10 @@ Result<void> apply_flags(const Level& level, const std::vector<std::string>& arg
 void add_warnings(const Level& level, std::vector<std::string>& warnings) {
     const std::deque<Flag>& flags = level.flags.all();
     for (std::size_t i = 0; i < flags.size(); ++i) {
+        const Check caution =
+            flags[i].placeholder == "EVENTS" ? Check(format::event_list_warning) : flags[i].caution;
         for (const std::string& value : level.options[i]->results()) {
-            const std::string warning = flags[i].caution ? flags[i].caution(unmarked(value)) : "";
+            const std::string warning = caution ? caution(unmarked(value)) : "";
             if (!warning.empty())
                 warnings.push_back(std::string(flags[i].label()) + ": " + warning);
         }

@@ -4,6 +4,7 @@
 #include <functional>
 #include <set>
 
+#include "agent/platform/format/filter_warnings.h"
 #include "agent/platform/format/suggest.h"
 #include "agent/platform/format/utf8_regex.h"
 #include "cli/table.h"
@@ -163,8 +164,13 @@ struct SendQuery final : Command {
                 return {};
             return "'" + text + "' is a single name (repeat the option for each member)";
         };
-        flags.option("--tag", "KEY=REGEX", tags,
-                     "query only members whose whole tag value matches; repeatable");
+        flags
+            .option("--tag", "KEY=REGEX", tags,
+                    "query only members whose whole tag value matches; repeatable")
+            .caution = [](const std::string& text) {
+            const std::string warning = format::pair_list_warning(text);
+            return warning.empty() ? format::wildcard_warning(text) : warning;
+        };
         flags.option("--filter-tag", "KEY=REGEX", request.filter_tags,
                      "like --tag, but matches anywhere, as in Serf: role=web also selects webdb");
         flags.option("--timeout", "DURATION", request.timeout,

@@ -315,6 +315,7 @@ private:
         std::move(hooks.begin(), hooks.end(), std::back_inserter(s.agent.hooks));
         for (const hooks::Spec& spec : s.agent.hooks) {
             warn_about_event_names(spec, out_.warnings);
+            warn_about_regexes(spec, out_.warnings);
             // A running agent reports a missing program when the hook fails.
             if (out_.action == LoadedConfig::Action::Validate)
                 warn_about_program(spec, environment_, out_.warnings);

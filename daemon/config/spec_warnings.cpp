@@ -2,6 +2,7 @@
 
 #include <cerrno>
 
+#include "agent/platform/format/filter_warnings.h"
 #include "agent/platform/format/input.h"
 
 namespace muster {
@@ -45,12 +46,19 @@ std::string program_problem(const std::string& program, const std::string& searc
 }  // namespace
 
 void warn_about_event_names(const hooks::Spec& spec, std::vector<std::string>& warnings) {
-    for (const std::string& filter : hooks::EventSet::split(spec.on_text)) {
-        if (filter.find('*', filter.find(':')) != std::string::npos) {
-            warnings.push_back("hook '" + spec.name + "': the * in '" + filter +
-                               "' is not a wildcard (list each name, or omit the name for all)");
-        }
-    }
+    for (const std::string& filter : hooks::EventSet::split(spec.on_text))
+        if (const std::string problem = format::event_list_warning(filter); !problem.empty())
+            warnings.push_back("hook '" + spec.name + "': " + problem);
+}
+
+void warn_about_regexes(const hooks::Spec& spec, std::vector<std::string>& warnings) {
+    const auto add = [&](const std::string& key, const std::string& problem) {
+        if (!problem.empty())
+            warnings.push_back("hook '" + spec.name + "': " + key + ": " + problem);
+    };
+    add("member", format::member_regex_warning(spec.member));
+    for (const auto& [tag, regex] : spec.tags)
+        add("tags." + tag, format::wildcard_warning(regex));
 }
 
 void warn_about_program(const hooks::Spec& spec, const Environment& environment,

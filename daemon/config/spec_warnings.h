@@ -14,6 +14,9 @@ namespace muster {
 // Adds a warning for a filter such as `user:deploy-*`, because names are compared literally.
 void warn_about_event_names(const hooks::Spec& spec, std::vector<std::string>& warnings);
 
+// Adds a warning for a filter such as `member = "web-*"`, which looks like a shell pattern.
+void warn_about_regexes(const hooks::Spec& spec, std::vector<std::string>& warnings);
+
 // Adds a warning if the hook's program is missing or not executable. A shell command is checked
 // only if it starts with an absolute path, because any other word may belong to the shell.
 void warn_about_program(const hooks::Spec& spec, const Environment& environment,

@@ -3,6 +3,7 @@ add_library(muster_format STATIC
     duration.cpp
     encoder.cpp
     escape.cpp
+    filter_warnings.cpp
     input.cpp
     msgpack_encoder.cpp
     regex.cpp

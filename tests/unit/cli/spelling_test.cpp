@@ -108,5 +108,12 @@ TEST_CASE("Spelling: typographic dashes and quotes are named, and cause no new e
     CHECK(spelling_warnings({"lock", "a", "--", "echo", "–n", "“a”"}).empty());
 }
 
+TEST_CASE("Spelling: a filter that will probably never match gets a warning") {
+    CHECK_THAT(spelling_warnings({"watch", "--on", "user:deploy # note"}), Contains("comment"));
+    CHECK(spelling_warnings({"watch", "--on", "user:deploy,member-*"}).empty());
+    CHECK_THAT(spelling_warnings({"query", "q", "--tag", "role=web*"}), Contains("'role=web.*'"));
+    CHECK(spelling_warnings({"query", "q", "--tag", "role=web.*"}).empty());
+}
+
 }  // namespace
 }  // namespace muster::cli

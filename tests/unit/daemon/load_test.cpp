@@ -691,3 +691,13 @@ TEST_CASE("load: names typographic dashes and quotes in flags and variables") {
     CHECK_THAT(loaded.warnings[0], Catch::StartsWith("MUSTER_NODE: curly quotes"));
     CHECK(World{}.load({"--tag", "hours=9–17"}).warnings.empty());
 }
+
+TEST_CASE("load: warns about shell patterns in a hook's filters") {
+    const std::string hook = "[[hook]]\nname = 'h'\non = 'member-join'\nshell = 'true'\n";
+    const LoadedConfig loaded = with_file(hook + "member = 'web-*'\ntags = { dc = 'eu*' }").load();
+    CHECK(loaded.errors.empty());
+    REQUIRE(loaded.warnings.size() == 2);
+    CHECK_THAT(loaded.warnings[0], Catch::StartsWith("hook 'h': member: 'web-*'"));
+    CHECK_THAT(loaded.warnings[1], Catch::StartsWith("hook 'h': tags.dc: 'eu*'"));
+    CHECK(with_file(hook + "member = 'web-.*'\ntags = { dc = 'a,b' }").load().warnings.empty());
+}

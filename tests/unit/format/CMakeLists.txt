@@ -1,6 +1,7 @@
 muster_test(format_tests
     duration_test.cpp
     escape_test.cpp
+    filter_warnings_test.cpp
     input_test.cpp
     saved_text_test.cpp
     suggest_test.cpp
