@@ -189,7 +189,7 @@ struct ReleaseHold final : Command {
     }
 };
 
-struct ChangeTags final : Command {
+struct ChangeTags final : ClientCommand {
     explicit ChangeTags(bool is_set) : sets(is_set) {}
     bool sets;
     api::TagsRequest request;
@@ -201,8 +201,22 @@ struct ChangeTags final : Command {
             flags.argument("KEY", request.remove, "the key of a tag to remove").required();
     }
 
-    ExitStatus run(const Context& context) override {
-        return context.show(context.request(commands::tags, request), own_tags_text);
+    ExitStatus run_with(const Context& context, Client& client) override {
+        // The reply does not say which of the keys existed.
+        Result<api::StatsReply> before = sets ? api::StatsReply() : client.call(commands::stats);
+        if (!before)
+            return context.fail(before.error());
+        const Result<api::TagsReply> reply = client.call(commands::tags, request);
+        for (const Bytes& key : request.remove)
+            if (reply && !before->sections["tags"].contains(key))
+                context.warn("warning: this member has no tag '" + key + "'" + key_hint(key));
+        return context.show(reply, own_tags_text);
+    }
+
+    static std::string key_hint(const Bytes& key) {
+        if (const auto pair = format::split_pair(key))
+            return " (give only the key: muster tags remove " + pair->first + ")";
+        return key.find(',') != Bytes::npos ? " (separate keys with spaces)" : "";
     }
 };
 
