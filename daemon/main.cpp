@@ -17,6 +17,7 @@
 #include "daemon/config/addresses.h"
 #include "daemon/config/files.h"
 #include "daemon/config/load.h"
+#include "daemon/config/service_access.h"
 #include "daemon/import/import_consul.h"
 #include "daemon/import/import_serf.h"
 #include "daemon/lifecycle/shutdown_mode.h"
@@ -222,6 +223,8 @@ int dispatch(LoadedConfig loaded, const std::vector<std::string>& arguments) {
             print_version();
             return 0;
         case LoadedConfig::Action::Validate:
+            for (const std::string& warning : service_access_warnings(loaded, arguments))
+                std::fprintf(stderr, "musterd: warning: %s\n", warning.c_str());
             print_valid(loaded);
             return 0;
         case LoadedConfig::Action::Rehearse:

@@ -1,0 +1,111 @@
+#include "daemon/config/service_access.h"
+
+#include <fmt/format.h>
+#include <grp.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <filesystem>
+
+#include "agent/platform/format/escape.h"
+#include "daemon/config/files.h"
+#include "swim/base/lookup.h"
+
+namespace muster {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+// These are the values in musterd.service.
+constexpr char service_account[] = "muster";
+constexpr char service_config_directory[] = "/etc/muster";
+constexpr char service_state_directory[] = "/var/lib/muster";
+
+struct ServiceUser {
+    uid_t uid;
+    gid_t gid;
+
+    // Asks the kernel in a child process, so that groups, ACLs and links all count. Returns false
+    // if the check itself fails.
+    bool is_denied(const fs::path& path, int mode) const {
+        const pid_t child = fork();
+        if (child == 0) {
+            const bool is_user =
+                initgroups(service_account, gid) == 0 && setgid(gid) == 0 && setuid(uid) == 0;
+            _exit(is_user && access(path.c_str(), mode) != 0 && errno == EACCES ? 1 : 0);
+        }
+        int status = 0;
+        return child > 0 && waitpid(child, &status, 0) == child && WIFEXITED(status) &&
+               WEXITSTATUS(status) == 1;
+    }
+
+    // Returns the first directory on the way to `path` that the user cannot enter, or else `path`.
+    fs::path obstacle(const fs::path& path) const {
+        std::error_code error;
+        for (const fs::path& route : {path, fs::canonical(path, error)}) {
+            fs::path directory;
+            for (const fs::path& part : route.parent_path()) {
+                directory /= part;
+                if (is_denied(directory, X_OK))
+                    return directory;
+            }
+        }
+        return path;
+    }
+};
+
+std::string unreadable_warning(const fs::path& path, bool is_keyring) {
+    std::error_code error;
+    const std::string name = format::printable(path.string());
+    // The agent refuses a keyring that a group can read.
+    const std::string remedy =
+        is_keyring ? fmt::format("chown {} {}", service_account, name)
+                   : fmt::format("chgrp {0} {1} && chmod g+{2} {1}", service_account, name,
+                                 fs::is_directory(path, error) ? "rx" : "r");
+    return fmt::format("musterd.service runs as the user {}, and cannot read {} (run `{}`)",
+                       service_account, name, remedy);
+}
+
+}  // namespace
+
+std::vector<std::string> service_access_warnings(const LoadedConfig& loaded,
+                                                 const std::vector<std::string>& arguments) {
+    const Environment environment = process_environment();
+    std::error_code error;
+    if (!environment.is_root || loaded.config_file.empty() || is_read_once(loaded.config_file) ||
+        !fs::equivalent(fs::absolute(loaded.config_file, error).parent_path(),
+                        service_config_directory, error)) {
+        return {};
+    }
+    const auto uid = environment.find_user(service_account);
+    const auto gid = environment.find_group(service_account);
+    if (!uid || !gid)
+        return {};
+    const ServiceUser user{*uid, *gid};
+
+    std::vector<std::string> files{loaded.config_file, conf_d_directory(loaded.config_file)};
+    for (const std::string& file : loaded.files_read) {
+        const auto names_file = [&](const std::string& word) { return word.ends_with(file); };
+        if (std::none_of(arguments.begin(), arguments.end(), names_file))
+            files.push_back(file);
+    }
+    std::vector<std::string> warnings;
+    for (const std::string& file : files) {
+        const fs::path path = fs::absolute(file, error);
+        if (!user.is_denied(path, R_OK))
+            continue;
+        const fs::path obstacle = user.obstacle(path);
+        if (obstacle == service_state_directory)
+            continue;  // systemd gives it to the user at the start, with all its files
+        const std::string warning = unreadable_warning(
+            obstacle, obstacle == path && file == loaded.settings.agent.keyring_file);
+        if (!is_in(warning, warnings))
+            warnings.push_back(warning);
+    }
+    return warnings;
+}
+
+}  // namespace muster
