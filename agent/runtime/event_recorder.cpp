@@ -128,7 +128,7 @@ void EventRecorder::record(const std::vector<MemberEvent>& member_events) {
 void EventRecorder::record(const MemberEvent& event, history::Change change) {
     change.extras = extras_of(event.name);
     log_.write(event.kind == MemberEvent::Kind::Failed ? LogLevel::Warn : LogLevel::Info,
-               events::describe(event, driver_.node().name()), events::log_fields_of(change));
+               member_lines_.next(event, driver_.node().name()), events::log_fields_of(change));
     append(std::move(change));
     record_instance_tags(event.name);
     if (event.name == driver_.node().name())

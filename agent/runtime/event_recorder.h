@@ -7,6 +7,7 @@
 #include <string>
 
 #include "agent/features/events/event_bus.h"
+#include "agent/features/events/log_lines.h"
 #include "agent/features/history/change.h"
 #include "agent/features/history/instance_tags.h"
 #include "agent/features/history/job_event_limiter.h"
@@ -62,6 +63,7 @@ private:
     NoticeLog& notices_;
     journal::Journal& journal_;
     events::EventBus& bus_;
+    events::MemberLines member_lines_;
     Endpoint own_address_;  // in the last event about this agent
     history::LeaderTracker leader_tracker_;
     // Only a new incarnation can be a refutation, so the count is read again only then.

@@ -106,6 +106,21 @@ std::string describe(const MemberEvent& event, BytesView self) {
     return member;
 }
 
+std::string MemberLines::next(const MemberEvent& event, BytesView self) {
+    using Kind = MemberEvent::Kind;
+    if (event.kind == Kind::Failed)
+        failed_.insert(event.name);
+    const bool ends_failure =
+        event.kind == Kind::Join || event.kind == Kind::Leave || event.kind == Kind::Reap;
+    if (!ends_failure || failed_.erase(event.name) > 0 || event.from != cluster::Status::Failed)
+        return describe(event, self);
+    const std::string action = event.kind == Kind::Join ? "joined at " + event.endpoint.to_string()
+                               : event.kind == Kind::Leave ? "left"
+                                                           : "was removed from the member list";
+    return "member " + quote_name(event.name) + " " + action +
+           " (known from this agent's previous run)";
+}
+
 std::string describe(const NameConflict& conflict, BytesView self) {
     const std::string name = quote_name(conflict.name);
     if (conflict.name == self) {

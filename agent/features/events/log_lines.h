@@ -4,6 +4,7 @@
 // the surrounding text. The logger is responsible for escaping control characters.
 #pragma once
 
+#include <set>
 #include <string>
 
 #include "agent/core/cluster/membership/events.h"
@@ -15,6 +16,17 @@ namespace muster::events {
 // Returns a line such as "member n2 failed: no answer to probes from n1, confirmed by n3". `self`
 // is the local node's name.
 std::string describe(const MemberEvent& event, BytesView self);
+
+// Describes the member events of one run. A restarted agent lists the members in its snapshot as
+// failed until it reaches them. Their lines must not suggest that they did fail.
+class MemberLines {
+public:
+    // Returns the line for `event`. Call for every event, in order.
+    std::string next(const MemberEvent& event, BytesView self);
+
+private:
+    std::set<Bytes> failed_;  // the members whose failure this run has reported
+};
 
 // Returns a line that describes a name conflict and how to resolve it.
 std::string describe(const NameConflict& conflict, BytesView self);

@@ -131,3 +131,14 @@ TEST_CASE("log_fields_of: returns the member, the old and new state, and the lea
     CHECK(fields.to.empty());
     CHECK_FALSE(fields.term);
 }
+
+TEST_CASE("MemberLines: mentions a failure only if this run has reported it") {
+    const auto kind = GENERATE(Kind::Join, Kind::Leave, Kind::Reap);
+    const MemberEvent end = event(kind, Status::Failed, Status::None);
+    events::MemberLines lines;
+    CHECK_THAT(lines.next(end, "n1"), Catch::Contains("previous run") && !Catch::Contains("fail"));
+    CHECK(lines.next(event(Kind::Join, Status::None, Status::Alive), "n1") ==
+          "member n2 joined at 10.0.0.2:7946");
+    lines.next(event(Kind::Failed, Status::Alive, Status::Failed), "n1");
+    CHECK_THAT(lines.next(end, "n1"), Catch::EndsWith("(previous status: failed)"));
+}
