@@ -203,6 +203,21 @@ struct LeaderResign final : Command {
     }
 };
 
+// Returns the leader of a term after `term`, or nullopt if the agent does not learn of one soon.
+std::optional<Bytes> wait_for_successor(const Context& context, std::uint64_t term) {
+    const Clock::time_point deadline = Clock::now() + std::chrono::seconds(3);
+    Result<Client> client = context.connect();
+    while (client && Clock::now() < deadline) {
+        const Result<api::LeaderReply> status = client->call(commands::leader);
+        if (!status)
+            break;
+        if (status->leader && status->term > term)
+            return status->leader;
+        wait_for_input(-1, Clock::now() + std::chrono::milliseconds(20));
+    }
+    return std::nullopt;
+}
+
 struct LeaderTransfer final : Command {
     Bytes voter;
     ForwardFlag forwards;
@@ -213,9 +228,19 @@ struct LeaderTransfer final : Command {
     }
     ExitStatus run(const Context& context) override {
         const auto show = [&](const MemberOption&, const api::ElectionReply& reply) {
-            return show_ended_term(context, "handed over to " + printable(voter), reply.term);
+            return show_ended_term(context, context.json() ? "" : outcome_text(context, reply.term),
+                                   reply.term);
         };
         return change_election(context, forwards, commands::leader_transfer, {voter}, show);
+    }
+
+    // The reply says only that the term has ended. Any voter can win the election that follows.
+    std::string outcome_text(const Context& context, std::uint64_t term) const {
+        const std::optional<Bytes> winner = wait_for_successor(context, term);
+        if (winner == voter)
+            return "handed over to " + printable(voter);
+        return "asked " + printable(voter) + " to take over, but " +
+               (winner ? printable(*winner) + " won the election" : "no new leader is known yet");
     }
 };
 
@@ -456,7 +481,9 @@ void add_leader_commands(CommandTable& table) {
         {"leader transfer", topic, "Hand leadership over to another voter", "leader transfer db-2",
          "Run this on the leader, or add --forward. Otherwise it exits with code 4. It fails "
          "without any change if the voter does not respond, has just started, is drained or has "
-         "priority 0. The JSON is that of `muster leader resign`."});
+         "priority 0. Another voter can still win the election. The text output waits up to 3 s to "
+         "name the winner, and the exit code is 0 in any case. The JSON is that of `muster leader "
+         "resign`."});
     table.add<LeaderCheckToken>(
         {"leader check-token", topic, "Check whether a fencing token is the newest",
          "leader check-token 7",

@@ -458,3 +458,18 @@ TEST_CASE("run: invalid arguments are usage errors") {
     CAPTURE(arguments);
     CHECK(muster_at(agent, arguments).status == ExitStatus::Usage);
 }
+
+TEST_CASE("leader transfer: claims a handover only if that voter leads a later term") {
+    const auto [leader, ended_term, text] = GENERATE(table<std::string, unsigned, std::string>({
+        {"n3", 6, "handed over to n3; term 6 has ended"},
+        {"n2", 6, "asked n3 to take over, but n2 won the election"},
+        {"n1", 7, "asked n3 to take over, but no new leader is known yet"},
+    }));
+    Agent agent;
+    agent.backend.leader_view = led_by(leader, false);
+    agent.backend.leader_reply.term = ended_term;
+    agent.start();
+    const Outcome outcome = muster_at(agent, {"leader", "transfer", "n3"});
+    CHECK(outcome.status == ExitStatus::Done);
+    CHECK_THAT(outcome.output, StartsWith(text));
+}
