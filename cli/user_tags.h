@@ -12,13 +12,16 @@
 
 namespace muster::cli {
 
-// Returns KEY=VALUE for each tag, except for those whose values only agents can interpret.
+// Returns KEY=VALUE for each tag, except for those that agents set for each other.
 inline std::vector<std::string> user_tag_texts(BytesView member, cluster::Tags tags) {
     data::erase_announcements(member, tags);
     std::vector<std::string> texts;
-    for (const auto& [key, value] : tags)
-        if (key != cluster::muster_tag_name && key != cluster::service_counter_tag_name)
+    for (const auto& [key, value] : tags) {
+        if (key != cluster::muster_tag_name && key != cluster::service_counter_tag_name &&
+            key != cluster::priority_tag_name) {
             texts.push_back(format::printable(key) + "=" + tag_value_text(value));
+        }
+    }
     return texts;
 }
 

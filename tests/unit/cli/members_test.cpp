@@ -274,3 +274,10 @@ TEST_CASE("rtt: the second member defaults to the agent") {
     CHECK(unknown.status == ExitStatus::Error);
     CHECK_THAT(unknown.errors, StartsWith("muster: no network coordinate for n9: "));
 }
+
+TEST_CASE("tags: only the JSON shows the tag of the election priority") {
+    const api::TagsReply reply{.tags =
+                                   format::TextMap{{"muster.priority", "5"}, {"priority", "1"}}};
+    CHECK(own_tags_text(reply) == "tags updated: priority=1\n");
+    CHECK_THAT(api::to_json(reply), Catch::Contains(R"("muster.priority":"5")"));
+}

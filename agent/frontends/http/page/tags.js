@@ -8,6 +8,8 @@
 const reserved = "muster";
 // Counts a member's service announcements (see agent/core/cluster/tags/service_tag.h).
 const service_counter = "muster.svc";
+// Announces the election priority of a member that is not a voter.
+const priority_tag = "muster.priority";
 
 // Announces a member's data (see agent/features/data/tag.h). A user's own tag of this name has another form.
 const data_tag = "muster.data";
@@ -27,7 +29,8 @@ const settings_hash = (/** @type {Object<string, string>} */ tags) => (has_setti
 
 // Returns the [key, value] pairs that the operator has set, and those that announce services.
 export function user_tags(tags) {
-    const internal = [reserved, service_counter, has_data_tag(tags) ? data_tag : null, has_settings_tag(tags) ? settings_tag : null];
+    const internal = [reserved, service_counter, priority_tag,
+                      has_data_tag(tags) ? data_tag : null, has_settings_tag(tags) ? settings_tag : null];
     return Object.entries(tags ?? {}).filter(([key]) => !internal.includes(key));
 }
 
@@ -110,6 +113,8 @@ export function tag_changes(change) {
         phrases.push("changed its data");
     if (![no_values, settings_hash(change.tags_before)].includes(settings_hash(change.tags)))
         phrases.push("wrote a shared setting");
+    if (change.tags[priority_tag] !== change.tags_before[priority_tag] && !before.voter && !after.voter)
+        phrases.push(`changed its election priority to ${change.tags[priority_tag] ?? "the default"}`);
     phrases.push(...voter_changes(before.voter, after.voter), ...user_tag_changes(change.tags_before, change.tags));
     if (phrases.length === 0 && change.tags[service_counter] && change.tags[service_counter] !== change.tags_before[service_counter])
         phrases.push("announced its services");
