@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "agent/frontends/api/protocol/errors.h"
 #include "agent/frontends/api/protocol/locks.h"
 #include "agent/frontends/api/protocol/members.h"
 #include "agent/platform/format/suggest.h"
@@ -56,7 +57,7 @@ Result<void> check_keys(const api::Value::Map& record,
 }
 
 int error_status(const Error& error) {
-    if (error.text.starts_with("permission denied: "))
+    if (error.text.starts_with(api::errors::permission_denied_prefix))
         return forbidden;
     return is_temporary(error) ? unavailable : conflict;
 }
@@ -172,9 +173,8 @@ Response command_response(const api::CommandSpec& command, std::string line,
 }
 
 bool is_temporary(const Error& error) {
-    // `ring-owners` has a documented prefix instead of a code.
     return error.code == ErrorCode::NotJoined || error.code == ErrorCode::NoLeader ||
-           error.code == ErrorCode::HistoryUnreadable || error.text.starts_with("not joined yet");
+           error.code == ErrorCode::HistoryUnreadable;
 }
 
 Response command_error(int status, std::string_view error) {

@@ -1,6 +1,7 @@
 #include "agent/frontends/api/protocol/forward.h"
 
 #include "agent/frontends/api/handlers/all.h"
+#include "agent/frontends/api/protocol/errors.h"
 
 namespace muster::api {
 
@@ -12,7 +13,7 @@ void forward_command(RemoteBackend& backend, const ForwardRequest& request,
     const bool is_change = *remote_access_for(request.name) == RemoteAccess::Change;
     if (is_change ? !access.may_change : !access.may_ask_members) {
         ++call.caller().stats().refused["permission"];
-        return call.fail("permission denied: " + access.denial);
+        return call.fail(errors::permission_denied_prefix + access.denial);
     }
     backend.forward(request, call.then([call](const ForwardReply& reply) { call.reply(reply); }));
 }

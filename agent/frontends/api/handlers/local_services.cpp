@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "agent/frontends/api/handlers/all.h"
+#include "agent/frontends/api/protocol/errors.h"
 
 namespace muster::api {
 
@@ -82,7 +83,7 @@ private:
             return true;
         }
         ++call.caller().stats().refused["permission"];
-        call.fail("permission denied: " + access.denial +
+        call.fail(errors::permission_denied_prefix + access.denial +
                   (access.uid ? "; `user` in the service's [[provide]] table allows one more, and "
                                 "so does app_users"
                               : ""));

@@ -230,9 +230,10 @@ void find_owners(Backend& backend, RingOwnersRequest request, const Call<RingOwn
     if (tracker == nullptr)
         return;
     if (backend.ring.rings().waits_for_join()) {
-        return call.fail(
+        return call.fail(Error{
             "not joined yet: this agent has just started and is still joining the cluster; retry "
-            "shortly");
+            "shortly",
+            ErrorCode::NotJoined});
     }
     request.ring = tracker->settings().name;
     request.owners = request.owners == 0 ? tracker->settings().replicas : request.owners;

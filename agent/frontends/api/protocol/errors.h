@@ -20,4 +20,7 @@ inline constexpr std::string_view internal_query = "Queries cannot contain the '
 inline constexpr std::string_view tags_too_large =
     "Encoded length of tags exceeds limit of 512 bytes";
 
+// Starts each refusal for lack of permission. It is not Serf's, but muster's protocol fixes it too.
+inline constexpr char permission_denied_prefix[] = "permission denied: ";
+
 }  // namespace muster::api::errors

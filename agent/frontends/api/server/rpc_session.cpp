@@ -357,7 +357,7 @@ void RpcSession::take_request(const Value& body) {
             : is_for_apps && access_.uid
                 ? "; to allow an application's user, add it to app_users and restart musterd"
                 : "";
-        return answer({"permission denied: " + access_.denial + hint}, nullptr);
+        return answer({errors::permission_denied_prefix + access_.denial + hint}, nullptr);
     }
     if (encoding_ == format::Encoding::Json && body.map() != nullptr) {
         warning_ = ignored_fields_warning(*body.map(), *route_);
