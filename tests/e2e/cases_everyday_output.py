@@ -1,4 +1,6 @@
 """What the commands print for guessed arguments, services and drains."""
+import signal
+
 from cases_lock_api import STEADY, VOTER
 from cases_locks import TIMEOUT, expect
 from harness.cases import case
@@ -39,3 +41,15 @@ def history_explain_and_top_name_a_drain_and_hide_the_service_counter(run):
     expect(observer, "history --json", 0, '"muster.svc"')
     expect(host, "drain off", 0)
     wait_for_text(observer, f"explain {host.name}", "What to do: nothing")
+
+
+@case(needs="muster", budget=60)
+def a_restarted_agent_does_not_say_that_a_healthy_peer_had_failed(run):
+    cluster = run.cluster()
+    peer = cluster.add("muster").start()
+    agent = cluster.add("muster", data=True).start(peer)
+    agent.wait_for_log(f"member {peer.name} joined")
+    agent.terminate(signal.SIGUSR1)
+    agent.start().wait_for_log("known from this agent's previous run")
+    for text in (agent.log(), agent.cli("history").stdout, agent.cli("explain", peer.name).stdout):
+        check("previous status: failed" not in text, text)

@@ -1,8 +1,10 @@
 """Input that the agent ignores is reported."""
 import json
+import re
+import shlex
 from pathlib import Path
 
-from harness.agents import BINARIES, run_in
+from harness.agents import BINARIES, ROOT, run_in
 from harness.cases import case
 from harness.rpc import unix
 from harness.waiting import check, check_equal
@@ -39,3 +41,61 @@ def an_unknown_field_of_a_json_request_is_logged(run):
 def a_join_of_a_subnet_fails_with_a_hint(run):
     done = run.cluster().add("muster").start().cli("join", "127.0.0.0/24")
     check(done.returncode == 1 and "a subnet is not a seed" in done.stdout + done.stderr, f"the result: {done}")
+
+
+@case()
+def removing_a_tag_that_is_not_set_warns_and_succeeds(run):
+    agent = run.cluster().add("muster", tags={"role": "web", "zone": "a"}).start()
+    for key, hint in (("role=web", "muster tags remove role)"), ("role,zone", "with spaces"), ("rol", "no tag 'rol'")):
+        done = agent.cli("tags", "remove", key)
+        check(done.returncode == 0 and hint in done.stderr and "role=web" in done.stdout, f"the result: {done}")
+    done = agent.cli("tags", "remove", "role")
+    check_equal((done.stdout, done.stderr), ("tags updated: zone=a\n", ""), "the output for a key that is set")
+
+
+@case()
+def the_hook_unit_reports_shell_syntax_in_its_environment_file(run):
+    unit = Path(ROOT, "systemd/musterd-hook@.service.in").read_text().replace("\\\n", " ")
+    command = re.search("^ExecStartPre=-(.*)", unit, re.MULTILINE)[1]
+    for written, meant in (("$$", "$"), ("\\\\", "\\"), ("%i", "h"), ("/etc/muster/hooks.d/", "")):
+        command = command.replace(written, meant)
+
+    def log() -> str:
+        done = run_in(None, *shlex.split(command), cwd=run.directory)
+        check_equal((done.returncode, done.stderr), (0, ""), "the outcome")
+        return done.stdout
+
+    file = Path(run.directory, "h.env")
+    file.parent.mkdir(parents=True, exist_ok=True)
+    check_equal(log(), "", "the log without a file")
+    file.write_text("""# export ON=a # b\nON=user:build#7\r\nA="b # c"\nD='e # f'\nexported=1\n""")
+    check_equal(log(), "", "the log for a correct file")
+    for line, cause in (("export ON=secret", "export"), ("ON=secret # note", "comment"),
+                        ('MORE="secret" # note', "comment"), ("\ufeffON=secret", "byte order mark")):
+        file.write_bytes(f"{line}\n".encode())
+        check(cause in log() and "secret" not in log(), f"the log for {line}: {log()}")
+
+
+@case(needs="root")
+def validate_warns_if_the_service_cannot_read_a_file(run):
+    # Each call has its own /etc, in a mount namespace.
+    install = """set -e; umask 022; mount -t tmpfs -o mode=755 tmpfs /etc
+        echo muster:x:7946:7946::/:/bin/false >/etc/passwd
+        printf 'muster:x:7946:\\nops:x:7947:muster\\n' >/etc/group
+        mkdir -p /etc/muster/conf.d; cd /etc/muster; touch musterd.toml conf.d/a.toml"""
+    keyring = """echo '["AAECAwQFBgcICQoLDA0ODw=="]' >keys; chmod 600 keys; echo 'keyring = "keys"' >musterd.toml"""
+
+    def warnings(change: str) -> list:
+        script = f'{install}; {change}; exec "$0" --config musterd.toml --ephemeral --validate'
+        done = run_in(None, "unshare", "-m", "sh", "-c", script, BINARIES["musterd"])
+        check_equal((done.returncode, done.stdout), (0, "configuration is valid\n"), f"the outcome: {done.stderr}")
+        return re.findall(r"warning: .* cannot read (\S+) \(run `(.*)`\)", done.stderr)
+
+    for change, name in (("chmod 600 musterd.toml", "/musterd.toml"), ("chmod 600 conf.d/*", "/conf.d/a.toml"),
+                         ("chmod 700 conf.d", "/conf.d"), ("chmod 700 .", ""), (keyring, "/keys")):
+        found = warnings(change)
+        check_equal([path for path, _ in found], [f"/etc/muster{name}"], f"the warnings after `{change}`")
+        check_equal(warnings(f"{change}; {found[0][1]}"), [], "the warnings after the remedy")
+    for change in ("rm -r conf.d", "chmod 640 musterd.toml; chgrp ops musterd.toml",
+                   "chmod 600 musterd.toml; : >/etc/passwd", "mkdir -m 700 ../own; cd ../own; touch musterd.toml"):
+        check_equal(warnings(change), [], f"the warnings after `{change}`")

@@ -75,3 +75,12 @@ TEST_CASE("error codes: a client ignores an unknown code, and recognises Serf's 
     CHECK(code_of(errors::auth_required, "") == ErrorCode::AuthRequired);
     CHECK(code_of(errors::unsupported_command, "") == ErrorCode::UnknownCommand);
 }
+
+TEST_CASE("error codes: ring-owners has a code and its documented prefix before the first join") {
+    FakeBackend backend;
+    backend.ring_views.wait_for_join();
+    TestSession conn(backend);
+    conn.send("{\"Command\":\"handshake\",\"Version\":1,\"ErrorCodes\":true}\n");
+    CHECK_THAT(conn.send("{\"Command\":\"ring-owners\",\"Keys\":[\"a\"]}\n"),
+               Contains(R"("Error":"not joined yet)") && Contains(R"("Code":"not-joined")"));
+}
