@@ -48,47 +48,6 @@ const char* syntax_hint(std::string_view error, std::string_view text) {
     return "";
 }
 
-// Returns false for a number or a boolean, even if it is malformed or other text follows, and for
-// the next key after a list without an end. toml++ describes those errors well.
-bool lacks_quotes(const BareValue& value) {
-    const std::string word(value.text.substr(0, value.text.find_first_of(" \t,;")));
-    return word.find_first_not_of("+-_0123456789") != std::string::npos &&
-           value.text.find(" = ") == std::string_view::npos && !toml::parse("value = " + word);
-}
-
-// Shows the right form of a value that lacks its quotes. It repeats the value only if that cannot
-// be a secret.
-std::string missing_quotes_error(const BareValue& value, const std::vector<Option>& options) {
-    const auto option = std::find_if(options.begin(), options.end(),
-                                     [&](const Option& each) { return each.key == value.key; });
-    const bool is_known = option != options.end();
-    const std::optional<bool> truth = format::parse_bool(value.text);
-    if (is_known && option->value.kind == ValueKind::Switch && truth.has_value())
-        return fmt::format("a boolean must be true or false (write {} = {})", value.key, *truth);
-    // The brackets may be those of an IPv6 address.
-    if (value.is_in_list && std::count(value.text.begin(), value.text.end(), ':') < 2)
-        return fmt::format(R"(text needs quotes (write {} = ["...", "..."]))", value.key);
-    const bool is_shown = is_known && !option->value.is_secret && !value.is_in_list &&
-                          value.text.find_first_of("\"'\\?=") == std::string_view::npos;
-    return fmt::format(R"(text needs quotes (write {} = "{}"))", value.key,
-                       is_shown ? value.text : "...");
-}
-
-// Returns the likely cause of a syntax error on `line`, or an empty string.
-std::string typing_mistake(const TomlText& source, unsigned line,
-                           const std::vector<Option>& options) {
-    if (line == source.line_of_unicode_space()) {
-        return "the line has a no-break space or another invisible character, as text from a web "
-               "page often does (type the line again)";
-    }
-    if (line == source.line_of_curly_quote())
-        return R"(the line has curly quotes (type straight quotes: "..."))";
-    for (const BareValue& value : source.bare_values(line))
-        if (lacks_quotes(value))
-            return missing_quotes_error(value, options);
-    return {};
-}
-
 bool takes_list(ValueKind kind) {
     return kind == ValueKind::List || kind == ValueKind::Words || kind == ValueKind::Pairs ||
            kind == ValueKind::Command;
@@ -123,6 +82,56 @@ const char* expected_type(ValueKind kind) {
             return "a table of strings, such as { role = \"web\" }";
     }
     return "?";
+}
+
+// Returns false for a number or a boolean, even if it is malformed or other text follows, and for
+// the next key after a list without an end. toml++ describes those errors well.
+bool lacks_quotes(const BareValue& value) {
+    if (value.key.empty() || value.key.find(' ') != std::string_view::npos)
+        return false;  // the error is in the key
+    const std::string word(value.text.substr(0, value.text.find_first_of(" \t,;")));
+    return word.find_first_not_of("+-_0123456789") != std::string::npos &&
+           value.text.find(" = ") == std::string_view::npos && !toml::parse("value = " + word);
+}
+
+// Shows the right form of a value that lacks its quotes. It repeats the value only if that cannot
+// be a secret.
+std::string missing_quotes_error(const BareValue& value, const std::vector<Option>& options) {
+    const auto option = std::find_if(options.begin(), options.end(),
+                                     [&](const Option& each) { return each.key == value.key; });
+    const bool is_known = option != options.end();
+    const std::optional<bool> truth = format::parse_bool(value.text);
+    if (is_known && option->value.kind == ValueKind::Switch && truth.has_value())
+        return fmt::format("a boolean must be true or false (write {} = {})", value.key, *truth);
+    if (is_known &&
+        (option->value.kind == ValueKind::Switch ||
+         (option->value.kind == ValueKind::Number && !format::parse_size(value.text)))) {
+        {
+            return fmt::format("{} must be {}", value.key, expected_type(option->value.kind));
+        }
+    }
+    // The brackets may be those of an IPv6 address.
+    if (value.is_in_list && std::count(value.text.begin(), value.text.end(), ':') < 2)
+        return fmt::format(R"(text needs quotes (write {} = ["...", "..."]))", value.key);
+    const bool is_shown = is_known && !option->value.is_secret && !value.is_in_list &&
+                          value.text.find_first_of("\"'\\?=") == std::string_view::npos;
+    return fmt::format(R"(text needs quotes (write {} = "{}"))", value.key,
+                       is_shown ? value.text : "...");
+}
+
+// Returns the likely cause of a syntax error on `line`, or an empty string.
+std::string typing_mistake(const TomlText& source, unsigned line,
+                           const std::vector<Option>& options) {
+    if (line == source.line_of_unicode_space()) {
+        return "the line has a no-break space or another invisible character, as text from a web "
+               "page often does (type the line again)";
+    }
+    if (line == source.line_of_curly_quote())
+        return R"(the line has curly quotes (type straight quotes: "..."))";
+    for (const BareValue& value : source.bare_values(line))
+        if (lacks_quotes(value))
+            return missing_quotes_error(value, options);
+    return {};
 }
 
 const char* actual_type(const toml::node& node) {

@@ -322,6 +322,9 @@ TEST_CASE("load: shows the right form of a value without straight quotes") {
         {"tag = { rack = 7, role = web }", R"(write role = "...")"},
         {"encrypt_key = secret", R"(write encrypt_key = "...")"},
         {"voter = yes", "write voter = true"},
+        {"voter = maybe", "voter must be true or false"},
+        {"expect = three", "expect must be an integer"},
+        {"[journal]\nmax_size = 64MB", R"(write max_size = "64MB")"},
         {"voter = False", "write voter = false"},
         {"node = “n2”", "curly quotes"},
         {"node = \"n2”\nbind = \"a\"", "curly quotes"},
@@ -332,8 +335,8 @@ TEST_CASE("load: shows the right form of a value without straight quotes") {
 
 TEST_CASE("load: does not blame quotes for other syntax errors") {
     for (const char* file :
-         {"voter = true\nvoter = true", "voter = true;", "expect = 03", "join = ['a',\nnode = 'b'",
-          "node '“a”' # “b”", "node =\nbind", "[swim"}) {
+         {"voter = true\nvoter = true", "voter = true;", "expect = 03", "= a",
+          "join = ['a',\nnode = 'b'", "node '“a”' # “b”", "node =\nbind", "[swim"}) {
         CAPTURE(file);
         CHECK_THAT(with_file(file).errors(),
                    Catch::Contains("invalid TOML") && !Catch::Contains("quotes"));
