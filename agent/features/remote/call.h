@@ -5,6 +5,7 @@
 #include <string>
 
 #include "swim/base/bytes.h"
+#include "swim/base/result.h"
 #include "swim/base/time.h"
 
 namespace muster::remote {
@@ -18,14 +19,13 @@ struct Call {
     Duration timeout{};
 };
 
-inline constexpr char older_peer_error[] =
-    "it cannot answer, probably because its musterd is older";
-
 // The end of a Call.
 struct Reply {
     std::uint64_t request = 0;
     std::string error = {};  // why there is no result; it does not repeat the member's name
     Bytes body = {};
+    // StreamClosed if the member was reached, but is too old for calls.
+    ErrorCode code = ErrorCode::Other;
 };
 
 // Another agent's call. Perform it, and pass the result to RemoteDriver::finish().

@@ -24,9 +24,9 @@ Bytes stream_payload(BytesView message) {
 
 }  // namespace
 
-void RemoteDriver::Outgoing::fail(const std::string& error) {
-    reply =
-        remote::Reply{.error = error + (ticket != 0 ? "; it may have received the request" : "")};
+void RemoteDriver::Outgoing::fail(const std::string& error, ErrorCode code) {
+    reply = remote::Reply{
+        .error = error + (ticket != 0 ? "; it may have received the request" : ""), .code = code};
 }
 
 void RemoteDriver::Outgoing::repeat_later(TimePoint now) {
@@ -109,7 +109,7 @@ bool RemoteDriver::stream_failed(TimePoint now, swim::StreamId id, const Error& 
         return false;
     Outgoing& outgoing = outgoing_.at(stream.mapped());
     if (outgoing.ticket == 0 && error.code == ErrorCode::StreamClosed)
-        outgoing.fail(remote::older_peer_error);
+        outgoing.fail("it cannot answer, probably because its musterd is older", error.code);
     else if (outgoing.ticket == 0 || ++outgoing.failures >= max_remote_failures)
         outgoing.fail("it cannot be reached: " + error.text);
     else
