@@ -61,6 +61,8 @@ public:
     void note_sent(TimePoint now, Duration spread);
     // Abandons the remaining steps. Call when the node leaves.
     void stop() { phase_ = Phase::Settled; }
+    // Also forgets the steps so far. REQUIRES: no peer has seen them.
+    void reset() { *this = AddressChange(timing_); }
 
     // Returns the action that is due and advances to the next step. `alone` means that no other
     // member is known to be live.

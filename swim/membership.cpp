@@ -677,11 +677,14 @@ constexpr std::size_t max_final_leave_members = 1000;
 
 void Membership::start_silently(TimePoint now, const Endpoint& endpoint,
                                 const Endpoint& local_endpoint, BytesView meta, Output& out) {
-    MUSTER_ASSERT(self_ == nullptr);
-    self_ = &table_.insert(config_.name, endpoint, random_);
-    update_population();
     silent_ = true;
     local_endpoint_ = local_endpoint;
+    if (self_ != nullptr) {
+        self_->endpoint = endpoint;
+        return sender_.withdraw(config_.name, out);
+    }
+    self_ = &table_.insert(config_.name, endpoint, random_);
+    update_population();
     self_->meta = meta;
     self_->versions = config_.versions;
     self_->incarnation = next_incarnation();

@@ -55,7 +55,7 @@ public:
                   Output& out);
     // Adds this node to the table without announcing it. Peers learn of it only after announce(),
     // revive() or depart(). `endpoint` is the previous run's address and `local_endpoint` is the
-    // current one.
+    // current one. If the node is already in the table, its queued announcement is withdrawn.
     void start_silently(TimePoint now, const Endpoint& endpoint, const Endpoint& local_endpoint,
                         BytesView meta, Output& out);
     // Broadcasts that this node is alive at its old address, with a higher incarnation.

@@ -43,29 +43,38 @@ Swim::Swim(const Config& config, const Delegate& delegate, Random random)
 }
 
 void Swim::start(TimePoint now, BytesView meta, Output& out) {
-    const std::optional<PreviousRun>& previous = config_.previous_run;
-    // If the previous run used the other form of the same address, keep that form. Peers expect it.
-    const bool same_address = previous && previous->endpoint.plain() == config_.advertise.plain();
-    const Endpoint& local_endpoint = same_address ? previous->endpoint : config_.advertise;
-    const bool moved = previous && !same_address;
-    if (moved)
-        membership_.set_old_endpoint(previous->endpoint);
-    if (moved && !previous->left) {
-        membership_.start_silently(now, previous->endpoint, local_endpoint, meta, out);
-        address_change_.start_check(now);
-    } else {
-        membership_.announce(now, local_endpoint, meta, 0, out);
-    }
+    start_at(now, config_.advertise, meta, /*may_be_listed=*/true, out);
     prober_.start(now);
     gossip_.start(now);
     scheduler_.start(now);
     after_input(now, out);
 }
 
+// Takes `endpoint` as this run's first address. If peers may still list the previous run at another
+// one, that address is retired first. REQUIRES: !has_contact_
+void Swim::start_at(TimePoint now, const Endpoint& endpoint, BytesView meta, bool may_be_listed,
+                    Output& out) {
+    const std::optional<PreviousRun>& previous = config_.previous_run;
+    // If the previous run used the other form of the same address, keep that form. Peers expect it.
+    const bool same_address = previous && previous->endpoint.plain() == endpoint.plain();
+    const Endpoint& local_endpoint = same_address ? previous->endpoint : endpoint;
+    const bool moved = previous && !same_address;
+    membership_.set_old_endpoint(moved ? std::optional(previous->endpoint) : std::nullopt);
+    address_change_.reset();
+    if (moved && !previous->left && may_be_listed) {
+        membership_.start_silently(now, previous->endpoint, local_endpoint, meta, out);
+        address_change_.start_check(now);
+    } else {
+        out.first_announced = membership_.silent();
+        membership_.announce(now, local_endpoint, meta, 0, out);
+    }
+}
+
 void Swim::receive(TimePoint now, const Endpoint& from, BytesView packet, Output& out) {
     if (packet.empty())
         return;
     ++packets_in_;
+    has_contact_ = has_contact_ || !is_own_address(from);
     bytes_in_ += packet.size();
     reader_.decode(packet);
     for (const PacketError& error : reader_.errors())
@@ -77,6 +86,13 @@ void Swim::receive(TimePoint now, const Endpoint& from, BytesView packet, Output
     // in reverse (section 9.7). Do the same, so that consecutive events are delivered in order.
     std::reverse(out.user_messages.begin() + first_new, out.user_messages.end());
     after_input(now, out);
+}
+
+// The check for a clone reaches this node itself if the host still has the old address.
+bool Swim::is_own_address(const Endpoint& endpoint) const {
+    const std::optional<Endpoint>& old = membership_.old_endpoint();
+    return endpoint.plain() == local_endpoint().plain() ||
+           (old && endpoint.plain() == old->plain());
 }
 
 void Swim::dispatch(TimePoint now, const Endpoint& from, const Message& message, Output& out) {
@@ -440,19 +456,16 @@ void Swim::update(TimePoint now, BytesView meta, std::uint64_t ticket, Output& o
 }
 
 void Swim::move(TimePoint now, const Endpoint& endpoint, bool has_failed_peers, Output& out) {
+    if (endpoint.plain() == local_endpoint().plain())
+        return;
+    // No peer has learned the current address, and retiring it would only spread it.
+    if (!has_contact_ && !membership_.leaving()) {
+        start_at(now, endpoint, Bytes(self().meta), /*may_be_listed=*/has_failed_peers, out);
+        return after_input(now, out);
+    }
     if (address_change_.settled()) {
-        if (membership_.leaving() || endpoint.plain() == local_endpoint().plain())
+        if (membership_.leaving())
             return;
-        // No peer has learned this run's address. There is nothing to retract, unless they know
-        // another one from the previous run.
-        const std::optional<PreviousRun>& previous = config_.previous_run;
-        const bool is_back = previous && previous->endpoint.plain() == endpoint.plain();
-        if ((!previous || is_back) && packets_in_ == 0 && table_.size() == 1) {
-            membership_.set_old_endpoint(std::nullopt);
-            membership_.announce(now, is_back ? previous->endpoint : endpoint, Bytes(self().meta),
-                                 0, out);
-            return after_input(now, out);
-        }
         membership_.set_old_endpoint(self().endpoint);
         address_change_.start_move(now, has_failed_peers || table_.live() > 1);
         // Refutations go to the old address until the change has spread.
@@ -466,6 +479,7 @@ void Swim::move(TimePoint now, const Endpoint& endpoint, bool has_failed_peers, 
 // the gossip timer.
 void Swim::after_input(TimePoint now, Output& out) {
     rejected_[static_cast<std::size_t>(RejectReason::Body)] += membership_.take_rejected();
+    has_contact_ = has_contact_ || table_.size() > 1;
     advance_address_change(now, out);
     repair_.observe_fallback(now, out);
     sender_.recent().advance(now);

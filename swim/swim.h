@@ -97,7 +97,8 @@ public:
             membership_.send_self_to_all(out);
     }
     // Changes this node's address (swim/address_change.h). `has_failed_peers` means that the layer
-    // above is trying to reconnect to members, which this layer may have reaped.
+    // above is trying to reconnect to members, which this layer may have reaped. A node that has
+    // had no contact with a peer behaves as if it had started at `endpoint`.
     void move(TimePoint now, const Endpoint& endpoint, bool has_failed_peers, Output& out);
     void broadcast(TimePoint now, Tier tier, BytesView payload, std::uint64_t ticket, Output& out);
     // Sends a user message directly to one member, in a single packet.
@@ -137,6 +138,9 @@ public:
     void check() const;
 
 private:
+    void start_at(TimePoint now, const Endpoint& endpoint, BytesView meta, bool may_be_listed,
+                  Output& out);
+    bool is_own_address(const Endpoint& endpoint) const;
     void dispatch(TimePoint now, const Endpoint& from, const Message& message, Output& out);
     void check_ping_sender(TimePoint now, BytesView name);
     void handle_ack(TimePoint now, const Endpoint& from, const Ack& ack, Output& out);
@@ -179,6 +183,7 @@ private:
 
     AddressChange address_change_;
     AddressChangeRetries address_change_retries_;
+    bool has_contact_ = false;             // a peer may have learned this run's address
     bool pinged_self_ = false;             // our ping to the old address reached this process
     std::optional<Duration> wall_offset_;  // Unix time minus our clock
     TimePoint expected_tick_ = never;      // when the next tick is due, as of the last input

@@ -57,7 +57,8 @@ muster_test(data_sim_tests member_data_test.cpp LIBS muster_sim_vocabulary)
 muster_test(hosts_sim_tests host_list_test.cpp hosts_test.cpp remote_calls_test.cpp separation_test.cpp settings_test.cpp
     start_phase_test.cpp LIBS muster_sim_vocabulary)
 # A cluster's life: months of shutdowns, cuts, rebuilds and edits.
-muster_test(life_sim_tests life/fleet.cpp life/life_storm_test.cpp life/search_test.cpp LIBS muster_sim_vocabulary)
+muster_test(life_sim_tests life/boot_test.cpp life/fleet.cpp life/life_storm_test.cpp life/search_test.cpp
+    LIBS muster_sim_vocabulary)
 # Hooks through the same kinds of faults, judged by the calls that arrive.
 muster_test(hook_sim_tests life/fleet.cpp hooks/hook_agents.cpp hooks/receiver.cpp hooks/hook_storm_test.cpp
     LIBS muster_sim_vocabulary muster_hook_driver muster_journal)
