@@ -16,6 +16,8 @@ public:
 
     // Subscribes to the kernel's notifications. Without them, no look is ever due.
     void start();
+    // While `is_urgent`, the first look follows a notification without delay.
+    void set_urgent(bool is_urgent) { is_urgent_ = is_urgent; }
     // Returns true if a look is due, and schedules the next one.
     bool take_due(TimePoint now);
     TimePoint next_deadline() const { return next_look_; }
@@ -27,6 +29,7 @@ private:
     os::Descriptor notifications_;
     TimePoint next_look_ = never;
     unsigned looks_left_ = 0;
+    bool is_urgent_ = false;
 };
 
 }  // namespace muster

@@ -13,6 +13,9 @@ namespace muster {
 namespace {
 
 constexpr Duration address_check_interval = std::chrono::seconds(10);
+// How long a member keeps a previous address that its host lacks. After that, it takes one at which
+// at least its own services can be reached.
+constexpr Duration max_network_wait = std::chrono::seconds(60);
 // How long a resolved seed waits for the others, so that all of them usually share one join.
 constexpr Duration slow_lookup = std::chrono::milliseconds(100);
 // A host with several networks gets answers at all of its addresses, and each check reads the whole
@@ -41,6 +44,12 @@ std::vector<net::KnownMember> known_members(const std::vector<Member>& members, 
     for (const Member* member : sorted)
         known.push_back({member->endpoint, cluster::is_present(member->status)});
     return known;
+}
+
+bool lists_other_hosts(const Snapshot& snapshot) {
+    return std::any_of(snapshot.members.begin(), snapshot.members.end(), [&](const auto& member) {
+        return !member.endpoint.is_loopback() && !member.endpoint.same_host(snapshot.advertise);
+    });
 }
 
 bool has_member_at(const NodeDriver& driver, const Endpoint& address) {
@@ -94,8 +103,11 @@ void Discovery::restore_address(const Snapshot& snapshot) {
     if (!address_->is_automatic())
         return;
     address_->set_members(known_members(snapshot.members, snapshot.name));
+    address_->set_may_await(lists_other_hosts(snapshot));
+    network_wait_ends_ = loop_.now() + max_network_wait;
     address_->restore(snapshot.advertise,
                       command_ || !std::all_of(seeds_.begin(), seeds_.end(), is_ip_address));
+    watch_.set_urgent(address_->is_awaited());
 }
 
 void Discovery::start(TimePoint now, const std::string& mdns_name) {
@@ -275,6 +287,8 @@ void Discovery::join_seeds() {
 bool Discovery::is_unknown_to_others() const {
     if (driver_.reachability().alive > 1)
         return false;
+    if (address_->is_awaited())
+        return true;
     const std::vector<MemberView> members = driver_.members();
     return std::all_of(members.begin(), members.end(), [](const MemberView& member) {
         return member.self || member.status == cluster::Status::Left;
@@ -311,14 +325,26 @@ void Discovery::check_address(const std::optional<Endpoint>& answered_at) {
         return;
     const Endpoint before = address_->choice().endpoint;
     address_->set_members(known_members(driver_.members(), driver_.node().name()));
-    const std::optional<net::AdvertiseChoice> choice = address_->refresh(answered_at);
-    if (!choice)
-        return;
-    log_.warn("advertised address changed from " + before.plain().to_string() + " to " +
-              choice->endpoint.plain().to_string() + " (" + net::to_string(choice->reason) + ")");
-    if (!choice->warning.empty())
-        log_.warn(choice->warning);
-    driver_.input(loop_.now(), &Node::set_advertise, choice->endpoint);
+    const bool was_awaited = address_->is_awaited();
+    address_->set_may_await(was_awaited && loop_.now() < network_wait_ends_);
+    if (address_->refresh(answered_at) || was_awaited != address_->is_awaited())
+        announce_address(before);
+    watch_.set_urgent(address_->is_awaited());
+}
+
+// The node also looks for its members at once, even if the address is the same.
+void Discovery::announce_address(const Endpoint& before) {
+    const net::AdvertiseChoice choice = address_->choice();
+    const std::string address = choice.endpoint.plain().to_string();
+    if (choice.endpoint == before) {
+        log_.info("the network is up: this host has " + address + " again");
+    } else {
+        log_.warn("advertised address changed from " + before.plain().to_string() + " to " +
+                  address + " (" + net::to_string(choice.reason) + ")");
+    }
+    if (!choice.warning.empty())
+        log_.warn(choice.warning);
+    driver_.input(loop_.now(), &Node::set_advertise, choice.endpoint);
 }
 
 std::vector<Error> Discovery::declined_seeds() const {

@@ -86,10 +86,11 @@ private:
     void on_command_done(const Result<JoinCommand::Output>& output);
     void on_discovered(std::vector<Endpoint> peers);
     void join_seeds();
-    // Returns true if this agent knows no other member that has not left, so that a change of its
-    // address disturbs nobody.
+    // Returns true if this agent knows no other member that has not left, or still waits for the
+    // network. A change of its address then disturbs nobody.
     bool is_unknown_to_others() const;
     void check_address(const std::optional<Endpoint>& answered_at = {});
+    void announce_address(const Endpoint& before);
     std::vector<Ping> next_pings();
 
     EventLoop& loop_;
@@ -107,6 +108,7 @@ private:
     std::optional<net::Resolver> resolver_;
     std::optional<net::AdvertiseAddress> address_;
     TimePoint next_address_check_ = never;
+    TimePoint network_wait_ends_{};
     AddressWatch watch_{loop_};
     Endpoint last_answered_at_;
     TimePoint last_answer_check_;

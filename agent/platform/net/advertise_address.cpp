@@ -51,6 +51,7 @@ AdvertiseFacts AdvertiseAddress::facts() const {
     facts.joined_at = joined_at_;
     facts.remembered = remembered_;
     facts.seeds_pending = seeds_pending_;
+    facts.may_await = may_await_;
     facts.own = host_addresses();
     const std::vector<Endpoint> own = ips_of(facts.own);
     std::vector<Endpoint> targets = seeds_;

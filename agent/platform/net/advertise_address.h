@@ -32,6 +32,9 @@ public:
     const AdvertiseChoice& restore(const Endpoint& previous, bool seeds_pending = false);
     // Call when all seeds are resolved. The next refresh() reconsiders a restored address.
     void on_seeds_resolved() { seeds_pending_ = false; }
+    // Sets whether the previous run's address may be kept although the host does not have it yet.
+    void set_may_await(bool may_await) { may_await_ = may_await; }
+    bool is_awaited() const { return choice().reason == AdvertiseReason::Awaited; }
     // Chooses again. Returns the new choice, or nullopt if the address stays the same.
     // `answered_at` is the local address of a connection on which a peer has just answered or
     // joined. REQUIRES: choose() succeeded.
@@ -78,6 +81,7 @@ private:
     std::vector<Endpoint> seeds_;
     std::vector<Endpoint> members_;
     bool seeds_pending_ = false;
+    bool may_await_ = false;
     bool has_contact_ = false;
     std::optional<Endpoint> remembered_;
     std::vector<Endpoint> joined_at_;

@@ -142,6 +142,24 @@ std::optional<Endpoint> joined_address(const AdvertiseFacts& facts) {
     return std::nullopt;
 }
 
+// A booting host has loopback, container bridges and perhaps the other address family before DHCP
+// answers. None of them is worth a change of address, unless it leads to a peer.
+std::optional<Endpoint> awaited_address(const AdvertiseFacts& facts) {
+    if (!facts.may_await || !facts.remembered || !is_routable(facts, *facts.remembered))
+        return std::nullopt;
+    const auto ends_wait = [&](const HostAddress& own) {
+        return own.ip.same_host(*facts.remembered) ||
+               (own.kind == HostAddress::Kind::Stable && is_routable(facts, own.ip) &&
+                own.ip.is_ipv4() == facts.remembered->is_ipv4());
+    };
+    const auto leaves_host = [&](const Route& route) { return is_routable(facts, route.source); };
+    const bool has_network =
+        std::any_of(facts.own.begin(), facts.own.end(), ends_wait) ||
+        std::any_of(facts.seed_routes.begin(), facts.seed_routes.end(), leaves_host) ||
+        std::any_of(facts.member_routes.begin(), facts.member_routes.end(), leaves_host);
+    return has_network ? std::nullopt : facts.remembered;
+}
+
 std::optional<Endpoint> interface_address(const AdvertiseFacts& facts) {
     const HostAddress* best = nullptr;
     for (const HostAddress& own : facts.own) {
@@ -189,6 +207,7 @@ AdvertiseChoice for_wildcard(const AdvertiseFacts& facts, std::uint16_t port) {
     const std::pair<Rule, AdvertiseReason> rules[] = {
         {joined_address, AdvertiseReason::Joined},
         {remembered_address, AdvertiseReason::Restored},
+        {awaited_address, AdvertiseReason::Awaited},
         {default_route_address, AdvertiseReason::DefaultRoute},
         {interface_address, AdvertiseReason::Interface}};
     for (const auto& [rule, reason] : rules)
@@ -225,6 +244,9 @@ Result<AdvertiseChoice> choose_advertise(const AdvertiseFacts& facts) {
         choice.warning = "only a loopback address was found: advertising " +
                          choice.endpoint.to_string() +
                          ", which other hosts cannot reach (see --bind and --advertise)";
+    } else if (choice.reason == AdvertiseReason::Awaited) {
+        choice.warning = "waiting for the network: advertising the previous address " +
+                         choice.endpoint.to_string() + ", which this host does not have yet";
     } else if (const HostAddress::Kind kind = kind_of(facts, choice.endpoint);
                choice.reason == AdvertiseReason::Interface && kind != HostAddress::Kind::Stable) {
         choice.warning = "no stable address was found: advertising " + choice.endpoint.to_string() +
@@ -258,6 +280,8 @@ bool AdvertiseTracker::update(const AdvertiseFacts& facts) {
     if (back != lost_.end()) {
         choice_ = *back;
         lost_.erase(back, lost_.end());
+    } else if (choice_.reason == AdvertiseReason::Awaited) {
+        choice_ = *choose_advertise(facts);
     } else if (find_address(facts.own, choice_.endpoint) == nullptr) {
         replace_lost_address(facts);
     }
@@ -310,7 +334,7 @@ void AdvertiseTracker::follow_answer(const AdvertiseFacts& facts) {
 
 void AdvertiseTracker::follow_routes(const AdvertiseFacts& facts) {
     const Result<AdvertiseChoice> next = choose_advertise(facts);
-    if (!next || next->reason == AdvertiseReason::OnlyLoopback)
+    if (!next || next->reason >= AdvertiseReason::Awaited)
         return;
     const bool is_from_peer = next->reason <= AdvertiseReason::Joined;
     bool should_move = false;
@@ -319,8 +343,13 @@ void AdvertiseTracker::follow_routes(const AdvertiseFacts& facts) {
         should_move = is_from_peer || !facts.prefer_ipv4 || !choice_.endpoint.is_ipv4() ||
                       next->endpoint.is_ipv4();
     } else {
+        // A guess must not depend on the order in which the host got its addresses.
+        const bool is_better_guess =
+            choice_.reason >= AdvertiseReason::DefaultRoute &&
+            (next->endpoint.is_ipv4() != choice_.endpoint.is_ipv4() ||
+             kind_of(facts, next->endpoint) < kind_of(facts, choice_.endpoint));
         // A restored address and loopback last only while choose_advertise() confirms them.
-        should_move = is_from_peer || next->reason < choice_.reason ||
+        should_move = is_from_peer || is_better_guess || next->reason < choice_.reason ||
                       choice_.reason == AdvertiseReason::Restored ||
                       (choice_.endpoint.is_loopback() && has_remote_peers(facts));
     }
@@ -346,6 +375,7 @@ const char* to_string(AdvertiseReason reason) {
          "the local address at which a member answered", "the address of the previous run",
          "the new address of the same interface", "the source address of the default route",
          "an interface's address: there is no default route",
+         "the address of the previous run: the network is not up yet",
          "loopback: this host has no other address"});
 }
 

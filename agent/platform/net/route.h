@@ -32,8 +32,9 @@ struct AdvertiseFacts {
     // The local addresses of the first join: the one that the peer connected to, if it did, and the
     // source address of the route to the peer.
     std::vector<Endpoint> joined_at;
-    std::optional<Endpoint> remembered;          // the address that the previous run advertised
-    bool seeds_pending = false;                  // some seed's name has not been resolved yet
+    std::optional<Endpoint> remembered;  // the address that the previous run advertised
+    bool seeds_pending = false;          // some seed's name has not been resolved yet
+    bool may_await = false;  // other hosts know `remembered`, and this one may still be booting
     std::optional<Endpoint> default_route_ipv4;  // source addresses of the default routes
     std::optional<Endpoint> default_route_ipv6;
     std::vector<HostAddress> own;   // all addresses of this host
@@ -56,6 +57,7 @@ enum class AdvertiseReason : std::uint8_t {
     SameInterface,
     DefaultRoute,
     Interface,
+    Awaited,  // the previous run's address, which the host does not have yet
     OnlyLoopback,
 };
 
@@ -81,7 +83,8 @@ Result<AdvertiseChoice> choose_advertise(const AdvertiseFacts& facts);
 //   still uses the current one. A host whose tunnel is down thus keeps its private address.
 //
 // The last rule protects an address that other members know. Until they know it, the agent follows
-// choose_advertise() when that has a stronger reason, or when the address is lost.
+// choose_advertise() when that has a stronger reason or a better guess, or when the address is
+// lost.
 class AdvertiseTracker {
 public:
     // Starts over with `choice`, which is the result of choose_advertise(facts).

@@ -234,3 +234,59 @@ TEST_CASE("AdvertiseTracker: leaves loopback when a peer is on another host") {
     host.members = {parse_ip("192.0.2.1")};
     CHECK(host.update() == "198.51.100.3");
 }
+
+TEST_CASE("AdvertiseTracker: a member that boots before its network keeps its address") {
+    TunnelHost host;
+    host.remove("10.0.0.3");
+    host.remove("198.51.100.3");
+    const bool have_members_left = GENERATE(false, true);
+    if (!have_members_left)
+        host.members = host.seeds;
+    host.seeds.clear();
+    host.facts.remembered = parse_ip("10.0.0.3");
+    host.facts.may_await = true;
+    CHECK(host.start() == "10.0.0.3");
+    host.add("172.17.0.1", "docker0");
+    host.add("169.254.0.9", "eth1");
+    host.add("fd00::3", "eth1");
+    CHECK(host.update() == "10.0.0.3");
+    SECTION("until it has a lease") {
+        const char* const lease = GENERATE("10.0.0.3", "10.0.0.9", "192.168.1.3");
+        host.add(lease, "eth1");
+        CHECK(host.update() == lease);
+    }
+    SECTION("until the other family leads to a seed") {
+        host.seeds = {parse_ip("fd00::1")};
+        CHECK(host.update() == "fd00::3");
+    }
+    SECTION("until a peer joins in the other family") {
+        host.facts.joined_at = {parse_ip("fd00::3")};
+        CHECK(host.update() == "fd00::3");
+    }
+    SECTION("until the wait ends, and returns to it later") {
+        host.facts.may_await = false;
+        CHECK(host.update() == "fd00::3");
+        host.add("10.0.0.3", "eth1");
+        CHECK(host.update() == "10.0.0.3");
+    }
+}
+
+TEST_CASE("AdvertiseTracker: a lone host ends at its best address, whichever comes first") {
+    TunnelHost host;
+    host.remove("10.0.0.3");
+    host.remove("198.51.100.3");
+    host.seeds.clear();
+    CHECK(host.start() == "127.0.0.1");
+    host.add("172.17.0.1", "docker0");
+    CHECK(host.update() == "172.17.0.1");
+    if (GENERATE(false, true)) {
+        host.add("fd00::3", "eth1");
+        host.facts.default_route_ipv6 = parse_ip("fd00::3");
+        CHECK(host.update() == "fd00::3");
+    }
+    host.add("10.0.0.3", "eth1");
+    CHECK(host.update() == "10.0.0.3");
+    host.add("10.5.0.3", "eth2");
+    host.add("fd05::3", "eth2");
+    CHECK(host.update() == "10.0.0.3");
+}
