@@ -260,6 +260,10 @@ Result<void> Agent::Impl::start() {
         !result) {
         return result;
     }
+    if (config.interface) {
+        discovery.follow_interface(*config.interface,
+                                   std::bind_front(&GossipTransport::rebind, &transport));
+    }
     if (auto result = create_node(); !result)
         return result;
     if (auto result = start_api(); !result)

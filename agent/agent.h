@@ -25,6 +25,7 @@
 #include "agent/frontends/http/server.h"
 #include "agent/frontends/registry/config.h"
 #include "agent/platform/log/log.h"
+#include "agent/platform/net/interface_binding.h"
 #include "swim/base/endpoint.h"
 #include "swim/base/result.h"
 #include "swim/base/token_bucket.h"
@@ -51,6 +52,7 @@ struct AgentConfig {
     std::string keyring_file;               // where key changes are saved; may be empty
     bool keyring_was_lost = false;          // keyring_file was missing and has been created again
     swim::Verify verify;
+    std::optional<net::InterfaceBinding> interface;  // set if `bind` was chosen from an interface
     api::ServerConfig api;
     history::Retention retention;
     std::optional<http::Config> http;       // nullopt: HTTP is not served

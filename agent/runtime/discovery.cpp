@@ -6,6 +6,7 @@
 #include "agent/core/node/join_guard.h"
 #include "agent/features/hosts/driver/host_driver.h"
 #include "agent/platform/format/escape.h"
+#include "agent/platform/net/interfaces.h"
 #include "agent/platform/net/seed.h"
 
 namespace muster {
@@ -44,6 +45,10 @@ std::vector<net::KnownMember> known_members(const std::vector<Member>& members, 
     for (const Member* member : sorted)
         known.push_back({member->endpoint, cluster::is_present(member->status)});
     return known;
+}
+
+net::AddressFamilies families_of(const Endpoint& bound, bool prefer_ipv4) {
+    return {bound.is_ipv4() || bound.is_wildcard(), !bound.is_ipv4(), prefer_ipv4};
 }
 
 bool lists_other_hosts(const Snapshot& snapshot) {
@@ -91,12 +96,15 @@ Result<void> Discovery::open(const Endpoint& bound, const std::optional<Endpoint
     address_->set_seeds(std::move(literals));
     if (const Result<net::AdvertiseChoice> choice = address_->choose(); !choice)
         return choice.error();
-    const bool dual_stack = !bound.is_ipv4() && bound.is_wildcard();
-    resolver_.emplace(
-        loop_.io(),
-        net::AddressFamilies{bound.is_ipv4() || dual_stack, !bound.is_ipv4(), prefer_ipv4},
-        bound.port());
+    resolver_.emplace(loop_.io(), families_of(bound, prefer_ipv4), bound.port());
     return command_ ? command_->open() : Result<void>();
+}
+
+void Discovery::follow_interface(const net::InterfaceBinding& interface, Rebind rebind) {
+    if (address_->choice().reason == net::AdvertiseReason::Configured)
+        return;  // a NAT may forward the advertised address to the bound one
+    interface_ = interface;
+    rebind_ = std::move(rebind);
 }
 
 void Discovery::restore_address(const Snapshot& snapshot) {
@@ -116,9 +124,9 @@ void Discovery::start(TimePoint now, const std::string& mdns_name) {
                       [this] { return address_->is_automatic() && is_unknown_to_others(); });
         awaits_mdns_ = true;
     }
-    if (address_->is_automatic())
+    if (may_change_address())
         next_address_check_ = now + address_check_interval;
-    if (address_->is_automatic() || mdns_)
+    if (may_change_address() || mdns_)
         watch_.start();
 }
 
@@ -129,8 +137,9 @@ std::vector<Discovery::Ping> Discovery::tick(TimePoint now) {
         join_seeds();
     const bool has_changed = watch_.take_due(now);
     std::vector<Ping> pings;
-    if (address_->is_automatic() && (has_changed || now >= next_address_check_)) {
+    if (may_change_address() && (has_changed || now >= next_address_check_)) {
         next_address_check_ = now + address_check_interval;
+        check_interface();
         check_address();
         pings = next_pings();
     }
@@ -330,6 +339,28 @@ void Discovery::check_address(const std::optional<Endpoint>& answered_at) {
     if (address_->refresh(answered_at) || was_awaited != address_->is_awaited())
         announce_address(before);
     watch_.set_urgent(address_->is_awaited());
+}
+
+void Discovery::check_interface() {
+    if (!interface_)
+        return;
+    address_->set_members(known_members(driver_.members(), driver_.node().name()));
+    const std::optional<net::HostAddress> next =
+        interface_->replacement(net::host_addresses(), address_->peers(), address_->has_contact());
+    if (!next)
+        return;
+    const Endpoint bind = next->ip.with_port(address_->bind().port());
+    if (const Result<void> result = rebind_(bind); !result) {
+        return notices_.write(
+            {Notice::Level::Warning, "the move to the new address of " + interface_->name +
+                                         " will be retried: " + result.error().text});
+    }
+    interface_->bound = *next;
+    resolver_->set_families(families_of(bind, interface_->prefer_ipv4));
+    const Endpoint before = address_->choice().endpoint;
+    address_->set_bind(bind);
+    announce_address(before);
+    resolve_seeds();
 }
 
 // The node also looks for its members at once, even if the address is the same.

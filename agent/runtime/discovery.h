@@ -14,6 +14,7 @@
 
 #include "agent/platform/log/log.h"
 #include "agent/platform/net/advertise_address.h"
+#include "agent/platform/net/interface_binding.h"
 #include "agent/platform/net/resolver.h"
 #include "agent/runtime/address_watch.h"
 #include "agent/runtime/event_loop.h"
@@ -36,6 +37,10 @@ public:
     // Checks the seeds and chooses the address to advertise. Call once, before any other method.
     Result<void> open(const Endpoint& bound, const std::optional<Endpoint>& advertise,
                       bool prefer_ipv4);
+    // Makes the agent move to a better address of its interface, if one appears. `rebind` moves the
+    // sockets. Call before start().
+    using Rebind = std::function<Result<void>(const Endpoint&)>;
+    void follow_interface(const net::InterfaceBinding& interface, Rebind rebind);
     // Chooses the address again, from the previous run's address and members.
     void restore_address(const Snapshot& snapshot);
     // Starts checking the host's addresses periodically, if the advertised one can change. Starts
@@ -89,7 +94,9 @@ private:
     // Returns true if this agent knows no other member that has not left, or still waits for the
     // network. A change of its address then disturbs nobody.
     bool is_unknown_to_others() const;
+    bool may_change_address() const { return address_->is_automatic() || interface_; }
     void check_address(const std::optional<Endpoint>& answered_at = {});
+    void check_interface();
     void announce_address(const Endpoint& before);
     std::vector<Ping> next_pings();
 
@@ -107,6 +114,8 @@ private:
 
     std::optional<net::Resolver> resolver_;
     std::optional<net::AdvertiseAddress> address_;
+    std::optional<net::InterfaceBinding> interface_;
+    Rebind rebind_;
     TimePoint next_address_check_ = never;
     TimePoint network_wait_ends_{};
     AddressWatch watch_{loop_};

@@ -67,6 +67,15 @@ void GossipTransport::start() {
     streams_.start();
 }
 
+Result<void> GossipTransport::rebind(const Endpoint& address) {
+    const Endpoint before = bound_;
+    udp_.close();
+    Result<void> result = bind(address);
+    if (result || bind(before))
+        start();
+    return result;
+}
+
 void GossipTransport::close() {
     streams_.close();
     udp_.close();

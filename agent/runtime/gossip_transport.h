@@ -27,6 +27,9 @@ public:
     Result<void> bind(const Endpoint& address);
     // Starts receiving. REQUIRES: bound, and the node exists.
     void start();
+    // Moves the sockets to `address`. After an error, they stay at the old one if the host still
+    // has it. REQUIRES: started, and no message is being delivered.
+    Result<void> rebind(const Endpoint& address);
     void close();
 
     void send(const swim::Output& output);

@@ -71,10 +71,10 @@ private:
             return Error{"interface: '" + name + "' does not have the bind address " +
                          agent_.bind.ip_text() + " (set only one of interface and bind)"};
         }
-        const auto best = std::min_element(
-            candidates.begin(), candidates.end(),
-            [&](const auto& a, const auto& b) { return net::is_better(a, b, wants_ipv4); });
-        agent_.bind = best->ip.with_port(agent_.bind.port());
+        net::InterfaceBinding binding{name, wants_ipv4, {}};
+        binding.bound = *binding.best(candidates);
+        agent_.bind = binding.bound.ip.with_port(agent_.bind.port());
+        agent_.interface = std::move(binding);
         return {};
     }
 
@@ -149,9 +149,8 @@ private:
 
     std::vector<net::HostAddress> addresses_of(const std::string& interface) const {
         std::vector<net::HostAddress> found = host_.addresses;
-        std::erase_if(found, [&](const net::HostAddress& address) {
-            return address.interface != interface && address.device() != interface;
-        });
+        std::erase_if(found,
+                      [&](const net::HostAddress& address) { return !address.is_on(interface); });
         return found;
     }
 

@@ -6,6 +6,7 @@ add_library(muster_net STATIC
     error_text.cpp
     host_address.cpp
     host_port.cpp
+    interface_binding.cpp
     interfaces.cpp
     mdns_link.cpp
     name_lookup.cpp

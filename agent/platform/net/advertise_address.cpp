@@ -95,6 +95,11 @@ std::optional<AdvertiseChoice> AdvertiseAddress::refresh(
     return has_changed ? std::optional(choice()) : std::nullopt;
 }
 
+void AdvertiseAddress::set_bind(const Endpoint& bind) {
+    bind_ = bind;
+    (void)choose();  // only the configuration can make it fail
+}
+
 void AdvertiseAddress::set_seeds(std::vector<Endpoint> seeds) {
     seeds_ = std::move(seeds);
 }

@@ -44,6 +44,10 @@ public:
     // Returns true if the address is chosen automatically, so that refresh() can change it.
     bool is_automatic() const { return net::is_automatic(bind_, configured_); }
 
+    // Call when the sockets have moved to another specific address. Chooses again.
+    void set_bind(const Endpoint& bind);
+    // Returns some known members on other hosts, or the seeds if there are none.
+    const std::vector<Endpoint>& peers() const { return members_.empty() ? seeds_ : members_; }
     // Sets the seed addresses that are known so far.
     void set_seeds(std::vector<Endpoint> seeds);
     // Sets the known members, live ones first. Only the routes to the first few are looked up.

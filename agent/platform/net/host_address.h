@@ -28,6 +28,7 @@ struct HostAddress {
     Kind kind = Kind::Stable;
 
     std::string_view device() const;  // `interface` without an alias's suffix
+    bool is_on(std::string_view name) const { return interface == name || device() == name; }
     // Returns true if `address` is in this address's subnet.
     bool contains(const Endpoint& address) const;
 };

@@ -65,6 +65,7 @@ public:
           loop_(&loop) {}
 
     void resolve(const std::vector<std::string>& seeds, Callback done, Callback progress);
+    void set_families(AddressFamilies families) { families_ = families; }
     void close();
 
 private:
@@ -81,6 +82,7 @@ private:
         std::uint16_t port = 0;
         bool is_srv = false;
         bool is_srv_target = false;
+        AddressFamilies families = {};
     };
     struct Answer {
         Result<std::vector<Endpoint>> addresses;
@@ -94,7 +96,7 @@ private:
     // Runs `function` on the loop, unless close() is called first.
     void post(std::function<void()> function);
 
-    const AddressFamilies families_;
+    AddressFamilies families_;
     const std::uint16_t default_port_;
     const NameService names_;
     std::deque<Lookup> waiting_;
@@ -133,6 +135,7 @@ void Resolver::Impl::close() {
 }
 
 void Resolver::Impl::enqueue(Lookup lookup) {
+    lookup.families = families_;
     ++lookup.request->unfinished;
     waiting_.push_back(std::move(lookup));
 }
@@ -165,7 +168,7 @@ Resolver::Impl::Answer Resolver::Impl::look_up(const Lookup& lookup) const {
         disable_search_list();
     const Result<std::vector<Endpoint>> addresses = names_.host(lookup.name);
     if (addresses)
-        return {usable_addresses(*addresses, families_)};
+        return {usable_addresses(*addresses, lookup.families)};
     if (!lookup.is_srv)
         return {addresses};
     return {targets ? Error{"no SRV record has this name"} : targets.error()};
@@ -211,6 +214,10 @@ Resolver::~Resolver() {
 
 void Resolver::resolve(const std::vector<std::string>& seeds, Callback done, Callback progress) {
     impl_->resolve(seeds, std::move(done), std::move(progress));
+}
+
+void Resolver::set_families(AddressFamilies families) {
+    impl_->set_families(families);
 }
 
 }  // namespace muster::net

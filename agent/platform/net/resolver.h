@@ -53,6 +53,8 @@ public:
     // lookup has found addresses. An entry may then have neither addresses nor an error. Calls
     // neither after the Resolver is destroyed.
     void resolve(const std::vector<std::string>& seeds, Callback done, Callback progress = {});
+    // Applies to the lookups that start from now on.
+    void set_families(AddressFamilies families);
 
 private:
     class Impl;

@@ -98,7 +98,7 @@ struct Streams::Impl final : ConnectionOwner, std::enable_shared_from_this<Impl>
 void Streams::Impl::accept() {
     listener.async_accept(
         [self = shared_from_this()](const asio::error_code& error, tcp::socket socket) {
-            if (self->closed)
+            if (self->closed || error == asio::error::operation_aborted)
                 return;
             if (!error) {
                 self->accepted(std::move(socket));
@@ -285,6 +285,7 @@ Result<Endpoint> Streams::listen(const Endpoint& address) {
     s.source = tcp::endpoint(local.address, 0);
     asio::error_code error;
     asio::error_code ignored;
+    s.listener.close(ignored);
     s.listener.open(s.ipv6 ? tcp::v6() : tcp::v4(), error);
     if (s.ipv6)
         s.listener.set_option(asio::ip::v6_only(s.has_specific_address), ignored);

@@ -73,7 +73,7 @@ public:
 
     // Listens on `address` and returns the bound address. Port 0 selects a free port. Unless
     // `address` is a wildcard, it is also the source of outbound streams. The error is
-    // human-readable.
+    // human-readable. A second call replaces the listener, and open streams continue.
     Result<Endpoint> listen(const Endpoint& address);
     // Starts accepting connections. REQUIRES: listen() succeeded.
     void start();

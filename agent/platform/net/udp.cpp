@@ -79,7 +79,8 @@ struct Udp::Impl : std::enable_shared_from_this<Impl> {
     // Not zeroed, so its pages are not resident until a datagram needs them.
     std::unique_ptr<char[]> buffer;
     UdpCounters counters;
-    TimePoint last_received;  // when the last datagram arrived
+    TimePoint last_received;            // when the last datagram arrived
+    std::uint64_t dropped_earlier = 0;  // by the sockets that were closed
     bool ipv6 = false;
 };
 
@@ -149,6 +150,7 @@ void Udp::send(const Endpoint& to, BytesView datagram) {
 }
 
 void Udp::close() {
+    impl_->dropped_earlier = receive_queue().dropped;
     asio::error_code ignored;
     impl_->socket.close(ignored);
 }
@@ -161,9 +163,10 @@ ReceiveQueue Udp::receive_queue() const {
     std::array<std::uint32_t, SK_MEMINFO_VARS> info{};
     socklen_t size = sizeof info;
     if (getsockopt(impl_->socket.native_handle(), SOL_SOCKET, SO_MEMINFO, info.data(), &size) != 0)
-        return {};
+        return {.dropped = impl_->dropped_earlier};
     // The kernel doubles the size that it grants, to allow for its bookkeeping.
-    return {socket_buffer, info[SK_MEMINFO_RCVBUF] / 2, info[SK_MEMINFO_DROPS]};
+    return {socket_buffer, info[SK_MEMINFO_RCVBUF] / 2,
+            impl_->dropped_earlier + info[SK_MEMINFO_DROPS]};
 }
 
 }  // namespace muster::net

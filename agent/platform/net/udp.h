@@ -34,7 +34,7 @@ struct UdpCounters {
 struct ReceiveQueue {
     std::uint64_t requested_bytes = 0;
     std::uint64_t granted_bytes = 0;
-    std::uint64_t dropped = 0;  // datagrams that the kernel discarded since bind()
+    std::uint64_t dropped = 0;  // datagrams that the kernel discarded since the first bind()
 };
 
 class Udp {

@@ -4,6 +4,7 @@ muster_test(net_tests
     advertise_tracker_test.cpp
     error_text_test.cpp
     host_port_test.cpp
+    interface_binding_test.cpp
     mdns_link_test.cpp
     name_lookup_test.cpp
     nonces_test.cpp
