@@ -345,7 +345,7 @@ void AdvertiseTracker::follow_routes(const AdvertiseFacts& facts) {
     } else {
         // A guess must not depend on the order in which the host got its addresses.
         const bool is_better_guess =
-            choice_.reason >= AdvertiseReason::DefaultRoute &&
+            !facts.has_contact && choice_.reason >= AdvertiseReason::DefaultRoute &&
             (next->endpoint.is_ipv4() != choice_.endpoint.is_ipv4() ||
              kind_of(facts, next->endpoint) < kind_of(facts, choice_.endpoint));
         // A restored address and loopback last only while choose_advertise() confirms them.
