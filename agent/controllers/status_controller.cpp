@@ -50,6 +50,21 @@ std::vector<std::string> members_of_other_family(const std::vector<MemberView>& 
     return found;
 }
 
+bool is_host_address(const Endpoint& address) {
+    return address.is_loopback() || net::find_address(net::host_addresses(), address) != nullptr;
+}
+
+// Returns true if the last packet failed for lack of a route, and the socket now has one.
+bool has_regained_route(const net::UdpCounters& udp, const Endpoint& bind) {
+    const bool had_no_route = udp.last_send_error == std::errc::network_unreachable ||
+                              udp.last_send_error == std::errc::address_not_available ||
+                              udp.last_send_error == std::errc::address_family_not_supported;
+    const bool is_dual_stack = bind.is_wildcard() && !bind.is_ipv4();
+    return had_no_route && (is_dual_stack || bind.is_ipv4() == udp.last_send_error_to.is_ipv4()) &&
+           (bind.is_wildcard() || is_host_address(bind)) &&
+           net::source_toward(udp.last_send_error_to);
+}
+
 diagnostics::Facts::Socket socket_facts(const GossipTransport& transport, std::size_t members) {
     const net::ReceiveQueue queue = transport.receive_queue();
     const net::UdpCounters& udp = transport.udp_counters();
@@ -61,6 +76,7 @@ diagnostics::Facts::Socket socket_facts(const GossipTransport& transport, std::s
         socket.send_error = net::send_error_text(udp.last_send_error_to, udp.last_send_error);
         socket.send_error_to = udp.last_send_error_to;
         socket.send_advice = net::send_error_advice(udp.last_send_error);
+        socket.has_regained_route = has_regained_route(udp, transport.bound());
     }
     return socket;
 }

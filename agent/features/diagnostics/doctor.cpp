@@ -223,8 +223,10 @@ void check_send_errors(const Facts& facts, Report& out) {
     // check_address_family() explains the errors for members of another family.
     const bool is_explained = !facts.other_family_members.empty() &&
                               facts.socket.send_error_to.is_ipv4() != facts.uses_ipv4();
-    if (facts.recent.packets_unsent < min_unsent_packets || is_explained)
+    if (facts.recent.packets_unsent < min_unsent_packets || is_explained ||
+        facts.socket.has_regained_route) {
         return;
+    }
     const std::string evidence = std::to_string(facts.recent.packets_unsent) +
                                  " packets could not be sent recently; " + facts.socket.send_error;
     out.warn(Rank::Socket, evidence);

@@ -50,6 +50,7 @@ struct Facts {
         std::string send_error;   // the most recent one; empty if there was none
         Endpoint send_error_to;
         std::string send_advice;
+        bool has_regained_route = false;  // the error was a missing route, which exists now
     };
     Socket socket;
     unsigned health = 0;

@@ -84,6 +84,8 @@ TEST_CASE("diagnose: repeated send errors are reported with their cause") {
     facts.recent.packets_unsent = 3;
     CHECK_THAT(only(facts).evidence, Contains("3 packets") && EndsWith("network is unreachable"));
     CHECK(only(facts).remedy == "check the route");
+    facts.socket.has_regained_route = true;
+    CHECK(diagnose(facts).empty());
 }
 
 TEST_CASE("diagnose: reports nothing for a healthy agent or minor packet loss") {
