@@ -152,6 +152,19 @@ TEST_CASE("diagnose: reports an advertised address that belongs to another host"
     CHECK(only(facts).evidence == "10.0.0.1:17946");
 }
 
+TEST_CASE("diagnose: names stale conntrack entries only if UDP fails behind NAT") {
+    Facts facts = healthy();
+    facts.is_behind_nat = true;
+    CHECK(diagnose(facts).empty());
+    if (GENERATE(false, true))
+        facts.paths.streamed = 5;
+    else
+        facts.paths.cut = {"n3"};
+    CHECK_THAT(only(facts).remedy, Contains("conntrack -D -p udp --dport 17946"));
+    facts.is_behind_nat = false;
+    CHECK_THAT(only(facts).remedy, !Contains("conntrack"));
+}
+
 TEST_CASE("diagnose: reports blocked UDP, a cut pair and a slow link") {
     Facts facts = healthy();
     facts.paths.streamed = 5;
