@@ -1,0 +1,218 @@
+"""An agent starts before its host's network, as it does on most boots with DHCP."""
+import json
+import random
+import shutil
+from pathlib import Path
+
+from harness.agents import PORT, MusterAgent, host_port
+from harness.cases import Run, case
+from harness.cluster import Cluster
+from harness.enrolment import data_of, form_enrolled, succeeds
+from harness.waiting import check, check_equal, holds_for, wait_until
+from harness.world import Host, World
+
+ANY = ""        # the harness appends the port, which gives the default bind
+REJOIN_SECONDS = 15
+RECORDER = """
+[[hook]]
+name = "record"
+on = "member-join, member-leave, member-failed"
+shell = 'echo "$MUSTER_EVENT $MUSTER_MEMBER $MUSTER_ADDR" >> {path}'
+"""
+
+
+def add_agent(cluster: Cluster, host: Host, *flags: str) -> MusterAgent:
+    """Adds an agent with the default settings, and a hook that records the members' addresses."""
+    name = f"n{len(cluster.agents) + 1}"
+    path = Path(cluster.directory, f"{name}.calls")
+    path.touch()
+    return cluster.add("muster", name, host=host, bind=ANY, data=True, profile="lan", extra=flags,
+                       config=RECORDER.format(path=path))
+
+
+def calls(observer: MusterAgent, subject: MusterAgent) -> list[tuple[str, str]]:
+    """Returns the event and the address of each call of the observer's hook about `subject`."""
+    lines = Path(observer.directory, f"{observer.name}.calls").read_text().splitlines()
+    return [(event, address) for event, name, address in map(str.split, lines) if name == subject.name]
+
+
+def wait_for_join_call(observer: MusterAgent, subject: MusterAgent, ip: str) -> None:
+    wait_until(lambda: calls(observer, subject)[-1:] == [("member-join", host_port(ip))], 30,
+               lambda: f"a join at {ip} in the calls on {observer}: {calls(observer, subject)}")
+
+
+def findings(agent: MusterAgent) -> str:
+    return str(json.loads(agent.cli("--format=json", "doctor").stdout)["findings"])
+
+
+def remove_addresses(host: Host) -> None:
+    host.run("ip", "addr", "flush", "dev", "eth0", "scope", "global")
+
+
+def grant_lease(host: Host, ip: str) -> None:
+    host.run("ip", "addr", "add", f"{ip}/24", "dev", "eth0")
+
+
+def wait_for_return(cluster: Cluster, agent: MusterAgent) -> None:
+    def is_back() -> bool:
+        return all(other.table()[agent.name][:3] == (agent.ip, PORT, "alive") and
+                   agent.table().get(other.name, ())[2:3] == ("alive",) for other in cluster.agents)
+
+    wait_until(is_back, REJOIN_SECONDS, f"{agent} back in its cluster", every=0.25)
+
+
+def boot(cluster: Cluster, host: Host, agent: MusterAgent, rng: random.Random) -> None:
+    """Starts the agent without a network, and then brings the network up in a random order."""
+    steps = {"link": "link set eth0 up",
+             "ipv4": f"addr add {agent.ip}/24 dev eth0",
+             "ipv6": f"addr add {host.ipv6}/64 dev eth0 nodad",
+             "bridge": "addr add 172.17.0.1/16 dev docker0"}
+    remove_addresses(host)
+    host.run("ip", "-batch", "-", stdin="link set eth0 down\naddr flush dev docker0\n")
+    needs_address = "--interface=eth0" in agent.extra
+    if not needs_address:
+        agent.start()
+    done: set[str] = set()
+    for step in rng.sample(sorted(steps), len(steps)):
+        pause = rng.choice((0, 0.3, 1.5, 3, 6))
+        print(f"    {step} after {pause} s")
+        holds_for(lambda: needs_address or agent.running, pause, f"{agent} keeps running")
+        host.run("ip", *steps[step].split())
+        done.add(step)
+        if needs_address and "link" in done and done & {"ipv4", "ipv6"}:
+            needs_address = False
+            agent.start()
+        if done >= {"link", "ipv4"}:
+            wait_for_return(cluster, agent)
+
+
+@case(budget=240, needs="root")
+def a_host_whose_network_comes_up_in_any_order_rejoins_at_its_lease(run: Run) -> None:
+    rng = random.Random(run.seed)
+    world, cluster = run.closing(World(rng.choice((2, 3)))), run.cluster()
+    host = rng.choice(world.hosts)
+    host.run("ip", "link", "add", "docker0", "up", "type", "bridge")
+    flags = rng.choice(([], [], ["--interface=eth0"]))
+    agents = [add_agent(cluster, each, *flags) for each in world.hosts]
+    agent = agents[world.hosts.index(host)]
+    if rng.choice((False, True)):
+        form_enrolled(agents)
+    else:
+        for each in agents:
+            each.extra += [f"--join={seed.ip}" for seed in world.hosts]
+            each.start()
+    cluster.converge()
+    leases = {host_port(agent.ip)}
+    for number, stop in enumerate(rng.sample((agent.terminate, agent.kill), 2)):
+        succeeds(agent, "tags", "set", f"boot={number}")     # returns once the state is on disk
+        stop()
+        agent.ip = rng.choice((agent.ip, f"{world.network}.{100 + number}"))
+        leases.add(host_port(agent.ip))
+        print(f"{agent} boots after {stop.__name__}() with {agent.extra}")
+        boot(cluster, host, agent, rng)
+        for observer in agents:
+            wait_for_join_call(observer, agent, agent.ip)
+            # An agent that is confined to an interface listens on its IPv6 address until the lease.
+            allowed = leases | {host_port(host.ipv6)} if flags and observer is agent else leases
+            check_equal({address for _, address in calls(observer, agent)} - allowed, set(),
+                        f"the wrong addresses of {agent} on {observer}")
+            check("name conflict" not in observer.log(), f"{observer} reports no name conflict")
+        found = findings(agent)
+        check("refuses to send" not in found and "advertised address" not in found, f"outdated findings: {found}")
+
+
+@case(needs="root")
+def an_interface_that_gets_ipv6_before_its_lease_joins_over_ipv4(run: Run) -> None:
+    world, cluster = run.closing(World(2)), run.cluster()
+    first, agent = (add_agent(cluster, host, "--interface=eth0") for host in world.hosts)
+    host = world.hosts[1]
+    host.run("ip", "-4", "addr", "flush", "dev", "eth0")
+    agent.start(first.start())
+    grant_lease(host, host.ip)
+    cluster.converge()
+    check_equal(agent.json("info")["address"]["bind"], host_port(host.ip), "the bind address")
+    succeeds(first, "join", host.ip)
+    succeeds(first, "reachability")
+
+
+@case(needs="root")
+def an_ipv6_cluster_on_an_interface_ignores_a_late_lease(run: Run) -> None:
+    world, cluster = run.closing(World(2)), run.cluster()
+    for host in world.hosts:
+        host.run("ip", "-4", "addr", "flush", "dev", "eth0")
+        add_agent(cluster, host, "--interface=eth0").ip = host.ipv6
+    first, second = cluster.agents
+    second.start(first.start())
+    cluster.converge()
+    for host in world.hosts:
+        grant_lease(host, host.ip)
+    holds_for(lambda: first.table() == second.table() == cluster.expected(), 6, "both agents stay on IPv6")
+
+
+@case(budget=120, needs="root")
+def a_cluster_that_gets_no_lease_any_more_moves_to_ipv6(run: Run) -> None:
+    world, cluster = run.closing(World(2)), run.cluster()
+    first, second = (add_agent(cluster, host) for host in world.hosts)
+    second.start(first.start())
+    cluster.converge()
+    rng = random.Random(run.seed)
+    for host, agent in zip(world.hosts, cluster.agents):
+        succeeds(agent, "tags", "set", "saved=yes")
+        rng.choice((agent.terminate, agent.kill))()
+        host.run("ip", "-4", "addr", "flush", "dev", "eth0")
+        agent.ip, agent.tags = host.ipv6, {"saved": "yes"}
+    second.start(first.start())
+    cluster.converge()
+
+
+@case(needs="root")
+def a_lone_host_without_a_lease_runs_its_hooks_and_a_cluster_on_loopback(run: Run) -> None:
+    world, cluster = run.closing(World(1)), run.cluster()
+    host = world.hosts[0]
+    agent = add_agent(cluster, host).start()
+    agent.terminate()
+    remove_addresses(host)
+    wait_for_join_call(agent.start(), agent, "127.0.0.1")
+    other = cluster.add("muster", host=host, rpc=False, extra=["--bind=:7947"]).start("127.0.0.1")
+    for each in (agent, other):
+        succeeds(each, "wait", "--members=2", "--timeout=30s")
+        succeeds(each, "reachability")
+
+
+@case(budget=150, needs="root")
+def a_member_whose_lease_is_very_late_uses_loopback_meanwhile(run: Run) -> None:
+    world, cluster = run.closing(World(2)), run.cluster()
+    first, agent = (add_agent(cluster, host) for host in world.hosts)
+    form_enrolled(cluster.agents)
+    agent.terminate()
+    remove_addresses(world.hosts[1])
+    check("waiting for the network" in findings(agent.start()), "doctor reports the wait")
+    wait_until(lambda: agent.table()[agent.name][0] == "127.0.0.1", 90, "the end of the wait", every=1)
+    check("refuses to send" in findings(agent), "doctor reports the missing route")
+    earlier = len(calls(first, agent))
+    agent.ip = f"{world.network}.100"
+    grant_lease(world.hosts[1], agent.ip)
+    wait_for_return(cluster, agent)
+    wait_for_join_call(first, agent, agent.ip)
+    check_equal(len(calls(first, agent)), earlier + 1, "the number of calls on the peer")
+
+
+@case(needs="root")
+def a_cloned_disk_is_detected_when_its_lease_arrives(run: Run) -> None:
+    world, cluster = run.closing(World(3)), run.cluster()
+    first, original = (add_agent(cluster, host) for host in world.hosts[:2])
+    original.start(first.start())
+    cluster.converge()
+    succeeds(original, "tags", "set", "saved=yes")
+    original.kill()
+    host = world.hosts[2]
+    clone = run.cluster().add("muster", original.name, host=host, bind=ANY, data=True, profile="lan")
+    shutil.copytree(data_of(original), data_of(clone))
+    wait_for_return(cluster, original.start(first))
+    remove_addresses(host)
+    clone.start(first)
+    holds_for(lambda: clone.running, random.Random(run.seed).choice((0, 2, 7)), "the clone keeps running")
+    grant_lease(host, host.ip)
+    clone.wait_for_log("the data directory is a copy")
+    holds_for(lambda: first.table()[original.name][:3] == (original.ip, PORT, "alive"), 3, "the original stays")
+    check("member-leave" not in dict(calls(first, original)), "the clone announces no leave for the original")
