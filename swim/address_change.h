@@ -7,8 +7,8 @@
 //
 //     state at the peers          what the node sends
 //     left, absent, new address   alive at the new address
-//     alive, suspect              left; then alive at the new address
-//     dead, or not known here     alive at the old address, higher incarnation; then as above
+//     alive                       left; then alive at the new address
+//     suspect, dead or unknown    alive at the old address, higher incarnation; then as above
 //
 // After a restart, the node first pings its own name at the old address, without announcing itself.
 // An ack means that its data directory was cloned from a member that is still running. The node

@@ -790,7 +790,8 @@ void Membership::read_own_entry(const PushPullMessage& remote, BytesView peer) {
     if (endpoint == local_endpoint_ || entry->state == static_cast<std::int64_t>(State::Left)) {
         peer_report_ = PeerReport{StateAtPeer::Left, entry->incarnation, Bytes(peer)};
     } else if (endpoint == old_endpoint_) {
-        const bool dead = entry->state == static_cast<std::int64_t>(State::Dead);
+        // A suspect may be dead by the time that its leave arrives, and the peer would ignore that.
+        const bool dead = entry->state != static_cast<std::int64_t>(State::Alive);
         peer_report_ = PeerReport{dead ? StateAtPeer::Dead : StateAtPeer::Alive, entry->incarnation,
                                   Bytes(peer)};
     } else {
@@ -805,7 +806,9 @@ bool Membership::note_stale_reporter(StateAtPeer state, std::uint32_t reported_i
                                      BytesView reporter) {
     if (!old_endpoint_ || reported_incarnation >= moved_at_incarnation_ || reporter == config_.name)
         return false;
-    peer_report_ = PeerReport{state, reported_incarnation, Bytes(reporter)};
+    // A merge turns a dead entry into a suspicion, which must not replace what the table said.
+    if (!peer_report_ || peer_report_->state < state)
+        peer_report_ = PeerReport{state, reported_incarnation, Bytes(reporter)};
     return true;
 }
 

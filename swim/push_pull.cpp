@@ -83,7 +83,8 @@ const Member* PushPull::claimed_member(const PushPullMessage& request, const End
     return nullptr;
 }
 
-void PushPull::encode_state(bool join, bool accuses, Bytes& out, const Member* claimed) const {
+void PushPull::encode_state(bool join, bool accuses, Bytes& out, const Member* claimed,
+                            bool lists_silent) const {
     Bytes user_state;
     delegate_.append_user_state(join, user_state);
     Bytes plain;
@@ -95,7 +96,7 @@ void PushPull::encode_state(bool join, bool accuses, Bytes& out, const Member* c
             return true;
         if (member->state == State::Alive)
             return !member->unverified;
-        return !member->silent && (accuses || member->state == State::Left);
+        return (lists_silent || !member->silent) && (accuses || member->state == State::Left);
     };
     const auto& entries = table_.entries();
     const auto count = std::count_if(entries.begin(), entries.end(), included);
@@ -118,7 +119,11 @@ void PushPull::handle_request(TimePoint now, StreamId id, const Endpoint& from,
                               const PushPullMessage& remote, Output& out) {
     StreamReply reply;
     reply.id = id;
-    encode_state(remote.join, /*accuses=*/true, reply.bytes, claimed_member(remote, from));
+    // A node that has restarted at a new address does not name itself yet, but must find its old
+    // entry. It knows no other member, so it ignores the local verdicts on them.
+    const bool is_unannounced = remote.nodes.empty() && !remote.user_state.empty();
+    encode_state(remote.join, /*accuses=*/true, reply.bytes, claimed_member(remote, from),
+                 /*lists_silent=*/is_unannounced);
     out.replies.push_back(std::move(reply));
     if (remote.nodes.empty() && remote.user_state.empty())
         return;  // the peer only wants to see the members

@@ -516,6 +516,9 @@ void Swim::advance_address_change(TimePoint now, Output& out) {
             if (address_change_.is_clone())
                 membership_.set_old_endpoint(std::nullopt);
             out.first_announced = membership_.silent();
+            // A peer may have omitted our old entry, which it shows once we claim the name.
+            if (out.first_announced && !address_change_.is_clone() && table_.live() > 1)
+                scheduler_.request_retry(now);
             membership_.announce(now, Endpoint(local_endpoint()), Bytes(self().meta), move_ticket,
                                  out);
             break;

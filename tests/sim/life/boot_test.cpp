@@ -68,6 +68,35 @@ TEST_CASE("Boot: peers never learn an address that a member had before its first
     }
 }
 
+// The peers pass from alive through suspect to dead. A lone peer keeps its verdict to itself.
+TEST_CASE("Boot: a crashed member is accepted at a new lease at any stage of its failure") {
+    const auto seed = GENERATE(from_range(seeds(2)));
+    const std::size_t members = GENERATE(2U, 3U);
+    const Duration downtime = 500ms * GENERATE(range(0, 20));
+    CAPTURE(members, downtime / 1ms);
+    Sim sim{seed, boot_options()};
+    sim.start(members);
+    sim.kill(1);
+    sim.move(1);
+    sim.run_for(downtime);
+    sim.boot(1);
+    sim.settle(10s);
+    CHECK(sim.host(0).conflicts.empty());
+}
+
+TEST_CASE("Boot: a peer that misses a move and declares the member dead is corrected") {
+    Sim sim{GENERATE(from_range(seeds(3))), boot_options()};
+    sim.start(2);
+    sim.kill(1);
+    sim.move(1);
+    sim.boot(1);
+    REQUIRE(sim.run_until([&] { return sim.sees(1, 0, Status::Alive); }, 1s));
+    sim.cut_off(1);
+    REQUIRE(sim.run_until([&] { return sim.sees(0, 1, Status::Failed); }, 30s));
+    sim.heal();
+    sim.settle(15s);
+}
+
 TEST_CASE("Boot: a cloned disk is detected, however late its network comes") {
     const auto seed = GENERATE(from_range(seeds(3)));
     const Duration pause = GENERATE(as<Duration>{}, 300ms, 3s, 20s);
