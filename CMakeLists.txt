@@ -20,7 +20,7 @@ option(MUSTER_LINTS "Add the project's own rules for its sources to the tests" O
 option(MUSTER_FUZZ "Build the fuzz targets (clang only)" OFF)
 option(MUSTER_WERROR "Treat warnings as errors" OFF)
 option(MUSTER_RECORD_WARNINGS "Save each object's warnings beside it, for tests/support/build.sh" OFF)
-option(MUSTER_UNITY "Compile sources and tests in batches, which halves the time of a first build" OFF)
+option(MUSTER_UNITY "Compile sources and tests in batches, which makes a first build much faster" ON)
 option(MUSTER_QUICK "Optimise only the protocol libraries. Such a build cannot be installed" OFF)
 set(MUSTER_SANITIZE "" CACHE STRING "Sanitizers, as -fsanitize takes them: address,undefined or thread")
 
@@ -28,6 +28,11 @@ include(daemon/toolchain/compiler.cmake)      # warnings, hardening and sanitize
 include(daemon/toolchain/dependencies.cmake)  # third-party libraries
 include(daemon/toolchain/programs.cmake)      # linking and installing the two programs
 
+# A batch is a whole library, so that its templates are compiled once. Debug builds keep CMake's small
+# batches, which are faster to recompile after an edit.
+if(MUSTER_PRODUCTION AND NOT DEFINED CMAKE_UNITY_BUILD_BATCH_SIZE)
+    set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
+endif()
 set(CMAKE_UNITY_BUILD ${MUSTER_UNITY})
 add_subdirectory(swim)    # the membership protocol
 add_subdirectory(agent)   # the node, its features, storage, APIs and client libraries

@@ -53,8 +53,7 @@ muster_find_libraries(glue swim agent daemon cli)
 list(REMOVE_ITEM glue ${protocol})
 
 if(MUSTER_PRODUCTION)
-    # The presets compile each library as one unit, so that its templates are compiled once. The CLI is
-    # the largest and the last to start, and would leave the other cores idle.
+    # The CLI is the largest library and the last to start. As one batch, it would leave the other cores idle.
     set_target_properties(muster_cli PROPERTIES UNITY_BUILD_BATCH_SIZE 27)
     if(MUSTER_QUICK)
         if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
