@@ -44,6 +44,15 @@ install(EXPORT muster NAMESPACE muster:: FILE muster-config.cmake DESTINATION ${
 include(CMakePackageConfigHelpers)
 write_basic_package_version_file(muster-config-version.cmake COMPATIBILITY SameMajorVersion)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/muster-config-version.cmake DESTINATION ${package} COMPONENT client)
-file(RELATIVE_PATH prefix /${CMAKE_INSTALL_LIBDIR}/pkgconfig /)
+# The pkg-config file finds the prefix from its own path, unless that path does not depend on the prefix.
+if(IS_ABSOLUTE ${CMAKE_INSTALL_LIBDIR})
+    set(pc_prefix ${CMAKE_INSTALL_PREFIX})
+else()
+    file(RELATIVE_PATH pc_prefix /${CMAKE_INSTALL_LIBDIR}/pkgconfig /)
+    string(PREPEND pc_prefix [[${pcfiledir}/]])
+endif()
+# An absolute folder replaces the prefix.
+cmake_path(APPEND pc_includedir [[${prefix}]] ${CMAKE_INSTALL_INCLUDEDIR})
+cmake_path(APPEND pc_libdir [[${prefix}]] ${CMAKE_INSTALL_LIBDIR})
 configure_file(muster-client.pc.in muster-client.pc @ONLY)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/muster-client.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT client)

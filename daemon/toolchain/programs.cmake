@@ -21,6 +21,14 @@ endif()
 # After `sudo cmake --install`, the manifest belongs to root, and the user could not rewrite it.
 install(CODE "file(REMOVE [[${PROJECT_BINARY_DIR}/install_manifest.txt]])")
 
+# muster_install_path(VARIABLE FOLDER) gives later install(CODE) rules the full path of a folder, which is
+# either absolute or relative to the prefix. Only the installation knows the prefix, because of --prefix.
+function(muster_install_path variable folder)
+    install(CODE "cmake_path(SET ${variable} \"\${CMAKE_INSTALL_PREFIX}/\")
+        cmake_path(APPEND ${variable} [[${folder}]])
+        cmake_path(ABSOLUTE_PATH ${variable} NORMALIZE)")
+endfunction()
+
 # muster_program(TARGET) installs a program with shell completions generated from its help. The C++
 # runtime is linked statically, which saves an idle agent about 0.4 MB of resident memory, unless a
 # shared RE2 loads it anyway. C libraries stay shared, so that they get the host's security updates.
@@ -38,8 +46,13 @@ function(muster_program target)
     set_property(TARGET ${target} APPEND PROPERTY LINK_DEPENDS ${script})
     install(FILES ${made}/${target}.bash RENAME ${target}
         DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions)
-    # Debian's directories for the completions of packages.
-    install(FILES ${made}/_${target} DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions)
+    # zsh searches site-functions, except under Debian's /usr.
+    muster_install_path(zsh ${CMAKE_INSTALL_DATADIR}/zsh/site-functions)
+    install(CODE [[
+        if(zsh STREQUAL "/usr/share/zsh/site-functions" AND EXISTS /etc/debian_version)
+            set(zsh /usr/share/zsh/vendor-completions)
+        endif()]])
+    install(CODE "file(INSTALL [[${made}/_${target}]] DESTINATION \"\${zsh}\" TYPE FILE)")
     install(FILES ${made}/${target}.fish DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d)
 endfunction()
 

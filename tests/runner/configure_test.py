@@ -1,0 +1,69 @@
+"""Tests of the build without a preset. They configure the project, but compile none of it."""
+import json
+import shlex
+from pathlib import Path
+
+from .step import ROOT
+from .support_test import ScriptTest
+
+
+class ProjectTest(ScriptTest):
+    def succeed(self, script: str) -> None:
+        status, output = self.bash(script)
+        self.assertEqual(status, 0, output)
+
+    def configure(self, options: str = "") -> None:
+        self.succeed(f"cmake -G Ninja -S {shlex.quote(str(ROOT))} -B $PWD/build {options} -DMUSTER_TESTS=OFF")
+
+
+class Batching(ProjectTest):
+    def commands(self, options: str = "") -> dict[str, str]:
+        self.configure(options)
+        entries = json.loads((self.folder / "build/compile_commands.json").read_text())
+        return {entry["file"]: entry["command"] for entry in entries}
+
+    def test_the_plain_build_compiles_like_the_release_preset_unless_batching_is_off(self) -> None:
+        source = str(ROOT / "swim/swim.cpp")
+        plain = self.commands()
+        self.assertNotIn(source, plain)
+        self.assertIn(source, self.commands("-DMUSTER_UNITY=OFF"))
+        self.assertEqual(plain, self.commands("--preset release"))
+
+
+class InstallFolders(ProjectTest):
+    def install(self, folder: str, prefix: str) -> None:
+        """Runs the install rules of one source folder, with a new `stage` as the root."""
+        self.succeed(f"rm -rf stage; DESTDIR=$PWD/stage cmake --install build/{folder} --prefix {prefix}")
+
+    def check_units(self, prefix: str, bindir: str) -> None:
+        self.install("systemd", prefix)
+        for unit in ("musterd", "musterd-hook@"):
+            text = (self.folder / f"stage{prefix}/lib/systemd/system/{unit}.service").read_text()
+            self.assertIn(f"\nExecStart={bindir}/muster", text)
+
+    def check_zsh(self, prefix: str, expected: str) -> None:
+        for name in ("muster", "completions/_muster", "completions/muster.bash", "completions/muster.fish"):
+            self.write(f"build/cli/{name}", "")
+        self.install("cli", prefix)
+        self.assertEqual(self.bash("find stage -name _muster"), (0, f"stage{expected}/_muster\n"))
+
+    def check_pkg_config(self, prefix: str, includedir: str, libdir: str) -> None:
+        lines = (self.folder / "build/agent/client/muster-client.pc").read_text().splitlines()
+        for line in (f"prefix={prefix}", f"Cflags: -I{includedir}", f"Libs: -L{libdir} -lmuster-client"):
+            self.assertIn(line, lines)
+
+    def test_relative_folders_follow_the_prefix_of_the_installation(self) -> None:
+        self.configure("-DCMAKE_SKIP_RPATH=ON -DCMAKE_INSTALL_LIBDIR=lib")
+        self.check_units("/opt/m", "/opt/m/bin")
+        self.check_pkg_config("${pcfiledir}/../../", "${prefix}/include", "${prefix}/lib")
+        self.check_zsh("/usr/local", "/usr/local/share/zsh/site-functions")
+        searched = "vendor-completions" if Path("/etc/debian_version").exists() else "site-functions"
+        self.check_zsh("/usr", f"/usr/share/zsh/{searched}")
+
+    def test_absolute_folders_get_no_prefix(self) -> None:
+        self.configure("-DCMAKE_SKIP_RPATH=ON -DCMAKE_INSTALL_PREFIX=/opt/m -DCMAKE_INSTALL_BINDIR=/opt/m/sbin "
+                       "-DCMAKE_INSTALL_LIBDIR=/opt/lib -DCMAKE_INSTALL_INCLUDEDIR=/opt/include "
+                       "-DCMAKE_INSTALL_DATADIR=/opt/share")
+        self.check_units("/opt/m", "/opt/m/sbin")
+        self.check_pkg_config("/opt/m", "/opt/include", "/opt/lib")
+        self.check_zsh("/opt/m", "/opt/share/zsh/site-functions")
