@@ -19,6 +19,21 @@ is_current() {
     changed=$(xargs -a "$1.headers" sh -c 'find -H "$@" -cnewer "$0"' "$1.sum" 2>&1) && [ -z "$changed" ]
 }
 
+# compile COMMAND...: runs the command, and explains its failure if the compiler was killed. g++ reports
+# the death of its subprocess. clang dies itself, which ccache turns into a silent exit code 255.
+compile() {
+    { errors=$("$@" 2>&1 >&9 9>&-); } 9>&1
+    status=$?
+    [ -z "$errors" ] || printf '%s\n' "$errors" >&2
+    case $status:$errors in
+        137:* | 255: | [!0]*"Killed signal terminated program"* | [!0]*"unable to execute command: Killed"*)
+            echo "error: the compiler was killed, most likely because the host or container ran out of memory." \
+                "Allow 2 GiB for each job: set CMAKE_BUILD_PARALLEL_LEVEL=1, or add memory or swap." >&2
+            ;;
+    esac
+    return "$status"
+}
+
 previous='' pch='' depfile=''
 for argument; do
     case "$previous $argument" in
@@ -35,9 +50,9 @@ done
 if [ -n "$pch" ]; then
     rm -f "$pch.headers"
     echo precompiled >"$pch.sum"
-    "$@" && sed '1s/^[^:]*://; s/\\$//' "$depfile" >"$pch.headers"
+    compile "$@" && sed '1s/^[^:]*://; s/\\$//' "$depfile" >"$pch.headers"
 elif command -v ccache >/dev/null; then
-    exec ccache "$@"
+    compile ccache "$@"
 else
-    exec "$@"
+    compile "$@"
 fi
