@@ -114,11 +114,20 @@ choose_package() {
     echo "${1%%|*}"
 }
 
+# check_sets SET...: fails with a message if one of these sets does not exist.
+check_sets() {
+    local set
+    for set in "$@"; do
+        [ -n "${package_sets[$set]:-}" ] || { echo "there is no package set $set" >&2; return 1; }
+    done
+}
+
 # packages_in SET...: prints the packages of these sets, each once.
 packages_in() {
     local set names
+    check_sets "$@" || return
     for set in "$@"; do
-        for names in ${package_sets[$set]:?there is no package set $set}; do
+        for names in ${package_sets[$set]}; do
             choose_package "$names"
         done
     done | sort -u
@@ -147,8 +156,9 @@ has_package() {
 
 # missing_packages SET...: prints the packages of these sets that are not installed.
 missing_packages() {
-    local name
-    for name in $(packages_in "$@"); do
+    local name names
+    names=$(packages_in "$@") || return
+    for name in $names; do
         has_package "$name" || echo "$name"
     done
 }
@@ -229,6 +239,7 @@ apt_failed() {
 # others. Debian 12 and 13 have all of them, so there that is an ordinary failure.
 install_packages() {
     local missing offered=() name version prefix as_root=() apt_log started=$SECONDS
+    check_sets "$@" || return
     mapfile -t missing < <(missing_packages "$@")
     if [ "${#missing[@]}" = 0 ]; then
         return 0

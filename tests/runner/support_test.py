@@ -79,6 +79,16 @@ class Packages(ScriptTest):
                          (1, "apt-get update\nmuster needs g++ 12 or later, but apt offers 11.2.0-1.\n"))
         self.assertEqual(self.install("debian 12", "g++", {"g++": "4:12.2.0-3"})[0], 0)
 
+    def test_a_misspelt_set_is_refused(self) -> None:
+        for function in ("packages_in", "missing_packages", "install_packages"):
+            script = f"source tests/support/packages.sh; dpkg_has() {{ true; }}; {function} build"
+            self.assertEqual(self.bash(f"{script} dbe"), (1, "there is no package set dbe\n"))
+            self.assertEqual(self.bash(f"{script} deb")[0], 0)
+
+    def test_every_set_of_the_suites_exists(self) -> None:
+        sets = " ".join(name for step in suites.STEPS for name in step.packages)
+        self.assertEqual(self.bash(f"source tests/support/packages.sh; check_sets {sets}"), (0, ""))
+
     def test_an_old_cmake_is_refused(self) -> None:
         check = "source daemon/toolchain/packages.sh; cmake() { echo cmake version %s; }; check_cmake"
         self.assertEqual(self.bash(check % "3.9.6"),
