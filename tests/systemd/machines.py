@@ -123,7 +123,11 @@ class Machine:
                 raise Failed(f"{self.name} does not boot:\n{self.console.read_text()[-2000:]}")
             # The outer process of nspawn has a child that becomes the machine's first process.
             for child in children.read_text().split():
-                if Path(f"/proc/{child}/comm").read_text().strip() == "systemd":
+                try:
+                    name = Path(f"/proc/{child}/comm").read_text().strip()
+                except (FileNotFoundError, ProcessLookupError):
+                    continue  # nspawn's helper process has just exited
+                if name == "systemd":
                     self.init = int(child)
                     return self.run("systemctl", "is-system-running", check=False).strip() in ("running", "degraded")
             return False
