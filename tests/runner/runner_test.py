@@ -173,6 +173,13 @@ class Selection(unittest.TestCase):
         self.assertEqual(selection.affected(["docs/ring.md"], suites.STEPS), {"docs": "docs/ring.md"})
         self.assertIn("interop", selection.affected(["swim/wire/packet.cpp"], suites.STEPS))
 
+    def test_a_change_to_a_message_or_a_stored_format_selects_upgrade(self) -> None:
+        for file in ("swim/wire/codec.cpp", "agent/core/election/hard_state.cpp", "agent/features/kv/messages.h",
+                     "agent/features/hosts/identity.cpp", "agent/storage/journal/journal_schema.cpp",
+                     "agent/frontends/api/protocol/forward.h"):
+            self.assertIn("upgrade", selection.affected([file], suites.STEPS), file)
+        self.assertNotIn("upgrade", selection.affected(["cli/main.cpp", "agent/frontends/dns/message.h"], suites.STEPS))
+
     def test_every_path_in_the_table_matches_a_file(self):
         folders = [path for path in ROOT.iterdir() if path.name not in ("build", ".git")]
         files = [str(path.relative_to(ROOT)) for folder in folders for path in (folder, *folder.rglob("*"))]

@@ -15,6 +15,9 @@ THREADED = ("agent/client/*", "agent/frontends/http/*.cpp", "agent/storage/*", "
             "agent/platform/net/*", "agent/platform/os/*",
             "agent/platform/process/*", "agent/features/hooks/runner/*", "agent/runtime/*", "agent/controllers/*",
             "cli/commands/top/*")
+# The code of messages and stored data. Most modules encode their own, so these are whole folders.
+FORMATS = ("swim/*", "agent/core/*", "agent/features/*", "agent/storage/*", "agent/frontends/api/protocol/*",
+           "agent/frontends/api/wire/*", "agent/platform/format/*encoder*", "cli/commands/watch/cursor.*")
 INSTALLED = ("CMakeLists.txt", "systemd/*", "cli/completions.sh", "docs/CMakeLists.txt", "docs/install.cmake",
              "docs/*.[1578]", "daemon/toolchain/*")
 
@@ -100,7 +103,7 @@ STEPS = (
          needs_root=True, online=True, builds="release",
          paths=(*INSTALLED, "tests/package/*", "tests/install/*", "tests/support/debian.sh")),
     agents("upgrade", "clusters that include the released versions", "tests/upgrade/run.sh", 15, needs=("previous",),
-           packages=("faults",), paths=("tests/upgrade/*",)),
+           packages=("faults",), paths=(*FORMATS, "tests/upgrade/*")),
     agents("page", "the web page in Chromium", "tests/page/run.sh", 15, packages=("faults", "page"),
            paths=("agent/frontends/http/*", *HARNESS, "tests/page/*")),
     download("prometheus", "prometheus"),
