@@ -173,6 +173,10 @@ expect "dpkg finds each file as it was packed" [ -z "$(on_host dpkg --verify mus
 mkdir -p "$host/var/lib/muster"
 echo state >"$host/var/lib/muster/kept"
 echo 'node = "a"' >"$host/etc/muster/musterd.toml"
+units=$host/etc/systemd/system
+wants=$units/multi-user.target.wants
+cp "$host/usr/lib/systemd/system/musterd-hook@.service" "$units/musterd-hook@own.service"
+expect "the agent and two hooks are enabled" on_host systemctl enable musterd musterd-hook@deploy musterd-hook@own
 expect "apt upgrades it" apt install "/root/${newer##*/}"
 expect "to the higher version" [ "$(on_host dpkg-query -W -f '${Version}' muster)" = "$next" ]
 expect "an upgrade keeps the state" test -e "$host/var/lib/muster/kept"
@@ -180,11 +184,15 @@ expect "apt removes it" apt remove muster
 expect "musterd is gone" test ! -e "$host/usr/bin/musterd"
 expect "the state and the configuration are not" \
     test -e "$host/var/lib/muster/kept" -a -e "$host/etc/muster/musterd.toml"
+expect "a removal keeps a hook enabled" test -L "$wants/musterd-hook@deploy.service"
 expect "apt installs it again" apt install "/root/${deb##*/}"
 expect "apt purges it" apt purge muster
 expect "the state is gone" test ! -e "$host/var/lib/muster"
 expect "what an administrator wrote is not" test -e "$host/etc/muster/musterd.toml"
-rm "$host/etc/muster/musterd.toml"
+expect "a purge disables the agent" test ! -L "$wants/musterd.service"
+expect "a purge disables the hook" test ! -L "$wants/musterd-hook@deploy.service"
+expect "a purge keeps the administrator's own unit enabled" test -L "$wants/musterd-hook@own.service"
+rm "$host/etc/muster/musterd.toml" {"$units","$wants"}/musterd-hook@own.service
 expect "apt installs it once more" apt install "/root/${deb##*/}"
 expect "apt purges it without a configuration" apt purge muster
 expect "nothing of it is left" bash -c \
