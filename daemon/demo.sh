@@ -106,10 +106,10 @@ if [ ! -f build/quick/build.ninja ]; then
         fail "cmake failed to configure the build"
     rm "$work/configure.log"
 fi
+jobs=$(bash daemon/toolchain/jobs.sh quick) || fail "cannot choose the number of build jobs"
 # Run Ninja directly, because `cmake --build` does not pass SIGTERM on.
 mkfifo "$work/progress" || fail "cannot create a pipe in $work"
-spawn "$work/progress" env NINJA_STATUS='[%f/%t] ' \
-    ninja -C build/quick -j "${CMAKE_BUILD_PARALLEL_LEVEL:-$(nproc)}" musterd muster
+spawn "$work/progress" env NINJA_STATUS='[%f/%t] ' ninja -C build/quick -j "$jobs" musterd muster
 clients+=("$pid")
 show_progress <"$work/progress"
 if ! wait "$pid"; then

@@ -13,7 +13,8 @@ install_packages build deb
 
 # The tests need more packages. An existing build keeps its settings.
 [ -f build/release/build.ninja ] || cmake --preset release -DMUSTER_TESTS=OFF
-cmake --build --preset release --target musterd muster
+jobs=$(bash daemon/toolchain/jobs.sh)
+cmake --build --preset release --parallel "$jobs" --target musterd muster
 (cd build/release && umask 022 && cpack -G DEB)
 version=$(build/release/daemon/musterd --version)
 echo "build/release/muster_${version#musterd }_$(dpkg --print-architecture).deb"

@@ -5,7 +5,8 @@ set -eu
 cd "$(dirname "$0")/../.."
 log=build/experiments.log
 mkdir -p build
-if ! { cmake --preset release && cmake --build --preset release --target experiments; } >"$log" 2>&1; then
+jobs=$(bash daemon/toolchain/jobs.sh)
+if ! { cmake --preset release && cmake --build --preset release -j "$jobs" --target experiments; } >"$log" 2>&1; then
     tail -n 20 "$log"
     echo "the experiments do not build: cmake --build --preset release --target experiments"
     exit 1

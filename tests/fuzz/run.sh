@@ -34,7 +34,8 @@ done
 [ "${#names[@]}" != 0 ] || names=('*')
 mkdir -p build
 
-if ! { cmake --preset fuzz && cmake --build --preset fuzz; } >build/fuzz-build.log 2>&1; then
+jobs=$(bash daemon/toolchain/jobs.sh fuzz) || exit
+if ! { cmake --preset fuzz && cmake --build --preset fuzz --parallel "$jobs"; } >build/fuzz-build.log 2>&1; then
     tail -n 40 build/fuzz-build.log
     rm -f build/fuzz-build.log
     echo "the fuzz targets do not build: cmake --workflow --preset fuzz"

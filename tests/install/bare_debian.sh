@@ -94,6 +94,7 @@ bash tests/support/snapshot.sh "$root$home/muster"
 as_user=()
 inside() {
     in_debian ${cache:+--share "$cache"} "$root" "${as_user[@]}" env --chdir="$home/muster" \
+        ${CMAKE_BUILD_PARALLEL_LEVEL:+"CMAKE_BUILD_PARALLEL_LEVEL=$CMAKE_BUILD_PARALLEL_LEVEL"} \
         ${cache:+CCACHE_DIR=/mnt} ${MUSTER_PATIENCE:+"MUSTER_PATIENCE=$MUSTER_PATIENCE"} "$@" 9>&-
 }
 

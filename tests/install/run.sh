@@ -105,7 +105,7 @@ install_from_clone() {
     bash tests/support/snapshot.sh "$target/origin" &&
         git clone --quiet "file://$target/origin" "$target/clone" &&
         (cd "$target/clone" && cmake --preset release -DMUSTER_TESTS=OFF &&
-            nice cmake --build --preset release --target musterd muster &&
+            nice cmake --build --preset release --parallel "$(bash daemon/toolchain/jobs.sh)" --target musterd muster &&
             cmake --install build/release --prefix "$target/prefix") &&
         rm -rf "$target/origin" "$target/clone" "$target/prefix/share/muster/page"
 }

@@ -34,8 +34,9 @@ install_libraries() {
 build_programs() {
     PATH=$prefix/bin:$PATH
     cmake -B "$build" -G Ninja -DCMAKE_BUILD_TYPE=None "-DCMAKE_CXX_COMPILER=$prefix/bin/g++" \
-        "-DCMAKE_PREFIX_PATH=$prefix;$prefix/debian" -DMUSTER_UNITY=ON -DCMAKE_UNITY_BUILD_BATCH_SIZE=0 -DMUSTER_MOLD=OFF
-    cmake --build "$build" --parallel "$(nproc)" --target musterd muster muster_client_shared unit_tests
+        "-DCMAKE_PREFIX_PATH=$prefix;$prefix/debian" -DMUSTER_MOLD=OFF
+    jobs=$(bash daemon/toolchain/jobs.sh)
+    cmake --build "$build" --parallel "$jobs" --target musterd muster muster_client_shared unit_tests
 }
 
 run_cases() {

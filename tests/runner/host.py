@@ -10,7 +10,7 @@ SYSTEM_PATH = "/usr/sbin:/usr/bin:/sbin:/bin"
 NOT_OFFERED = 3  # an exit code of install_packages
 # Variables that every step inherits. All others are dropped, so that a user's MUSTERD, CXXFLAGS or
 # PYTHONPATH cannot change what is tested.
-INHERITED = re.compile(r"HOME|CCACHE_DIR|XDG_CACHE_HOME|MUSTER_BASE")
+INHERITED = re.compile(r"HOME|CCACHE_DIR|XDG_CACHE_HOME|MUSTER_BASE|CMAKE_BUILD_PARALLEL_LEVEL")
 # Variables that only steps that download inherit. A proxy would break requests to loopback.
 INHERITED_ONLINE = re.compile(
     r"(https?|no)_proxy|npm_config_\w+|NODE_EXTRA_CA_CERTS|SSL_CERT_(FILE|DIR)|MUSTER_MIRROR", re.IGNORECASE)

@@ -10,7 +10,8 @@ shift
 tests=ON
 [ -d /usr/include/catch2 ] || [ -d /usr/local/include/catch2 ] || tests=OFF
 cmake --preset "$preset" -DMUSTER_TESTS=$tests
-cmake --build --preset "$preset" --parallel "$(nproc)" --target "$@"
+jobs=$(bash daemon/toolchain/jobs.sh "$preset")
+cmake --build --preset "$preset" --parallel "$jobs" --target "$@"
 
 # The quick and release presets have no -Werror. They save the compiler's output instead (record_warnings.sh).
 debian_version >/dev/null || exit 0
