@@ -68,7 +68,7 @@ void add_trace_commands(CommandTable& table) {
          "message on. Each time is an upper bound that includes the response's return "
          "trip, and does not depend on synchronised clocks. Serf agents forward the "
          "message, but do not respond or run handlers for it.\n\n"
-         "Needs the same permission as `muster event`. Exits with code 4 if a live musterd"
+         "Needs full access, which app_users lack. Exits with code 4 if a live musterd"
          " agent does not respond.\n\n"
          R"(JSON: {"member":"n4", "from":"n2", "by_serf":false, "after_ms":1.2, "depth":2, )"
          R"("sending":1})"});
