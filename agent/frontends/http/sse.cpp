@@ -44,7 +44,7 @@ struct SseStreams::Stream : std::enable_shared_from_this<Stream> {
 
     // Appends the change's event to `text` if the client has subscribed to it.
     void append_change(const BufferedChange& change, std::string& text) {
-        if (!change.kind || !event_set.contains(*change.kind, change.subject))
+        if (!change.kind || !event_set.selects(*change.kind, change.subject, change.is_forgotten))
             return;
         text.append("id: ").append(event_id(journal, change.seq));
         text.append("\nevent: ").append(change.event);

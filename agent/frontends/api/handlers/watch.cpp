@@ -143,7 +143,7 @@ void Watches::send_page(const std::shared_ptr<Watch>& watch, const Result<histor
     if (watch->next < page->oldest)
         send(*watch, {.gap = WatchRecord::Gap{watch->next, page->oldest - 1}}, page->oldest);
     for (const history::Change& change : page->changes)
-        if (watch->events.contains(change.kind, change.subject) && !send_change(*watch, change))
+        if (watch->events.selects(change) && !send_change(*watch, change))
             return;
     watch->next = std::max(watch->next, page->next);
     if (watch->next - watch->reported >= report_interval)
