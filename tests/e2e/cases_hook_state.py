@@ -278,3 +278,21 @@ def the_journal_does_not_defer_the_leave_and_join_of_its_own_move(run: Run) -> N
         world.change_address(world.hosts[0], ip)
         wait_until(lambda: agent.table()[agent.name][0] == ip, 30, "the move")
         wait_until(lambda: lines_of(file) == [f"{agent.name} {ip}:{PORT}"], 7, "the calls before a deferral would end")
+
+
+@case(budget=120, needs=("muster", "root"))
+def quorum_hooks_of_a_voter_that_was_cut_off_report_the_loss_and_then_the_leader(run: Run) -> None:
+    world, cluster = run.closing(World(3)), run.cluster()
+    command = f"echo $MUSTER_EVENT $MUSTER_QUORUM $MUSTER_LEADER >>{run.directory}/$MUSTER_SELF.calls"
+    config = 'voter = true\nexpect = 3\nelection.timing = "steady"\n' + hook("quorum", "quorum-*", shell=command)
+    agents = [cluster.add("muster", host=host, data=True, profile="lan", config=config) for host in world.hosts]
+    form_enrolled(agents)
+    for agent in agents:
+        succeeds(agent, "wait", "--leader", "--timeout=30s")
+    leader = agents[0].json("leader")["leader"]
+    voter, host = next((agent, host) for agent, host in zip(agents, world.hosts) if agent.name != leader)
+    calls = Path(run.directory, f"{voter.name}.calls")
+    world.cut([host], [other for other in world.hosts if other is not host])
+    wait_until(lambda: lines_of(calls)[-1:] == ["quorum-lost no"], 40, lambda: lines_of(calls))
+    world.heal()
+    wait_until(lambda: lines_of(calls)[-1:] == [f"quorum-regained yes {leader}"], 40, lambda: lines_of(calls))
