@@ -58,6 +58,7 @@ struct RingOwners final : Command {
             if (!input)
                 return context.fail(input.error());
             keys = format::split_lines(format::decode_saved_text(*input));
+            warn_of_stray_space(context);
         }
         Result<Client> client = context.connect_to_musterd();
         if (!client)
@@ -81,6 +82,18 @@ struct RingOwners final : Command {
                 return ExitStatus::Error;
         }
         return status;
+    }
+
+    // Such a key is valid, but has other owners than the key that the user sees.
+    void warn_of_stray_space(const Context& context) const {
+        const auto odd = std::find_if(keys.begin(), keys.end(), [](const Bytes& key) {
+            return format::trim(key) != key || key.find('\r') != Bytes::npos;
+        });
+        if (odd != keys.end()) {
+            context.warn(
+                "warning: the key on line " + std::to_string(odd - keys.begin() + 1) +
+                " includes a carriage return or surrounding white space, which affects its owners");
+        }
     }
 
     // Puts as many keys into the request as the limits allow, from index `start` on.

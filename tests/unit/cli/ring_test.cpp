@@ -227,3 +227,14 @@ TEST_CASE("ring owners: a list from Windows has the same owners, and arguments s
     CHECK(muster_at(agent, {"ring", "owners", "-"}, utf16).output == clean);
     CHECK_THAT(muster_at(agent, {"ring", "owners", "k\r"}).output, StartsWith("k\\x0d: "));
 }
+
+TEST_CASE("ring owners: keeps white space around a key in a list, and warns") {
+    Agent agent;
+    fill(agent, {"n1"});
+    agent.start();
+    const Outcome spaced = muster_at(agent, {"ring", "owners", "-"}, "a\nb \n");
+    CHECK(spaced.status == ExitStatus::Done);
+    CHECK(spaced.output == "a: n1\nb : n1\n");
+    CHECK_THAT(spaced.errors, Contains("line 2"));
+    CHECK(muster_at(agent, {"ring", "owners", "-"}, "a b\r\n").errors.empty());
+}
