@@ -1,0 +1,45 @@
+# Three muster agents on Kubernetes. This example is not tested.
+#
+# First push the image to your registry, and store the output of `muster keygen` in a Secret named
+# `muster`, under the key `key`.
+#
+# The StatefulSet gives each pod a fixed name and a volume. The agents find each other through the
+# headless Service. It must list pods before they are ready, because a new agent becomes ready only
+# after it has joined.
+apiVersion: v1
+kind: Service
+metadata: {name: muster-seeds}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: {app: muster}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: muster}
+spec:
+  serviceName: muster-seeds
+  replicas: 3
+  podManagementPolicy: Parallel
+  selector: {matchLabels: {app: muster}}
+  template:
+    metadata: {labels: {app: muster}}
+    spec:
+      terminationGracePeriodSeconds: 45
+      enableServiceLinks: false    # their variables could start with MUSTER_
+      securityContext: {fsGroup: 7946, fsGroupChangePolicy: OnRootMismatch}
+      containers:
+        - name: muster
+          image: registry.example.org/muster:0.5.0
+          args: ["--join", "muster-seeds", "--http-addr", "0.0.0.0:7374"]
+          env:
+            - {name: MUSTER_NODE, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: MUSTER_ENCRYPT_KEY, valueFrom: {secretKeyRef: {name: muster, key: key}}}
+          readinessProbe: {httpGet: {path: /healthz/ready, port: 7374}}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/muster}
+            - {name: run, mountPath: /run/muster}
+      volumes: [{name: run, emptyDir: {}}]
+  volumeClaimTemplates:
+    - metadata: {name: data}
+      spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
