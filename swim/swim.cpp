@@ -545,6 +545,16 @@ void Swim::observe_address_change(TimePoint now, Output& out) {
         if (!membership_.leaving() && address_change_.note_peer_state(now, report->state))
             address_change_retries_.add(now, report->peer, report->state, report->incarnation);
     }
+    // If this node was cut off, its peers may have missed the change, and only a push/pull shows
+    // that.
+    const auto is_return = [this](const WireEvent& event) {
+        return event.name != config_.name && event.from != State::Alive && event.to == State::Alive;
+    };
+    const bool has_one_peer = table_.live() - table_.suspects().size() == 2;
+    if (has_one_peer && address_change_.settled() &&
+        std::any_of(out.events.begin(), out.events.end(), is_return)) {
+        scheduler_.request_retry(now);
+    }
     if (std::erase(out.finished, move_ticket) > 0)
         address_change_.note_sent(now, spread_time(config_.gossip_interval, table_.size()));
 }
