@@ -30,7 +30,7 @@ spec:
       securityContext: {fsGroup: 7946, fsGroupChangePolicy: OnRootMismatch}
       containers:
         - name: muster
-          image: registry.example.org/muster:0.5.0
+          image: registry.example.org/muster:0.5.1
           args: ["--join", "muster-seeds", "--http-addr", "0.0.0.0:7374"]
           env:
             - {name: MUSTER_NODE, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
