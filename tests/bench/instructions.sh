@@ -5,7 +5,8 @@ set -euo pipefail
 cd "$(dirname "$0")/../.."
 source tests/support/packages.sh
 install_packages build unit bench
-{ cmake --preset release && cmake --build --preset release --target node_bench; } >&2
+{ cmake --preset release &&
+    cmake --build --preset release --parallel "$(bash daemon/toolchain/jobs.sh)" --target node_bench; } >&2
 bench=build/release/tests/bench/node_bench
 if [ $# = 0 ]; then
     mapfile -t names < <("$bench" --repeat '' 1 2>&1 | sed -n 's/^  //p')

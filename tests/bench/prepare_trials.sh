@@ -17,7 +17,8 @@ prepare_trials() {
     install_packages runner harness faults
     if [ -z "${MUSTERD:-}" ] || [ -z "${MUSTER:-}" ]; then
         install_packages build unit
-        (cd "$root" && cmake --preset release && cmake --build --preset release --target musterd muster) >&2
+        (cd "$root" && cmake --preset release &&
+            cmake --build --preset release --parallel "$(bash daemon/toolchain/jobs.sh)" --target musterd muster) >&2
     fi
     MUSTERD=$(realpath -e "${MUSTERD:-$root/build/release/daemon/musterd}")
     MUSTER=$(realpath -e "${MUSTER:-$root/build/release/cli/muster}")

@@ -30,6 +30,7 @@ SERF=${SERF:-$(tests/support/unpack.sh serf)/serf}
 ETCD=${ETCD:-$(tests/support/unpack.sh etcd-server)/etcd}
 targets=(round_trips)
 [ -n "${MUSTERD:-}" ] || targets+=(musterd muster)
-{ cmake --preset release && cmake --build --preset release --target "${targets[@]}"; } >&2
+{ cmake --preset release &&
+    cmake --build --preset release --parallel "$(bash daemon/toolchain/jobs.sh)" --target "${targets[@]}"; } >&2
 export SERF ETCD PYTHONDONTWRITEBYTECODE=1 PYTHONPATH="$here:$here/../interop"
 exec unshare --net --pid --fork --kill-child --mount-proc sh -c 'ip link set lo up && exec python3 -m compare "$@"' sh "$@"

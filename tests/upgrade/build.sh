@@ -42,7 +42,7 @@ build_release() {
         options=(--preset quick)
     fi
     cmake -S "$source" -B "$build" "${options[@]}" -DMUSTER_TESTS=OFF -DMUSTER_WERROR=OFF >&2
-    cmake --build "$build" --parallel "$(nproc)" --target musterd muster >&2
+    cmake --build "$build" --parallel "$(bash daemon/toolchain/jobs.sh quick)" --target musterd muster >&2
     copy_programs "$programs" "$build/daemon/musterd" "$build/cli/muster"
     rm -rf "$source"
 }
