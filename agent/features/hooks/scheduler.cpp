@@ -589,13 +589,12 @@ void Scheduler::end_run(Timestamp timestamp, HookState& hook, std::uint64_t id,
     hook.queue.finish(id);
 }
 
+// Asks about one hook at a time, so that many hooks cannot crowd out the questions before a call.
 Scheduler::Actions Scheduler::survey(TimePoint now, const Line& line) {
     Actions out;
-    for (const auto& hook : hooks_) {
-        if (hook->coordinator)
-            for (Question& question : hook->survey.tick(now, line))
-                out.questions.push_back(std::move(question));
-    }
+    for (const auto& hook : hooks_)
+        if (hook->coordinator && out.questions.empty())
+            out.questions = hook->survey.tick(now, line);
     return out;
 }
 

@@ -7,7 +7,7 @@
 namespace muster::hooks {
 
 std::vector<Question> Survey::tick(TimePoint now, const Line& line) {
-    // A large cluster has many hosts outside the line, so each of those asks only one host.
+    // There may be many hosts outside the line, so each of those asks only one host.
     std::vector<Bytes> hosts = line.peers;
     if (!line.includes_self && !hosts.empty())
         hosts = {line.leader.empty() ? hosts.front() : line.leader};

@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "agent/features/hooks/leader/survey.h"
 #include "agent/features/hooks/net_change.h"
 #include "agent/features/hooks/runner/command.h"
 #include "agent/features/hooks/runner/secrets.h"
@@ -20,6 +21,8 @@ constexpr std::size_t min_query_concurrency = 16;
 constexpr std::size_t max_concurrent_reads = 16;
 constexpr Duration max_test_timeout = std::chrono::seconds(60);
 constexpr Duration survey_interval = std::chrono::seconds(1);
+// In a larger cluster, only the line surveys, because all others would ask a new leader at once.
+constexpr std::size_t max_surveying_members = 32;
 constexpr Duration repeat_check_interval = std::chrono::seconds(1);
 
 std::string failure_reason(const process::ProcessPool::Completion& completion, Duration timeout) {
@@ -227,8 +230,11 @@ void Dispatcher::tick(TimePoint now) {
     overtaken_.tick(now, specs_);
     if (now >= next_survey_ && loading_ == Loading::Done &&
         std::any_of(specs_.begin(), specs_.end(), has_standbys)) {
-        next_survey_ = now + survey_interval;
-        apply(scheduler_.survey(now, deps_.conditions().line));
+        const Line line = deps_.conditions().line;
+        const bool takes_part =
+            line.includes_self || deps_.members().size() <= max_surveying_members;
+        next_survey_ = now + (takes_part ? survey_interval : Survey::short_interval);
+        apply(scheduler_.survey(now, takes_part ? line : Line()));
     }
     if (now >= repeats_due_) {
         queue_repeats(*deps_.catalog());
