@@ -133,8 +133,7 @@ TEST_CASE("Boot: a restarted host without members can be joined as soon as it ha
     const HostId joiner = sim.add();
     sim.boot(joiner);
     const RequestId join = sim.join(joiner, {0});
-    sim.settle(1s);
-    REQUIRE(sim.outcome(join) != nullptr);
+    REQUIRE(sim.run_until([&] { return sim.outcome(join) != nullptr; }, 1s));
     CHECK(sim.outcome(join)->succeeded == 1);
 }
 
