@@ -230,8 +230,11 @@ hooks::Dispatcher::Dependencies Agent::Impl::hook_dependencies() {
         .caller = [this] { return hook_caller(driver, config.node.swim.name, config.api.path); },
         .conditions =
             [this] {
-                return hooks::conditions_of(driver.node(), loop.now(), standby_calls.uptime(),
-                                            leader.is_candidate(), dispatcher.specs());
+                const hooks::Conditions conditions =
+                    hooks::conditions_of(driver.node(), loop.now(), standby_calls.uptime(),
+                                         leader.is_candidate(), dispatcher.specs());
+                return discovery.address().is_awaited() ? hooks::without_leader(conditions)
+                                                        : conditions;
             },
         .members = [this] { return driver.member_snapshot(); },
         .respond =

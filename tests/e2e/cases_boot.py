@@ -8,6 +8,7 @@ from harness.agents import PORT, MusterAgent, host_port
 from harness.cases import Run, case
 from harness.cluster import Cluster
 from harness.enrolment import data_of, form_enrolled, succeeds
+from harness.recorder import hook
 from harness.waiting import check, check_equal, holds_for, wait_until
 from harness.world import Host, World
 
@@ -177,6 +178,27 @@ def a_lone_host_without_a_lease_runs_its_hooks_and_a_cluster_on_loopback(run: Ru
     for each in (agent, other):
         succeeds(each, "wait", "--members=2", "--timeout=30s")
         succeeds(each, "reachability")
+
+
+@case(budget=150, needs="root")
+def a_host_that_waits_for_its_lease_pages_only_for_peers_that_are_down(run: Run) -> None:
+    world, cluster = run.closing(World(3)), run.cluster()
+    agent, healthy, dead = (add_agent(cluster, host) for host in world.hosts)
+    form_enrolled(cluster.agents)
+    cluster.converge()
+    agent.terminate()
+    dead.kill()
+    pages = Path(run.directory, "pages")
+    pages.touch()
+    with open(agent.config, "a") as file:
+        file.write(hook("page", "member-failed", only="leader", shell=f"echo $MUSTER_MEMBER >>{pages}"))
+    remove_addresses(world.hosts[0])
+    agent.start()
+    wait_until(lambda: "member-failed" in dict(calls(agent, healthy)), 30, "the end of the start-up period")
+    grant_lease(world.hosts[0], agent.ip)
+    wait_until(lambda: pages.read_text() and agent.json("hooks", "status", "page")["waiting"] == 0, 60, "the page",
+               every=0.5)
+    check_equal(pages.read_text().split(), [dead.name], "the pages")
 
 
 @case(budget=150, needs="root")
