@@ -269,6 +269,7 @@ void StatusController::add_network_facts(diagnostics::Facts& facts) const {
         facts.own_seed = seed->to_string();
     facts.bind = address.bind();
     facts.advertise = node.advertise();
+    facts.awaits_network = address.is_awaited();
     facts.is_behind_nat = !address.is_automatic() && !is_host_address(node.advertise());
     facts.members_at_own_address = members_at_address(members, node.advertise());
     facts.other_family_members = members_of_other_family(members, facts);

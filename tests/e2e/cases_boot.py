@@ -209,6 +209,7 @@ def a_member_whose_lease_is_very_late_uses_loopback_meanwhile(run: Run) -> None:
     agent.terminate()
     remove_addresses(world.hosts[1])
     check("waiting for the network" in findings(agent.start()), "doctor reports the wait")
+    check("check the link and DHCP" in findings(agent), "doctor advises no permanent change")
     wait_until(lambda: agent.table()[agent.name][0] == "127.0.0.1", 90, "the end of the wait", every=1)
     check("refuses to send" in findings(agent), "doctor reports the missing route")
     earlier = len(calls(first, agent))

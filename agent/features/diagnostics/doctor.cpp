@@ -374,7 +374,10 @@ void check_advertise_address(const Facts& facts, Report& out) {
     out.warn(Rank::Address, facts.advertise_warning);
     out.add({"other members may be unable to reach this agent's advertised address",
              facts.advertise_warning,
-             "advertise a reachable address (musterd --advertise ADDR[:PORT])"});
+             facts.awaits_network
+                 ? "check the link and DHCP before anything else; the agent rejoins once this host "
+                   "has an address"
+                 : "advertise a reachable address (musterd --advertise ADDR[:PORT])"});
 }
 
 void check_duplicate_address(const Facts& facts, Report& out) {
