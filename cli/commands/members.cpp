@@ -207,9 +207,17 @@ struct ChangeTags final : ClientCommand {
         if (!before)
             return context.fail(before.error());
         const Result<api::TagsReply> reply = client.call(commands::tags, request);
-        for (const Bytes& key : request.remove)
-            if (reply && !before->sections["tags"].contains(key))
-                context.warn("warning: this member has no tag '" + key + "'" + key_hint(key));
+        for (const Bytes& key : request.remove) {
+            if (reply && !before->sections["tags"].contains(key)) {
+                context.warn("warning: this member has no tag with the key '" + key + "'" +
+                             key_hint(key));
+            }
+        }
+        const std::string former = user_tag_list(before->sections["tags"]);
+        if (!context.json() && reply && reply->tags && !former.empty() &&
+            former == user_tag_list(*reply->tags)) {
+            return context.print("tags unchanged: " + former + "\n");
+        }
         return context.show(reply, own_tags_text);
     }
 

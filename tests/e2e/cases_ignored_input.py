@@ -46,9 +46,10 @@ def a_join_of_a_subnet_fails_with_a_hint(run):
 @case()
 def removing_a_tag_that_is_not_set_warns_and_succeeds(run):
     agent = run.cluster().add("muster", tags={"role": "web", "zone": "a"}).start()
-    for key, hint in (("role=web", "muster tags remove role)"), ("role,zone", "with spaces"), ("rol", "no tag 'rol'")):
+    for key, hint in (("role=web", "muster tags remove role)"), ("role,zone", "with spaces"), ("rol", "key 'rol'")):
         done = agent.cli("tags", "remove", key)
-        check(done.returncode == 0 and hint in done.stderr and "role=web" in done.stdout, f"the result: {done}")
+        check(done.returncode == 0 and hint in done.stderr, f"the result: {done}")
+        check_equal(done.stdout, "tags unchanged: role=web,zone=a\n", "the output")
     done = agent.cli("tags", "remove", "role")
     check_equal((done.stdout, done.stderr), ("tags updated: zone=a\n", ""), "the output for a key that is set")
 
