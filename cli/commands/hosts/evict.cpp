@@ -184,6 +184,8 @@ private:
         }
         if (!election_.voters.empty())
             text += "  - Revoke any holds that " + name + " kept (see `muster locks`).\n";
+        else
+            text += "  - Stop musterd on " + name + ", or its hooks report all others as failed.\n";
         return text + "  - Replace the other secrets that " + name +
                " could read, such as rpc_auth and consul_token.\n";
     }
