@@ -104,7 +104,9 @@ void check_missing_copies(const HookFacts& facts, Report& out) {
         if (hook.missing_on.empty())
             continue;
         const std::string hosts = format::printable(format::join(hook.missing_on));
-        const std::string remedy = "copy the hook to " + hosts + ", and run muster reload there";
+        const std::string remedy =
+            "copy the hook to " + hosts +
+            ", in place of any copy with a former name, and run muster reload there";
         if (is_in(facts.leader, hook.missing_on)) {
             out.add({"hook " + hook.name + " runs nowhere, because the leader " +
                          format::printable(facts.leader) + " lacks it",

@@ -395,6 +395,7 @@ TEST_CASE("Coordinator: standbys skip the events of a leader that lacks the hook
     line['a'].scheduler->configure({});
     line.see("b", deploy());
     CHECK(line.run_for(10s).empty());
+    CHECK(line.status('b').last_skipped.ends_with("a, which lacks the hook and ran nothing"));
     CHECK(line.status('b').waiting == 0);
 }
 

@@ -236,7 +236,9 @@ std::optional<Coordinator::Decision> Coordinator::defer_to_leader(const Item& it
         coverage && coverage->watching_since <= item.added) {
         if (coverage->finished_before < item.added + standby_delay)
             return wait;
-        return Decision{Decision::LeaveToLeader, "was left to the leader " + leader};
+        const char* const note =
+            poll.has_older_peer ? "" : ", which lacks the hook and ran nothing";
+        return Decision{Decision::LeaveToLeader, "was left to the leader " + leader + note};
     }
     const std::map<Bytes, Claim> claims = claims_.on(now_.monotonic, item.topic);
     const std::optional<Claim> own = claim_on(item.topic);
