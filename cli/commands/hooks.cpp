@@ -338,7 +338,7 @@ void add_hook_commands(CommandTable& table) {
          "ignore `only`, get a full set of retries, and run one by one ahead of queued "
          "events about the same member. With `debounce`, a later event about that member "
          "replaces them. After an overtaken letter, the hook gets the latest event about its "
-         "subject again, unless that is a user event.\n\n"
+         "subject again, if it selects that event. User events are not repeated.\n\n"
          R"(JSON: {"hook":"page", "replayed":1, "not_dead":[]})"});
     table.add<HooksChangeLetters, HooksChangeLetters::Drop>(
         {"hooks remove", topic, "Discard dead letters or queued events",

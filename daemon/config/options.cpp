@@ -748,7 +748,9 @@ std::vector<Option> all_options() {
          "The name of a network interface, at most 15 bytes. The agent binds and advertises the "
          "address that the interface has at startup, with the port of `bind`. If `bind` is a "
          "specific address, the interface must have it. It prefers a stable address, and then the "
-         "preferred IP version. It exits with code 1 if the interface is missing, is down or has "
+         "preferred IP version. If the interface gets a better address later, the agent moves to "
+         "it, unless its cluster already uses the current one. It exits with code 1 if the "
+         "interface is missing, is down or has "
          "no address.",
          with_flag(FlagGroup::Cluster, "NAME", "bind and advertise this interface's address")},
         {"", "advertise", advertise_value(),
