@@ -544,9 +544,9 @@ Scheduler::Actions Scheduler::on_run_finished(Timestamp timestamp, RunId run,
     if (hook->coordinator) {
         if (hook->stats.given_up > given_up)
             hook->coordinator->on_dead_letters(seqs);
-        hook->coordinator->on_finished(run, result.ok || hook->stats.given_up > given_up);
-        if (result.ok)
+        if (result.ok)  // first, because `debounce` may have merged a later event into the replay
             hook->coordinator->on_replayed(seqs);
+        hook->coordinator->on_finished(run, result.ok || hook->stats.given_up > given_up);
     }
     collect(timestamp, *hook, out);
     return out;

@@ -134,6 +134,17 @@ TEST_CASE("Dead letters: a crash during the replay does not lose the repeat") {
     CHECK(line.run_for(30s) == Calls{"a: member-join x"});
 }
 
+TEST_CASE("Dead letters: no standby repeats a join that `debounce` has merged into a replay") {
+    WithLetter line(x_fails(), "member-*", "ab");
+    Spec debounced = line.spec;
+    debounced.debounce = 5s;
+    line.reload("ab", debounced);
+    line.replay();
+    line.see("ab", x_joins());
+    CHECK(line.run_for(30s).back() == "a: member-join x");
+    CHECK(line.status('b').waiting == 0);
+}
+
 TEST_CASE("Dead letters: a replayed page does not hide the next failure") {
     WithLetter line(x_fails(), "member-failed", "ab");
     line.see("ab", x_joins());
