@@ -358,6 +358,22 @@ TEST_CASE("Coordinator: a minority that cannot reach the hook's server holds its
     CHECK(line.run_for(30s) == (was_cut_off ? Calls() : Calls{"a: member-failed x"}));
 }
 
+TEST_CASE("Coordinator: an event that arrives just before its sender rejoins is not repeated") {
+    LineScript line(on_leader(), "ab");
+    line['b'].is_listed = false;
+    line.see("a", deploy());
+    CHECK(line.run_for(2s) == Calls{"a: user deploy"});
+    line.kill('a');
+    line['b'].is_listed = true;
+    line.leader = "b";
+    line.see("b", deploy());
+    CHECK(line.run_for(500ms).empty());
+    const bool rejoins = GENERATE(false, true);
+    if (rejoins)
+        line.boot('a');
+    CHECK(line.run_for(2s) == (rejoins ? Calls() : Calls{"b: user deploy"}));
+}
+
 TEST_CASE("Coordinator: a host outside the line corrects only its own calls") {
     Settled line;
     line.leader = "c";

@@ -54,6 +54,7 @@ void Coordinator::update(Timestamp now, const Conditions& conditions, Health hea
     if (std::exchange(health_, health) != health || has_new_leader)
         exchange_.cancel_poll();  // its claims are outdated
     exchange_.set_line(conditions.line);
+    longest_line_ = std::max(longest_line_, conditions.line.peers.size() + 1);
 }
 
 void Coordinator::regroup() {
@@ -197,6 +198,8 @@ Coordinator::Decision Coordinator::decide(const Item& item) const {
     }
     if (health_ == Health::Stopped)
         return {Decision::Wait, "waits until the hook can run on this host again"};
+    if (may_precede_rejoin(item))
+        return {Decision::Wait, "waits to see whether other hosts are returning"};
     if (is_held(item))
         return {Decision::Wait, "waits to see whether it is still true"};
 
@@ -267,6 +270,12 @@ bool Coordinator::is_old(const Item& item) const {
 bool Coordinator::is_own_move(const Item& item) const {
     return item.is_about_self && item.value == value::left &&
            now_.monotonic < item.added + settle_time;
+}
+
+// A host that has lost half of its line must not call before it can ask the event's sender.
+bool Coordinator::may_precede_rejoin(const Item& item) const {
+    return item.is_user_event() && 2 * (conditions_.line.peers.size() + 1) <= longest_line_ &&
+           now_.monotonic < item.added + rejoin_time;
 }
 
 bool Coordinator::is_held(const Item& item) const {

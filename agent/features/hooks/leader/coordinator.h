@@ -35,6 +35,8 @@ public:
     static constexpr Duration max_leader_silence = std::chrono::seconds(30);
     // The pause after a failed call of a host that seems to be cut off.
     static constexpr Duration isolation_pause = std::chrono::seconds(30);
+    // When a link returns, gossip may bring an event this long before its sender is listed again.
+    static constexpr Duration rejoin_time = std::chrono::seconds(1);
     // Limits the work of one tick. Later topics wait for their turn.
     static constexpr std::size_t max_examined = 1024;
 
@@ -117,6 +119,7 @@ private:
     bool is_due(const Item& item) const;
     bool is_old(const Item& item) const;
     bool is_own_move(const Item& item) const;
+    bool may_precede_rejoin(const Item& item) const;
     bool is_held(const Item& item) const;
     bool is_polled(const Item& item) const;
     bool is_logged(const Item& item) const;
@@ -158,6 +161,7 @@ private:
     TimePoint held_until_ = TimePoint::min();
     bool seems_cut_off_ = false;  // its last call has failed, and it had no majority
     TimePoint leader_heard_at_{};
+    std::size_t longest_line_ = 0;  // counts this agent
 
     std::vector<std::uint64_t> wanted_;  // the items that the next poll must include
     bool wants_leader_ = false;
