@@ -103,7 +103,8 @@ struct DeadLetterInfo {
                 {"Why", "why", why},
                 {"Output", "output", output, Field::Payload},
                 {"At", "at", at_ns, Field::Timestamp},
-                {"OvertakenBy", "overtaken_by", overtaken_by, Field::OmitIfEmpty}};
+                {"OvertakenBy", overtaken_by.empty() ? "" : "overtaken_by", overtaken_by,
+                 Field::OmitIfEmpty}};
     }
 };
 
