@@ -78,7 +78,8 @@ std::vector<std::uint64_t> repeats_after(const Change& letter, const std::vector
         return change.endpoint.plain() == letter.endpoint.plain();
     };
     std::vector<const Change*> kept;  // the newest first
-    for (auto each = later.rbegin(); each != later.rend(); ++each) {
+    for (std::size_t i = later.size(); i > 0; --i) {
+        const Change* const each = &later[i - 1];
         if (!follows(*each, letter, related_to(letter.kind)))
             continue;
         // A hook that keeps addresses needs the leave at the letter's, even if the member has
@@ -88,7 +89,7 @@ std::vector<std::uint64_t> repeats_after(const Change& letter, const std::vector
                    (is_at_letter_address(*newer) || !is_at_letter_address(*each));
         };
         if (hook.matches(*each) && std::none_of(kept.begin(), kept.end(), replaces))
-            kept.push_back(&*each);
+            kept.push_back(each);
         if (each->kind == Kind::Start)  // the leadership of an earlier run is over
             break;
     }
@@ -98,9 +99,9 @@ std::vector<std::uint64_t> repeats_after(const Change& letter, const std::vector
         if (first.kind == letter.kind && first.tags == letter.tags && is_at_letter_address(first))
             kept.pop_back();
     }
-    std::vector<std::uint64_t> seqs;
-    for (auto each = kept.rbegin(); each != kept.rend(); ++each)
-        seqs.push_back((*each)->seq);
+    std::vector<std::uint64_t> seqs(kept.size());
+    std::transform(kept.rbegin(), kept.rend(), seqs.begin(),
+                   [](const Change* each) { return each->seq; });
     return seqs;
 }
 
