@@ -25,6 +25,7 @@ if ! debian_version >/dev/null; then
     exit 1
 fi
 install_packages build deb pip image
+jobs=$(bash daemon/toolchain/jobs.sh)
 
 mkdir -p build
 work=$(mktemp -d "$PWD/build/dist.XXXXXX")
@@ -62,7 +63,7 @@ build_programs() {
     fi
     # Always link, because the build does not notice an updated system library.
     rm -f "$build"/{musterd,muster}_static
-    cmake --build "$build" --target musterd_static muster_static
+    cmake --build "$build" --parallel "$jobs" --target musterd_static muster_static
     for program in musterd muster; do
         "$triplet-strip" -o "$3/$program" "$build/${program}_static"
     done
