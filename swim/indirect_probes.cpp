@@ -63,7 +63,7 @@ void IndirectProbes::start(TimePoint now, Relay relay, BytesView name, const End
     // A dead member's address may belong to another cluster by now, so it gets no gossip.
     const auto fill = relay.verdict.empty() ? Sender::Fill::Piggyback : Sender::Fill::Bare;
     pinger_.ping(now, relay.sequence, name, target, out, fill);
-    if (!relay.verdict.empty())
+    if (!relay.verdict.empty() && delegate_.find_departure(name))
         relay.subject = name;
     relays_.push_back(std::move(relay));
 }
@@ -94,7 +94,7 @@ void IndirectProbes::tick(TimePoint now, Output& out) {
             sender_.send(relay.requester, parts, Sender::Fill::Piggyback, /*crc=*/false, out);
         }
         if (!relay.verdict.empty() && now >= relay.expires &&
-            delegate_.find_departure(relay.subject)) {
+            (relay.subject.empty() || delegate_.find_departure(relay.subject))) {
             const BytesView parts[] = {relay.verdict};
             sender_.send(relay.requester, parts, Sender::Fill::Bare, /*crc=*/false, out);
         }

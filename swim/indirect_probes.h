@@ -24,7 +24,7 @@ public:
     IndirectProbes(const Config& config, const Delegate& delegate, Sender& sender, Pinger& pinger,
                    const Slowdown& slowdown);
 
-    // Relays a probe. `verdict` is the dead message about its target, or empty if there is none.
+    // Relays a probe. `verdict` is a dead or suspect message about its target, or empty.
     void request(TimePoint now, const Endpoint& from, const IndirectPing& request,
                  Duration round_trip, Bytes verdict, Output& out);
     // Pings the member `name` at `target`, and sends `verdict` to `requester` unless it acks.
@@ -45,7 +45,7 @@ private:
         TimePoint nack_at{};
         TimePoint expires{};
         Bytes verdict;       // sent when the relay expires
-        Bytes subject = {};  // the member that the verdict is about
+        Bytes subject = {};  // the departed member whose return cancels the verdict
     };
 
     void start(TimePoint now, Relay relay, BytesView name, const Endpoint& target, Output& out);

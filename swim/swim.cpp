@@ -15,6 +15,19 @@ namespace {
 constexpr std::uint64_t move_ticket = std::uint64_t{1} << 63U;
 constexpr Duration move_timeout = std::chrono::seconds(5);
 
+// A relay that has no entry for a member reports it at this incarnation. No member has it, so Serf
+// and older agents ignore the report as stale (docs/internals/detection.md, S27).
+constexpr std::uint32_t unknown_incarnation = 0;
+
+// Applies such a report to an overdue suspicion. It never starts one.
+Suspect resolve_incarnation(TimePoint now, Suspect suspect, const Member* member) {
+    if (suspect.incarnation == unknown_incarnation && member != nullptr && member->suspicion &&
+        member->suspicion->is_overdue(now)) {
+        suspect.incarnation = member->incarnation;
+    }
+    return suspect;
+}
+
 }  // namespace
 
 Swim::Swim(const Config& config, const Delegate& delegate, Random random)
@@ -106,8 +119,14 @@ void Swim::dispatch(TimePoint now, const Endpoint& from, const Message& message,
         prober_.nack(*nack);
     } else if (const auto* request = std::get_if<IndirectPing>(&message)) {
         const auto target = Endpoint::from_bytes(request->target_ip, request->target_port);
+        Bytes verdict = verdict_on(request->node, target);
+        // A request for a verdict asks for no nack, unlike a probe.
+        if (verdict.empty() && !request->nack && config_.correct_stale && awareness_.score() == 0 &&
+            table_.find(request->node) == nullptr) {
+            encode(Suspect{unknown_incarnation, request->node, config_.name}, verdict);
+        }
         indirect_probes_.request(now, from, *request, table_.round_trip(request->node),
-                                 verdict_on(request->node, target), out);
+                                 std::move(verdict), out);
     } else if (const auto* alive = std::get_if<Alive>(&message)) {
         membership_.alive(now, *alive, origin, out);
     } else if (const auto* suspect = std::get_if<Suspect>(&message)) {
@@ -171,10 +190,13 @@ void Swim::apply_slowdown() {
 
 void Swim::handle_suspect(TimePoint now, const Endpoint& from, const Suspect& suspect,
                           Output& out) {
-    membership_.suspect(now, suspect, {Origin::Kind::Gossip, {}}, out);
+    membership_.suspect(now, resolve_incarnation(now, suspect, table_.find(suspect.node)),
+                        {Origin::Kind::Gossip, {}}, out);
     const std::optional<Departure> departure = delegate_.find_departure(suspect.node);
-    if (!departure || departure->incarnation < suspect.incarnation)
+    if (!departure || suspect.incarnation == unknown_incarnation ||
+        departure->incarnation < suspect.incarnation) {
         return;
+    }
     Bytes verdict = verdict_on(suspect.node, departure->endpoint);
     if (!verdict.empty()) {
         indirect_probes_.answer_suspicion(now, from, suspect.node, departure->endpoint,

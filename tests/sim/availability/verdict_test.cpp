@@ -138,5 +138,76 @@ TEST_CASE(
     }
 }
 
+// Stops all but the first host, and starts the three in the middle once it suspects the last.
+void start_peers_during_suspicion(Sim& sim, bool keep_disks) {
+    for (const HostId host : {1U, 2U, 3U, 4U})
+        sim.kill(host);
+    Bytes packet;
+    swim::encode(swim::Suspect{sim.sees(0, 4).incarnation, sim.name(4), sim.name(0)}, packet);
+    sim.inject(0, sim.endpoint(0), packet);
+    sim.run_for(10ms);
+    for (const HostId host : {1U, 2U, 3U}) {
+        if (!keep_disks)
+            sim.copy_disk(sim.add(), host);
+        sim.boot(host);
+    }
+}
+
+TEST_CASE("outages: peers that start during a suspicion confirm it (S27)") {
+    Sim sim{GENERATE(from_range(seeds(3))), SmallCluster::options()};
+    const SmallCluster cluster(sim, 5);
+    start_peers_during_suspicion(sim, /*keep_disks=*/GENERATE(true, false));
+    sim.run_for(12s);
+    CHECK(sim.sees(0, 4, Status::Failed));
+    CHECK(removals(sim, 0, 4) == 1);
+    CHECK(cluster.is_whole());
+}
+
+TEST_CASE("outages: a relay reports an unknown member only if it is asked to and gets no ack") {
+    Sim sim{GENERATE(from_range(seeds(1))), SmallCluster::options()};
+    const bool is_running = GENERATE(false, true);
+    const bool is_ordinary_probe = GENERATE(false, true);
+    const SmallCluster cluster(sim, 3);
+    const HostId unknown = sim.add();
+    if (is_running)
+        sim.boot(unknown);
+    std::size_t reports = 0;
+    sim.tap(
+        [&](const SentDatagram& sent) { reports += one_if(carries<swim::Suspect>(sent.packet)); });
+    const Endpoint target = sim.endpoint(unknown);
+    swim::IndirectPing request;
+    request.target_ip = target.ip();
+    request.target_port = target.port();
+    request.node = sim.name(unknown);
+    request.nack = is_ordinary_probe;
+    Bytes packet;
+    swim::encode(request, packet);
+    sim.inject(0, sim.endpoint(1), packet);
+    sim.run_for(2s);
+    CHECK(reports == one_if(!is_running && !is_ordinary_probe));
+}
+
+TEST_CASE("outages: a report without an incarnation neither starts nor confirms a new suspicion") {
+    Sim sim{GENERATE(from_range(seeds(1))), SmallCluster::options()};
+    const SmallCluster cluster(sim, 5);
+    const auto report = [&](std::uint32_t incarnation, HostId from) {
+        Bytes packet;
+        swim::encode(swim::Suspect{incarnation, sim.name(4), sim.name(from)}, packet);
+        sim.inject(0, sim.endpoint(from), packet);
+        sim.run_for(10ms);
+    };
+    sim.filter([](const SentDatagram& sent) {
+        return sent.from == 0 && carries<swim::Suspect>(sent.packet);
+    });
+    report(0, 1);
+    CHECK_FALSE(sim.sees(0, 4).suspect);
+    report(sim.sees(0, 4).incarnation, 1);
+    REQUIRE(sim.sees(0, 4).suspect);
+    report(0, 2);
+    report(0, 3);
+    sim.run_for(6s);
+    CHECK(removals(sim, 0, 4) == 0);
+}
+
 }  // namespace
 }  // namespace muster::sim
