@@ -209,5 +209,38 @@ TEST_CASE("outages: a report without an incarnation neither starts nor confirms 
     CHECK(removals(sim, 0, 4) == 0);
 }
 
+TEST_CASE("outages: a host that was suspended until its verdict refutes once") {
+    Sim sim{GENERATE(from_range(seeds(2))), SmallCluster::options()};
+    const std::size_t size = GENERATE(1U, 2U, 5U);
+    const Duration absence = GENERATE(as<Duration>{}, 10s, 10min);
+    CAPTURE(size, absence / 1ms);
+    const SmallCluster cluster(sim, size);
+    const std::uint64_t before = sim.node(0).stats().refutations;
+    sim.suspend(0);
+    sim.run_for(absence);
+    sim.wake_up(0);
+    sim.run_for(10s);
+    CHECK(cluster.is_whole());
+    CHECK(sim.node(0).stats().refutations - before == one_if(size > 1));
+}
+
+TEST_CASE("outages: hosts that were suspended together stay members, and refute at most once") {
+    Sim sim{GENERATE(from_range(seeds(2))), SmallCluster::options()};
+    const SmallCluster cluster(sim, GENERATE(2U, 5U));
+    for (const HostId host : cluster.hosts())
+        sim.suspend(host);
+    // After the long absence, each omits the others from its table until it has verified them.
+    const bool is_long = GENERATE(false, true);
+    sim.run_for(is_long ? 600s : 10s);
+    for (const HostId host : cluster.hosts())
+        sim.wake_up(host);
+    sim.run_for(1min);
+    CHECK(cluster.is_whole());
+    for (const HostId host : cluster.hosts()) {
+        CHECK(sim.node(host).stats().refutations <= one_if(is_long));
+        CHECK(removals(sim, 0, host) == 0);
+    }
+}
+
 }  // namespace
 }  // namespace muster::sim
