@@ -1,5 +1,6 @@
 """The leader of a cluster without voters: its events, priorities and commands."""
 import re
+import signal
 from pathlib import Path
 
 from cases_clients import muster
@@ -108,6 +109,37 @@ def the_leader_without_voters_publishes_itself_again_after_a_split(run: Run) -> 
     wait_until(lambda: target.read_text() == second.name, 40, "the second leader")
     world.heal()
     wait_until(lambda: target.read_text() == first.name, 50, "the remaining leader")
+
+
+@case(budget=180, needs=("muster", "root"))
+def the_leader_without_voters_publishes_itself_again_after_a_failure_that_it_never_saw(run: Run) -> None:
+    calls = Path(run.directory, "calls")
+    world, cluster = run.closing(World(2)), run.cluster()
+    config = hook("float", "unfenced-leader",
+                  shell=f'[ "$MUSTER_LEADER" != "$MUSTER_SELF" ] || echo $MUSTER_SELF >>{calls}')
+    # The longer timeout makes sure that only the second agent reaches a verdict.
+    first = cluster.add("muster", host=world.hosts[0], config="swim.suspicion_mult = 10\n" + config).start()
+    second = cluster.add("muster", host=world.hosts[1], config=config).start(first)
+    cluster.converge()
+
+    def is_published(agent: MusterAgent) -> bool:
+        return lines_of(calls)[-1:] == [agent.name]
+
+    wait_until(lambda: is_published(first), 20, "the first leader")
+    world.cut(world.hosts[:1], world.hosts[1:])
+    wait_until(lambda: is_published(second), 40, "the second leader during the cut")
+    world.heal()
+    wait_until(lambda: is_published(first), 30, "the first leader after the cut")
+    cluster.converge()
+
+    # A suspended host neither runs nor receives packets.
+    first.send_signal(signal.SIGSTOP)
+    world.cut(world.hosts[:1], world.hosts[1:])
+    wait_until(lambda: is_published(second), 40, "the second leader during the suspend")
+    holds_for(lambda: is_published(second), 10, "the second leader beyond the first one's timeout")
+    world.heal()
+    first.send_signal(signal.SIGCONT)
+    wait_until(lambda: is_published(first), 30, "the first leader after the suspend")
 
 
 @case(needs="muster")

@@ -41,6 +41,20 @@ TEST_CASE("LeaderTracker: only the leader repeats itself after a join or a refut
     CHECK_FALSE(tracker.poll(view, 1));
 }
 
+TEST_CASE("LeaderTracker: only the leader repeats itself, once, when a suspect returns") {
+    const LeaderTracker::View view{"a", GENERATE(false, true)};
+    LeaderTracker tracker;
+    tracker.request();
+    REQUIRE(tracker.poll(view, 0));
+    std::vector<Change> changes = changes_of(Kind::MemberSuspect, {"b", "c"});
+    tracker.annotate(view, changes);
+    CHECK_FALSE(tracker.poll(view, 0));
+    changes = changes_of(Kind::MemberCleared, {"b", "c"});
+    tracker.annotate(view, changes);
+    CHECK(tracker.poll(view, 0).has_value() == view.is_self);
+    CHECK_FALSE(tracker.poll(view, 0));
+}
+
 TEST_CASE("LeaderTracker: names a new leader in the change that caused it") {
     LeaderTracker tracker;
     const auto payloads = [&](const char* leader, Kind kind, const std::vector<Bytes>& names) {
