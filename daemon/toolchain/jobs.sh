@@ -11,6 +11,7 @@ if [ -n "${CMAKE_BUILD_PARALLEL_LEVEL:-}" ]; then
     if ! [[ $CMAKE_BUILD_PARALLEL_LEVEL =~ ^[1-9][0-9]*$ ]]; then
         echo "CMAKE_BUILD_PARALLEL_LEVEL must be a positive number, got '$CMAKE_BUILD_PARALLEL_LEVEL'." \
             "Correct it or unset it." >&2
+        echo 1  # a caller that ignores the exit code would pass -j "", which has no limit
         exit 2
     fi
     echo "$CMAKE_BUILD_PARALLEL_LEVEL"

@@ -71,6 +71,7 @@ class Jobs(ScriptTest):
             status, output = self.jobs(level=level)
             self.assertEqual(status, 2)
             self.assertIn("CMAKE_BUILD_PARALLEL_LEVEL must be a positive number", output)
+            self.assertEqual(output.splitlines()[-1], "1")
 
     def test_the_runner_passes_the_level_on(self) -> None:
         name = "CMAKE_BUILD_PARALLEL_LEVEL"
