@@ -18,6 +18,7 @@
 #include "agent/core/node/ring_updater.h"
 #include "agent/core/node/snapshot_builder.h"
 #include "agent/core/node/snapshot_tracker.h"
+#include "agent/core/node/stand_in.h"
 #include "swim/base/assert.h"
 #include "swim/swim.h"
 
@@ -157,6 +158,7 @@ struct Node::Impl final : swim::Delegate {
     LocalMetadata metadata{config, swim, snapshot_tracker, features};
     JoinCoordinator joins;
     MissingMembers missing{swim, cluster, config.swim.interval()};
+    StandIn stand_in{swim, cluster, election};
     RingUpdater rings;
     InternalResponder responder;
     DeferredEvents deferred_events{cluster, config.cluster.user_event_size_limit};
@@ -234,6 +236,7 @@ void Node::Impl::run_to_quiescence(TimePoint now, Effects& effects) {
         const bool announced = metadata.announce_due(now, effects);
         again = feeds_swim || tag_changed || announced || election.has_announcement();
     }
+    stand_in.notify(now, effects.wire);
     if (!effects.wire.opens.empty())
         metadata.quiet_period().on_join_started(now);
     const std::vector<Bytes> touched = cluster.take_touched();
@@ -307,6 +310,8 @@ void Node::Impl::deliver_wire_events(TimePoint now, swim::Output& wire) {
     for (const swim::UserState& state : wire.user_states)
         if (state.join && state.our_join)
             cluster.import_holds(now, state.payload);
+    if (!wire.events.empty() && has_view(joins.phase()))
+        stand_in.observe(now, wire.events);
     const bool is_connected =
         wire.events.empty() || connectivity() == swim::Connectivity::Connected;
     for (const swim::WireEvent& event : wire.events) {
