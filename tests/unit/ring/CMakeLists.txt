@@ -9,9 +9,10 @@ muster_test(ring_tests
     tracker_test.cpp
     LIBS muster_ring muster_json)
 
-# Checks that the vectors match the current output of the Python implementation.
+# Checks that the vectors match the current output of the Python implementation. The interpreter comes
+# from PATH, because another user may be unable to run the one that CMake has found.
 find_package(Python3 COMPONENTS Interpreter)
 if(Python3_FOUND)
     add_test(NAME ring_vectors
-        COMMAND Python3::Interpreter ${PROJECT_SOURCE_DIR}/tests/vectors/ring_vectors.py --check)
+        COMMAND python3 ${PROJECT_SOURCE_DIR}/tests/vectors/ring_vectors.py --check)
 endif()
