@@ -7,10 +7,11 @@ import resource
 import signal
 import socket
 from collections.abc import Iterator
+from pathlib import Path
 
 from cases_http_socket import descriptors, path_of, with_socket
 from harness.agents import MusterAgent
-from harness.cases import Run, Skipped, case
+from harness.cases import Run, Skipped, case, have_root
 from harness.enrolment import succeeds
 from harness.services import call
 from harness.waiting import check, check_equal, wait_until
@@ -62,8 +63,12 @@ def statuses(clients: list[socket.socket]) -> dict[int, int]:
     return dict(counts)
 
 
-def wait_until_idle(agent: MusterAgent) -> None:
-    wait_until(lambda: descriptors(agent) < 100, TIMEOUT, "the connections closed")
+def wait_until_idle(agent: MusterAgent, path: str) -> None:
+    """Waits until the agent has closed its ends of the connections, which the kernel lists under the socket's path."""
+    wait_until(lambda: Path("/proc/net/unix").read_bytes().count(f" {path}\n".encode()) < 100, TIMEOUT,
+               "the connections closed")
+    if have_root():  # The agent is not dumpable, so other users cannot list its descriptors.
+        wait_until(lambda: descriptors(agent) < 100, TIMEOUT, "the descriptors closed")
 
 
 @case(needs="muster", budget=120)
@@ -77,7 +82,7 @@ def parallel_http_clients_are_served_up_to_the_limit_and_then_refused_with_a_rea
                 check_equal(statuses(send(surplus, READ)), {503: 300}, f"the clients above the limit on {path}")
             succeeds(agent, "tags", "set", f"round={tag}")  # The waiting commands leave room for other clients.
             check_equal(statuses(clients), {200: LIMIT}, f"the commands on {path}")
-        wait_until_idle(agent)
+        wait_until_idle(agent, path)
         with connections(path, 300) as clients:
             check_equal(statuses(send(clients, command("members"))), {200: 300}, f"the next clients on {path}")
 

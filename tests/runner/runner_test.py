@@ -180,6 +180,12 @@ class Selection(unittest.TestCase):
             self.assertIn("upgrade", selection.affected([file], suites.STEPS), file)
         self.assertNotIn("upgrade", selection.affected(["cli/main.cpp", "agent/frontends/dns/message.h"], suites.STEPS))
 
+    def test_a_change_to_the_demo_or_to_a_quick_suite_selects_unprivileged(self):
+        scripts = [each.command[1] for each in selection.with_needs(suites.QUICK, suites.STEPS)]
+        for file in (*scripts, "daemon/demo.sh", "tests/e2e/cases_http_bursts.py", "tests/interop/harness/cases.py"):
+            self.assertIn("unprivileged", selection.affected([file], suites.STEPS), file)
+        self.assertNotIn("unprivileged", selection.affected(["tests/systemd/cases.py"], suites.STEPS))
+
     def test_every_path_in_the_table_matches_a_file(self):
         folders = [path for path in ROOT.iterdir() if path.name not in ("build", ".git")]
         files = [str(path.relative_to(ROOT)) for folder in folders for path in (folder, *folder.rglob("*"))]

@@ -20,6 +20,10 @@ FORMATS = ("swim/*", "agent/core/*", "agent/features/*", "agent/storage/*", "age
            "agent/frontends/api/wire/*", "agent/platform/format/*encoder*", "cli/commands/watch/cursor.*")
 INSTALLED = ("CMakeLists.txt", "systemd/*", "cli/completions.sh", "docs/CMakeLists.txt", "docs/install.cmake",
              "docs/*.[1578]", "daemon/toolchain/*")
+# The files of the demo and of the quick suites.
+README_COMMANDS = ("daemon/demo.sh", "daemon/toolchain/*", "tests/run.sh",
+                   *(f"tests/{folder}/*" for folder in ("compat", "e2e", "fuzz", "interop", "lint", "runner", "sim",
+                                                        "support", "unit", "vectors")))
 
 
 def bash(command: str) -> tuple[str, ...]:
@@ -151,9 +155,6 @@ STEPS = (
 
     # Unit tests and the simulator.
     catch2("unit", "unit tests, simulator scenarios and the fuzz corpus", "quick -LE lint", "quick-tests"),
-    Step("unprivileged", "the unit tests as the user nobody", bash("tests/support/unprivileged.sh"), Load.BUSY, 30,
-         needs=("quick-tests",), packages=("harness",), counts_cases=True, needs_root=True,
-         pattern="a program, or part of a case's name", paths=("tests/unit/*", "tests/support/*")),
     Step("lint", "the project's own rules: layers, purity, docs, scripts",
          bash("tests/support/ctest.sh quick -L lint"), Load.BUSY, 10, needs=("quick",),
          packages=("unit", "lint"), counts_cases=True, pattern="a lint's name"),
@@ -198,7 +199,10 @@ STEPS = (
     Step("tidy-all", "clang-tidy on every source", bash(".ci/tidy --all"), Load.BATCH, 240,
          packages=("build", "unit", "clang", "tidy", "git"), counts_cases=True),
 
-    # Last, because it waits until nothing else runs.
+    # Last, because they wait until nothing else runs.
+    Step("unprivileged", "the demo and the quick suites as the user nobody", bash("tests/support/unprivileged.sh"),
+         Load.ALONE, 30, needs=("quick-tests", "serf"), packages=("demo", "harness", "faults", "lint"),
+         counts_cases=True, needs_root=True, pattern="demo, or a quick suite", paths=README_COMMANDS),
     download("etcd", "etcd-server"),
     Step("bench", "memory, leave time and CLI time as ratios to Serf",
          bash("tests/bench/run.sh --short idle leave members-process"), Load.ALONE, 10,

@@ -1,14 +1,19 @@
 #!/bin/bash
-# unprivileged.sh [PATTERN]: runs the tests in tests/unit as the user nobody. Needs root.
-# The mounts that give that user access are private, so nothing changes for other processes.
+# unprivileged.sh [demo|SUITE]: runs the README's two commands, the demo and the quick suites, as the
+# user nobody. Needs root.
+#
+# That user gets a copy of the quick build, so that it compiles nothing. The mounts that give it access
+# are private, so nothing changes for other processes.
 set -euo pipefail
 cd -P "$(dirname "$0")/../.."
 
-run() {
-    local as_nobody=(setpriv --reuid=nobody --regid=nogroup --clear-groups) folder=$PWD closed=
-    # The checkout may be under a folder such as /root. Replace that with one that holds only the checkout.
+as_nobody() { setpriv --reuid=nobody --regid=nogroup --clear-groups "$@"; }
+
+# The checkout may be under a folder such as /root. Replaces that with one that holds only the checkout.
+open_checkout() {
+    local folder=$PWD closed=
     while folder=$(dirname "$folder") && [ "$folder" != / ]; do
-        "${as_nobody[@]}" test -x "$folder" || closed=$folder
+        as_nobody test -x "$folder" || closed=$folder
     done
     if [ -n "$closed" ]; then
         mount -t tmpfs -o mode=755 tmpfs "$closed"
@@ -16,13 +21,37 @@ run() {
         mount --no-canonicalize --rbind . "$PWD"
         cd "$PWD"
     fi
-    if ! "${as_nobody[@]}" test -r "$PWD/tests/support/ctest.sh"; then
+    if ! as_nobody test -r "$PWD/tests/run.sh"; then
         echo "the user nobody cannot read the checkout; run: chmod -R o+rX $PWD"
         exit 77
     fi
-    mkdir -p build/quick/Testing
-    mount -t tmpfs tmpfs build/quick/Testing  # for ctest's logs
-    exec "${as_nobody[@]}" env HOME=/nonexistent bash tests/support/ctest.sh quick -L ^unit- "$@"
 }
 
-exec unshare --mount --propagation private bash -euc "$(declare -f run); run \"\$@\"" bash "$@"
+# run HOME [demo|SUITE]
+run() {
+    local home=$1 part=${2:-} command=(env -i "HOME=$1" "PATH=/usr/local/bin:/usr/bin:/bin" LANG=C.UTF-8 bash)
+    open_checkout
+    mount --bind "$home/build" build
+    if [ -z "$part" ] || [ "$part" = demo ]; then
+        as_nobody "${command[@]}" daemon/demo.sh
+    fi
+    if [ "$part" = demo ]; then
+        echo "1 passed, 0 failed"
+        return
+    fi
+    as_nobody "${command[@]}" tests/run.sh ${part:+"$part"} | tee "$home/log"
+    # Single cases may need root, but a whole suite must not.
+    if grep -qE '^[a-z0-9-]+ +skipped ' "$home/log"; then
+        echo "FAILED: a quick suite was skipped"
+        return 1
+    fi
+}
+
+home=$(mktemp -d /var/tmp/muster-unprivileged.XXXXXX)
+trap 'rm -rf "$home"' EXIT
+mkdir "$home/build"
+cp -a build/quick build/serf "$home/build"
+printf '[safe]\ndirectory = *\n' >"$home/.gitconfig"  # the checkout belongs to another user
+chown -R nobody:nogroup "$home"
+unshare --mount --propagation private \
+    bash -euo pipefail -c "$(declare -f as_nobody open_checkout run); run \"\$@\"" bash "$home" "$@"
