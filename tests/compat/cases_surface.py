@@ -81,6 +81,11 @@ def public_surface_hooks_and_watches_without_voters(run):
 
 
 @case()
+def public_surface_overtaken_dead_letters(run):
+    check_area(run, "dead_letters")
+
+
+@case()
 def public_surface_commands_and_flags(run):
     check_area(run, "flags")
 

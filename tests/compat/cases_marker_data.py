@@ -1,0 +1,90 @@
+"""The current build must honour the markers in the journals that 77ef786f stored. See marker_data.py."""
+import json
+import shutil
+
+from cases_data import check_includes
+from harness.agents import MusterAgent
+from harness.background import Background
+from harness.cases import Run, case
+from harness.cluster import Cluster
+from harness.enrolment import Admin, identity_of
+from harness.machine import Clock
+from harness.recorder import Recorder
+from harness.waiting import check, check_equal, wait_until
+from marker_data import FIXTURE, hooks_config
+from record_data import CLOCK_OFFSET, wait_for_hook
+from stored_data import TIMEOUT, checksum, copy_data, data_directory, hook_status, muster
+
+FIXTURE_SHA256 = "e2a95276ae44dc8ca5276cea9f2437de78662d14cfddc4ba3256a3c80b640afb"
+EXPECTED = json.loads((FIXTURE / "expected.json").read_text())
+
+
+def host_on_copy(cluster: Cluster, name: str) -> MusterAgent:
+    """Returns the host ten minutes later, at a new address. Its hooks now succeed."""
+    config = hooks_config(Recorder(cluster.directory, f"{name}.calls").shell)
+    agent = cluster.add("muster", name, config=config, data=True, profile="lan")
+    copy_data(FIXTURE / name, agent)
+    if (identity := FIXTURE / identity_of(agent).name).exists():
+        shutil.copyfile(identity, identity_of(agent))
+        identity_of(agent).chmod(0o600)
+        Admin.use_identity(agent)
+    Clock(agent).step(CLOCK_OFFSET + 600)
+    return agent
+
+
+def events_of_calls(agent: MusterAgent, hook: str) -> list[str]:
+    return [call["MUSTER_EVENT"].decode() for call in Recorder(agent.directory, f"{agent.name}.calls").calls(hook)]
+
+
+@case()
+def stored_data_of_77ef786f_is_the_one_that_the_release_wrote(run: Run) -> None:
+    check_equal(checksum(FIXTURE), FIXTURE_SHA256, "checksum of the fixture; restore tests/compat/data from Git")
+
+
+@case()
+def stored_data_of_77ef786f_keeps_the_history_and_the_dead_letters_across_two_starts(run: Run) -> None:
+    cluster = run.cluster()
+    for agent in [host_on_copy(cluster, name) for name in EXPECTED] * 2:
+        expected = EXPECTED[agent.start().name]
+        check_includes(muster(agent, "history")[:len(expected["history"])], expected["history"], "history")
+        check_includes(muster(agent, "hooks", "list", "--dead"), expected["dead"], "dead letters")
+        for pattern in ("*damaged*", "data-loss"):
+            check_equal([file.name for file in data_directory(agent).glob(pattern)], [], "signs of lost data")
+        agent.kill()
+
+
+@case()
+def stored_data_of_77ef786f_has_an_overtaken_letter_whose_replay_is_followed_by_the_join(run: Run) -> None:
+    standby = host_on_copy(run.cluster(), "standby").start()
+    [overtaken] = [letter["seq"] for letter in EXPECTED["standby"]["dead"] if "overtaken_by" in letter]
+    muster(standby, "hooks", "replay", "notify", str(overtaken))
+    wait_until(lambda: events_of_calls(standby, "notify")[:2] == ["member-failed", "member-join"], TIMEOUT,
+               lambda: f"the failure and then the join: {events_of_calls(standby, 'notify')}")
+
+
+@case(budget=150)
+def stored_data_of_77ef786f_has_a_call_log_that_names_the_host_with_the_dead_letter(run: Run) -> None:
+    cluster = run.cluster()
+    leader, standby = (host_on_copy(cluster, name) for name in ("alive-peer", "standby"))
+    leader.start(standby.start())
+    wait_until(lambda: hook_status(leader, "deploy").get("last_skipped"), 3 * TIMEOUT, "the missed event", every=0.25)
+    wait_for_hook(leader, "deploy", waiting=0)
+    skipped = hook_status(leader, "deploy")["last_skipped"]
+    check("dead letter on standby" in skipped, f"the reason for the skip: {skipped}")
+    check_equal(events_of_calls(leader, "deploy") + events_of_calls(standby, "deploy"), [], "the calls")
+
+
+@case()
+def stored_data_of_77ef786f_reports_a_forgotten_member_only_to_a_watch_of_failures(run: Run) -> None:
+    agent = host_on_copy(run.cluster(), "newcomer").start()
+    muster(agent, "event", "end")
+
+    def leaves(on: str) -> list[str]:
+        watch = Background.muster(run, agent, "--format=json", "watch", "--from=1", f"--on={on},user")
+        wait_until(lambda: '"user"' in watch.output(), TIMEOUT, watch.output)
+        changes = map(json.loads, watch.output().splitlines())
+        return [change["member"] for change in changes
+                if change["event"] == "member-leave" and change["member"] != agent.name]
+
+    check_equal(leaves("member-leave"), ["left-peer"], "the leaves alone")
+    check_equal(leaves("member-leave,member-failed"), ["left-peer", "voter"], "the leaves, with failures")
