@@ -40,10 +40,7 @@ void SuspectNotifier::notify(TimePoint now, const Member& member, Output& out) {
         pinger_.ping_suspect(now, pinger_.next_sequence(), member, out);
         suspicion.notify_at = now + window;
     } else {
-        suspect_.clear();
-        encode(Suspect{member.incarnation, member.name, config_.name}, suspect_);
-        const BytesView parts[] = {suspect_};
-        sender_.send(member.endpoint, parts, Sender::Fill::Bare, member.understands_crc(), out);
+        send_suspect(member, out);
         // Repeats make up for lost packets. Without loss they would only flood a paused member.
         const bool is_lossy = pinger_.loss_rate().is_high() && !slowdown_.expects_late_acks(now);
         const auto limit =
@@ -60,6 +57,13 @@ void SuspectNotifier::notify(TimePoint now, const Member& member, Output& out) {
     table_.choose(1, random_, is_peer, chosen_);
     if (!chosen_.empty())
         request_verdict(member, chosen_.front()->endpoint, out);
+}
+
+void SuspectNotifier::send_suspect(const Member& member, Output& out) {
+    suspect_.clear();
+    encode(Suspect{member.incarnation, member.name, config_.name}, suspect_);
+    const BytesView parts[] = {suspect_};
+    sender_.send(member.endpoint, parts, Sender::Fill::Bare, member.understands_crc(), out);
 }
 
 void SuspectNotifier::request_verdict(const Member& member, const Endpoint& peer, Output& out) {

@@ -35,6 +35,9 @@ public:
     // REQUIRES: member.state == State::Suspect
     void start(TimePoint now, const Member& member, Output& out);
 
+    // Sends `member` a suspect message about itself, in a packet without gossip.
+    void send_suspect(const Member& member, Output& out);
+
     // Asks the member at `peer` to probe `member`. If the peer knows that it is dead, it responds
     // with the verdict (swim/indirect_probes.h).
     void request_verdict(const Member& member, const Endpoint& peer, Output& out);

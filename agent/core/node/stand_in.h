@@ -1,4 +1,4 @@
-// Without voters, StandIn tells a returning leader that this node has led in its place
+// Without voters, StandIn tells a returning leader that another member may have led in its place
 // (docs/internals/events.md, "A leader without voters"). Pure.
 //
 // A sweep's verdict stays local, so the leader can return without having heard of it. It then gets
@@ -17,18 +17,17 @@ namespace muster {
 
 class StandIn {
 public:
-    StandIn(const swim::Swim& swim, const cluster::Cluster& cluster, const ElectionDriver& election)
+    StandIn(swim::Swim& swim, const cluster::Cluster& cluster, const ElectionDriver& election)
         : swim_(swim), cluster_(cluster), election_(election) {}
 
-    // Notes the members that return unrefuted while this node leads. Call before the cluster layer
-    // gets these events.
+    // Notes the failed members that return. Call before the cluster layer gets these events.
     void observe(TimePoint now, std::span<const swim::WireEvent> events);
     // Notifies the one that leads now, until it refutes. Call after each input. Repeats need no
     // timer, because that member's probes cause inputs.
     void notify(TimePoint now, swim::Output& out);
 
 private:
-    const swim::Swim& swim_;
+    swim::Swim& swim_;
     const cluster::Cluster& cluster_;
     const ElectionDriver& election_;
     std::map<Bytes, std::uint32_t> returned_;  // incarnations by name

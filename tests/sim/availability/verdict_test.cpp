@@ -209,7 +209,7 @@ TEST_CASE("outages: a report without an incarnation neither starts nor confirms 
     CHECK(removals(sim, 0, 4) == 0);
 }
 
-TEST_CASE("outages: a host that was suspended until its verdict refutes once") {
+TEST_CASE("outages: a host that was suspended until its verdict returns, and refutes at most once") {
     Sim sim{GENERATE(from_range(seeds(2))), SmallCluster::options()};
     const std::size_t size = GENERATE(1U, 2U, 5U);
     const Duration absence = GENERATE(as<Duration>{}, 10s, 10min);
@@ -221,10 +221,10 @@ TEST_CASE("outages: a host that was suspended until its verdict refutes once") {
     sim.wake_up(0);
     sim.run_for(10s);
     CHECK(cluster.is_whole());
-    CHECK(sim.node(0).stats().refutations - before == one_if(size > 1));
+    CHECK(sim.node(0).stats().refutations - before <= one_if(size > 1));
 }
 
-TEST_CASE("outages: hosts that were suspended together stay members, and refute at most once") {
+TEST_CASE("outages: hosts that were suspended together stay members, and do not refute") {
     Sim sim{GENERATE(from_range(seeds(2))), SmallCluster::options()};
     const SmallCluster cluster(sim, GENERATE(2U, 5U));
     for (const HostId host : cluster.hosts())
@@ -237,7 +237,7 @@ TEST_CASE("outages: hosts that were suspended together stay members, and refute 
     sim.run_for(1min);
     CHECK(cluster.is_whole());
     for (const HostId host : cluster.hosts()) {
-        CHECK(sim.node(host).stats().refutations <= one_if(is_long));
+        CHECK(sim.node(host).stats().refutations == 0);
         CHECK(removals(sim, 0, host) == 0);
     }
 }

@@ -41,7 +41,7 @@ TEST_CASE("LeaderTracker: only the leader repeats itself after a join or a refut
     CHECK_FALSE(tracker.poll(view, 1));
 }
 
-TEST_CASE("LeaderTracker: only the leader repeats itself, once, when a suspect returns") {
+TEST_CASE("LeaderTracker: a suspect that returns causes no repeat") {
     const LeaderTracker::View view{"a", GENERATE(false, true)};
     LeaderTracker tracker;
     tracker.request();
@@ -51,7 +51,6 @@ TEST_CASE("LeaderTracker: only the leader repeats itself, once, when a suspect r
     CHECK_FALSE(tracker.poll(view, 0));
     changes = changes_of(Kind::MemberCleared, {"b", "c"});
     tracker.annotate(view, changes);
-    CHECK(tracker.poll(view, 0).has_value() == view.is_self);
     CHECK_FALSE(tracker.poll(view, 0));
 }
 
