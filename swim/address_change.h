@@ -24,6 +24,9 @@
 
 namespace muster::swim {
 
+// The longest wait in any one step of a change. A node without a network needs that long in all.
+inline constexpr Duration move_timeout = std::chrono::seconds(5);
+
 // This node's state in a peer's member table. Later values need at least as many steps to correct.
 enum class StateAtPeer : std::uint8_t { Left, Alive, Unknown, Dead };
 

@@ -30,6 +30,7 @@ struct Config {
     // The node starts above the previous run's incarnation. If the address has changed, it also
     // performs an address change (swim/address_change.h).
     std::optional<PreviousRun> previous_run;
+    bool awaits_address = false;  // the host does not have `advertise` yet, as before a DHCP lease
     // The advertised versions. The default matches a Serf agent (docs/protocol/serf.md section
     // 4.1).
     Versions versions{1, 5, 2, 2, 5, 5};

@@ -1,6 +1,6 @@
 // NameHolder records that the other members list this node's name at another address. That happens
-// when a new machine replaces a failed host. They ignore this node until the old host has left or
-// was reaped (docs/protocol/memberlist.md section 7.2).
+// when a new machine replaces a failed host, or runs on a copy of a host's disk. They ignore this
+// node until the other host has left or was reaped (docs/protocol/memberlist.md section 7.2).
 #pragma once
 
 #include <optional>

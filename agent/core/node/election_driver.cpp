@@ -31,6 +31,15 @@ std::optional<CandidateTag> candidate_tag_of(const cluster::Tags& tags) {
     return election::decode_candidate_tag(cluster::tag_value(tags, cluster::muster_tag_name));
 }
 
+// Returns why the other members may not reach this node under its name, or null.
+const char* doubt_about_self(const swim::Swim& swim) {
+    if (swim.awaits_address())
+        return "this agent is waiting for its host's address";
+    if (swim.name_holder() && !swim.name_holder()->released_at)
+        return "another host has this agent's name (see `muster doctor`)";
+    return swim.is_changing_address() ? "this agent is changing its address" : nullptr;
+}
+
 }  // namespace
 
 const cluster::Members::Table::value_type* find_by_short_name(const cluster::Members& members,
@@ -248,7 +257,10 @@ void ElectionDriver::set_wall(std::uint64_t seconds) {
 
 void ElectionDriver::submit(TimePoint now, RequestId id, const election::Request& request,
                             Effects& effects) {
-    const LeaderStatus current = leader(now);
+    // A doubt keeps a command from starting, but a short move must not end one that is running.
+    const bool renews =
+        std::holds_alternative<election::LeaseClaim>(request) && requests_.has_unfenced_lease(now);
+    const LeaderStatus current = renews ? chosen_leader(now) : leader(now);
     const LeaderRequests::Context context{.now = now,
                                           .election = election_.get(),
                                           .out = out_,
@@ -400,7 +412,21 @@ void ElectionDriver::set_draining(TimePoint now, bool draining, Effects& effects
 
 // ---- accessors ----
 
+// Whatever the leader publishes, such as a DNS name, must lead to the host that the other members
+// know under its name. With voters, the lease already depends on them.
 LeaderStatus ElectionDriver::leader(TimePoint now) const {
+    LeaderStatus status = chosen_leader(now);
+    if (status.mode == Mode::View && status.self) {
+        if (const char* const doubt = doubt_about_self(swim_)) {
+            status = {};
+            status.reason = doubt;
+        }
+    }
+    return status;
+}
+
+// Returns the choice of the voters or of the bully rule.
+LeaderStatus ElectionDriver::chosen_leader(TimePoint now) const {
     if (election_ || (setup_ && setup_->config.mode != Mode::Off)) {
         LeaderStatus status = election_ ? election_->leader(now) : view_mode_leader();
         if (const cluster::Member* leader =

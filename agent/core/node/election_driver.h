@@ -103,6 +103,8 @@ public:
 
     // ---- accessors ----
 
+    // In view mode, this names no leader instead of this node while its address or name is in
+    // doubt.
     election::LeaderStatus leader(TimePoint now) const;
     // See Election::last_term().
     election::LastTerm last_term() const;
@@ -128,6 +130,7 @@ private:
     void flush(TimePoint now, Effects& effects);
     void send(const election::Outgoing& message, Effects& effects);
     void report_new_leader(TimePoint now, Effects& effects);
+    election::LeaderStatus chosen_leader(TimePoint now) const;
     const election::LeaderStatus& view_mode_leader() const;
     election::LeaderStatus find_view_mode_leader() const;
 

@@ -344,6 +344,8 @@ void LeaderRequests::handle(const Context& context, const election::LeaseClaim& 
                             Reply& reply) {
     if (!in_quorum_mode(context)) {
         hold_unfenced(context.leader, request, reply);
+        if (reply.error.empty())
+            unfenced_until_ = context.now + std::chrono::milliseconds(reply.lease_ms);
         return;
     }
     Election& election = *context.election;

@@ -55,6 +55,8 @@ public:
 
     // Returns true if a client has recently reported that it is waiting for this node to lead.
     bool wants_leadership(TimePoint now) const { return now < wants_until_; }
+    // Returns true if a client acts as the leader in view mode.
+    bool has_unfenced_lease(TimePoint now) const { return now < unfenced_until_; }
 
 private:
     // The condition that a pending request waits for.
@@ -98,6 +100,7 @@ private:
     std::vector<Pending> pending_;
     std::map<Bytes, TimePoint> held_off_;  // until when each name is refused
     TimePoint wants_until_ = TimePoint::min();
+    TimePoint unfenced_until_ = TimePoint::min();
 };
 
 // Returns the hash that identifies a `--once` key in the election record. The record is stored on

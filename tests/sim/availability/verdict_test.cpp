@@ -209,7 +209,8 @@ TEST_CASE("outages: a report without an incarnation neither starts nor confirms 
     CHECK(removals(sim, 0, 4) == 0);
 }
 
-TEST_CASE("outages: a host that was suspended until its verdict returns, and refutes at most once") {
+TEST_CASE(
+    "outages: a host that was suspended until its verdict returns, and refutes at most once") {
     Sim sim{GENERATE(from_range(seeds(2))), SmallCluster::options()};
     const std::size_t size = GENERATE(1U, 2U, 5U);
     const Duration absence = GENERATE(as<Duration>{}, 10s, 10min);
@@ -240,50 +241,6 @@ TEST_CASE("outages: hosts that were suspended together stay members, and do not 
         CHECK(sim.node(host).stats().refutations == 0);
         CHECK(removals(sim, 0, host) == 0);
     }
-}
-
-TEST_CASE("outages: without voters, only a leader that had a stand-in is made to refute") {
-    Sim sim{GENERATE(from_range(seeds(2))), SmallCluster::options()};
-    const bool is_first_notice_lost = GENERATE(false, true);
-    const HostId absent = GENERATE(0U, 2U);
-    CAPTURE(absent, is_first_notice_lost);
-    sim.start(3);
-    sim.run_for(20s);
-    REQUIRE(sim.leader(0).self);
-    sim.network().block_host(absent, /*in=*/true, /*out=*/true);
-    sim.run_for(2min);  // the wire tables reap the verdicts
-    REQUIRE(sim.leader(absent == 0 ? 1 : 2).self);
-    std::size_t notices = 0;
-    sim.filter([&](const SentDatagram& sent) {
-        return carries<swim::Suspect>(sent.packet) && ++notices == 1 && is_first_notice_lost;
-    });
-    sim.network().heal();
-    sim.run_for(1min);
-    CHECK(sim.converged());
-    CHECK(notices == 1 + one_if(is_first_notice_lost));
-    for (const HostId host : {0U, 1U, 2U})
-        CHECK(sim.node(host).stats().refutations == one_if(host == 0));
-}
-
-TEST_CASE("outages: the leader of two hosts refutes after its stand-in has begun to lead") {
-    Sim sim{GENERATE(from_range(seeds(2))), SmallCluster::options()};
-    const Duration absence = 100ms * GENERATE(range(44, 80));
-    const bool is_suspended = GENERATE(false, true);
-    CAPTURE(absence / 1ms, is_suspended);
-    sim.start(2);
-    sim.run_for(20s);
-    if (is_suspended) {
-        sim.suspend(0);
-        sim.after(absence, [&] { sim.wake_up(0); });
-    } else {
-        sim.network().block_host(0, /*in=*/true, /*out=*/true);
-        sim.after(absence, [&] { sim.network().heal(); });
-    }
-    const bool had_stand_in = sim.run_until([&] { return sim.leader(1).self; }, 20s);
-    const std::uint64_t before = sim.node(0).stats().refutations;
-    sim.run_for(20s);
-    CHECK(sim.converged());
-    CHECK((sim.node(0).stats().refutations > before) == had_stand_in);
 }
 
 }  // namespace

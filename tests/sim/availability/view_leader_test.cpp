@@ -1,0 +1,299 @@
+// Which member leads without voters, and when it repeats `unfenced-leader`
+// (docs/internals/events.md, "A leader without voters").
+#include "agent/features/history/leader_tracker.h"
+#include "swim/wire/codec.h"
+#include "tests/sim/availability/small_cluster.h"
+#include "tests/sim/sim.h"
+
+namespace muster::sim {
+namespace {
+
+// Records the `unfenced-leader` events in which a host names itself. Each of them would run the
+// role hook on that host.
+class Claims {
+public:
+    explicit Claims(Sim& sim) : sim_(sim) {
+        sim.watch([this](HostId host, const Effects& effects) { observe(host, effects); });
+    }
+
+    const Hosts& hosts() const { return hosts_; }
+    void clear() { hosts_.clear(); }
+
+private:
+    void observe(HostId host, const Effects& effects) {
+        const Node& node = sim_.node(host);
+        history::LeaderTracker::View view;
+        if (has_view(node.start_phase())) {
+            const election::LeaderStatus status = sim_.leader(host);
+            view = {status.leader.value_or(""), status.self};
+        }
+        std::vector<history::Change> changes;
+        changes.reserve(effects.events.size());
+        for (const MemberEvent& event : effects.events)
+            changes.push_back(history::change_of(event));
+        history::LeaderTracker& tracker = trackers_[{host, sim_.run_id(host)}];
+        tracker.request();
+        tracker.annotate(view, changes);
+        if (tracker.poll(view, node.stats().refutations) && view.is_self)
+            hosts_.push_back(host);
+    }
+
+    Sim& sim_;
+    std::map<std::pair<HostId, RunId>, history::LeaderTracker> trackers_;
+    Hosts hosts_;
+};
+
+// Starts a cluster with seeds, in which host 0 leads.
+void form(Sim& sim, std::size_t size) {
+    for (std::size_t i = 0; i < size; ++i)
+        sim.add();
+    for (HostId host = 0; host < size; ++host) {
+        sim.set_seeds(host, {0, 1});
+        sim.boot(host);
+    }
+    sim.run_for(30s);
+    REQUIRE(sim.converged());
+    REQUIRE(sim.leader(0).self);
+}
+
+void interrupt(Sim& sim, HostId host, const std::string& outage, Duration length) {
+    if (outage == "cut")
+        sim.cut_off(host);
+    else
+        outage == "pause" ? sim.pause(host) : sim.suspend(host);
+    sim.run_for(length);
+    if (outage == "cut")
+        sim.heal();
+    else
+        outage == "pause" ? sim.resume(host) : sim.wake_up(host);
+}
+
+// Returns whether a command may run on `host` under `muster run --as-leader --unfenced`.
+bool is_granted_lease(Sim& sim, HostId host) {
+    const election::LeaseClaim claim{.holder = 1, .name = "job", .unfenced = true};
+    const election::Reply* reply = sim.leader_reply(sim.leader_request(host, claim));
+    REQUIRE(reply != nullptr);
+    return reply->error.empty();
+}
+
+TEST_CASE("View leader: the last claim after an outage is the leader's") {
+    Sim sim{GENERATE(from_range(seeds(1))), SmallCluster::options()};
+    const std::size_t size = GENERATE(2U, 3U);
+    const HostId absent = GENERATE(0U, 1U);
+    const std::string outage = GENERATE("cut", "pause", "suspend");
+    const Duration length = GENERATE(as<Duration>{}, 5s, 6s, 7s, 10s, 45s, 3h);
+    const bool is_slow = GENERATE(false, true);
+    CAPTURE(size, absent, outage, length / 1s, is_slow);
+    if (length > 1h && (size > 2 || absent != 0))
+        return;  // these take long, and add no other state
+    if (is_slow)
+        sim.network().link() = {.delay_min = 200ms, .delay_mean = 280ms};
+    Claims claims(sim);
+    form(sim, size);
+    interrupt(sim, absent, outage, length);
+    sim.run_for(2min);
+    REQUIRE(sim.converged());
+    CHECK(claims.hosts().back() == 0);
+    claims.clear();
+    sim.run_for(1min);
+    CHECK(claims.hosts().empty());
+}
+
+TEST_CASE("View leader: a follower that pauses briefly causes no claim") {
+    Sim sim{GENERATE(from_range(seeds(3))), SmallCluster::options()};
+    Claims claims(sim);
+    form(sim, GENERATE(2U, 3U));
+    claims.clear();
+    for (int i = 0; i < 5; ++i) {
+        interrupt(sim, 1, "pause", 2500ms);
+        sim.run_for(8s);
+    }
+    REQUIRE(sim.count(1, MemberEvent::Kind::Cleared) > 0);
+    CHECK(claims.hosts().empty());
+}
+
+TEST_CASE("View leader: nine isolated hosts that return one by one do not get it held out") {
+    Sim sim{GENERATE(from_range(seeds(3))), SmallCluster::options()};
+    const Duration spacing = GENERATE(as<Duration>{}, 1s, 1500ms, 2s);
+    CAPTURE(spacing / 1ms);
+    Claims claims(sim);
+    form(sim, 10);
+    for (HostId host = 1; host < 10; ++host)
+        sim.cut_off(host);
+    sim.run_for(2min);
+    const TimePoint repaired = sim.now();
+    for (HostId host = 1; host < 10; ++host) {
+        sim.network().block_host(host, /*in=*/false, /*out=*/false);
+        sim.run_for(spacing);
+    }
+    sim.run_for(2min);
+    CHECK(sim.converged());
+    CHECK(sim.node(0).stats().refutations <= 2);
+    for (HostId host = 1; host < 10; ++host)
+        CHECK(sim.first(host, 0, Status::Failed, repaired) == never);
+    CHECK(claims.hosts().back() == 0);
+}
+
+TEST_CASE("View leader: only a leader that had a stand-in is made to refute") {
+    Sim sim{GENERATE(from_range(seeds(2))), SmallCluster::options()};
+    const bool is_first_notice_lost = GENERATE(false, true);
+    const HostId absent = GENERATE(0U, 2U);
+    CAPTURE(absent, is_first_notice_lost);
+    std::size_t sent_packets = 0;
+    sim.tap([&](const SentDatagram&) { ++sent_packets; });
+    sim.start(3);
+    sim.run_for(20s);
+    REQUIRE(sim.leader(0).self);
+    sim.network().block_host(absent, /*in=*/true, /*out=*/true);
+    sim.run_for(2min);  // the wire tables reap the verdicts
+    REQUIRE(sim.leader(absent == 0 ? 1 : 2).self);
+    std::size_t notices = 0;
+    sim.filter([&](const SentDatagram& sent) {
+        return carries<swim::Suspect>(sent.packet) && ++notices == 1 && is_first_notice_lost;
+    });
+    sim.network().heal();
+    sim.run_for(1min);
+    CHECK(sim.converged());
+    CHECK(notices >= 1 + one_if(is_first_notice_lost));
+    CHECK(notices <= (absent == 0 ? 2 : 1) + one_if(is_first_notice_lost));
+    std::size_t counted = 0;
+    for (const HostId host : {0U, 1U, 2U})
+        counted += sim.node(host).stats().packets_out;
+    CHECK(counted == sent_packets);
+    for (const HostId host : {0U, 1U, 2U})
+        CHECK(sim.node(host).stats().refutations == one_if(host == 0));
+}
+
+TEST_CASE("View leader: the leader of two hosts refutes after its stand-in has begun to lead") {
+    Sim sim{GENERATE(from_range(seeds(2))), SmallCluster::options()};
+    const Duration absence = 100ms * GENERATE(range(44, 80));
+    const bool is_suspended = GENERATE(false, true);
+    CAPTURE(absence / 1ms, is_suspended);
+    sim.start(2);
+    sim.run_for(20s);
+    if (is_suspended) {
+        sim.suspend(0);
+        sim.after(absence, [&] { sim.wake_up(0); });
+    } else {
+        sim.network().block_host(0, /*in=*/true, /*out=*/true);
+        sim.after(absence, [&] { sim.network().heal(); });
+    }
+    const bool had_stand_in = sim.run_until([&] { return sim.leader(1).self; }, 20s);
+    const std::uint64_t before = sim.node(0).stats().refutations;
+    sim.run_for(20s);
+    CHECK(sim.converged());
+    CHECK((sim.node(0).stats().refutations > before) == had_stand_in);
+}
+
+TEST_CASE("View leader: a copy of the leader never leads, and the original keeps its role") {
+    Sim sim{GENERATE(from_range(seeds(3))), SmallCluster::options()};
+    const std::size_t size = GENERATE(2U, 3U);
+    const std::string copy = GENERATE("of the disk", "of the disk, unable to join", "of the name");
+    CAPTURE(size, copy);
+    Claims claims(sim);
+    form(sim, size);
+    claims.clear();
+    const HostId clone = sim.add();
+    sim.config(clone).swim.name = sim.name(0);
+    sim.set_seeds(clone, {1});
+    if (copy.starts_with("of the disk"))
+        sim.copy_disk(0, clone);
+    for (HostId host = 1; host < size && copy.ends_with("join"); ++host)
+        sim.block(clone, host);
+    sim.boot(clone);
+    for (int i = 0; i < 600; ++i) {
+        sim.run_for(100ms);
+        REQUIRE(sim.leader(0).self);
+        REQUIRE_FALSE((sim.running(clone) && is_granted_lease(sim, clone)));
+    }
+    CHECK(claims.hosts().empty());
+}
+
+TEST_CASE("View leader: the replacement of a dead leader leads once its name is free") {
+    Sim sim{GENERATE(from_range(seeds(3))), SmallCluster::options()};
+    Claims claims(sim);
+    form(sim, 3);
+    sim.kill(0);
+    REQUIRE(sim.run_until([&] { return sim.all_see(0, Status::Failed); }, 1min));
+    const HostId replacement = sim.add();
+    sim.config(replacement).swim.name = sim.name(0);
+    sim.set_seeds(replacement, {1});
+    sim.boot(replacement);
+    sim.run_for(3s);
+    CHECK(claims.hosts().back() == 1);
+    CHECK_FALSE(sim.leader(replacement).leader);
+    sim.run_for(3min);
+    CHECK(sim.leader(1).address == sim.endpoint(replacement));
+    CHECK(claims.hosts().back() == replacement);
+}
+
+TEST_CASE("View leader: a leader that moves keeps its command, and makes the last claim") {
+    Sim sim{GENERATE(from_range(seeds(3))), SmallCluster::options()};
+    const std::size_t size = GENERATE(2U, 3U);
+    const bool runs_command = GENERATE(false, true);
+    CAPTURE(size, runs_command);
+    Claims claims(sim);
+    form(sim, size);
+    claims.clear();
+    REQUIRE((!runs_command || is_granted_lease(sim, 0)));
+    sim.move(0);
+    sim.set_advertise(0, sim.endpoint(0));
+    CHECK_FALSE(sim.leader(0).leader);
+    CHECK(is_granted_lease(sim, 0) == runs_command);
+    for (int i = 0; i < 60; ++i) {
+        sim.run_for(500ms);
+        REQUIRE((!runs_command || is_granted_lease(sim, 0)));
+    }
+    CHECK(sim.converged());
+    CHECK(is_granted_lease(sim, 0));
+    CHECK(std::count(claims.hosts().begin(), claims.hosts().end(), 1) == 1);
+    CHECK(claims.hosts().back() == 0);
+}
+
+TEST_CASE("View leader: a follower that moves keeps naming its leader") {
+    Sim sim{GENERATE(from_range(seeds(3))), SmallCluster::options()};
+    form(sim, GENERATE(2U, 3U));
+    sim.move(1);
+    sim.set_advertise(1, sim.endpoint(1));
+    CHECK_FALSE(sim.run_until([&] { return sim.leader(1).leader != sim.name(0); }, 30s));
+    CHECK(sim.converged());
+}
+
+TEST_CASE("View leader: an ordinary start leads at once, and claims the role once") {
+    Sim sim{GENERATE(from_range(seeds(2))), SmallCluster::options()};
+    Claims claims(sim);
+    form(sim, GENERATE(2U, 3U));
+    sim.stop_for_restart(0);
+    claims.clear();
+    sim.boot(0);
+    CHECK(sim.leader(0).self);
+    CHECK(is_granted_lease(sim, 0));
+    sim.run_for(1min);
+    CHECK(claims.hosts() == Hosts{0});
+}
+
+TEST_CASE("View leader: a host without a network leads only after its wait for the address") {
+    Sim sim{GENERATE(from_range(seeds(2))), SmallCluster::options()};
+    const HostId host = GENERATE(0U, 1U);
+    const bool keeps_address = GENERATE(false, true);
+    CAPTURE(host, keeps_address);
+    Claims claims(sim);
+    form(sim, 2);
+    sim.kill(0);
+    sim.kill(1);
+    claims.clear();
+    sim.config(host).swim.awaits_address = true;
+    sim.boot(host);
+    sim.run_for(50s);
+    CHECK(claims.hosts().empty());
+    CHECK_FALSE(is_granted_lease(sim, host));
+    if (!keeps_address)
+        sim.move(host);
+    sim.set_advertise(host, sim.endpoint(host));
+    sim.run_for(swim::move_timeout + 1ms);
+    CHECK(claims.hosts() == Hosts{host});
+    CHECK(is_granted_lease(sim, host));
+}
+
+}  // namespace
+}  // namespace muster::sim
