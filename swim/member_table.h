@@ -79,7 +79,8 @@ public:
     // Timeouts between hosts are derived from these two.
     Duration longest_round_trip() const;
 
-    // Inserts an entry that is dead at incarnation 0, at a random position in the probe order.
+    // Inserts an entry that is dead at unknown_incarnation (swim/precedence.h), at a random
+    // position in the probe order.
     // REQUIRES: find(name) == nullptr
     Member& insert(BytesView name, const Endpoint& endpoint, Random& random);
 
